@@ -6,6 +6,7 @@
 //! `cfg_attr`. `stray` reports annotations outside of a block. `#[maelstrom::protocol]` takes the same way as a block.
 
 mod annotation;
+mod case;
 mod check;
 mod conditions;
 mod errors;

@@ -12,6 +12,7 @@ use syn::{
 use super::{durable, gossip};
 use crate::{
     annotation::{Options, set},
+    case::Case,
     errors::Errors,
     model::{Block, ChosenNames, DurableField, ListedProtocol, Part, PartKind, PeersOnly},
     names,
@@ -26,6 +27,7 @@ const NODE: Options = Options {
         "protocols",
         "handlers",
         "peers_only",
+        "rename_all",
         "names",
         "derive",
         "tokio",
@@ -36,20 +38,23 @@ const NODE: Options = Options {
              `gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
              `extends(field: Type)` for a part that keeps its stored data, `derive(Clone)` for traits of the payload enum, \
              `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
+             `rename_all = \"camelCase\"` for the names of fields, \
              `peers_only` or `peers_only(part)` for messages that clients may not send, \
              `tokio` for a node that runs tokio, `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const HANDLERS: Options = Options {
-    names: &["names", "derive", "peers_only", "async", "crate"],
+    names: &["rename_all", "names", "derive", "peers_only", "async", "crate"],
     syntax: "`names(event = Name)` for the names of generated types, `derive(Clone)` for traits of the payload enum, \
+             `rename_all = \"camelCase\"` for the names of fields, \
              `peers_only` if clients may not send its messages, `async` if only handlers in other blocks are `async` \
              and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const PROTOCOL: Options = Options {
-    names: &["names", "derive", "peers_only", "crate"],
+    names: &["rename_all", "names", "derive", "peers_only", "crate"],
     syntax: "`names(client = Name)` for the names of generated types, `derive(Clone)` for traits of the payload enum, \
+             `rename_all = \"camelCase\"` for the names of fields, \
              `peers_only` if clients may not send its messages, and `crate = path` for the path of the maelstrom crate",
 };
 
@@ -67,6 +72,7 @@ pub(crate) struct Arguments {
     /// The option `tokio`.
     pub(crate) tokio: Option<Ident>,
     pub(crate) peers_only: PeersOnly,
+    pub(crate) rename_all: Option<(Ident, Case)>,
     pub(crate) names: ChosenNames,
     pub(crate) derives: Vec<Path>,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
@@ -76,6 +82,10 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) fn case(&self) -> Case {
+        self.rename_all.as_ref().map(|(_, case)| *case).unwrap_or_default()
+    }
+
     /// Moves each `#[derive]` of the item to the options. rustc suggests one there when the payload enum lacks a trait.
     pub(crate) fn take_derives(&mut self, attrs: &mut Vec<Attribute>, errors: &mut Errors) {
         for attr in attrs.extract_if(.., |attr| attr.path().is_ident("derive")) {
@@ -92,7 +102,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
     let (mut protocols, mut tokio) = (Vec::new(), None);
     let (mut derives, mut peers_only) = (Vec::new(), PeersOnly::default());
-    let mut durable = Vec::new();
+    let (mut durable, mut rename_all) = (Vec::new(), None);
 
     let options = match block {
         Block::Node => NODE,
@@ -109,6 +119,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
             "derive" => list(word, input, errors, |input, _| input.parse(), &mut derives)?,
             "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
             "protocols" => list(word, input, errors, |input, _| protocol(input), &mut protocols)?,
+            "rename_all" => set(&mut rename_all, word, (word.clone(), Case::parse(word, input)?), errors),
             "names" => chosen_names(word, input, errors, &mut names)?,
             "peers_only" if input.peek(Paren) => closed_parts(word, input, &mut peers_only.listed)?,
             "peers_only" => set(&mut peers_only.all, word, word.clone(), errors),
@@ -128,8 +139,19 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
 
     let parts: Vec<Part> = gossiping.into_iter().chain(parts).chain(blocks).collect();
     let durable = durable::checked(durable, &parts, errors);
-    let arguments =
-        Arguments { block, krate, is_async, tokio, peers_only, names, derives, parts, durable, protocols };
+    let arguments = Arguments {
+        block,
+        krate,
+        is_async,
+        tokio,
+        peers_only,
+        rename_all,
+        names,
+        derives,
+        parts,
+        durable,
+        protocols,
+    };
     check_closed_parts(&arguments, errors);
     arguments
 }

@@ -55,9 +55,11 @@ impl MethodParser<'_> {
             if matches!(passing, Passing::OptionalReference { .. }) { ELIDED } else { MESSAGE };
 
         let mut options = parameter.options.clone();
-        let prefix = if options.flatten.is_some() { "$" } else { "" };
-        let wire = options.rename.clone();
-        let wire = wire.unwrap_or_else(|| LitStr::new(&format!("{prefix}{}", field_name(name)), name.span()));
+        let wire = match options.flatten {
+            Some(_) => format!("${}", field_name(name)),
+            None => self.case.apply(&field_name(name)),
+        };
+        let wire = options.rename.clone().unwrap_or_else(|| LitStr::new(&wire, name.span()));
 
         // Any `Option` may be absent, but the user's function is called only for a field that is present.
         if options.deserialize_with.is_some() && types::is_named(types::behind_references(ty), "Option") {

@@ -28,6 +28,9 @@ pub(crate) fn implementation(
                        as in `#[maelstrom::node(protocols(Kv), peers_only(kv))]`";
         errors.add(word, message);
     }
+    if let Some((word, _)) = &arguments.rename_all {
+        errors.add(word, "the protocol names its fields: move `rename_all` to `#[maelstrom::protocol(…)]`");
+    }
 
     let mut methods = Vec::new();
     for item in &block.items {
@@ -40,6 +43,7 @@ pub(crate) fn implementation(
                     krate: &model.krate,
                     first_sharing: first_sharing(block, &arguments),
                     parts: &[],
+                    case: arguments.case(),
                 };
                 methods.push(parser.implemented(errors));
             }

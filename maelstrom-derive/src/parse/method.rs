@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     annotation::{LOADED, MessageOptions, ReplyOptions},
+    case::Case,
     errors::Errors,
     model::{
         Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Part, PartKind, Status,
@@ -32,6 +33,7 @@ pub(super) struct MethodParser<'m> {
     pub(super) first_sharing: Option<&'m Ident>,
     /// Those that the block declares.
     pub(super) parts: &'m [Part],
+    pub(super) case: Case,
 }
 
 impl<'m> MethodParser<'m> {

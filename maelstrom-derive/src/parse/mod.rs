@@ -117,6 +117,7 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
                         krate: &krate,
                         first_sharing,
                         parts: &arguments.parts,
+                        case: arguments.case(),
                     };
                     add_method(&mut model, &parser, annotation, is_valid, errors);
                 }

@@ -65,10 +65,11 @@ impl MethodParser<'_> {
         errors: &mut Errors,
     ) -> Option<Vec<Field>> {
         let errors_before = errors.len();
+        let wire = |name: &Ident| self.case.apply(&name.unraw().to_string());
         for (i, name) in names.iter().enumerate() {
-            let text = name.unraw().to_string();
+            let text = wire(name);
             check_reserved(&text, name.span(), errors);
-            if names[..i].iter().any(|other| other.unraw() == text) {
+            if names[..i].iter().any(|other| wire(other) == text) {
                 errors.add(name, format_args!("duplicate field `{text}`"));
             }
         }
@@ -90,7 +91,7 @@ impl MethodParser<'_> {
             let (text, span) = (ident.unraw().to_string(), ident.span());
             Field {
                 ident: names::ident(&text, span),
-                wire: LitStr::new(&text, span),
+                wire: LitStr::new(&wire(ident), span),
                 ty: self.reply_type(ty, outcome),
                 passing: Passing::Value,
                 options: FieldOptions::default(),

@@ -10,6 +10,7 @@ mod overrides;
 mod payloads;
 mod peers_only;
 mod protocols;
+mod rename_all;
 mod retries;
 mod round_trip;
 mod versions;

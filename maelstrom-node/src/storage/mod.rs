@@ -1,6 +1,6 @@
 //! Durable storage of nodes.
 //!
-//! Nodes use [`Storage`] and [`Map`], as the [guide](crate::guide::storage) explains. The other types are for hosts of an
+//! Nodes use [durable fields](crate::Durable), [`Storage`] and [`Map`], as the [guide](crate::guide::storage) explains. The other types are for hosts of an
 //! [`Engine`](crate::engine::Engine).
 //!
 //! # For hosts

@@ -40,6 +40,13 @@ fn snapshot_of_a_node_with_handles() {
 }
 
 #[test]
+fn snapshot_of_a_node_with_durable_fields() {
+    let source = include_str!("../tests/snapshots/durable.in.rs");
+    let options = r#"durable(sold, items(rename = "stock")), rename_all = "camelCase""#;
+    expect_file!["../tests/snapshots/durable.out.rs"].assert_eq(&expand_with(options, source));
+}
+
+#[test]
 fn snapshot_of_a_node_with_parts() {
     let source = include_str!("../tests/snapshots/parts.in.rs");
     let parts = r#"parts(raft: Raft<Accounts> as "raft.", detector: Detector)"#;

@@ -1,8 +1,10 @@
 //! Kills, pauses, and steps by hand.
 
-use std::time::Duration;
+use std::{cell::RefCell, time::Duration};
 
-use maelstrom_workbench::nemesis::Nemesis;
+use maelstrom::Durable;
+use maelstrom_deterministic::ClocksAndEntropy;
+use maelstrom_workbench::{Simulation, nemesis::Nemesis};
 
 use crate::{
     failures::{Script, scripted},
@@ -12,6 +14,7 @@ use crate::{
 pub(crate) fn trials() -> Vec<test_support::Trial> {
     test_support::trials![
         a_kill_drops_tasks_and_keeps_what_they_stored,
+        a_durable_field_that_changes_between_turns_survives_a_kill,
         a_pause_stops_timers_until_it_ends,
         a_search_with_all_faults_repeats,
         steps_after_a_timed_run_fire_the_timers_of_tasks,
@@ -34,6 +37,38 @@ fn a_kill_drops_tasks_and_keeps_what_they_stored() {
 
         cluster.client("n0").in_task(store_twice()).await?;
         assert_eq!(cluster.client("n0").stored().await?, 3);
+        Ok(())
+    });
+
+    simulation.run().assert_valid();
+}
+
+#[derive(Default)]
+struct Counter {
+    count: RefCell<Durable<u64>>,
+}
+
+#[maelstrom::node(tokio, durable(count))]
+impl Counter {
+    #[rpc(reply(count))]
+    async fn add_two(&self) -> u64 {
+        **self.count.borrow_mut() += 1;
+        tokio::spawn(async {}).await.unwrap();
+
+        **self.count.borrow_mut() += 1;
+        **self.count.borrow()
+    }
+}
+
+fn a_durable_field_that_changes_between_turns_survives_a_kill() {
+    let counter = Simulation::<Counter>::without_model().intercept(ClocksAndEntropy).nodes(1);
+    let simulation = counter.scenario(async |cluster| {
+        cluster.client("n0").add_two().await?;
+        cluster.kill("n0").await;
+        cluster.restart().await;
+        cluster.sleep(UNIT).await;
+
+        assert_eq!(cluster.client("n0").add_two().await?, 4);
         Ok(())
     });
 

@@ -13,6 +13,7 @@ mod clocks;
 mod compatibility;
 mod default_faults;
 mod domains;
+mod durable_fields;
 mod every_order;
 mod excuses;
 mod explanation_times;

@@ -1,0 +1,118 @@
+//! Compares durable fields with handwritten storage: `cargo bench -p examples --bench durable`.
+//!
+//! The nodes run in an engine, without a disk or pipes, which would cost both the same and hide the difference.
+
+#[allow(dead_code, reason = "it measures only its own process")]
+#[path = "../measure/mod.rs"]
+mod measure;
+mod nodes;
+
+use std::{env, fs, process::Command, time::Duration};
+
+use maelstrom::{
+    Node,
+    engine::{Engine, EngineOptions, Output},
+    rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
+    storage::{Batch, Json, Record, Snapshot},
+};
+use measure::{is_smoke_run, median, option, own_cpu};
+use nodes::{ByHand, WithFields};
+use serde_json::json;
+
+const INIT: &str =
+    r#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
+const ROUNDS: usize = 21;
+
+fn main() {
+    // Memory is measured in a process for each node.
+    match (option("--start-fields", 0), option("--start-by-hand", 0)) {
+        (0, 0) => compare(),
+        (keys, 0) => print_start::<WithFields>(keys),
+        (_, keys) => print_start::<ByHand>(keys),
+    }
+}
+
+fn compare() {
+    let (sizes, requests) = if is_smoke_run() { ([10, 100], 10) } else { ([10_000, 1_000_000], 20_000) };
+
+    for keys in sizes {
+        println!("{keys} keys");
+        compare_changes(keys, requests);
+
+        for option in ["--start-fields", "--start-by-hand"] {
+            let mut command = Command::new(env::current_exe().expect("it has a path"));
+            assert!(command.args([option, &keys.to_string()]).status().expect("it starts").success());
+        }
+    }
+}
+
+fn compare_changes(keys: usize, requests: u32) {
+    let mut fields = start::<WithFields>(disk(keys));
+    let mut by_hand = start::<ByHand>(disk(keys));
+    let mut rng = ChaCha8Rng::seed_from_u64(0);
+
+    for (kind, what) in
+        [("restock", "a random entry"), ("sell", "a number"), ("rate", "a list of 100 numbers")]
+    {
+        let mut rounds = Vec::new();
+        for _ in 0..ROUNDS {
+            let lines: Vec<String> =
+                (0..requests).map(|_| request(kind, rng.random_range(0..keys))).collect();
+            rounds.push((seconds(&mut fields, &lines), seconds(&mut by_hand, &lines)));
+        }
+
+        let ratio = median(rounds.iter().map(|(fields, by_hand)| fields / by_hand));
+        let micros = median(rounds.iter().map(|(fields, _)| fields * 1e6 / f64::from(requests)));
+        println!("  changing {what}: {micros:.2} µs, {ratio:.2} times the handwritten node");
+    }
+}
+
+fn seconds<N: Node>(engine: &mut Engine<N>, lines: &[String]) -> f64 {
+    let mut output = Output::default();
+
+    let (time, ()) = own_cpu(|| {
+        for line in lines {
+            engine.receive_str(Duration::ZERO, line);
+            engine.take_output(&mut output);
+            assert_eq!(output.writes.records().len(), 1);
+        }
+    });
+    time.as_secs_f64()
+}
+
+fn print_start<N: Node<Config = ()>>(keys: usize) {
+    let disk = disk(keys);
+    let (time, _engine) = own_cpu(|| start::<N>(disk));
+
+    // `getrusage` would report the peak of the parent.
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let memory = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).map_or("unknown", str::trim);
+    println!("  starting {}: {time:.1?}, peak memory {memory}", std::any::type_name::<N>());
+}
+
+fn start<N: Node<Config = ()>>(disk: Snapshot) -> Engine<N> {
+    let mut engine = Engine::new((), EngineOptions::new(0).stored(disk));
+
+    engine.receive_str(Duration::ZERO, INIT);
+    engine.take_output(&mut Output::default());
+    assert!(engine.state().is_some());
+    engine
+}
+
+fn disk(keys: usize) -> Snapshot {
+    let mut disk = Snapshot::default();
+
+    for item in 0..keys {
+        let key = format!(r#"$map/"stock"/"item {item}""#).into();
+        let mut batch = Batch::default();
+
+        batch.push(Record::Put { key, value: Json::of(&item).expect("it is a number") });
+        disk.apply(&batch);
+    }
+    disk
+}
+
+fn request(kind: &str, item: usize) -> String {
+    json!({"src": "c1", "dest": "n1", "body": {"type": kind, "msg_id": 2, "item": format!("item {item}")}})
+        .to_string()
+}

@@ -157,7 +157,7 @@ impl Replay {
         }
 
         space.recovery.begin_log();
-        let violation = space.check_end(state).err();
+        let violation = space.check_end_of_replay(state).err();
         *recovery = space.recovery.end_log(violation.as_ref());
 
         if let Some(violation) = violation {

@@ -153,8 +153,8 @@ Simulation::<Register>::model::<Model>()
     .assert_valid();
 ```")]
     ///
-    /// Keep the lines numbered 0, which set up the clients and the cluster. After the last line the cluster recovers, as in a
-    /// search. The verdict is unknown if no operation succeeds and no property is checked.
+    /// Keep the lines numbered 0, which set up the clients and the cluster. After the last line the messages in flight arrive, and
+    /// the cluster recovers as in a search. The verdict is unknown if no operation succeeds and no property is checked.
     ///
     /// In a trace that you write yourself, a stale read of a set fails only if final reads after a recovery would fail
     /// too. If such a trace has no read, final reads decide. Unlike a search, a written trace may run more than two

@@ -41,6 +41,11 @@ impl Gate {
         ctx.peer("n1").charge(4711);
     }
 
+    #[rpc]
+    fn order_at_once(ctx: &Context<Self>) {
+        ctx.peer("n1").charge(4711);
+    }
+
     #[message]
     fn charge(&mut self, amount: u64) {
         self.charged += amount;
@@ -124,4 +129,27 @@ fn a_counterexample_lists_the_recovery_without_its_heartbeats_and_replays_as_pri
         let steps: Vec<&str> = output.lines().skip(1).take_while(|line| !line.starts_with("  so")).collect();
         assert_verdict(&test.in_order(&steps.join("\n")), Verdict::Invalid, &steps.join("\n"));
     }
+}
+
+#[test]
+fn a_replay_reports_what_its_messages_in_flight_cause_whether_or_not_a_client_waits() {
+    let test = gates()
+        .always("untouched", |nodes| nodes.iter().all(|node| node.waiting.is_empty() && node.charged == 0));
+
+    assert_verdict(&test.in_order("c0 → n0: pass"), Verdict::Invalid, "into the recovery, n0 → n1: wait");
+    assert_verdict(
+        &test.in_order("c0 → n0: order_at_once"),
+        Verdict::Invalid,
+        "into the recovery, n0 → n1: charge",
+    );
+}
+
+#[test]
+fn a_search_shows_such_a_delivery_as_a_step() {
+    let test = gates()
+        .scenario(async |cluster| Ok(cluster.client("n0").pass().await?))
+        .always("nobody waits", |nodes| nodes.iter().all(|node| node.waiting.is_empty()));
+
+    let found = assert_fails(&test, Bounds::default(), "nobody waits");
+    assert_eq!(found.steps.last().unwrap(), "n0 → n1: wait");
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::{
     State, StateSpace,
-    fair_run::{FairRun, Stop},
+    fair_run::{FairRun, ReportedBy, Stop},
     properties::Liveness,
 };
 use crate::{
@@ -62,11 +62,15 @@ impl StateSpace {
         if !self.must_check_end(state) {
             return Ok(());
         }
+        self.recover_and_check(state, ReportedBy::LongerTrace)
+    }
 
-        match FairRun::new(self, state.clone()).check_end() {
-            Ok(()) | Err(Stop::Interrupted) => Ok(()),
-            Err(Stop::Violation(violation)) => Err(violation),
+    /// Like [`check_end`](Self::check_end), but the messages in flight always arrive, and what they cause counts.
+    pub(crate) fn check_end_of_replay(&mut self, state: &State) -> Result<(), Violation> {
+        if state.in_flight.is_empty() && !self.must_check_end(state) {
+            return Ok(());
         }
+        self.recover_and_check(state, ReportedBy::ThisTrace)
     }
 
     /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
@@ -92,6 +96,13 @@ impl StateSpace {
 
     pub(super) fn history_verdict(&mut self, history: HistoryId) -> Verdict {
         self.verdicts.judge_history(history, self.clients.histories(), self.rules.setup(), &self.messages)
+    }
+
+    fn recover_and_check(&mut self, state: &State, in_flight: ReportedBy) -> Result<(), Violation> {
+        match FairRun::new(self, state.clone()).check_end(in_flight) {
+            Ok(()) | Err(Stop::Interrupted) => Ok(()),
+            Err(Stop::Violation(violation)) => Err(violation),
+        }
     }
 
     #[inline]

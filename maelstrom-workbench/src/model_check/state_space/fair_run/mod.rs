@@ -11,7 +11,7 @@ mod warm_up;
 
 use std::time::Duration;
 
-pub(super) use self::log::RecoveryLog;
+pub(super) use self::{log::RecoveryLog, trace_end::ReportedBy};
 use super::{Action, State, StateSpace, rules::seeded_outcome};
 use crate::{
     harness::properties::{SentMessage, TrafficWatch},

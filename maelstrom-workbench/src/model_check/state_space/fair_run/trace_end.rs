@@ -32,6 +32,15 @@ const START_POLL: Duration = Duration::from_millis(500);
 const MAX_LATE_TIMEOUTS: usize = 20;
 const MAX_PATIENCE: Duration = Duration::from_secs(60);
 
+/// Which trace reports a violation that the messages in flight cause, if nothing but a client needs a recovery.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ReportedBy {
+    /// In a search their deliveries are also the steps of a longer trace, which shows the violation better.
+    LongerTrace,
+    /// A replay has no other.
+    ThisTrace,
+}
+
 impl FairRun<'_> {
     /// Returns the requests and replies of a recovery and of the final operations, unless the cluster does not recover.
     pub(crate) fn into_final_events(mut self) -> Option<Vec<MessageId>> {
@@ -40,11 +49,11 @@ impl FairRun<'_> {
         Some(self.events)
     }
 
-    pub(crate) fn check_end(&mut self) -> Result<(), Stop> {
+    pub(crate) fn check_end(&mut self, in_flight: ReportedBy) -> Result<(), Stop> {
         self.log_states();
         self.await_starts()?;
         if !self.space.recovery.has_end_checks() {
-            return self.recover_for_clients();
+            return self.recover_for_clients(in_flight);
         }
         self.recover()?;
 
@@ -104,11 +113,13 @@ impl FairRun<'_> {
     }
 
     /// Lets the cluster recover for as long as a client waits. Otherwise a deadlock would pass as a trace that ends early.
-    fn recover_for_clients(&mut self) -> Result<(), Stop> {
+    fn recover_for_clients(&mut self, in_flight: ReportedBy) -> Result<(), Stop> {
         self.ends_when_served = true;
 
-        // These deliveries are also the steps of a longer trace, which shows any violation better.
-        if self.deliver_round().is_err() || self.is_served() {
+        if let Err(stop) = self.deliver_round() {
+            return if in_flight == ReportedBy::ThisTrace { Err(stop) } else { Ok(()) };
+        }
+        if self.is_served() {
             return Ok(());
         }
 

@@ -2,7 +2,7 @@
 
 use std::{env, process::Command};
 
-use maelstrom::{Context, Later, Reply, Result};
+use maelstrom::{Context, Error, Later, Reply, Result};
 use maelstrom_workbench::{Bounds, Simulation, checker::Verdict};
 use test_support::time::ms;
 
@@ -21,6 +21,16 @@ impl Gate {
     async fn pass(ctx: &Context<Self>) -> Result<()> {
         ctx.peer("n1").signal();
         ctx.peer("n1").wait().await
+    }
+
+    #[rpc]
+    async fn pass_without_signal(ctx: &Context<Self>) -> Result<()> {
+        ctx.peer("n1").wait().await
+    }
+
+    #[rpc]
+    fn give_up() -> Result<()> {
+        Err(Error::timeout("at once"))
     }
 
     #[rpc]
@@ -152,4 +162,20 @@ fn a_search_shows_such_a_delivery_as_a_step() {
 
     let found = assert_fails(&test, Bounds::default(), "nobody waits");
     assert_eq!(found.steps.last().unwrap(), "n0 → n1: wait");
+}
+
+#[test]
+fn an_indefinite_error_late_in_the_recovery_is_a_warning_if_the_call_has_waited() {
+    for waits in [true, false] {
+        let test = gates().scenario(async move |cluster| {
+            let gate = cluster.client("n0");
+            gate.order().await?;
+
+            let result = if waits { gate.pass_without_signal().await } else { gate.give_up().await };
+            Ok(result?)
+        });
+
+        let output = test.in_order("c0 → n0: order").to_string();
+        assert_eq!(output.contains("waits without any fault until it gets the error"), waits, "{output}");
+    }
 }

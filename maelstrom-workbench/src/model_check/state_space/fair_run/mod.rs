@@ -20,6 +20,7 @@ use crate::{
         bounds::ClientPlacement,
         doubt::SearchLimit,
         hashing::{Digest, PinnedHash},
+        histories::OpenCall,
         ids::MessageId,
         local_steps::Input,
         messages::{Message, Messages},
@@ -52,6 +53,8 @@ pub(super) struct FairRun<'s> {
     state: State,
     /// The requests and replies of clients since it began.
     events: Vec<MessageId>,
+    /// The calls that were open when time was about to pass. One may be listed several times.
+    waits: Vec<Wait>,
     /// The number of further choices of services that are for the most stale answer.
     stale_answers: usize,
     has_stale_answers: bool,
@@ -62,6 +65,12 @@ pub(super) struct FairRun<'s> {
     /// Whether its steps go into the [`RecoveryLog`].
     is_logged: bool,
     progress: Progress,
+}
+
+struct Wait {
+    call: OpenCall,
+    /// The number of events by then. An earlier request may have had the same id.
+    earlier_events: usize,
 }
 
 /// All besides the state that decides how the schedule goes on.
@@ -112,6 +121,7 @@ impl<'s> FairRun<'s> {
             space,
             state,
             events: Vec::new(),
+            waits: Vec::new(),
             stale_answers: 0,
             has_stale_answers: false,
             traffic_watch: None,
@@ -175,6 +185,10 @@ impl<'s> FairRun<'s> {
 
         for round in 1_u32.. {
             self.deliver_round()?;
+            if round == 1 || noted < self.noted() {
+                self.note_waits();
+            }
+
             if noted < self.noted() {
                 if self.is_served() {
                     return Ok(());
@@ -207,6 +221,16 @@ impl<'s> FairRun<'s> {
             self.space.recovery.add_shortcuts(places, &result);
         }
         Ok(())
+    }
+
+    fn note_waits(&mut self) {
+        let earlier_events = self.events.len();
+
+        // Only an event opens a call.
+        if self.waits.last().is_none_or(|last| last.earlier_events < earlier_events) {
+            let calls = self.space.waiting_calls(&self.state);
+            self.waits.extend(calls.into_iter().map(|call| Wait { call, earlier_events }));
+        }
     }
 
     /// The number of messages that a checkpoint would skip: those of clients, and those that are too late.

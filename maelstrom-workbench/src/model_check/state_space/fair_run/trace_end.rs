@@ -3,7 +3,7 @@
 
 use std::{rc::Rc, time::Duration};
 
-use super::{FairRun, Stop};
+use super::{FairRun, Stop, Wait};
 use crate::{
     base::{history::Kind, random::Streams},
     harness::{
@@ -15,7 +15,7 @@ use crate::{
         workload::Op,
     },
     model_check::{
-        NodeIndex, Recording, doubt::SearchLimit, histories::OpenCall, ids::MessageId, participant::Failure,
+        NodeIndex, Recording, doubt::SearchLimit, ids::MessageId, participant::Failure,
         reductions::Refutation, state_space::recovery::FinalPhase, violation::Defect,
     },
 };
@@ -135,19 +135,20 @@ impl FairRun<'_> {
     }
 
     fn recover(&mut self) -> Result<(), Stop> {
+        // A call may well time out while a node starts.
+        self.waits.clear();
+
         // What was in flight arrives before any time passes.
         self.run_for(Duration::ZERO)?;
-        let waiting = self.space.waiting_calls(&self.state);
-        let earlier_events = self.events.len();
-
         self.let_clients_finish()?;
-        self.note_unanswered(&waiting, earlier_events);
+
+        self.note_unanswered();
         Ok(())
     }
 
-    /// Notes the calls that are still open, and those that were `waiting` until a node gave up on them.
-    fn note_unanswered(&mut self, waiting: &[OpenCall], earlier_events: usize) {
-        let Self { space, state, events, .. } = self;
+    /// Notes the calls that are still open, and those that have waited until a node gave up on them.
+    fn note_unanswered(&mut self) {
+        let Self { space, state, events, waits, .. } = self;
 
         for call in space.waiting_calls(state) {
             space.verdicts.unanswered.add(space.messages.get(call.request), None);
@@ -161,8 +162,11 @@ impl FairRun<'_> {
         let histories = space.clients.histories();
         let has_handled_errors = !histories.is_scenario_cut_short(state.history, false);
 
-        for call in waiting.iter().filter(|call| !(has_handled_errors && histories.is_scenario(call.client)))
-        {
+        for &Wait { call, earlier_events } in &*waits {
+            if has_handled_errors && histories.is_scenario(call.client) {
+                continue;
+            }
+
             let request = space.messages.get(call.request);
             let mut later = events[earlier_events..].iter().map(|event| space.messages.get(*event));
 

@@ -2,7 +2,7 @@
 
 use super::{
     Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Recording, Setup, State, StateSpace,
-    doubt::Doubt, recording::missing_in_replay,
+    doubt::Doubt, recording::missing_in_replay, state_space::RecoveryLog,
 };
 use crate::{
     base::input::Writes,
@@ -156,11 +156,9 @@ impl Replay {
             }
         }
 
-        space.recovery.begin_log();
-        let violation = space.check_end_of_replay(state).err();
-        *recovery = space.recovery.end_log(violation.as_ref());
-
-        if let Some(violation) = violation {
+        let mut log = RecoveryLog::default();
+        if let Err(violation) = space.check_end_of_replay(state, &mut log) {
+            *recovery = log.explain(&violation, &space.messages);
             recording.add_violation(space, &violation);
         }
         Ok(())

@@ -300,7 +300,7 @@ impl Bfs {
         last: &[Choice],
     ) -> Result<(), Counterexample> {
         let had_evidence = space.verdicts.missing_evidence().is_none();
-        if let Err(violation) = space.check_end(state) {
+        if let Err(violation) = space.check_end(state, None) {
             let path = self.path(space, id, last);
             return Err(self.counterexample(space, path, violation));
         }

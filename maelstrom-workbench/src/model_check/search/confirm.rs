@@ -8,7 +8,9 @@ use super::{Plan, shrink::follow};
 use crate::{
     harness::{checker::Verdict, record::Warning},
     model_check::{
-        Action, Choice, FailingOrder, Recording, State, StateSpace, replay, state_space::Limits, trace::Trace,
+        Action, Choice, FailingOrder, Recording, State, StateSpace, replay,
+        state_space::{Limits, RecoveryLog},
+        trace::Trace,
     },
 };
 
@@ -59,17 +61,19 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
         let mut trace = space.empty_trace();
         let mut effects = Vec::new();
 
-        space.recovery.begin_log();
-        let result = space.walk_from(initial, follow(choices), |space, state: &mut State, choice| {
-            let transition = space.take(state, choice);
-            recording.add_transition(space, &transition);
-            effects.push(space.describe_effects(&transition));
-            trace.steps.push(transition.step);
-        });
-        let recovery = space.recovery.end_log(result.as_ref().err());
+        let mut log = RecoveryLog::default();
+        let result =
+            space.walk_from(initial, Some(&mut log), follow(choices), |space, state: &mut State, choice| {
+                let transition = space.take(state, choice);
+                recording.add_transition(space, &transition);
+                effects.push(space.describe_effects(&transition));
+                trace.steps.push(transition.step);
+            });
 
         let failure = result.err().and_then(|violation| {
+            let recovery = log.explain(&violation, &space.messages);
             recording.add_violation(space, &violation);
+
             let mut run = recording.into_checked_run(space.setup());
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
 

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::{
     State, StateSpace,
-    fair_run::{FairRun, ReportedBy, Stop},
+    fair_run::{FairRun, RecoveryLog, ReportedBy, Stop},
     properties::Liveness,
 };
 use crate::{
@@ -58,19 +58,27 @@ impl StateSpace {
 
     /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
     /// if the search [must stop](Self::must_stop).
-    pub(crate) fn check_end(&mut self, state: &State) -> Result<(), Violation> {
+    pub(crate) fn check_end(
+        &mut self,
+        state: &State,
+        log: Option<&mut RecoveryLog>,
+    ) -> Result<(), Violation> {
         if !self.must_check_end(state) {
             return Ok(());
         }
-        self.recover_and_check(state, ReportedBy::LongerTrace)
+        self.recover_and_check(state, ReportedBy::LongerTrace, log)
     }
 
     /// Like [`check_end`](Self::check_end), but the messages in flight always arrive, and what they cause counts.
-    pub(crate) fn check_end_of_replay(&mut self, state: &State) -> Result<(), Violation> {
+    pub(crate) fn check_end_of_replay(
+        &mut self,
+        state: &State,
+        log: &mut RecoveryLog,
+    ) -> Result<(), Violation> {
         if state.in_flight.is_empty() && !self.must_check_end(state) {
             return Ok(());
         }
-        self.recover_and_check(state, ReportedBy::ThisTrace)
+        self.recover_and_check(state, ReportedBy::ThisTrace, Some(log))
     }
 
     /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
@@ -98,8 +106,13 @@ impl StateSpace {
         self.verdicts.judge_history(history, self.clients.histories(), self.rules.setup(), &self.messages)
     }
 
-    fn recover_and_check(&mut self, state: &State, in_flight: ReportedBy) -> Result<(), Violation> {
-        match FairRun::new(self, state.clone()).check_end(in_flight) {
+    fn recover_and_check(
+        &mut self,
+        state: &State,
+        in_flight: ReportedBy,
+        log: Option<&mut RecoveryLog>,
+    ) -> Result<(), Violation> {
+        match FairRun::new(self, state.clone()).with_log(log).check_end(in_flight) {
             Ok(()) | Err(Stop::Interrupted) => Ok(()),
             Err(Stop::Violation(violation)) => Err(violation),
         }

@@ -55,7 +55,7 @@ pub(crate) use self::{
     state::{Action, Choice, State},
     steps::{ImpossibleStep, Transition},
 };
-pub(super) use self::{pruning::Limits, state::Budget};
+pub(super) use self::{fair_run::RecoveryLog, pruning::Limits, state::Budget};
 use super::{
     ids::{Address, ClientIndex, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
     local_steps::{Cause, Input, Merging},
@@ -213,7 +213,7 @@ impl StateSpace {
         let mut choices = Vec::new();
 
         let result = self.live(|space, initial| {
-            space.walk_from(initial, choose, |space, state, choice| {
+            space.walk_from(initial, None, choose, |space, state, choice| {
                 space.apply(state, choice);
                 choices.push(choice);
             })
@@ -225,6 +225,7 @@ impl StateSpace {
     pub(super) fn walk_from(
         &mut self,
         mut state: State,
+        log: Option<&mut RecoveryLog>,
         mut choose: impl FnMut(&Self, &[Action]) -> Option<Choice>,
         mut apply: impl FnMut(&mut Self, &mut State, Choice),
     ) -> Result<(), Violation> {
@@ -238,7 +239,7 @@ impl StateSpace {
 
             self.list_actions(&state, &mut possible);
             let choice = if possible.is_empty() { None } else { choose(self, &possible) };
-            let Some(choice) = choice else { return self.check_end(&state) };
+            let Some(choice) = choice else { return self.check_end(&state, log) };
             apply(self, &mut state, choice);
         }
     }

@@ -3,14 +3,13 @@
 
 use std::rc::Rc;
 
-use super::fair_run::{Checkpoint, RecoveryLog};
+use super::fair_run::Checkpoint;
 use crate::{
     base::history::History,
     harness::{recovery::has_final_operations, workload::Op},
     model_check::{
         Oracle, Setup,
         hashing::{Digest, FastMap, FastSet},
-        violation::Violation,
     },
 };
 
@@ -24,8 +23,6 @@ pub(in crate::model_check) struct Recovery {
     pub(super) has_run_for_client: bool,
     /// Whether any client has got a reply before the last step of its trace was over.
     pub(crate) has_earlier_reply: bool,
-    /// Only a trace that may be printed has one.
-    pub(super) log: Option<RecoveryLog>,
     /// The end of a recovery in which no client takes part, by places on its way.
     shortcuts: FastMap<Digest, Checkpoint>,
     /// The states after a recovery that have passed their checks.
@@ -51,7 +48,6 @@ impl Recovery {
             has_end_checks: has_liveness || has_to_fall_silent || checks_final_operations,
             has_run_for_client: false,
             has_earlier_reply: false,
-            log: None,
             shortcuts: FastMap::default(),
             passed_ends: FastSet::default(),
         }
@@ -88,17 +84,6 @@ impl Recovery {
 
     pub(super) fn add_passed(&mut self, end: Digest) {
         self.passed_ends.insert(end);
-    }
-
-    /// Records the steps of the next recovery.
-    pub(crate) fn begin_log(&mut self) {
-        self.log = Some(RecoveryLog::default());
-    }
-
-    /// Returns a line for each recorded step that matters.
-    pub(crate) fn end_log(&mut self, violation: Option<&Violation>) -> Vec<String> {
-        let log = self.log.take();
-        log.zip(violation).map(|(log, violation)| log.explain(violation)).unwrap_or_default()
     }
 
     /// Forgets all that refers to histories. The shortcuts do not.

@@ -88,12 +88,14 @@ impl StateSpace {
     }
 
     /// Returns the replies among these messages that reach their clients at once. A reply to a remote client is a step of its own.
-    pub(super) fn describe_local_replies(&self, sent: &[MessageId]) -> Vec<String> {
-        let is_local = self.setup().bounds.clients == ClientPlacement::Local;
-        let sent = sent.iter().map(|message| self.messages.get(*message));
-        let replies = sent.filter(|message| is_local && message.dest.is_client());
+    fn describe_local_replies(&self, sent: &[MessageId]) -> Vec<String> {
+        self.local_replies(sent).map(|reply| self.messages.get(reply).label().to_string()).collect()
+    }
 
-        replies.map(|reply| reply.label().to_string()).collect()
+    /// Returns those of a step's messages that reach a client within it.
+    pub(super) fn local_replies(&self, sent: &[MessageId]) -> impl Iterator<Item = MessageId> {
+        let is_local = self.setup().bounds.clients == ClientPlacement::Local;
+        sent.iter().copied().filter(move |message| is_local && self.messages.get(*message).dest.is_client())
     }
 
     /// Leaves out single timers, kills within steps, disk losses and leaves, which would lengthen the list of every cluster.

@@ -9,9 +9,11 @@ use super::FairRun;
 use crate::{
     harness::checker::format,
     model_check::{
-        Action, Address,
+        Action, Address, NodeIndex,
         hashing::{Digest, FastMap},
         ids::MessageId,
+        messages::Messages,
+        participant::Shown,
         violation::{Defect, Violation},
     },
 };
@@ -25,28 +27,38 @@ pub(crate) struct RecoveryLog {
     /// The position of the step that has last sent each message.
     senders: FastMap<MessageId, usize>,
     /// A hash of each node's `Debug` text.
-    states: Vec<Digest>,
+    states: FastMap<NodeIndex, Digest>,
 }
 
+/// It has no text yet, since most recoveries pass, and few steps of the others are listed.
 struct LoggedStep {
     /// Since the beginning of the recovery.
     time: Duration,
-    /// The step, and then its replies to clients.
-    lines: Vec<String>,
+    action: Action,
+    actor: Address,
+    /// The handlers that timers have run.
+    fired: Vec<String>,
+    /// The replies that have reached clients within it.
+    replies: Vec<MessageId>,
     /// The position of the step that has sent its message.
     cause: Option<usize>,
-    concerns_client: bool,
     has_changed_state: bool,
 }
 
 impl RecoveryLog {
+    /// Records the state of a node. Returns whether it differs from the last one.
+    fn update_state(&mut self, node: NodeIndex, shown: &Shown) -> bool {
+        let state = Digest::of(&shown.state);
+        self.states.insert(node, state) != Some(state)
+    }
+
     /// Returns the lines of the steps that matter most, in their order.
-    pub(crate) fn explain(&self, violation: &Violation) -> Vec<String> {
+    pub(crate) fn explain(&self, violation: &Violation, messages: &Messages) -> Vec<String> {
         let latest_first = (0..self.steps.len()).rev();
         let has_failed_in_step = matches!(violation, Violation::Defect(Defect::DuringRecovery(_)));
 
         let failing = latest_first.clone().next().filter(|_| has_failed_in_step);
-        let with_clients = latest_first.clone().filter(|step| self.steps[*step].concerns_client);
+        let with_clients = latest_first.clone().filter(|step| self.steps[*step].concerns_client());
         let changes = latest_first.filter(|step| self.steps[*step].has_changed_state);
 
         let mut relevant = BTreeSet::new();
@@ -59,7 +71,8 @@ impl RecoveryLog {
         listed.truncate(MAX_LISTED_STEPS);
         listed.sort_unstable();
 
-        let mut lines: Vec<String> = listed.iter().flat_map(|step| self.steps[*step].describe()).collect();
+        let mut lines: Vec<String> =
+            listed.iter().flat_map(|step| self.steps[*step].describe(messages)).collect();
         if relevant.len() > listed.len() {
             let omitted = format::count(relevant.len() - listed.len(), "more step");
             lines.insert(0, format!("(the recovery has {omitted} with an effect)"));
@@ -69,57 +82,65 @@ impl RecoveryLog {
 }
 
 impl LoggedStep {
-    fn describe(&self) -> impl Iterator<Item = String> {
+    fn concerns_client(&self) -> bool {
+        self.actor.is_client() || !self.replies.is_empty()
+    }
+
+    /// Returns a line for the step, and one for each of its replies.
+    fn describe(&self, messages: &Messages) -> impl Iterator<Item = String> {
+        let actor = messages.name(self.actor);
+        let text = match (self.action.label(messages), self.action) {
+            (Some(label), Action::TimeOut(_)) => format!("{label} times out"),
+            (Some(label), _) => label.to_string(),
+            (None, _) if self.fired.is_empty() => format!("time passes at {actor}"),
+            (None, _) => format!("{actor} handles {}", format::list(&self.fired, "and")),
+        };
+        let replies = self.replies.iter().map(|reply| messages.get(*reply).label().to_string());
+
         let seconds = self.time.as_secs_f64();
-        self.lines.iter().map(move |line| format!("{seconds:.3} s into the recovery, {line}"))
+        let lines = iter::once(text).chain(replies).map(|line| format::truncated(&line, MAX_CHARS_PER_STEP));
+        lines.map(move |line| format!("{seconds:.3} s into the recovery, {line}"))
     }
 }
 
 impl FairRun<'_> {
     /// Records the states with which a recovery begins.
     pub(super) fn log_states(&mut self) {
-        let Self { space, state, .. } = self;
-        let Some(log) = &mut space.recovery.log else { return };
+        let Self { space, state, log: Some(log), .. } = self else { return };
 
         for node in space.servers.node_indices() {
-            log.states.push(Digest::of(space.servers.show(state, node, &space.messages).state));
+            log.update_state(node, &space.servers.show(state, node, &space.messages));
         }
     }
 
     /// Records the step that was just made.
-    pub(super) fn log_step(&mut self, step: Action) {
-        let Self { space, state, progress, .. } = self;
-        let replies = space.describe_local_replies(space.network.last_sent());
-        let messages = &space.messages;
-        let (Some(log), Some(actor)) = (&mut space.recovery.log, step.actor(messages)) else { return };
+    pub(super) fn log_step(&mut self, action: Action) {
+        let Self { space, state, progress, log: Some(log), .. } = self else { return };
+        let Some(actor) = action.actor(&space.messages) else { return };
 
         let mut has_changed_state = false;
         let mut fired = Vec::new();
         if let Address::Node(node) = actor {
-            let shown = space.servers.show(state, node, messages);
-            let after = Digest::of(shown.state);
+            let shown = space.servers.show(state, node, &space.messages);
 
-            has_changed_state = log.states[node.index()] != after;
-            log.states[node.index()] = after;
+            has_changed_state = log.update_state(node, &shown);
             fired = shown.fired;
         }
 
-        let text = match (step.label(messages), step) {
-            (Some(label), Action::TimeOut(_)) => format!("{label} times out"),
-            (Some(label), _) => label.to_string(),
-            (None, _) if fired.is_empty() => format!("time passes at {}", messages.name(actor)),
-            (None, _) => format!("{} handles {}", messages.name(actor), format::list(&fired, "and")),
-        };
-        let lines = iter::once(&text).chain(&replies).map(|line| format::truncated(line, MAX_CHARS_PER_STEP));
+        let sent = space.network.last_sent();
+        let replies = space.local_replies(sent).collect();
+        let cause = action.message().and_then(|message| log.senders.get(&message).copied());
 
         let position = log.steps.len();
         log.steps.push(LoggedStep {
             time: progress.now,
-            lines: lines.collect(),
-            cause: step.message().and_then(|message| log.senders.get(&message).copied()),
-            concerns_client: actor.is_client() || !replies.is_empty(),
+            action,
+            actor,
+            fired,
+            replies,
+            cause,
             has_changed_state,
         });
-        log.senders.extend(space.network.last_sent().iter().map(|message| (*message, position)));
+        log.senders.extend(sent.iter().map(|message| (*message, position)));
     }
 }

@@ -11,13 +11,13 @@ mod warm_up;
 
 use std::time::Duration;
 
-pub(super) use self::{log::RecoveryLog, trace_end::ReportedBy};
+pub(crate) use self::log::RecoveryLog;
+pub(super) use self::trace_end::ReportedBy;
 use super::{Action, State, StateSpace, rules::seeded_outcome};
 use crate::{
     harness::properties::{SentMessage, TrafficWatch},
     model_check::{
         Address, NodeIndex,
-        bounds::ClientPlacement,
         doubt::SearchLimit,
         hashing::{Digest, PinnedHash},
         histories::OpenCall,
@@ -62,8 +62,8 @@ pub(super) struct FairRun<'s> {
     traffic_watch: Option<TrafficWatch>,
     /// Whether it ends as soon as no client waits, since nothing else is checked at its end.
     ends_when_served: bool,
-    /// Whether its steps go into the [`RecoveryLog`].
-    is_logged: bool,
+    /// Only a trace that may be printed has one.
+    log: Option<&'s mut RecoveryLog>,
     progress: Progress,
 }
 
@@ -115,7 +115,6 @@ impl<'s> FairRun<'s> {
             is_watched: false,
             seed: None,
         };
-        let is_logged = space.recovery.log.is_some();
 
         Self {
             space,
@@ -126,9 +125,13 @@ impl<'s> FairRun<'s> {
             has_stale_answers: false,
             traffic_watch: None,
             ends_when_served: false,
-            is_logged,
+            log: None,
             progress,
         }
+    }
+
+    pub(super) fn with_log(self, log: Option<&'s mut RecoveryLog>) -> Self {
+        Self { log, ..self }
     }
 
     fn now(&self) -> Duration {
@@ -432,16 +435,10 @@ impl<'s> FairRun<'s> {
 
     /// Checks what holds for every step of a trace, and that messages do not multiply.
     fn check_step(&mut self, step: Action) -> Result<(), Stop> {
-        if self.is_logged {
-            self.log_step(step);
-        }
+        self.log_step(step);
 
         let space = &mut *self.space;
-        if space.setup().bounds.clients == ClientPlacement::Local {
-            self.events.extend(
-                space.network.last_sent().iter().filter(|sent| space.messages.get(**sent).dest.is_client()),
-            );
-        }
+        self.events.extend(space.local_replies(space.network.last_sent()));
 
         match space.check_in_recovery(&self.state) {
             Err(Violation::History { .. }) => return Err(Stop::Violation(self.invalid_history())),

@@ -220,7 +220,7 @@ impl FairRun<'_> {
 
     fn perform_final_phase(&mut self) -> Result<(), Stop> {
         // The history shows these operations.
-        self.is_logged = false;
+        self.log = None;
 
         match self.space.recovery.final_phase().cloned().as_deref() {
             Some(FinalPhase::Fixed(op)) => {

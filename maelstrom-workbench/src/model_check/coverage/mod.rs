@@ -199,7 +199,7 @@ impl Coverage {
         if space.has_recoveries() {
             self.sampled.push("one schedule per recovery".to_owned());
 
-            if !space.recovery.has_earlier_reply && space.messages.iter().any(Message::is_call) {
+            if !space.recovery.has_earlier_reply() && space.messages.iter().any(Message::is_call) {
                 self.not_checked.push(
                     "other orders of any reply, since none came before a recovery (bounds `timers` and `after`)".to_owned(),
                 );

@@ -309,10 +309,10 @@ impl Bfs {
             self.lacks_evidence = Some(self.path(space, id, last).all);
         }
 
-        if space.verdicts.unanswered.lacks_trace() {
+        if space.verdicts.unanswered().lacks_trace() {
             let choices = self.path(space, id, last).all;
             let trace = trace_of(space, &choices);
-            space.verdicts.unanswered.set_trace(&trace);
+            space.verdicts.set_trace_of_unanswered(&trace);
         }
         Ok(())
     }

@@ -52,7 +52,7 @@ impl StateSpace {
     /// Whether any trace had a recovery, or could have had one.
     pub(crate) fn has_recoveries(&self) -> bool {
         self.recovery.has_end_checks()
-            || self.recovery.has_run_for_client
+            || self.recovery.has_run_for_client()
             || self.servers.has_observed(|node| node.has_started_slowly)
     }
 

@@ -10,6 +10,8 @@ use crate::{
     model_check::{
         Oracle, Setup,
         hashing::{Digest, FastMap, FastSet},
+        ids::MessageId,
+        messages::Messages,
     },
 };
 
@@ -20,9 +22,9 @@ pub(in crate::model_check) struct Recovery {
     checks_final_operations: bool,
     has_end_checks: bool,
     /// Whether some trace had a recovery only because a client was still waiting.
-    pub(super) has_run_for_client: bool,
+    has_run_for_client: bool,
     /// Whether any client has got a reply before the last step of its trace was over.
-    pub(crate) has_earlier_reply: bool,
+    has_earlier_reply: bool,
     /// The end of a recovery in which no client takes part, by places on its way.
     shortcuts: FastMap<Digest, Checkpoint>,
     /// The states after a recovery that have passed their checks.
@@ -67,6 +69,26 @@ impl Recovery {
     /// Whether each trace ends with final operations, and a check of its history with them.
     pub(super) fn checks_final_operations(&self) -> bool {
         self.checks_final_operations
+    }
+
+    pub(super) fn has_run_for_client(&self) -> bool {
+        self.has_run_for_client
+    }
+
+    pub(super) fn note_run_for_client(&mut self) {
+        self.has_run_for_client = true;
+    }
+
+    pub(crate) fn has_earlier_reply(&self) -> bool {
+        self.has_earlier_reply
+    }
+
+    /// Notes what a step of a trace has sent.
+    #[inline]
+    pub(super) fn note_earlier_step(&mut self, sent: &[MessageId], messages: &Messages) {
+        if !self.has_earlier_reply {
+            self.has_earlier_reply = sent.iter().any(|message| messages.get(*message).dest.is_client());
+        }
     }
 
     /// Returns where an earlier run has ended that came by this place.

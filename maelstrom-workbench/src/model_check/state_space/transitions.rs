@@ -49,12 +49,7 @@ impl StateSpace {
             }
         }
 
-        if !self.recovery.has_earlier_reply {
-            let mut sent = self.network.last_sent().iter();
-            self.recovery.has_earlier_reply =
-                sent.any(|message| self.messages.get(*message).dest.is_client());
-        }
-
+        self.recovery.note_earlier_step(self.network.last_sent(), &self.messages);
         self.are_clocks_advancing = false;
         applied
     }

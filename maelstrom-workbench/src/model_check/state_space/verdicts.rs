@@ -9,7 +9,8 @@ use crate::{
         Oracle, Recording, Setup,
         histories::{Evidence, Histories, Judgement},
         ids::{HistoryId, MessageId},
-        messages::Messages,
+        messages::{Message, Messages},
+        trace::Trace,
         violation::Defect,
     },
 };
@@ -20,7 +21,7 @@ pub(in crate::model_check) struct Verdicts {
     evidence: Evidence,
     missing_evidence: Option<Rc<str>>,
     warm_up_defect: Option<Defect>,
-    pub(crate) unanswered: UnansweredCalls,
+    unanswered: UnansweredCalls,
 }
 
 impl Verdicts {
@@ -41,6 +42,20 @@ impl Verdicts {
 
     pub(super) fn set_warm_up_defect(&mut self, defect: Option<Defect>) {
         self.warm_up_defect = defect;
+    }
+
+    pub(crate) fn unanswered(&self) -> &UnansweredCalls {
+        &self.unanswered
+    }
+
+    /// Notes a request that got no reply, or only this indefinite error.
+    pub(super) fn add_unanswered(&mut self, request: &Message, error: Option<&Message>) {
+        self.unanswered.add(request, error);
+    }
+
+    /// Gives a trace to the unanswered calls that were just noted.
+    pub(crate) fn set_trace_of_unanswered(&mut self, trace: &Trace) {
+        self.unanswered.set_trace(trace);
     }
 
     /// Notes what the scripts of these histories have done besides their calls.

@@ -130,7 +130,7 @@ impl FairRun<'_> {
             return Err(Stop::Interrupted);
         }
 
-        space.recovery.has_run_for_client = true;
+        space.recovery.note_run_for_client();
         self.recover()
     }
 
@@ -151,7 +151,7 @@ impl FairRun<'_> {
         let Self { space, state, events, waits, .. } = self;
 
         for call in space.waiting_calls(state) {
-            space.verdicts.unanswered.add(space.messages.get(call.request), None);
+            space.verdicts.add_unanswered(space.messages.get(call.request), None);
         }
 
         // After a fault, a node may well time out.
@@ -173,7 +173,7 @@ impl FairRun<'_> {
             if let Some(reply) = later.find(|event| event.is_reply_to(request))
                 && Completion::of_call(reply.body()).kind() == Kind::Info
             {
-                space.verdicts.unanswered.add(request, Some(reply));
+                space.verdicts.add_unanswered(request, Some(reply));
             }
         }
     }

@@ -19,6 +19,7 @@ mod excuses;
 mod explanation_times;
 mod explanations;
 mod faults;
+mod flattened_replies;
 mod handler_coverage;
 mod handles;
 mod kafka;

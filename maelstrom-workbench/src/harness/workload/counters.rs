@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use maelstrom_check::checker::{CheckResult, Options, check_counter};
 
-use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields, generator::add_or_read};
+use super::{
+    Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields, fields_without_maps,
+    generator::add_or_read,
+};
 use crate::{
     Value,
     base::{history::History, random::Stream},
@@ -51,7 +54,7 @@ impl Workload for PnCounter {
         if op.f != "read" {
             return fields(reply, "add_ok", []).map(|[]| op.value.clone());
         }
-        let [value] = fields(reply, "read_ok", ["value"])?;
+        let [value] = fields_without_maps(reply, "read_ok", ["value"])?;
         match value {
             Value::Float(_) => {
                 Err("its `value` has a decimal point or an exponent, expected an integer".to_owned())

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields_without_maps};
 use crate::{
     Value,
     base::{history::History, random::Stream},
@@ -42,7 +42,7 @@ impl Workload for Echo {
     }
 
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {
-        fields(reply, "echo_ok", ["echo"]).map(|_| reply.clone())
+        fields_without_maps(reply, "echo_ok", ["echo"]).map(|_| reply.clone())
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {

@@ -3,7 +3,7 @@
 use maelstrom_check::checker::{CheckResult, Options, check_set_full};
 
 use super::{
-    Domain, Generator, Op, RequestBody, Workload, fields,
+    Domain, Generator, Op, RequestBody, Workload, fields, fields_without_maps,
     generator::{add_or_read, count_up},
 };
 use crate::{Value, base::history::History};
@@ -62,7 +62,7 @@ impl Workload for GSet {
 
 /// Returns the list `name` of a `read_ok`. Like Maelstrom, accepts null for an empty list.
 pub(super) fn list(reply: &Value, name: &str) -> Result<Value, String> {
-    let [list] = fields(reply, "read_ok", [name])?;
+    let [list] = fields_without_maps(reply, "read_ok", [name])?;
     if list.as_list().is_some() || list.is_null() {
         Ok(list.clone())
     } else {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields, fields_without_maps};
 use crate::{
     Difference, Quirk, Value,
     base::{history::History, random::Stream},
@@ -74,7 +74,7 @@ impl Workload for LinKv {
     fn response(&self, op: &Op, reply: &Value) -> Result<Value, String> {
         match &*op.f {
             "read" => {
-                let [value] = fields(reply, "read_ok", ["value"])?;
+                let [value] = fields_without_maps(reply, "read_ok", ["value"])?;
                 Ok(Value::List(vec![pair(&op.value).0.clone(), value.clone()]))
             }
             "write" => fields(reply, "write_ok", []).map(|[]| op.value.clone()),

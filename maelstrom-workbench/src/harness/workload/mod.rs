@@ -65,6 +65,7 @@ mod kafka;
 mod lin_kv;
 mod recorded_session;
 mod registry;
+mod reply_fields;
 mod sending;
 mod session;
 mod txn;
@@ -75,6 +76,7 @@ use std::{borrow::Cow, fmt, time::Duration};
 
 use maelstrom_check::checker::{CheckResult, Options};
 
+use self::reply_fields::fields_without_maps;
 pub(crate) use self::{
     recorded_session::new_session,
     sending::{Sending, plain_request},
@@ -96,6 +98,7 @@ pub use self::{
     g_set::GSet,
     generator::{FinalGenerator, Generator, GeneratorContext},
     registry::{WORKLOADS, WorkloadEntry, find},
+    reply_fields::fields,
     session::{Next, RequestBody, Session},
     txn::TxnOptions,
     unique_ids::UniqueIds,
@@ -250,39 +253,6 @@ impl fmt::Debug for dyn Workload + Send + Sync + '_ {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
-}
-
-/// Returns the named fields of a reply's body.
-///
-/// # Errors
-/// If the body does not have this type and exactly these fields (besides `in_reply_to` and an optional integer `msg_id`).
-/// Maelstrom's schemas require the same.
-pub fn fields<'r, const N: usize>(
-    reply: &'r Value,
-    kind: &str,
-    names: [&str; N],
-) -> Result<[&'r Value; N], String> {
-    let Value::Object(body) = reply else { return Err("the body is not an object".to_owned()) };
-    if body.get("type").and_then(Value::as_str) != Some(kind) {
-        let found = body.get("type").unwrap_or(&Value::Null);
-        return Err(format!("its type is {found}, expected \"{kind}\""));
-    }
-    let is_known = |name: &str| ["type", "in_reply_to", "msg_id"].contains(&name) || names.contains(&name);
-    let unknown = body.keys().find(|name| !is_known(name));
-    let mut found = [reply; N];
-    for (field, name) in found.iter_mut().zip(names) {
-        *field = body.get(name).ok_or_else(|| match unknown {
-            Some(unknown) => format!("it has the field `{unknown}` instead of `{name}`"),
-            None => format!("the field `{name}` is missing"),
-        })?;
-    }
-    if let Some(unknown) = unknown {
-        return Err(format!("it has the field `{unknown}`, which a {kind} does not have: leave it out"));
-    }
-    if let Some(msg_id) = body.get("msg_id").filter(|msg_id| msg_id.as_integer().is_none()) {
-        return Err(format!("its `msg_id` is {msg_id}: make it an integer, or leave it out"));
-    }
-    Ok(found)
 }
 
 // Names of release bb78a97. A trait has no alias that could be deprecated.

@@ -2,7 +2,7 @@
 
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields_without_maps};
 use crate::{
     Value,
     base::{history::History, random::Stream},
@@ -125,7 +125,7 @@ fn operation_of(request: &Value) -> Option<Op> {
 
 /// Returns the operations of a reply, each of which must be a read or a write.
 fn response(reply: &Value, write: &str, is_valid_read: impl Fn(&Value) -> bool) -> Result<Value, String> {
-    let [txn] = fields(reply, "txn_ok", ["txn"])?;
+    let [txn] = fields_without_maps(reply, "txn_ok", ["txn"])?;
     let is_valid = |operation: &&Value| match operation.as_list() {
         Some([f, _, value]) if *f == "r".into() => is_valid_read(value),
         Some([f, _, _]) => *f == write.into(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{
-    super::{Next, Op, RequestBody, Session, fields},
+    super::{Next, Op, RequestBody, Session, fields, fields_without_maps},
     offsets::{self, Offsets},
 };
 use crate::{Difference, Quirk, Value, base::history::Kind};
@@ -91,7 +91,7 @@ impl Session for Client {
     fn reply(&mut self, op: &Op, reply: &Value) -> Result<Next, String> {
         match (&*op.f, &self.progress) {
             ("send", _) => {
-                let [offset] = fields(reply, "send_ok", ["offset"])?;
+                let [offset] = fields_without_maps(reply, "send_ok", ["offset"])?;
                 offset.as_integer().ok_or("its `offset` is not an integer")?;
                 let [key, message] = key_and_message(op);
                 let pair = Value::List(vec![offset.clone(), message]);

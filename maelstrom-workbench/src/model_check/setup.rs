@@ -4,7 +4,7 @@ use std::{any::Any, collections::BTreeSet, error::Error, fmt, rc::Rc, sync::Arc}
 
 use super::{
     bounds::{Bounds, ClientPlacement},
-    domain::Domains,
+    domain::{Domains, LoadDomains},
     histories::Specification,
     ids::NodeIndex,
     scripts::Scripts,
@@ -37,6 +37,7 @@ pub(crate) struct TestSpec {
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
     pub(crate) config: RunConfig,
     pub(crate) checks: Options,
+    pub(crate) load_domains: Arc<LoadDomains>,
 }
 
 pub(crate) struct Setup {
@@ -81,6 +82,10 @@ pub(crate) enum UnfitBounds {
 }
 
 impl TestSpec {
+    pub(crate) fn new(workload: Arc<dyn Workload + Send + Sync>, config: RunConfig, checks: Options) -> Self {
+        Self { workload, config, checks, load_domains: Arc::default() }
+    }
+
     /// Checks that the cluster has the role that the bounds name.
     pub(crate) fn check_role(&self, bounds: Bounds) -> Result<(), UnfitBounds> {
         let known: BTreeSet<String> = self.config.nodes.iter().map(|node| role_of(node)).collect();
@@ -105,7 +110,7 @@ impl TestSpec {
             return Err(UnfitBounds::NoOperations { workload: self.workload.name() });
         }
 
-        let domain = Domains::default().first(&*self.workload, oracle);
+        let domain = Domains::default().first(self, oracle);
         let samples = if domain.as_ref().is_some_and(|domain| domain.is_whole) {
             Vec::new()
         } else if self.workload.session().is_some() {

@@ -52,7 +52,12 @@ impl Program {
         try_each(&programs, stderr, &config, Mode::Timed(Timed::default()))?;
 
         let config = RunConfig { layout: programs.layout(), ..config };
-        Ok(Self { programs, stderr, test: TestSpec { workload, config, checks }, cut_off: CutOff::default() })
+        Ok(Self {
+            programs,
+            stderr,
+            test: TestSpec::new(workload, config, checks),
+            cut_off: CutOff::default(),
+        })
     }
 
     /// Checks that the programs take steps without a common clock, as in a search, a replay or the step debugger.

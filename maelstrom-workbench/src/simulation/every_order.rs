@@ -171,12 +171,13 @@ impl TestDefinition {
     #[track_caller]
     fn every_order(&self, bounds: Bounds) -> Exploration {
         self.check_nodes_are_supported();
-        if let Err(mistake) = self.test_spec().check_role(bounds) {
+
+        let spec = self.test_spec();
+        if let Err(mistake) = spec.check_role(bounds) {
             panic!("{mistake}");
         }
 
-        let origins =
-            if self.has_no_load() { None } else { self.test_spec().origins(self.oracle(), bounds).ok() };
+        let origins = if self.has_no_load() { None } else { spec.origins(self.oracle(), bounds).ok() };
         let origins = self.distinct_origins(origins.unwrap_or_default());
         assert!(
             !origins.is_empty() || !self.scripts.is_empty() && !self.has_administration(),
@@ -185,7 +186,11 @@ impl TestDefinition {
         self.check_setup();
 
         let mut result = self.with_fair_liveness(&|test| {
-            let create_setup = &|bounds, origins: &[Origin]| test.setup(bounds, origins);
+            let create_setup = &|bounds, origins: &[Origin]| {
+                let mut setup = test.setup(bounds, origins);
+                setup.test.load_domains = Arc::clone(&spec.load_domains);
+                setup
+            };
             model_check::check(Plan { create_setup, origins: &origins, bounds })
         });
         result.ignored_options = self.ignored_options(Mode::EveryOrder).collect();
@@ -323,7 +328,7 @@ impl TestDefinition {
         };
         let config = RunConfig { layout: self.layout(), ..self.config.clone() };
 
-        TestSpec { workload, config, checks: self.checks() }
+        TestSpec::new(workload, config, self.checks())
     }
 
     /// Returns the clients that perform a sample of the load, if that is the origin, followed by the scenarios.

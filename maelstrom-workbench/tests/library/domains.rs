@@ -1,5 +1,7 @@
 //! The operations that the model checker enumerates for a load, as its result prints them.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use expect_test::expect;
 use maelstrom::testing::{Value, json};
 use maelstrom_workbench::{Bounds, Simulation, random::Stream};
@@ -109,4 +111,19 @@ fn no_two_positions_share_an_id_in_a_list() {
 
     // Each of the two positions has a list of two ids, and the same with a third.
     assert_eq!(ids.len(), 6, "{row}");
+}
+
+#[test]
+fn a_model_check_surveys_its_load_once() {
+    static RUNS: AtomicUsize = AtomicUsize::new(0);
+    let key: Parameter = |random| {
+        RUNS.fetch_add(1, Ordering::Relaxed);
+        json!(random.below(1_000))
+    };
+
+    // A survey tries each key.
+    domain(key, |_| json!(1));
+
+    let runs = RUNS.load(Ordering::Relaxed);
+    assert!((1_000..2_000).contains(&runs), "{runs}");
 }

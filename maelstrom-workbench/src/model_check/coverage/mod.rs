@@ -129,7 +129,7 @@ impl Coverage {
         let operations = count(setup.bounds.operations, "operation");
 
         if result.scripts.is_enumerated {
-            let domain = Domains::default().first(setup.workload(), setup.oracle);
+            let domain = Domains::default().first(&setup.test, setup.oracle);
             let part = if domain.is_some_and(|domain| domain.is_whole) { "" } else { " from a small domain" };
             let concurrency = setup.bounds.concurrency.min(setup.bounds.operations);
             let clients = count(setup.clients_per_node().min(setup.bounds.operations), "client");

@@ -44,9 +44,13 @@ impl Load {
         self.run(Vec::new(), seed)
     }
 
+    pub(super) fn repeat(&mut self, call: &Call) -> Call {
+        self.run(call.results(), call.seed)
+    }
+
     /// Repeats a call with another result of one draw.
     pub(super) fn vary(&mut self, call: &Call, draw: usize, result: u64) -> Call {
-        let mut given: Vec<u64> = call.draws.iter().map(|drawn| drawn.result).collect();
+        let mut given = call.results();
         if let Some(changed) = given.get_mut(draw) {
             *changed = result;
         }
@@ -81,6 +85,10 @@ impl Load {
 impl Call {
     pub(super) fn is_shaped_like(&self, other: &Self) -> bool {
         self.op.f == other.op.f && self.shape == other.shape
+    }
+
+    fn results(&self) -> Vec<u64> {
+        self.draws.iter().map(|drawn| drawn.result).collect()
     }
 }
 

@@ -7,11 +7,15 @@ mod load;
 mod selection;
 mod survey;
 
-use std::rc::Rc;
+use std::{
+    fmt,
+    rc::Rc,
+    sync::{Mutex, PoisonError},
+};
 
-use self::load::Load;
+use self::{load::Load, survey::Survey};
 use super::{
-    Oracle,
+    Oracle, TestSpec,
     hashing::{Digest, FastMap},
 };
 use crate::harness::workload::{Domain, Op, Workload};
@@ -19,6 +23,16 @@ use crate::harness::workload::{Domain, Op, Workload};
 /// The domains that have been needed, by what they depend on.
 #[derive(Default)]
 pub(super) struct Domains(FastMap<Digest, Rc<Domain>>);
+
+/// The domains of a load. They take thousands of its runs, so all passes and threads of a model check share them.
+#[derive(Default)]
+pub(crate) struct LoadDomains(Mutex<Surveyed>);
+
+#[derive(Default)]
+struct Surveyed {
+    last_survey: Option<Survey>,
+    by_position: FastMap<usize, Domain>,
+}
 
 /// The operations that clients have invoked so far.
 #[derive(Clone, Copy)]
@@ -30,10 +44,10 @@ pub(super) enum Earlier<'o> {
 
 impl Domains {
     /// Returns the domain of the first operation, or `None` if operations can only be sampled.
-    pub(super) fn first(&mut self, workload: &dyn Workload, oracle: Oracle) -> Option<Rc<Domain>> {
+    pub(super) fn first(&mut self, test: &TestSpec, oracle: Oracle) -> Option<Rc<Domain>> {
         let earlier =
             if let Oracle::Calls { .. } = oracle { Earlier::Calls(0) } else { Earlier::Operations(&[]) };
-        Some(self.after(workload, earlier).1).filter(|domain| !domain.operations.is_empty())
+        Some(self.after(test, earlier).1).filter(|domain| !domain.operations.is_empty())
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Domain> {
@@ -41,7 +55,7 @@ impl Domains {
     }
 
     /// Returns a domain, and a hash that stands for it.
-    pub(super) fn after(&mut self, workload: &dyn Workload, earlier: Earlier<'_>) -> (Digest, Rc<Domain>) {
+    pub(super) fn after(&mut self, test: &TestSpec, earlier: Earlier<'_>) -> (Digest, Rc<Domain>) {
         let key = match earlier {
             Earlier::Calls(count) => Digest::of(count),
             Earlier::Operations(ops) => {
@@ -51,23 +65,38 @@ impl Domains {
 
         let domain = self.0.entry(key).or_insert_with(|| {
             Rc::new(match earlier {
-                Earlier::Calls(count) => of_load(workload, count),
-                Earlier::Operations(ops) => of_workload(workload, ops),
+                Earlier::Calls(count) => test.load_domains.at(&*test.workload, count),
+                Earlier::Operations(ops) => of_workload(&*test.workload, ops),
             })
         });
         (key, Rc::clone(domain))
     }
 }
 
+impl LoadDomains {
+    /// Only unique ids differ with the `position` of a call in its trace.
+    fn at(&self, workload: &dyn Workload, position: usize) -> Domain {
+        let mut surveyed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Surveyed { last_survey, by_position } = &mut *surveyed;
+
+        let domain = by_position.entry(position).or_insert_with(|| {
+            let mut load = Load::new(workload, position);
+            last_survey.take_if(|survey| !survey.holds_for(&mut load));
+
+            let survey = last_survey.get_or_insert_with(|| survey::survey(&mut load));
+            selection::select(&mut load, survey)
+        });
+        domain.clone()
+    }
+}
+
+impl fmt::Debug for LoadDomains {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("LoadDomains").finish_non_exhaustive()
+    }
+}
+
 fn of_workload(workload: &dyn Workload, earlier: &[&Op]) -> Domain {
     let owned: Vec<Op> = earlier.iter().copied().cloned().collect();
     workload.domain(&owned).unwrap_or_else(|| Domain::part([]))
-}
-
-/// Only unique ids differ with the `position` of a call in its trace.
-fn of_load(workload: &dyn Workload, position: usize) -> Domain {
-    let mut load = Load::new(workload, position);
-    let survey = survey::survey(&mut load);
-
-    selection::select(&mut load, &survey)
 }

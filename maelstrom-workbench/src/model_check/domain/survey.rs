@@ -75,6 +75,12 @@ impl CallsOfType {
 }
 
 impl Survey {
+    /// Whether the load makes the same calls at another position. It does not if it takes ids from `rng()` or from a counter.
+    pub(super) fn holds_for(&self, load: &mut Load) -> bool {
+        let mut examples = self.types.values().flat_map(|calls| calls.examples.iter().take(MAX_SHAPES));
+        !self.has_untaped_draws && examples.all(|call| load.repeat(call).op == call.op)
+    }
+
     /// Goes breadth first, so that the runs are not used up on the fields of one type.
     fn try_pending(&mut self, load: &mut Load) {
         while let Some(Pending { call, draw, is_new_branch }) = self.pending.pop_front() {

@@ -4,7 +4,10 @@
 //! seat is sold" fails without any bug, and so does an invariant that requests uphold, as they renew a lease. With too much
 //! load, "all jobs are done" fails for a correct worker.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use super::config::{RunConfig, RunLimits};
 use crate::harness::{
@@ -21,37 +24,46 @@ pub(crate) struct ControlRuns<'r> {
     pub(crate) run: &'r RunRecord,
     pub(crate) config: &'r RunConfig,
     /// Returns `None` if no run can be made.
-    pub(crate) rerun: &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>,
+    rerun: &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>,
+    /// When the runs without a load have failed, by their problem and their end.
+    idle_failures: BTreeMap<(ProblemKind, Duration), Option<Duration>>,
 }
 
-impl ControlRuns<'_> {
+impl<'r> ControlRuns<'r> {
+    pub(crate) fn new(
+        run: &'r RunRecord,
+        config: &'r RunConfig,
+        rerun: &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>,
+    ) -> Self {
+        Self { run, config, rerun, idle_failures: BTreeMap::new() }
+    }
+
     /// Whether correct nodes may have this problem if they get fewer operations than in the run.
     pub(crate) fn needs_load(&mut self, problem: &Problem) -> bool {
         let kind = &problem.kind;
         if !kind.is_lack_of_progress() && !matches!(kind, ProblemKind::Property(_)) {
             return false;
         }
-        let Some(idle_failure) = self.run_idle(kind) else { return false };
+        let Some(idle_failure) = self.run_idle(kind, &self.run.schedule) else { return false };
 
         // A timer may break an invariant with or without a load. Then the load has not put the failure off.
         kind.is_lack_of_progress()
             || idle_failure + MARGIN < problem.time
-            || self.run_load_only(kind).is_none()
+            || self.run_load_only(kind, &self.run.schedule).is_none()
     }
 
-    /// Whether a run of a search may have this problem only because it lacks the load of the test, which is `own_load`.
-    pub(crate) fn lacks_load(&mut self, kind: &ProblemKind, own_load: &Schedule) -> bool {
+    /// Whether a `varied` schedule may have this problem only because it lacks the load of the test, which is `own_load`.
+    pub(crate) fn lacks_load(&mut self, kind: &ProblemKind, varied: &Schedule, own_load: &Schedule) -> bool {
         let own_load = Schedule { end: Some(self.config.time_limit), ..without_faults(own_load) };
-        if own_load.steps.is_empty() || self.run_idle(kind).is_none() {
+        if own_load.steps.is_empty() || self.run_idle(kind, varied).is_none() {
             return false;
         }
         // More load can't undo a violation, and a scenario decides when its run ends.
         if !kind.is_lack_of_progress() || self.config.scenario {
-            return self.run_load_only(kind).is_some();
+            return self.run_load_only(kind, varied).is_some();
         }
 
         // Nodes that are stuck fail although the whole load follows. Nodes that lose their progress fail although it came first.
-        let varied = &self.run.schedule;
         self.run_in_turn(kind, varied, &own_load).is_none()
             && self.run_in_turn(kind, &own_load, varied).is_none()
     }
@@ -68,23 +80,25 @@ impl ControlRuns<'_> {
 
     /// Whether a schedule with fewer operations has the problem too, and not just because it lacks them.
     pub(crate) fn still_fails(&mut self, kind: &ProblemKind, fewer: &Schedule, own_load: &Schedule) -> bool {
-        if self.time_of_failure(kind, fewer.clone()).is_none() {
-            return false;
+        self.time_of_failure(kind, fewer.clone()).is_some() && !self.lacks_load(kind, fewer, own_load)
+    }
+
+    fn run_idle(&mut self, kind: &ProblemKind, failing: &Schedule) -> Option<Duration> {
+        // Progress that needs no load needs no main phase either.
+        let end = if kind.is_lack_of_progress() { Duration::ZERO } else { failing.length() + MARGIN };
+
+        let key = (kind.clone(), end);
+        if let Some(known) = self.idle_failures.get(&key) {
+            return *known;
         }
 
-        let run = &RunRecord::new(fewer.clone());
-        !ControlRuns { run, config: self.config, rerun: self.rerun }.lacks_load(kind, own_load)
+        let failure = self.time_of_failure(kind, Schedule { end: Some(end), ..Schedule::default() });
+        self.idle_failures.insert(key, failure);
+        failure
     }
 
-    fn run_idle(&mut self, kind: &ProblemKind) -> Option<Duration> {
-        // Progress that needs no load needs no main phase either.
-        let end =
-            if kind.is_lack_of_progress() { Duration::ZERO } else { self.run.schedule.length() + MARGIN };
-        self.time_of_failure(kind, Schedule { end: Some(end), ..Schedule::default() })
-    }
-
-    fn run_load_only(&mut self, kind: &ProblemKind) -> Option<Duration> {
-        self.time_of_failure(kind, without_faults(&self.run.schedule))
+    fn run_load_only(&mut self, kind: &ProblemKind, failing: &Schedule) -> Option<Duration> {
+        self.time_of_failure(kind, without_faults(failing))
     }
 
     /// Runs two schedules, with a recovery between them.
@@ -127,4 +141,27 @@ fn without_faults(schedule: &Schedule) -> Schedule {
         _ => !step.is_fault(),
     });
     Schedule { steps: load.cloned().collect(), end: Some(schedule.length() + MARGIN), ..Schedule::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_idle_run_is_made_once_for_each_problem() {
+        let run = RunRecord::new(Schedule::default());
+        let config = RunConfig::new(["n0"]);
+
+        let mut reruns = 0;
+        let rerun = &mut |_| {
+            reruns += 1;
+            Some(run.clone())
+        };
+
+        let mut controls = ControlRuns::new(&run, &config, rerun);
+        for name in ["sold", "done", "sold"] {
+            controls.run_idle(&ProblemKind::Liveness(name.into()), &run.schedule);
+        }
+        assert_eq!(reruns, 2);
+    }
 }

@@ -41,7 +41,7 @@ impl Scope {
             |kind: &ProblemKind| matches!(kind, ProblemKind::Property(_) | ProblemKind::Liveness(_));
         let lacks_progress = kinds.clone().any(ProblemKind::is_lack_of_progress);
 
-        let mut controls = ControlRuns { run: original, config, rerun: &mut rerun };
+        let mut controls = ControlRuns::new(original, config, &mut rerun);
         let keeps_load = match &original.problems[..] {
             [] => original.check_results.iter().any(|(_, result)| needs_all_operations(result)),
             problems => problems.iter().any(|problem| controls.needs_load(problem)),

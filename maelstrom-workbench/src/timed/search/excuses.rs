@@ -50,7 +50,7 @@ impl Excuse {
 
         let mut error = None;
         let rerun = &mut |config| Some(make_run(config).map_err(|it| error = Some(it)).ok()?.0);
-        let mut controls = ControlRuns { run, config: given, rerun };
+        let mut controls = ControlRuns::new(run, given, rerun);
 
         let blames =
             run.problems.iter().map(|Problem { kind, .. }| blame(kind, &mut controls, varied, own_load));
@@ -98,8 +98,9 @@ fn blame(
         return Blame::Nodes(None);
     }
 
+    let schedule = &controls.run.schedule;
     let is_limit = matches!(kind, ProblemKind::Limit(_));
-    if controls.lacks_load(kind, own_load) {
+    if controls.lacks_load(kind, schedule, own_load) {
         let is_explained = is_limit || kind.is_lack_of_progress();
         return if is_explained {
             Blame::Load(Variation::TooLittle)
@@ -108,7 +109,6 @@ fn blame(
         };
     }
 
-    let schedule = &controls.run.schedule;
     let limit = controls.config.tolerance().load;
     let load = varied.tolerance().load;
 

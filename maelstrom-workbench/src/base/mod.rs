@@ -14,6 +14,7 @@
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`options`] | the table of a test's options |
 //! | [`parallel`] | the pool of worker threads |
+//! | [`pieces`] | one pass of delta debugging |
 //! | [`clock`] | the clock of time limits, which leaves out suspensions |
 //! | [`deadline`] | the one rule for the time of a search or a diagnosis |
 //! | [`speed`] | what a build without optimisation changes |
@@ -34,6 +35,7 @@ pub mod journal;
 pub(crate) mod layout;
 pub mod options;
 pub mod parallel;
+pub(crate) mod pieces;
 pub(crate) mod progress;
 pub mod random;
 pub(crate) mod signals;

@@ -17,7 +17,7 @@ mod scope;
 mod single_messages;
 pub(crate) mod smaller_schedules;
 
-use std::{fmt, time::Duration};
+use std::{fmt, ops::ControlFlow, time::Duration};
 
 pub use self::description::describe;
 use self::smaller_schedules::{with_faults, with_operations};
@@ -27,6 +27,7 @@ pub(crate) use self::{
 };
 use super::progress::Progress;
 use crate::{
+    base::pieces,
     harness::{
         network::Distribution,
         record::RunRecord,
@@ -202,20 +203,17 @@ impl Search<'_> {
     /// those of the run itself, and the effort would not be enough to get to a late anomaly.
     fn cut_off(&mut self, original: &RunRecord) -> bool {
         let whole = &original.schedule;
-        let anomaly = match original.problems.first() {
-            Some(problem) => Some(problem.time.saturating_sub(original.history_start)),
-            None => smaller_schedules::end_of_named_operations(original),
-        };
+        let anomaly =
+            time_of_first_problem(original).or_else(|| smaller_schedules::end_of_named_operations(original));
         let end = anomaly.unwrap_or(Duration::MAX).min(whole.length());
 
         // It may take a later read to tell the order of the operations that the checker names.
         let with_later_reads = end + end / 4 + Duration::from_millis(100);
-        let ends = PARTS_OF_BEGINNING.map(|parts| end / parts).into_iter().chain([with_later_reads]);
-        let mut beginnings = ends.map(|end| smaller_schedules::ending_at(whole, end));
+        let mut ends = PARTS_OF_BEGINNING.map(|parts| end / parts).into_iter().chain([with_later_reads]);
 
-        let is_cut = beginnings.any(|beginning| {
+        let is_cut = ends.any(|end| {
             self.steps = 0;
-            beginning != *whole && self.try_schedule(beginning)
+            self.try_ending_at(whole, end)
         });
         self.steps = 0;
         is_cut
@@ -226,14 +224,15 @@ impl Search<'_> {
     fn try_beginning(&mut self, original: &RunRecord, named: &[Step]) -> bool {
         let whole = &original.schedule;
         let timeout = self.config.timeout_of(self.workload);
-        let end = match original.problems.first() {
-            Some(problem) => Some(problem.time.saturating_sub(original.history_start)),
-            None => named.last().map(|last| last.time + timeout),
-        };
-        let beginning = end.map(|end| smaller_schedules::ending_at(whole, end));
+        let end = time_of_first_problem(original).or_else(|| Some(named.last()?.time + timeout));
 
-        beginning.filter(|beginning| beginning != whole).is_some_and(|beginning| self.try_schedule(beginning))
-            || self.try_schedule(whole.clone())
+        end.is_some_and(|end| self.try_ending_at(whole, end)) || self.try_schedule(whole.clone())
+    }
+
+    /// Tries a beginning of a schedule, unless that is all of it.
+    fn try_ending_at(&mut self, whole: &Schedule, end: Duration) -> bool {
+        let beginning = smaller_schedules::ending_at(whole, end);
+        beginning != *whole && self.try_schedule(beginning)
     }
 
     /// Replaces the faults that hit messages at random by faults of the messages that they have hit. Returns whether
@@ -339,17 +338,16 @@ impl Search<'_> {
     fn reduce<T: Clone>(&mut self, mut parts: Vec<T>, with: impl Fn(&[T]) -> Schedule) {
         let mut size = parts.len();
         while size > 0 && !self.is_exhausted() {
-            let (mut at, before) = (0, parts.len());
-            while at < parts.len() && !self.is_exhausted() {
-                let mut fewer = parts.clone();
-                fewer.drain(at..parts.len().min(at + size));
-                let schedule = with(&fewer);
-                if !schedule.nodes.is_empty() && self.try_schedule(schedule) {
-                    parts = fewer;
-                } else {
-                    at += size;
+            let before = parts.len();
+            pieces::remove_needless(&mut parts, size, |fewer| {
+                if self.is_exhausted() {
+                    return ControlFlow::Break(());
                 }
-            }
+
+                let schedule = with(fewer);
+                ControlFlow::Continue(!schedule.nodes.is_empty() && self.try_schedule(schedule))
+            });
+
             if size > 1 {
                 size /= 2;
             } else if parts.len() == before {
@@ -411,4 +409,9 @@ impl Search<'_> {
             }
         }
     }
+}
+
+/// By the clock of the run's schedule.
+fn time_of_first_problem(run: &RunRecord) -> Option<Duration> {
+    Some(run.problems.first()?.time.saturating_sub(run.history_start))
 }

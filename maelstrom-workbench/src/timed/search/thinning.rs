@@ -3,7 +3,12 @@
 //! A search does this for many runs, so it removes only operations, and only until the rest is within the limit. The diagnosis
 //! goes on from there.
 
-use crate::harness::{schedule::Schedule, tolerance::LoadLimit};
+use std::ops::ControlFlow;
+
+use crate::{
+    base::pieces,
+    harness::{schedule::Schedule, tolerance::LoadLimit},
+};
 
 /// The operations are removed in about this many pieces. A failure that needs all of them is no race of a few.
 const PIECES: usize = 12;
@@ -24,7 +29,7 @@ pub(super) fn thin_out(
         }
 
         let before = smallest.steps.len();
-        smallest = without_needless_pieces(smallest, fails);
+        smallest = without_needless_pieces(&smallest, fails);
         if smallest.steps.len() == before {
             return None;
         }
@@ -32,18 +37,22 @@ pub(super) fn thin_out(
     Some(limit.applied_to(&smallest)).filter(|within| fails(within))
 }
 
-/// Goes from the end, so that the positions of the other pieces stay valid.
-fn without_needless_pieces(mut schedule: Schedule, fails: &mut dyn FnMut(&Schedule) -> bool) -> Schedule {
-    let operations: Vec<usize> =
-        (0..schedule.steps.len()).filter(|step| !schedule.steps[*step].is_fault()).collect();
+/// Tries the latest operations first.
+fn without_needless_pieces(schedule: &Schedule, fails: &mut dyn FnMut(&Schedule) -> bool) -> Schedule {
+    let (faults, mut operations): (Vec<usize>, Vec<usize>) =
+        (0..schedule.steps.len()).rev().partition(|step| schedule.steps[*step].is_fault());
 
-    for piece in operations.rchunks(operations.len().div_ceil(PIECES).max(1)) {
-        let kept = schedule.steps.iter().enumerate().filter(|(step, _)| piece.binary_search(step).is_err());
-        let fewer = Schedule { steps: kept.map(|(_, step)| step.clone()).collect(), ..schedule.clone() };
+    let with = |operations: &[usize]| {
+        let mut kept = [&faults, operations].concat();
+        kept.sort_unstable();
 
-        if fails(&fewer) {
-            schedule = fewer;
+        Schedule {
+            steps: kept.iter().map(|step| schedule.steps[*step].clone()).collect(),
+            ..schedule.clone()
         }
-    }
-    schedule
+    };
+
+    let size = operations.len().div_ceil(PIECES);
+    pieces::remove_needless(&mut operations, size, |fewer| ControlFlow::Continue(fails(&with(fewer))));
+    with(&operations)
 }

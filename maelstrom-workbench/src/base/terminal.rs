@@ -2,6 +2,7 @@
 
 use std::{
     borrow::Cow,
+    fmt,
     io::{self, Write},
     thread,
 };
@@ -10,6 +11,13 @@ use std::{
 pub(crate) fn write_to_terminal(text: &str) {
     // There may be no terminal.
     let _ = writeln!(io::stderr(), "{}", harmless(text));
+}
+
+/// Writes a warning that also shows in a passing test. Its `origin` is a phrase such as "with seed 3".
+pub(crate) fn warn_visibly(origin: &str, warning: &dyn fmt::Display) {
+    let test = current_test().map(|name| format!(" of `{name}`")).unwrap_or_default();
+
+    write_to_terminal(&format!("warning, {origin}{test}: {warning}"));
 }
 
 /// Returns a text that nodes may have written, without colours, and without anything else that would control a terminal. Line

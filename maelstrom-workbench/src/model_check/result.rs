@@ -8,7 +8,7 @@ use std::{
 
 use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
-    base::terminal::{current_test, harmless, write_to_terminal},
+    base::terminal::{harmless, warn_visibly},
     harness::{
         checker::{Verdict, format::count},
         record::{RunRecord, Warning},
@@ -254,12 +254,9 @@ impl Exploration {
         panic!("{text}\n  {stored}");
     }
 
-    /// Writes past the test harness, which hides the output of a test that passes.
     fn show_warnings(&self) {
-        let test = current_test().map(|name| format!(" of `{name}`")).unwrap_or_default();
-
         for warning in &self.warnings {
-            write_to_terminal(&format!("warning, in the model check{test}: {warning}"));
+            warn_visibly("in the model check", warning);
         }
     }
 

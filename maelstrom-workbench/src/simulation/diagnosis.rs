@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maelstrom::Node;
 
-use super::{Simulation, TestDefinition, report::warn_visibly};
+use super::{Simulation, TestDefinition, report::warn_of_seed};
 use crate::{
     diagnosis::{
         Journal, Progress,
@@ -96,5 +96,5 @@ fn if_it_repeats<T>(
     search: impl FnOnce() -> Result<Option<T>, Divergence>,
 ) -> Option<T> {
     let found = first.confirm(Effort::THOROUGH, None).and_then(|()| search());
-    found.inspect_err(|divergence| warn_visibly(first.run.seed, divergence)).ok()?
+    found.inspect_err(|divergence| warn_of_seed(first.run.seed, divergence)).ok()?
 }

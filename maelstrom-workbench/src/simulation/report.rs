@@ -15,8 +15,7 @@ use crate::{
     base::{
         deadline::Deadline,
         history::OperationErrors,
-        terminal::harmless,
-        terminal::{current_test, write_to_terminal},
+        terminal::{harmless, warn_visibly, write_to_terminal},
     },
     diagnosis::{
         Budget, Destination, Diagnosis, Journal, StoreError, default_diagnosis_deadline,
@@ -84,7 +83,7 @@ impl Report {
             runs.first().filter(|_| failure.is_none_or(|run| run.verdict() != Verdict::Invalid))
             && let Some(warning) = run.warning(WarningKind::DoesNotRepeat)
         {
-            warn_visibly(run.seed, warning);
+            warn_of_seed(run.seed, warning);
         }
 
         let mut unused_faults = UnusedFaults::default();
@@ -206,7 +205,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         }
         // Before the diagnosis, which takes long for a node that never waits.
         for (gap, seed) in &self.gaps {
-            warn_visibly(*seed, gap);
+            warn_of_seed(*seed, gap);
         }
         if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {
             panic!("{}", harmless(&self.describe_failure(run, transcript, caller)));
@@ -221,7 +220,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             );
         }
         if let Some(Searched { coverage, .. }) = &self.searched {
-            coverage.excused().for_each(|warning| warn_visibly(self.test.seeds.start, &warning));
+            coverage.excused().for_each(|warning| warn_of_seed(self.test.seeds.start, &warning));
             println!("{}\n  {}", coverage.summary(), coverage.to_string().replace('\n', "\n  "));
         }
         if let Some(name) = self.unreached() {
@@ -426,11 +425,8 @@ fn unseen_errors(run: &RunRecord) -> impl Iterator<Item = String> {
     errors.chain(run.gaps()).map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
 }
 
-/// Writes a warning that also shows in a passing test, whose output is captured.
-pub(super) fn warn_visibly(seed: u64, warning: &dyn fmt::Display) {
-    let test = current_test().map(|name| format!(" of `{name}`"));
-
-    write_to_terminal(&format!("warning, with seed {seed}{}: {warning}", test.unwrap_or_default()));
+pub(super) fn warn_of_seed(seed: u64, warning: &dyn fmt::Display) {
+    warn_visibly(&format!("with seed {seed}"), warning);
 }
 
 /// Returns the lines that explain a failing run.

@@ -87,8 +87,15 @@ struct Findings {
     unused_faults: UnusedFaults,
     /// Those of all runs, since each may have hidden a failure.
     gaps: BTreeSet<Warning>,
-    /// The run to return, with its number and its configuration.
-    best: Option<(Rank, u64, Attempt, RunConfig)>,
+    /// The run to return.
+    best: Option<RankedRun>,
+}
+
+struct RankedRun {
+    rank: Rank,
+    number: u64,
+    run: Attempt,
+    config: RunConfig,
 }
 
 /// A search returns the first run of the first rank that it has.
@@ -168,8 +175,8 @@ impl Findings {
         if rank == Rank::Unknown && [PLAIN, SWARM].contains(&strategy) && !is_excused {
             self.unknown.insert(number);
         }
-        if self.best.as_ref().is_none_or(|best| (rank, number) < (best.0, best.1)) {
-            self.best = Some((rank, number, run, config));
+        if self.best.as_ref().is_none_or(|best| (rank, number) < (best.rank, best.number)) {
+            self.best = Some(RankedRun { rank, number, run, config });
         }
         if self.first_failure().is_none() {
             self.progress.show(&|| progress::describe(&self.coverage));
@@ -177,7 +184,7 @@ impl Findings {
     }
 
     fn first_failure(&self) -> Option<u64> {
-        self.best.as_ref().filter(|(rank, ..)| *rank == Rank::Failure).map(|(_, number, ..)| *number)
+        self.best.as_ref().filter(|best| best.rank == Rank::Failure).map(|best| best.number)
     }
 
     /// Whether the run with this number is not needed.
@@ -187,7 +194,7 @@ impl Findings {
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
         let Self { mut runs, coverage, unknown, unused_faults, gaps, best, .. } = self;
-        let (rank, number, run, config) = best.ok_or(io::ErrorKind::Interrupted)?;
+        let RankedRun { rank, number, run, config } = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
 

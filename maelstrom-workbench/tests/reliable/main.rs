@@ -50,7 +50,9 @@ fn posting(config: Config, posts: usize) -> Simulation<Relay> {
 fn assert_passes_model_check(links: Links, posts: usize, faults: &[Fault], timers: u8) {
     let result = model_check(links, posts, faults, timers);
     println!("{result}");
+
     result.assert_valid();
+    assert!(!result.to_string().contains("a property looked for"), "{result}");
 }
 
 /// Returns three nodes that all post, under all faults of links and processes.

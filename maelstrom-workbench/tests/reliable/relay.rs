@@ -109,7 +109,10 @@ fn was_handled(cluster: ClusterView<'_>, links: Links) -> bool {
     let mut highest = cluster.memory::<BTreeMap<(usize, u128), u64>>();
 
     pairs(cluster).enumerate().all(|(pair, (sender, receiver))| {
-        if let Some(Item { disk, number }) = receiver.stored(sender.name()) {
+        // Where only one node posts, a look for the items of the other would be reported as a misspelt key.
+        if posted(sender).number > 0
+            && let Some(Item { disk, number }) = receiver.stored(sender.name())
+        {
             let highest = highest.entry((pair, disk)).or_default();
             *highest = number.max(*highest);
         }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use maelstrom::{Context, Error, Later, Reply, Result};
+use maelstrom::{Context, Error, Later, RawMessage, Reply, Result};
 use maelstrom_workbench::{
     Run, Simulation,
     checker::Verdict,
     nemesis::Nemesis,
-    workload::{Echo, GCounter},
+    workload::{Echo, GCounter, Kafka},
 };
 use test_support::{
     nodes::echo::{Echoer, Replies},
@@ -251,4 +251,24 @@ fn nodes_that_fail_every_request_by_themselves_are_invalid() {
 
     assert_eq!(run.verdict(), Verdict::Invalid);
     assert!(run.explanations()[0].contains("requests got error 13, though there were no faults"));
+}
+
+#[derive(Default)]
+struct Broken;
+
+#[maelstrom::node]
+impl Broken {
+    #[fallback]
+    fn fail(_message: &RawMessage<'_>) -> Result<()> {
+        Err(Error::crash("there is no table"))
+    }
+}
+
+#[test]
+fn operations_without_a_request_do_not_excuse_such_nodes() {
+    let run = Simulation::<Broken>::new(Kafka::default()).nodes(1).time_limit(secs(60)).run_seed(0);
+    assert!(run.history.operations().iter().any(|entry| entry.f == "crash"));
+
+    let (_, problems) = outcome(&run);
+    assert!(problems.iter().any(|text| text.contains("requests got error 13")), "{problems:?}");
 }

@@ -1,7 +1,7 @@
 //! Symptoms of mistakes that only the record of a whole run shows.
 
 use maelstrom::ErrorCode;
-use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
+use maelstrom_check::__private::{rule::MIN_SILENT_REQUESTS, sent_requests};
 
 use crate::{
     Value,
@@ -46,11 +46,18 @@ pub(crate) fn only_crashes(run: &RunRecord) -> Option<String> {
         return None;
     }
 
-    let history = run.history.outline();
-    let count = history.invocations().count();
-    if count < MIN_SILENT_REQUESTS
-        || !history.invocations().all(|(_, completion)| completion.is_some_and(is_crash))
-    {
+    let mut count = 0;
+    for (invocation, completion) in run.history.outline().invocations() {
+        let end = completion.unwrap_or(invocation);
+
+        for request in sent_requests(end) {
+            if request.kind == Kind::Ok || !is_crash(end) {
+                return None;
+            }
+            count += 1;
+        }
+    }
+    if count < MIN_SILENT_REQUESTS {
         return None;
     }
 

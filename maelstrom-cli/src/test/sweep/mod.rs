@@ -133,7 +133,7 @@ impl EarlyEnd {
         match self {
             Self::TimeLimit(limit) => {
                 format!(
-                    "the time limit of {} s ended it {when}; `--search-time` sets another",
+                    "the time limit of {} s ended it {when}; `test --search-time` sets another",
                     limit.as_secs()
                 )
             }

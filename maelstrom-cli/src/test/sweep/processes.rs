@@ -34,7 +34,7 @@ pub(super) fn run_all(
 
     real_time::announce(plan);
     eprintln!(
-        "{} of {} s, {workers} at a time, for up to {} s (`--jobs` and `--search-time` change that)",
+        "{} of {} s, {workers} at a time, for up to {} s (`test --jobs` and `test --search-time` change that)",
         count(jobs.len(), "run"),
         plan.cluster.time_limit.as_secs(),
         time_limit.as_secs()

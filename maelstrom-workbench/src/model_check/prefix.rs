@@ -8,7 +8,7 @@ use crate::{
         history::{Operation, Process},
         journal::{Cause, EventKind, summary},
     },
-    harness::{recorder::NumberedLine, workload::Op},
+    harness::{nemesis::FaultLog, recorder::NumberedLine, workload::Op},
     timed::host::Prefix,
 };
 
@@ -41,6 +41,11 @@ struct OpenRequest {
 }
 
 impl Prefix {
+    pub(super) fn has_faults(&self) -> bool {
+        let FaultLog { lasting, changes, messages, .. } = &self.run.faults;
+        !(lasting.is_empty() && changes.is_empty() && messages.is_empty())
+    }
+
     /// Returns the names of the clients that wait for a reply.
     pub(super) fn waiting_clients(&self) -> Vec<String> {
         let mut names = Vec::new();

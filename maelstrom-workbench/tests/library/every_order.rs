@@ -156,6 +156,8 @@ fn an_order_of_events_continues_a_timed_run() {
     let result = after("c0 → n0: read\nc0 → n0: read");
     result.assert_valid();
     assert_eq!(result.depth, 2);
+    assert!(!result.to_string().contains("without any fault"), "{result}");
+
     // The value that the timed run has written is lost.
     let failure = after("n0 is killed, and restarts\nc0 → n0: read").failure.unwrap();
     assert!(failure.reason.contains(r#"got {"value":0} from `read`"#), "{}", failure.reason);

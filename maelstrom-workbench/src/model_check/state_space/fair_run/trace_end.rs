@@ -18,6 +18,7 @@ use crate::{
         NodeIndex, Recording, doubt::SearchLimit, ids::MessageId, participant::Failure,
         reductions::Refutation, state_space::recovery::FinalPhase, violation::Defect,
     },
+    timed::host::Prefix,
 };
 
 /// The maximum number of generated final operations at each node. They need not take any time here.
@@ -155,7 +156,7 @@ impl FairRun<'_> {
         }
 
         // After a fault, a node may well time out.
-        if state.budget.is_disturbed {
+        if state.budget.is_disturbed || space.setup().prefix.as_ref().is_some_and(Prefix::has_faults) {
             return;
         }
 

@@ -33,6 +33,15 @@ pub enum CounterPayload<'m> {
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
+impl<'m> CounterPayload<'m>
+where
+    for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
+{
+    pub(crate) fn clone(&self) {}
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
 impl<'m> CounterPayload<'m> {
     /// Deserializes a message. Returns `None` if the node has no handler for its type.
     pub fn decode(
@@ -354,6 +363,8 @@ impl ::maelstrom::Node for Counter {
                 ],
             ),
             embedded: ::core::option::Option::None,
+            durable: &[],
+            loaded: ::core::option::Option::None,
         }
     };
     type Config = Config;

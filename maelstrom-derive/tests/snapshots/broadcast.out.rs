@@ -32,6 +32,15 @@ pub enum BroadcastPayload<'m> {
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
+impl<'m> BroadcastPayload<'m>
+where
+    for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
+{
+    pub(crate) fn clone(&self) {}
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
 impl<'m> BroadcastPayload<'m> {
     /// Deserializes a message. Returns `None` if the node has no handler for its type.
     pub fn decode(
@@ -348,6 +357,8 @@ impl ::maelstrom::Node for Broadcast {
                 &["broadcast", "read", "topology", "gossip", "spread"],
             ),
             embedded: ::core::option::Option::None,
+            durable: &[],
+            loaded: ::core::option::Option::None,
         }
     };
     type Config = ();

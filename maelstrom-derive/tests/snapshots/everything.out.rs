@@ -62,6 +62,16 @@ where
 impl<'m, K: Key + 'static, const N: usize> EverythingPayload<'m, K, N>
 where
     K: 'static,
+    for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
+{
+    pub(crate) fn clone(&self) {}
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'m, K: Key + 'static, const N: usize> EverythingPayload<'m, K, N>
+where
+    K: 'static,
 {
     /// Deserializes a message. Returns `None` if the node has no handler for its type.
     pub fn decode(
@@ -678,6 +688,8 @@ where
                 ],
             ),
             embedded: ::core::option::Option::None,
+            durable: &[],
+            loaded: ::core::option::Option::None,
         }
     };
     type Config = Config;

@@ -20,6 +20,15 @@ pub enum CounterPayload {
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
+impl CounterPayload
+where
+    for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
+{
+    pub(crate) fn clone(&self) {}
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
 impl CounterPayload {
     /// Deserializes a message. Returns `None` if the node has no handler for its type.
     pub fn decode(
@@ -215,6 +224,8 @@ impl ::maelstrom::Node for Counter {
             parts: &[],
             handlers: ::core::option::Option::Some(&["take", "collect"]),
             embedded: ::core::option::Option::None,
+            durable: &[],
+            loaded: ::core::option::Option::None,
         }
     };
     type Config = ();

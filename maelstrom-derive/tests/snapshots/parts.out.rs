@@ -17,6 +17,15 @@ pub enum BankPayload {
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
+impl BankPayload
+where
+    for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
+{
+    pub(crate) fn clone(&self) {}
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
 impl BankPayload {
     /// Deserializes a message. Returns `None` if the node has no handler for its type.
     pub fn decode(
@@ -246,6 +255,8 @@ impl ::maelstrom::Node for Bank {
             ],
             handlers: ::core::option::Option::Some(&["transfer"]),
             embedded: ::core::option::Option::None,
+            durable: &[],
+            loaded: ::core::option::Option::None,
         }
     };
     fn parts(&self) -> ::std::vec::Vec<::maelstrom::__private::BoundPart<Self>> {

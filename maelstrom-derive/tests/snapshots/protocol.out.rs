@@ -162,6 +162,8 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             parts: &[],
             handlers: ::core::option::Option::Some(&["get", "put"]),
             embedded: ::core::option::Option::None,
+            durable: &[],
+            loaded: ::core::option::Option::None,
         }
     };
 }
@@ -246,6 +248,15 @@ pub enum KvPayload {
         /// The field `value`.
         value: u64,
     },
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl KvPayload
+where
+    for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
+{
+    pub(crate) fn clone(&self) {}
 }
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]

@@ -61,6 +61,10 @@ pub mod first_panic {
     pub use crate::first_panic::*;
 }
 
+pub mod once {
+    pub use crate::once::{KEYED, REFUSALS, RETRY_TIME, check_key};
+}
+
 pub mod own_time {
     pub use crate::own_time::*;
 }

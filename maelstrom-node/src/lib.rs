@@ -28,6 +28,7 @@ pub mod host;
 mod limits;
 pub mod logging;
 mod node;
+mod once;
 mod own_time;
 mod part;
 mod participant;

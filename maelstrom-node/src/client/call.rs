@@ -16,6 +16,7 @@ use std::{
 use super::{
     Backoff, Request,
     reply::{self, Expected},
+    request::Key,
 };
 use crate::{
     engine::Runtime,
@@ -91,10 +92,26 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
 
     /// Retries up to this many times if there is no reply in time, or error 11 (temporarily unavailable).
     ///
-    /// A request without a reply may have been served, so retry only idempotent requests. For the same reason, a
-    /// definite error after such an attempt becomes error 0, unless the call is [`read_only`](Self::read_only).
+    /// A request without a reply may have been served, so a definite error after such an attempt becomes error 0, unless
+    /// the call is [`read_only`](Self::read_only). If the request must not run twice, add [`at_most_once`](Self::at_most_once).
     pub fn retries(self, times: u32) -> Self {
         self.with(|request| request.retries = times)
+    }
+
+    #[doc = include_str!("../../docs/at_most_once.md")]
+    pub fn at_most_once(self) -> Self {
+        self.with(Request::require_key)
+    }
+
+    /// Like [`at_most_once`](Self::at_most_once), with a key of your own, such as the id of an order. Other calls can then repeat
+    /// the request, also after their caller has restarted.
+    ///
+    /// A key has 1 to 255 bytes, and all callers of a node share its keys. The same key with another request is error 12.
+    ///
+    /// A call knows only its own attempts. It is up to you to repeat it within two minutes, and errors 1, 10, 11 and 12 say
+    /// nothing about an earlier call.
+    pub fn idempotency_key(self, key: impl fmt::Display) -> Self {
+        self.with(|request| request.key = Some(Key::Given(key.to_string().into())))
     }
 
     /// Sets the pauses between attempts.

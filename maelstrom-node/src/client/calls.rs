@@ -15,6 +15,7 @@ use futures_util::{FutureExt, Stream, StreamExt, stream::FuturesUnordered};
 use super::{
     Backoff, Request,
     reply::{self, Expected, Shape},
+    request::Key,
 };
 use crate::{
     engine::Runtime,
@@ -95,6 +96,18 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
     /// Retries the request to each node up to this many times, like [`Call::retries`](crate::Call::retries).
     pub fn retries(mut self, times: u32) -> Self {
         self.request.retries = times;
+        self
+    }
+
+    /// Lets the request take effect at most once at each node, like [`Call::at_most_once`](crate::Call::at_most_once).
+    pub fn at_most_once(mut self) -> Self {
+        self.request.require_key();
+        self
+    }
+
+    /// Sends this key to each node, like [`Call::idempotency_key`](crate::Call::idempotency_key).
+    pub fn idempotency_key(mut self, key: impl fmt::Display) -> Self {
+        self.request.key = Some(Key::Given(key.to_string().into()));
         self
     }
 

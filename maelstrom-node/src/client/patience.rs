@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use super::{Backoff, Call};
+use super::{Backoff, Call, request::Key};
 
 /// How long a call waits, and how often it tries.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -24,6 +24,8 @@ pub struct Patience {
     pub factor: f64,
     /// The fraction by which a pause varies.
     pub jitter: f64,
+    /// Whether all attempts carry one idempotency key.
+    pub has_key: bool,
 }
 
 impl Patience {
@@ -32,7 +34,13 @@ impl Patience {
         let request = call.request.as_ref()?;
         let timeout = Some(request.timeout).filter(|timeout| *timeout != request.runtime.call_timeout);
 
-        Some(Self::new(timeout, request.deadline, request.retries, request.backoff))
+        let patience = Self::new(timeout, request.deadline, request.retries, request.backoff);
+        Some(Self { has_key: request.key.is_some(), ..patience })
+    }
+
+    /// Whether the caller has chosen the key of a call, which these options can't hold.
+    pub fn is_key_given<T: ?Sized, S, E>(call: &Call<T, S, E>) -> bool {
+        call.request.as_ref().is_some_and(|request| matches!(request.key, Some(Key::Given(_))))
     }
 
     /// Uses up a retry, if one is left. Returns the pause before it.
@@ -49,7 +57,7 @@ impl Patience {
 
     fn new(timeout: Option<Duration>, deadline: Option<Duration>, retries: u32, backoff: Backoff) -> Self {
         let Backoff { pause, max, factor, jitter } = backoff;
-        Self { timeout, deadline, retries, pause, max_pause: max, factor, jitter }
+        Self { timeout, deadline, retries, pause, max_pause: max, factor, jitter, has_key: false }
     }
 }
 

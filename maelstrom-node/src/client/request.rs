@@ -14,6 +14,7 @@ use super::{Backoff, pending_calls::ReplyReceiver};
 use crate::{
     engine::Runtime,
     error::{Error, ErrorCode, Result},
+    once::{REFUSALS, RETRY_TIME},
     task::Sleep,
     wire::NodeId,
 };
@@ -31,6 +32,15 @@ pub(crate) struct Request {
     pub(super) backoff: Backoff,
     pub(super) deadline: Option<Duration>,
     pub(super) is_read_only: bool,
+    pub(super) key: Option<Key>,
+}
+
+/// The idempotency key of a request.
+#[derive(Clone)]
+pub(super) enum Key {
+    /// Made when the request is sent.
+    New,
+    Given(Rc<str>),
 }
 
 impl Request {
@@ -44,6 +54,7 @@ impl Request {
             backoff: Backoff::default(),
             deadline: None,
             is_read_only: false,
+            key: None,
         }
     }
 
@@ -51,8 +62,15 @@ impl Request {
         Self { prefix: prefix.into(), ..self }
     }
 
+    /// Asks for a new key, unless one was given.
+    pub(super) fn require_key(&mut self) {
+        self.key.get_or_insert(Key::New);
+    }
+
     /// Sends the request, and returns the line of the reply.
-    pub(super) async fn send(self, to: NodeId) -> Result<Box<str>> {
+    pub(super) async fn send(mut self, to: NodeId) -> Result<Box<str>> {
+        self.add_key();
+
         match self.deadline {
             Some(limit) => {
                 timeout(&self.runtime, limit, format_args!("no reply from {to}"), pin!(self.attempts(&to)))
@@ -62,25 +80,48 @@ impl Request {
         }
     }
 
+    /// Puts the key into the payload, if there is one.
+    fn add_key(&mut self) {
+        let (Some(key), Ok(payload)) = (&self.key, &self.payload) else { return };
+        let key = match key {
+            Key::New => self.runtime.make_key(),
+            Key::Given(key) => Rc::clone(key),
+        };
+
+        // It belongs to the type within.
+        let prefix = std::mem::take(&mut self.prefix);
+        self.payload = self.runtime.with_key(&key, &prefix, payload);
+    }
+
     async fn attempts(&self, to: &NodeId) -> Result<Box<str>> {
         let mut retries = self.retries;
         let mut backoff = self.backoff;
         let mut may_have_happened = false;
+        let began = self.runtime.time_of_keys();
 
-        loop {
+        let last_error = loop {
             let error = match self.attempt(to).await {
                 Ok(reply) => return Ok(reply),
                 Err(error) => error,
             };
 
             if retries == 0 || !is_transient(&error) || self.runtime.calls.closed.get() {
-                return Err(if may_have_happened { error.after_unknown_outcome() } else { error });
+                break error;
             }
             retries -= 1;
             may_have_happened |= !error.is_definite() && !self.is_read_only;
 
             backoff.pause(&self.runtime).await;
-        }
+
+            // After the pause, which may have taken much longer than it should.
+            if self.key.is_some() && self.runtime.time_of_keys() > began + RETRY_TIME {
+                break error
+                    .context(format_args!("a call with an idempotency key retries for only {RETRY_TIME:?}"));
+            }
+        };
+
+        let holds_for_all = self.key.is_some() && !REFUSALS.contains(&last_error.code());
+        Err(if may_have_happened && !holds_for_all { last_error.after_unknown_outcome() } else { last_error })
     }
 
     async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {

@@ -12,7 +12,7 @@ use std::{
 use super::{Injector, Timers, handle::Place, injector::AnyInjector, timers::SetTimer};
 use crate::{
     any_node::{AnyEvent, Event},
-    engine::{Runtime, WritePayload},
+    engine::{Claim, Runtime, WritePayload},
     error::{Error, Result},
     part::{Location, Messages, PartMessages},
     wire::{NodeId, RawMessage, write_json},
@@ -23,6 +23,8 @@ pub(crate) struct AnyContext {
     pub(super) sender: NodeId,
     /// The `msg_id` of the request, until it has a reply.
     pub(super) request: Cell<Option<u64>>,
+    /// That on the request's idempotency key, for as long.
+    claim: Cell<Option<Rc<Claim>>>,
     expects_reply: bool,
 }
 
@@ -127,7 +129,18 @@ impl AnyContext {
     #[inline]
     pub(crate) fn new(shared: &Rc<Shared>, sender: NodeId, request: Option<u64>) -> Self {
         let shared = Rc::clone(shared);
-        Self { shared, sender, request: Cell::new(request), expects_reply: request.is_some() }
+        Self {
+            shared,
+            sender,
+            request: Cell::new(request),
+            claim: Cell::new(None),
+            expects_reply: request.is_some(),
+        }
+    }
+
+    pub(crate) fn with_claim(self, claim: Claim) -> Self {
+        self.claim.set(Some(Rc::new(claim)));
+        self
     }
 
     #[inline]
@@ -156,7 +169,9 @@ impl AnyContext {
 
     /// Returns a context of this node or part that takes over the owner's request.
     pub(crate) fn with_request_of(&self, owner: &Self) -> Self {
-        Self::new(&self.shared, owner.sender.clone(), owner.request.take())
+        let heir = Self::new(&self.shared, owner.sender.clone(), owner.request.take());
+        heir.claim.swap(&owner.claim);
+        heir
     }
 
     /// Lets the owner reply to errors and panics, unless this context has replied when the guard is dropped.
@@ -231,7 +246,10 @@ impl AnyContext {
 
         match self.request.get() {
             Some(request) => {
-                runtime.reply_with(&runtime.identity().id, &self.sender, request, payload);
+                match self.claim.take() {
+                    None => runtime.reply_with(&runtime.identity().id, &self.sender, request, payload),
+                    Some(claim) => self.send_keyed_reply(claim, request, payload),
+                }
                 // Afterwards, so that a panic in `payload` is still answered with an error.
                 self.request.set(None);
             }
@@ -241,10 +259,19 @@ impl AnyContext {
             None => {}
         }
     }
+
+    #[inline(never)]
+    fn send_keyed_reply(&self, claim: Rc<Claim>, request: u64, payload: WritePayload<'_>) {
+        // It stays meanwhile, so that the error after a panic in `payload` is stored.
+        self.claim.set(Some(Rc::clone(&claim)));
+        claim.reply(&self.sender, request, payload);
+        self.claim.set(None);
+    }
 }
 
 impl Drop for BorrowedRequest<'_> {
     fn drop(&mut self) {
         self.owner.request.set(self.borrower.request.take());
+        self.owner.claim.swap(&self.borrower.claim);
     }
 }

@@ -14,7 +14,7 @@ use std::{
 use smol_str::format_smolstr;
 
 use super::{
-    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox,
+    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox, keys,
     links::Links, step::StepFrame,
 };
 use crate::{
@@ -23,6 +23,7 @@ use crate::{
     error::Result,
     logging::Scope,
     node::Node,
+    once::KEYED,
     storage::Owner,
     task::Executor,
     wire::{NodeId, RawMessage},
@@ -317,6 +318,9 @@ impl AnyEngine {
                     |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
                 shared.runtime.mix("link");
                 shared.runtime.receive_on_link(message, &mut handle);
+            }
+            (Phase::Running, Some(state)) if message.kind() == KEYED => {
+                keys::receive(&self.shared, state, self.marks, message, line.len());
             }
             (Phase::Running, Some(_)) if self.marks.forbid(message, &self.shared.runtime) => {
                 self.shared.runtime.refuse_client(message);

@@ -6,7 +6,7 @@
 // `Engine` only restores the types of a node: `any_engine.rs` is the state machine itself.
 // `hooks` has all that testers use to watch and control it. `clients.rs` refuses what is only for peers.
 // `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node, with `busy.rs`, `gap.rs` and
-// `tokio_advice.rs`.
+// `tokio_advice.rs`. `keys.rs` answers the retries of a request with an idempotency key.
 
 #[allow(missing_docs, reason = "its methods are documented with those of `Engine`")]
 pub(crate) mod any_engine;
@@ -18,6 +18,7 @@ pub(crate) mod embedded;
 pub(crate) mod gap;
 pub(crate) mod hooks;
 mod input;
+mod keys;
 mod lifecycle;
 mod links;
 mod options;
@@ -39,6 +40,7 @@ pub use self::hooks::{
 };
 pub(crate) use self::{
     hooks::fingerprint::KeptValue,
+    keys::Claim,
     options::Waker,
     runtime::{Runtime, WritePayload},
 };

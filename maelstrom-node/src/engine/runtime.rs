@@ -21,6 +21,7 @@ use super::{
     cluster_startup::ClusterStartup,
     embedded::Embedded,
     hooks::{fingerprint::Fingerprints, inspection::Circumstance},
+    keys::Keys,
     links::Links,
     options::{HandlerObserver, LogSink, Waker},
     output::{Ids, MAX_KEPT_BYTES, complete_body},
@@ -65,6 +66,7 @@ pub(crate) struct Runtime {
     pub(crate) sleepers: Sleepers,
     pub(crate) calls: PendingCalls,
     pub(super) links: Links,
+    pub(crate) keys: Keys,
     /// New tasks for the engine's next step.
     pub(crate) spawned: RefCell<Vec<HandlerTask>>,
     /// Handlers that take a handle, and begin when the node is no longer borrowed. Only a batch of messages leaves several.
@@ -129,6 +131,7 @@ impl Runtime {
             sleepers: Sleepers::default(),
             calls: PendingCalls::default(),
             links: Links::new(options.seed),
+            keys: Keys::new(options.seed),
             spawned: RefCell::default(),
             unbegun: RefCell::default(),
             handled: Cell::default(),
@@ -346,13 +349,25 @@ impl Runtime {
         let ids = Ids { msg_id, in_reply_to: Some(in_reply_to) };
         let receivers = std::slice::from_ref(to);
         if let Err(error) = self.write(from, receivers, "", ids, payload) {
-            let doing = format!("serializing the reply to message {in_reply_to} from {to}");
-            self.report(Failure { doing, text: error.to_string(), panic: None });
-            let payload = Error::crash(format_args!("cannot serialize the reply: {error}"));
+            let payload = self.report_unserializable_reply(to, in_reply_to, &error);
             self.write(from, receivers, "", ids, &|text| write_json(text, &payload))
                 .expect("an error reply can be serialized");
         }
         self.next_msg_id.set(self.next_msg_id.get() + 1);
+    }
+
+    /// Returns the error that is sent in place of the reply.
+    #[cold]
+    pub(super) fn report_unserializable_reply(
+        &self,
+        to: &NodeId,
+        in_reply_to: u64,
+        error: &serde_json::Error,
+    ) -> Error {
+        let doing = format!("serializing the reply to message {in_reply_to} from {to}");
+        self.report(Failure { doing, text: error.to_string(), panic: None });
+
+        Error::crash(format_args!("cannot serialize the reply: {error}"))
     }
 
     fn write(

@@ -116,6 +116,11 @@ impl Snapshot {
         before.chain(after).map(|(key, _)| &**key)
     }
 
+    /// Returns the number of keys, with those of typed maps.
+    pub(crate) fn key_count(&self) -> usize {
+        self.map.len()
+    }
+
     /// Returns all entries of a [typed map](super::Storage::map).
     ///
     /// # Errors
@@ -220,7 +225,7 @@ impl Snapshot {
 
     /// Returns the size of the records as text, in bytes. It takes constant time, because at each write it decides whether
     /// the file is rewritten.
-    pub(super) fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         let log_bytes = self.log.text_bytes() + self.log.len() * text_size::APPEND;
         self.map_bytes + text_size::drop_prefix(self.first_index) + log_bytes + self.parts_bytes
     }

@@ -9,6 +9,7 @@ mod cluster_startup;
 mod deferred_replies;
 mod handles;
 mod handshake;
+mod keys;
 mod limits;
 mod participant;
 mod parts;

@@ -225,6 +225,7 @@ impl AnyEngine {
         runtime.sleepers.describe(runtime.now(), &mut hasher).ok()?;
         write!(hasher, "{:?}", runtime.store.snapshot()).ok()?;
         runtime.links.hash_pending(runtime.now(), &mut hasher.0);
+        runtime.keys.hash_pending(&mut hasher.0);
         fingerprints.hash_pending(&mut hasher.0);
         Some(hasher.0.finish())
     }

@@ -55,7 +55,7 @@ pub enum StateHash {
 pub struct RuntimeHashes {
     /// Covers the storage.
     pub storage: u64,
-    /// Covers timers, waiting tasks, reliable links, the ids of requests and the random generator, but not the clock.
+    /// Covers timers, waiting tasks, reliable links, waiting retries, the ids of requests and the random generator, but not the clock.
     pub pending: u64,
 }
 
@@ -189,7 +189,7 @@ impl AnyEngine {
         fingerprints.map(|fingerprints| fingerprints.observation.uses.get()).unwrap_or_default()
     }
 
-    /// Whether the step has used only its input, the node's fields and its storage: no task, timer, clock or link.
+    /// Whether the step has used only its input, the node's fields and its storage: no task, timer, clock, link or key.
     pub fn is_step_self_contained(&self) -> bool {
         let fingerprints = self.runtime().fingerprints();
         self.sandbox.is_none()
@@ -262,6 +262,7 @@ impl AnyEngine {
             runtime.sleepers.hash_pending(now, &mut hasher);
         }
         runtime.links.hash_pending(now, &mut hasher);
+        runtime.keys.hash_pending(&mut hasher);
         fingerprints.hash_pending(&mut hasher);
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));

@@ -1,0 +1,292 @@
+//! Connects [requests with an idempotency key](crate::once) to a node's handlers and calls.
+//!
+//! The first attempt gets a [`Claim`] on its key, which goes wherever the right to reply goes. So the reply is stored at the
+//! moment when it is sent, and in one batch with what the handler has written.
+
+use std::{
+    cell::{Cell, RefCell},
+    collections::BTreeMap,
+    hash::{Hash, Hasher},
+    rc::Rc,
+    time::Duration,
+};
+
+use serde_json::value::RawValue;
+
+use super::{
+    Runtime, WritePayload,
+    backlog::Backlog,
+    clients::Marks,
+    hooks::stable_hasher::hash,
+    output::{Ids, complete_body},
+};
+use crate::{
+    any_node::AnyNode,
+    context::{AnyContext, Shared},
+    error::{Error, Result},
+    once::{Digest, Entry, KEYED, KeyedRequest, Ledger, Outcome, Place, check_key, frees_key},
+    wire::{Body, NodeId, RawMessage, RawPayload, to_json},
+};
+
+/// The number of retries that may wait for one handler. Each gets a copy of its reply.
+const MAX_RETRIES_PER_KEY: usize = 16;
+
+/// What a node knows of keys besides its storage.
+#[derive(Default)]
+pub(crate) struct Keys {
+    pub(crate) ledger: Ledger,
+    /// The keys that have a [`Claim`].
+    running: RefCell<BTreeMap<Rc<str>, Running>>,
+    /// Counts the retries in all of them.
+    retries: Backlog,
+    seed: u64,
+    /// The number of keys that it has made for its own calls.
+    made: Cell<u64>,
+}
+
+/// The duty to answer all attempts with a key. If it is dropped without a reply, the key stays used.
+pub(crate) struct Claim {
+    runtime: Rc<Runtime>,
+    key: Rc<str>,
+}
+
+struct Running {
+    request: Digest,
+    /// Its entry, if the handler has returned without a reply.
+    begun: Option<Place>,
+    retries: Vec<Attempt>,
+}
+
+#[derive(Hash)]
+struct Attempt {
+    sender: NodeId,
+    msg_id: u64,
+}
+
+/// What becomes of an attempt that is not refused.
+enum Admission {
+    First,
+    /// It was answered, or waits for the first.
+    Retry,
+}
+
+/// The payload of a handler's reply, without the ids of any attempt.
+struct Answer {
+    json: Box<RawValue>,
+    frees_key: bool,
+}
+
+/// Handles a message of the type [`KEYED`], whose text has this length.
+#[inline(never)]
+pub(super) fn receive(
+    shared: &Rc<Shared>,
+    node: &mut dyn AnyNode,
+    marks: Marks,
+    message: &RawMessage<'_>,
+    bytes: usize,
+) {
+    let (runtime, sender) = (&shared.runtime, &message.src);
+    let Some(msg_id) = message.body.msg_id else {
+        return runtime.warn(format_args!("refused `{KEYED}` from {sender}: it has no `msg_id`"));
+    };
+    let refuse = |error: Error| runtime.reply(&runtime.identity().id, sender, msg_id, &error);
+
+    let KeyedRequest { key, request } = match KeyedRequest::read(&message.body.payload) {
+        Ok(keyed) => keyed,
+        Err(error) => return refuse(error),
+    };
+    let body = Body { msg_id: Some(msg_id), in_reply_to: None, payload: request };
+    let mut inner = RawMessage { src: sender.clone(), dest: message.dest.clone(), body };
+
+    // Before the key is looked up, or a client could get the reply to a peer.
+    if marks.forbid(&inner, runtime) {
+        return runtime.refuse_client(&inner);
+    }
+
+    let request = Digest::of(&inner.body.payload);
+    match runtime.admit(&key, request, Attempt { sender: sender.clone(), msg_id }) {
+        Ok(Admission::First) => {}
+        Ok(Admission::Retry) => return,
+        Err(error) => return refuse(error),
+    }
+
+    let claim = Claim::new(runtime, &key, request);
+    runtime.handled_bytes.set(bytes);
+    node.receive(AnyContext::new(shared, sender.clone(), Some(msg_id)).with_claim(claim), &mut inner);
+    runtime.handler_returned(format_args!("`{}`", inner.kind()));
+
+    // Only now, so that a handler that replies at once costs one record.
+    runtime.store_as_begun(&key);
+}
+
+impl Keys {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { seed, ..Self::default() }
+    }
+
+    /// Hashes what is not in the storage. Saved traces rely on the hashes of nodes without keys, so for those it adds nothing.
+    pub(super) fn hash_pending(&self, hasher: &mut impl Hasher) {
+        if self.made.get() > 0 {
+            ("made keys", self.made.get()).hash(hasher);
+        }
+        for (key, running) in &*self.running.borrow() {
+            (key, &running.retries).hash(hasher);
+        }
+    }
+
+    fn wait(&self, running: &mut Running, retry: Attempt) -> Result<()> {
+        // Not error 11, which would say that the request takes no effect.
+        if running.retries.len() == MAX_RETRIES_PER_KEY || !self.retries.has_room(retry.sender.len()) {
+            return Err(Error::timeout("the first attempt still runs, and too many retries wait"));
+        }
+
+        self.retries.add(retry.sender.len());
+        running.retries.push(retry);
+        Ok(())
+    }
+
+    fn release(&self, key: &str) -> Option<Running> {
+        let running = self.running.borrow_mut().remove(key)?;
+
+        for retry in &running.retries {
+            self.retries.remove(retry.sender.len());
+        }
+        Some(running)
+    }
+}
+
+impl Runtime {
+    /// Returns a key that no other call has, since each start of a node has another seed.
+    pub(crate) fn make_key(&self) -> Rc<str> {
+        // The clients of tests share a seed, but no name.
+        let origin = hash(&(self.keys.seed, self.id()));
+        let number = self.keys.made.replace(self.keys.made.get() + 1);
+
+        self.mix((KEYED, number));
+        format!("{origin:016x}-{number}").into()
+    }
+
+    /// Adds a key to a request, whose payload is [serialized](Self::serialize) already.
+    pub(crate) fn with_key(&self, key: &str, prefix: &str, payload: &[u8]) -> Result<Rc<[u8]>> {
+        check_key(key)?;
+
+        let mut text = payload.to_vec();
+        complete_body(&mut text, prefix, Ids { msg_id: None, in_reply_to: None })?;
+
+        let keyed = KeyedRequest { key: key.into(), request: serde_json::from_slice(&text)? };
+        Ok(self.serialize(&keyed)?)
+    }
+
+    /// Returns the time by which keys age. In the model checker none does, or states would differ by their clocks.
+    pub(crate) fn time_of_keys(&self) -> Duration {
+        if self.fingerprints().is_some() { Duration::ZERO } else { self.now() }
+    }
+
+    fn admit(&self, key: &str, request: Digest, attempt: Attempt) -> Result<Admission> {
+        let ledger = &self.keys.ledger;
+        ledger.open(self.storage())?;
+        ledger.advance(self.storage(), self.time_of_keys());
+        self.mix(KEYED);
+
+        if let Some(running) = self.keys.running.borrow_mut().get_mut(key) {
+            require_same(key, running.request, request)?;
+            return self.keys.wait(running, attempt).map(|()| Admission::Retry);
+        }
+
+        let Some(Entry { request: first, outcome }) = ledger.find(self.storage(), key)? else {
+            let warn = |error: &Error| {
+                self.warn(format_args!("refused `{KEYED}` from {}: {}", attempt.sender, error.text()));
+            };
+            return ledger.make_room(self.storage()).inspect_err(warn).map(|()| Admission::First);
+        };
+        require_same(key, first, request)?;
+
+        match outcome {
+            Outcome::Replied(reply) => {
+                self.answer(&attempt, &reply);
+                Ok(Admission::Retry)
+            }
+            Outcome::Begun => Err(Error::crash(
+                "the first attempt was cut short by a crash, or ended without a reply; it may have taken effect, and \
+                 does not run again",
+            )),
+            Outcome::TooLarge => Err(Error::crash(
+                "the reply to the first attempt was too large to store; the request does not run again",
+            )),
+        }
+    }
+
+    /// Stores that the handler of a key has begun, unless it has replied.
+    fn store_as_begun(&self, key: &str) {
+        if let Some(Running { request, begun, .. }) = self.keys.running.borrow_mut().get_mut(key) {
+            begun.get_or_insert_with(|| self.keys.ledger.put_begun(self.storage(), key, *request));
+        }
+    }
+
+    fn answer(&self, attempt: &Attempt, reply: &RawValue) {
+        self.reply(&self.identity().id, &attempt.sender, attempt.msg_id, reply);
+    }
+}
+
+impl Claim {
+    fn new(runtime: &Rc<Runtime>, key: &str, request: Digest) -> Self {
+        let key = Rc::from(key);
+        let running = Running { request, begun: None, retries: Vec::new() };
+
+        runtime.keys.running.borrow_mut().insert(Rc::clone(&key), running);
+        Self { runtime: Rc::clone(runtime), key }
+    }
+
+    /// Stores a reply, and sends it to the first attempt and to those that wait. The claim has to be dropped next.
+    pub(crate) fn reply(&self, sender: &NodeId, msg_id: u64, payload: WritePayload<'_>) {
+        let Self { runtime, key } = self;
+        let answer = Answer::of(payload).unwrap_or_else(|error| {
+            let error = runtime.report_unserializable_reply(sender, msg_id, &error);
+            Answer { json: to_json(&error).expect("an error reply can be serialized"), frees_key: false }
+        });
+
+        let Running { request, begun, retries } = runtime.keys.release(key).expect("a claim replies once");
+        runtime.mix(KEYED);
+
+        // The reply may be in a later period.
+        if let Some(begun) = begun {
+            begun.remove(runtime.storage());
+        }
+        if !answer.frees_key {
+            runtime.keys.ledger.advance(runtime.storage(), runtime.time_of_keys());
+            runtime.keys.ledger.put_reply(runtime.storage(), key, request, &answer.json);
+        }
+
+        runtime.answer(&Attempt { sender: sender.clone(), msg_id }, &answer.json);
+        for retry in &retries {
+            runtime.answer(retry, &answer.json);
+        }
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        self.runtime.store_as_begun(&self.key);
+        self.runtime.keys.release(&self.key);
+    }
+}
+
+impl Answer {
+    fn of(payload: WritePayload<'_>) -> serde_json::Result<Self> {
+        let mut text = Vec::new();
+        payload(&mut text)?;
+
+        // Reading drops the `in_reply_to` that a handwritten reply may repeat.
+        let payload: RawPayload<'_> = serde_json::from_slice(&text)?;
+        Ok(Self { json: to_json(&payload)?, frees_key: frees_key(&payload) })
+    }
+}
+
+fn require_same(key: &str, first: Digest, request: Digest) -> Result<()> {
+    if first == request {
+        return Ok(());
+    }
+    Err(Error::malformed_request(format_args!(
+        "the idempotency key {key:?} belongs to another request: use a new key for each request"
+    )))
+}

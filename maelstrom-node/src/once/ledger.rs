@@ -1,0 +1,224 @@
+//! The stored keys and their replies.
+//!
+//! The storage has all of them, and there is no index. So a start decodes nothing, and a copy of the records has the keys.
+//!
+//! Age is counted in *periods* of a node's running time, which no wall clock affects. A key is stored behind the number of its
+//! period, so the oldest comes first. Only keyed requests begin a period or remove a key: an idle node has no timer.
+
+use std::{cell::Cell, ops::RangeInclusive, time::Duration};
+
+use serde_json::value::RawValue;
+
+use super::Digest;
+use crate::{
+    error::{Error, Result},
+    storage::Storage,
+};
+
+/// How long after its first attempt a call may begin another. It leaves half of a key's time for the way to the node.
+pub const RETRY_TIME: Duration = Duration::from_secs(PERIOD.as_secs() * KEPT_PERIODS / 2);
+
+/// The least length of a period.
+const PERIOD: Duration = Duration::from_secs(30);
+/// The number of whole periods for which a key is kept, after its own.
+const KEPT_PERIODS: u64 = 4;
+/// The length of a period without requests. The node may have been stalled, with retries waiting in its input.
+const QUIET_PERIOD: Duration = Duration::from_secs(600);
+
+/// The number of expired keys that a new one removes, so that they go faster than they came, and no step takes long.
+const REMOVALS_PER_KEY: usize = 8;
+
+/// The part with the version and the current period.
+const HEADER: &str = "$once";
+/// The part with the entries.
+pub(super) const ENTRIES: &str = "$once/keys";
+const VERSION: u64 = 1;
+
+/// The stored forms of the outcomes without a reply.
+const BEGUN: &str = r#""begun""#;
+const TOO_LARGE: &str = r#""too-large""#;
+
+#[derive(Default)]
+pub(crate) struct Ledger {
+    pub(super) limits: Cell<Limits>,
+    /// The number of the current period, once it has been read.
+    period: Cell<Option<u64>>,
+    /// When it began, by the engine's clock. After a start it begins anew.
+    period_began: Cell<Duration>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    /// The number of entries, and their size as records, from which new keys are refused.
+    pub(super) keys: usize,
+    pub(super) bytes: usize,
+    /// The room beyond that for the replies of handlers that have begun.
+    pub(super) spare_bytes: usize,
+    pub(super) reply_bytes: usize,
+}
+
+/// What is known of a key.
+pub(crate) struct Entry {
+    pub(crate) request: Digest,
+    pub(crate) outcome: Outcome,
+}
+
+pub(crate) enum Outcome {
+    /// The handler has begun, and not replied.
+    Begun,
+    /// The payload of its reply.
+    Replied(Box<RawValue>),
+    /// There was no room for that.
+    TooLarge,
+}
+
+/// The name of an entry in the storage.
+pub(crate) struct Place(String);
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { keys: 1_000_000, bytes: 128 << 20, spare_bytes: 16 << 20, reply_bytes: 1 << 20 }
+    }
+}
+
+impl Ledger {
+    /// Checks or writes the version, and reads the period. All other methods need that.
+    pub(crate) fn open(&self, storage: Storage<'_>) -> Result<()> {
+        if self.period.get().is_some() {
+            return Ok(());
+        }
+
+        let header = storage.part(HEADER);
+        let version = header.get("version")?.unwrap_or(VERSION);
+        if version != VERSION {
+            // Not definite, since an earlier attempt may be among them.
+            return Err(Error::crash(format_args!(
+                "the stored idempotency keys have version {version}, and this release reads {VERSION}: upgrade the node"
+            )));
+        }
+
+        self.period.set(Some(header.get("period")?.unwrap_or_default()));
+        header.put("version", &VERSION)
+    }
+
+    /// Lets the keys age.
+    pub(crate) fn advance(&self, storage: Storage<'_>, now: Duration) {
+        let elapsed = now.saturating_sub(self.period_began.get());
+        if elapsed < PERIOD {
+            return;
+        }
+
+        let length = if self.is_full(storage) { PERIOD } else { QUIET_PERIOD };
+        let further = elapsed.saturating_sub(PERIOD).as_secs() / length.as_secs();
+        let period = self.period().saturating_add(1 + further);
+
+        self.period.set(Some(period));
+        self.period_began.set(now);
+        storage.part(HEADER).put("period", &period).expect("a number can be stored");
+    }
+
+    pub(crate) fn find(&self, storage: Storage<'_>, key: &str) -> Result<Option<Entry>> {
+        for period in self.live_periods().rev() {
+            let Place(place) = Place::new(period, key);
+
+            if let Some((request, outcome)) = storage.part(ENTRIES).get::<(String, _)>(&place)? {
+                let invalid =
+                    || Error::crash(format_args!("the stored idempotency key {place:?} is invalid"));
+                return Entry::read(&request, outcome).map(Some).ok_or_else(invalid);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Makes room for a new key, at the expense of expired ones only.
+    pub(crate) fn make_room(&self, storage: Storage<'_>) -> Result<()> {
+        let mut removed = 0;
+        while (removed < REMOVALS_PER_KEY || self.is_full(storage))
+            && let Some(expired) = self.oldest_expired(storage)
+        {
+            expired.remove(storage);
+            removed += 1;
+        }
+
+        if !self.is_full(storage) {
+            return Ok(());
+        }
+        let Limits { keys, bytes, .. } = self.limits.get();
+        Err(Error::temporarily_unavailable(format_args!(
+            "there is no room for another idempotency key until older ones expire; the limits are {keys} keys and {} MiB",
+            bytes >> 20
+        )))
+    }
+
+    /// Stores that a handler has begun.
+    pub(crate) fn put_begun(&self, storage: Storage<'_>, key: &str, request: Digest) -> Place {
+        self.put(storage, key, request, constant(BEGUN))
+    }
+
+    /// Stores a reply, or that it was too large.
+    pub(crate) fn put_reply(&self, storage: Storage<'_>, key: &str, request: Digest, reply: &RawValue) {
+        let Limits { bytes, spare_bytes, reply_bytes, .. } = self.limits.get();
+        let room = (bytes + spare_bytes).saturating_sub(storage.part(ENTRIES).snapshot().size());
+
+        let fits = reply.get().len() <= reply_bytes.min(room);
+        self.put(storage, key, request, if fits { reply } else { constant(TOO_LARGE) });
+    }
+
+    fn put(&self, storage: Storage<'_>, key: &str, request: Digest, outcome: &RawValue) -> Place {
+        let place = Place::new(self.period(), key);
+
+        storage.part(ENTRIES).put(&place.0, &(request.to_string(), outcome)).expect("JSON can be stored");
+        place
+    }
+
+    fn oldest_expired(&self, storage: Storage<'_>) -> Option<Place> {
+        let Place(first_live) = Place::new(*self.live_periods().start(), "");
+        let entries = storage.part(ENTRIES).snapshot();
+        let oldest = entries.keys().next()?;
+
+        (oldest < first_live.as_str()).then(|| Place(oldest.to_owned()))
+    }
+
+    fn is_full(&self, storage: Storage<'_>) -> bool {
+        let Limits { keys, bytes, .. } = self.limits.get();
+        let entries = storage.part(ENTRIES).snapshot();
+
+        entries.key_count() >= keys || entries.size() >= bytes
+    }
+
+    fn live_periods(&self) -> RangeInclusive<u64> {
+        self.period().saturating_sub(KEPT_PERIODS)..=self.period()
+    }
+
+    fn period(&self) -> u64 {
+        self.period.get().expect("the ledger is open")
+    }
+}
+
+impl Entry {
+    fn read(request: &str, outcome: Box<RawValue>) -> Option<Self> {
+        let outcome = match outcome.get() {
+            BEGUN => Outcome::Begun,
+            TOO_LARGE => Outcome::TooLarge,
+            reply if reply.starts_with('{') => Outcome::Replied(outcome),
+            _ => return None,
+        };
+
+        Some(Self { request: Digest::parse(request)?, outcome })
+    }
+}
+
+impl Place {
+    /// Eight digits last for 4,000 years.
+    fn new(period: u64, key: &str) -> Self {
+        Self(format!("{period:08x}/{key}"))
+    }
+
+    pub(crate) fn remove(self, storage: Storage<'_>) {
+        storage.part(ENTRIES).remove(&self.0);
+    }
+}
+
+fn constant(json: &'static str) -> &'static RawValue {
+    serde_json::from_str(json).expect("it is JSON")
+}

@@ -1,0 +1,25 @@
+//! Requests with an idempotency key, which take effect at most once.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `wire.rs` | the message that carries a key, and what its errors say about other attempts |
+//! | `digest.rs` | whether two requests are the same |
+//! | `ledger.rs` | the stored keys and replies, with their limits |
+//!
+//! `engine/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent and stored.
+
+mod digest;
+mod ledger;
+#[cfg(test)]
+mod tests;
+mod wire;
+
+pub(crate) use self::{
+    digest::Digest,
+    ledger::{Entry, Ledger, Outcome, Place},
+    wire::{KeyedRequest, frees_key},
+};
+pub use self::{
+    ledger::RETRY_TIME,
+    wire::{KEYED, REFUSALS, check_key},
+};

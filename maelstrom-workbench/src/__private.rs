@@ -55,7 +55,7 @@ pub mod live {
     pub use crate::{
         base::http::{
             body::{MAX_BODY, Unreceived},
-            connection::Received,
+            connection::{Content, Received},
             response::json,
             serve,
         },

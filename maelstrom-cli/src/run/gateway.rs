@@ -38,7 +38,7 @@ impl Gateway {
         self.nodes.iter().position(|node| node == name).ok_or_else(unknown)
     }
 
-    pub(super) fn call(&self, node: &str, kind: &str, fields: &[u8]) -> Answer {
+    pub(super) fn call(&self, node: &str, kind: &str, fields: &[u8], key: Option<&str>) -> Answer {
         let mut call = match self.node(node).map(|index| Call::new(index, kind, fields)) {
             Ok(Ok(call)) => call,
             Ok(Err(init @ BadCall::Init)) => return Answer::forbidden(init),
@@ -47,6 +47,12 @@ impl Gateway {
         };
         call.is_one_way =
             self.requests.of(node).iter().any(|request| request.kind == kind && request.is_one_way);
+
+        if let Some(key) = key
+            && let Err(error) = call.set_key(key)
+        {
+            return Answer::error(error.code(), error.text());
+        }
 
         match self.remote.call(call).unwrap_or(CallOutcome::NodeEnded) {
             CallOutcome::Reply { body, is_peers_only: true, .. } => {

@@ -5,7 +5,7 @@ use std::{net::TcpListener, time::Duration};
 use maelstrom::ErrorCode;
 use maelstrom_workbench::__private::{
     http::{Request, Response, Server, TEXT, percent_decoded},
-    live::{self, MAX_BODY, Received, Unreceived},
+    live::{self, Content, MAX_BODY, Received, Unreceived},
 };
 
 use super::{
@@ -49,7 +49,7 @@ pub(super) fn suggestion(gateway: &Gateway) -> String {
 
 fn respond(received: Received<'_>, gateway: &Gateway) -> Response {
     match received {
-        Ok((request, body)) if request.is_own(gateway.address.ip()) => route(request, body, gateway),
+        Ok((request, content)) if request.is_own(gateway.address.ip()) => route(request, content, gateway),
         Ok(_) => Answer::forbidden(
             "requests for other hosts than localhost, and from pages of other origins, are refused",
         )
@@ -64,7 +64,7 @@ fn respond(received: Received<'_>, gateway: &Gateway) -> Response {
     }
 }
 
-fn route(request: &Request, body: &[u8], gateway: &Gateway) -> Response {
+fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response {
     let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
     let path = percent_decoded(path).and_then(|path| String::from_utf8(path).ok()).unwrap_or_default();
     let misuse =
@@ -77,9 +77,24 @@ fn route(request: &Request, body: &[u8], gateway: &Gateway) -> Response {
         (_, None | Some((_, ""))) => misuse("404 Not Found"),
         // Fields in a query would be dropped in silence.
         ("POST", _) if !query.is_empty() => misuse("400 Bad Request"),
-        ("POST", Some((node, kind))) => gateway.call(node, kind, body).into(),
+        ("POST", Some((node, kind))) => match idempotency_key(content.idempotency_keys) {
+            Ok(key) => gateway.call(node, kind, content.body, key).into(),
+            Err(text) => Answer::error(ErrorCode::MalformedRequest, text).into(),
+        },
         _ => misuse("405 Method Not Allowed").header("Allow", "POST"),
     }
+}
+
+/// Returns the key in the values of the header `Idempotency-Key`. Some clients put it in quotes, and some do not.
+fn idempotency_key(values: &[Vec<u8>]) -> Result<Option<&str>, &'static str> {
+    let text = match values {
+        [] => return Ok(None),
+        [value] => str::from_utf8(value).map_err(|_| "the header `Idempotency-Key` is not UTF-8")?,
+        _ => return Err("a request can have only one header `Idempotency-Key`"),
+    };
+
+    let unquoted = text.strip_prefix('"').and_then(|text| text.strip_suffix('"'));
+    Ok(Some(unquoted.unwrap_or(text)))
 }
 
 fn overview(gateway: &Gateway) -> String {

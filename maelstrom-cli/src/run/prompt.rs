@@ -85,7 +85,7 @@ fn call(node: &str, rest: &str, gateway: &Gateway) -> Result<String, String> {
     if kind.is_empty() {
         return Err(format!("the type is missing, as in `{}`", example(node, gateway)));
     }
-    Ok(gateway.call(node, kind, fields.as_bytes()).json + "\n")
+    Ok(gateway.call(node, kind, fields.as_bytes(), None).json + "\n")
 }
 
 fn example(node: &str, gateway: &Gateway) -> String {

@@ -4,7 +4,7 @@ use std::thread;
 
 use rustix::process::Signal;
 use serde_json::Value;
-use test_support::Trial;
+use test_support::{Trial, live::Live};
 
 use crate::{assert_has, overview, sandbox_with, start};
 
@@ -17,6 +17,8 @@ pub(crate) fn trials() -> Vec<Trial> {
         topology_is_mentioned_unless_no_node_handles_it,
         values_pass_unchanged_and_spoil_no_report,
         each_error_has_its_status_and_json,
+        a_request_with_a_key_runs_once_and_is_one_operation,
+        a_key_that_cannot_work_is_refused,
         foreign_and_malformed_http_is_refused,
         each_legal_spelling_of_a_request_is_served,
         a_body_arrives_however_it_is_framed,
@@ -43,6 +45,41 @@ fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
 
     assert_eq!(live.post("/n0/vote", "").0, 403);
     assert!(!overview(&live).contains("vote"));
+}
+
+fn post_with_key(live: &Live, kind: &str, key: &str, body: &str) -> u16 {
+    let headers = format!("Host: localhost\r\nidempotency-key: {key}\r\nContent-Length: {}", body.len());
+    live.connect().send(&format!("POST /n0/{kind} HTTP/1.1\r\n{headers}\r\n\r\n{body}")).response().0
+}
+
+fn a_request_with_a_key_runs_once_and_is_one_operation() {
+    let sandbox = sandbox_with("register");
+    let live = start(&sandbox, "--data data");
+
+    assert_eq!(post_with_key(&live, "put", "a", r#"{"value":1}"#), 200);
+    assert_eq!(post_with_key(&live, "put", "b", r#"{"value":2}"#), 200);
+    assert_eq!(post_with_key(&live, "put", r#""a""#, r#"{ "value": 1 }"#), 200);
+    live.stop(Signal::INT);
+
+    let history = sandbox.read("store/run/latest/history.jsonl");
+    assert_eq!(history.matches(r#""put""#).count(), 2 * 2, "{history}");
+
+    let live = start(&sandbox, "--data data");
+    assert_eq!(post_with_key(&live, "put", "a", r#"{"value":1}"#), 200);
+    assert_eq!(post_with_key(&live, "put", "a", r#"{"value":3}"#), 400);
+    assert_has(&live.post("/n0/get", "").1, r#""value":2"#);
+}
+
+fn a_key_that_cannot_work_is_refused() {
+    let sandbox = sandbox_with("register");
+    let live = start(&sandbox, "");
+
+    for key in ["", &"k".repeat(256), "a\r\nIdempotency-Key: b"] {
+        assert_eq!(post_with_key(&live, "get", key, ""), 400, "{key}");
+    }
+    assert_eq!(post_with_key(&live, "forget", "a", ""), 400);
+    assert_eq!(post_with_key(&live, "vote", "a", ""), 403);
+    assert_eq!(post_with_key(&live, "init", "a", ""), 403);
 }
 
 fn a_node_that_declares_no_requests_is_suggested_none() {

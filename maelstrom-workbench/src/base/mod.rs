@@ -6,6 +6,7 @@
 //! | [`format_version`] | the versions of stored formats, which readers check first |
 //! | [`history`] | the histories of `maelstrom-check`, with Maelstrom's error codes |
 //! | [`envelope`] | the sender, the receiver and the body of a message |
+//! | [`keyed`] | the request within a message with an idempotency key |
 //! | [`journal`] | the events of messages, and the one rule that names a message |
 //! | [`edn`] | values in Clojure's notation |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
@@ -32,6 +33,7 @@ pub mod history;
 pub mod http;
 pub mod input;
 pub mod journal;
+pub(crate) mod keyed;
 pub(crate) mod layout;
 pub mod options;
 pub mod parallel;

@@ -14,6 +14,7 @@
 //! | [`node`] | how a node is started and stepped |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
+//! | [`attempts`] | which requests with an idempotency key are one operation, and which reply ends it |
 //! | [`reply`] | which errors are results, definite or indefinite |
 //! | [`unreadable`] | which messages and stored values that a node can't read are bugs |
 //! | [`unseen_errors`] | which errors within nodes a failing run names |
@@ -23,6 +24,7 @@
 //!
 //! Nothing here reads a clock or delivers a message.
 
+pub(crate) mod attempts;
 pub mod checker;
 pub(crate) mod handler_coverage;
 pub(crate) mod handshake;

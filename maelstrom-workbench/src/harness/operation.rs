@@ -6,7 +6,10 @@
 use super::reply::{ErrorClass, ErrorReply, answer_of, type_of};
 use crate::{
     Difference, Value,
-    base::history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
+    base::{
+        history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
+        keyed::KeyedCall,
+    },
     harness::workload::{Op, RequestBody, Session, Workload},
 };
 
@@ -39,8 +42,9 @@ pub(crate) struct ReplyReader<'w> {
     pub(crate) compat: bool,
 }
 
-/// Returns the operation of a call, given the body of its request.
+/// Returns the operation of a call, given the body of its request. A key is no part of it.
 pub(crate) fn op_of_call(request: Value) -> Op {
+    let request = KeyedCall::of(&request).map_or(request, |call| call.request);
     let f = type_of(&request).unwrap_or_default().to_owned();
     Op { f: f.into(), value: declared_fields(request), is_final: false }
 }
@@ -79,6 +83,12 @@ impl Completion {
             Self::Fail { .. } => Kind::Fail,
             Self::Info { .. } => Kind::Info,
         }
+    }
+
+    /// Returns the name under which a history has its error.
+    pub(crate) fn error_name(&self) -> Option<&str> {
+        let (Self::Fail { error } | Self::Info { error: Some(error) }) = self else { return None };
+        error.as_str().or_else(|| error.as_list()?.first()?.as_str())
     }
 
     fn of_error(error: ErrorReply<'_>) -> Self {

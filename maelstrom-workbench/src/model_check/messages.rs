@@ -1,7 +1,8 @@
 //! The table of all messages of a model check.
 
-use std::{cell::OnceCell, sync::Arc};
+use std::{borrow::Cow, cell::OnceCell, collections::BTreeMap, sync::Arc};
 
+use maelstrom::__private::once::KEYED;
 use maelstrom_check::__private::Outcomes;
 use serde::Deserialize;
 use serde_json::json;
@@ -14,12 +15,13 @@ use crate::{
     Value,
     base::{
         envelope::Envelope,
-        history::Kind,
+        history::{Kind, declared_fields},
         journal::{carried_types, message_kind},
+        keyed::{KeyedCall, keyed_type, without_key},
     },
     harness::{
-        operation::{Completion, op_of_call},
-        reply::body_of,
+        operation::Completion,
+        reply::{body_of, type_of},
         workload::Op,
     },
     model_check::trace::Label,
@@ -36,6 +38,8 @@ pub(crate) struct Message {
     /// The workload's operation that this request invokes. A call in the node's own types has none.
     pub(super) op: Option<Box<Op>>,
     pub(super) role: Role,
+    /// If it is a client's request with a key: the first in the table that has the same key and request.
+    pub(super) first_attempt: Option<MessageId>,
     label: OnceCell<Box<Label>>,
     sort_key: OnceCell<Box<str>>,
 }
@@ -85,6 +89,7 @@ pub(crate) struct Messages {
     by_line: FastMap<Arc<str>, Vec<MessageId>>,
     /// The [timeout](Self::timeout) of each request.
     timeouts: FastMap<MessageId, MessageId>,
+    first_attempts: BTreeMap<KeyedCall, MessageId>,
     /// Handshakes take no steps, so these are never in flight.
     inits: Vec<Arc<str>>,
 }
@@ -102,6 +107,7 @@ impl Messages {
             all: Vec::new(),
             by_line: FastMap::default(),
             timeouts: FastMap::default(),
+            first_attempts: BTreeMap::new(),
             inits: Vec::new(),
         }
     }
@@ -109,6 +115,11 @@ impl Messages {
     #[inline]
     pub(crate) fn get(&self, id: MessageId) -> &Message {
         &self.all[id.index()]
+    }
+
+    /// Returns the request that stands for all attempts of this one's operation.
+    pub(super) fn operation_of(&self, request: MessageId) -> MessageId {
+        self.get(request).first_attempt.unwrap_or(request)
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Message> {
@@ -162,12 +173,13 @@ impl Messages {
         let Envelope { src, dest, body } =
             Envelope::<&str, Ids>::parse(line).expect("engines write messages");
         let ends = Link { src: self.position(src)?, dest: self.position(dest)? };
-        let message = Message {
+        let mut message = Message {
             src: self.endpoints[ends.src].address,
             dest: self.endpoints[ends.dest].address,
             link: ends,
             line: line.into(),
             role,
+            first_attempt: None,
             msg_id: body.msg_id,
             in_reply_to: body.in_reply_to,
             op: op.cloned().map(Box::new),
@@ -176,6 +188,8 @@ impl Messages {
         };
 
         let id = MessageId::new(self.all.len());
+        message.first_attempt = message.keyed().map(|call| *self.first_attempts.entry(call).or_insert(id));
+
         self.by_line.entry(Arc::clone(&message.line)).or_default().push(id);
         self.all.push(message);
         Some(id)
@@ -253,6 +267,27 @@ impl Message {
         self.src.is_client() && self.msg_id.is_some()
     }
 
+    /// Returns what it shares with its other attempts, if it is a client's request with a key.
+    pub(super) fn keyed(&self) -> Option<KeyedCall> {
+        // Searching is faster than parsing.
+        let may_have_key = self.is_call() && self.line.contains(KEYED);
+        may_have_key.then(|| KeyedCall::of(&self.body())).flatten()
+    }
+
+    /// Returns the line of a client's request for a model, which must not keep keys.
+    pub(super) fn line_without_key(&self) -> Cow<'_, str> {
+        match self.first_attempt.and_then(|_| without_key(&self.line)) {
+            Some(message) => serde_json::to_string(&message).expect("it was read from JSON").into(),
+            None => Cow::Borrowed(&self.line),
+        }
+    }
+
+    /// Returns what a history calls this request, with or without a key.
+    pub(super) fn function(&self) -> &str {
+        let kind = &self.label().kind;
+        keyed_type(kind).unwrap_or(kind)
+    }
+
     pub(super) fn is_reply_to(&self, request: &Self) -> bool {
         self.dest == request.src && self.in_reply_to.is_some() && self.in_reply_to == request.msg_id
     }
@@ -289,10 +324,13 @@ impl Message {
     fn label_with_type(&self) -> Label {
         let Envelope { src, dest, .. } =
             Envelope::<&str, Ids>::parse(&self.line).expect("it was parsed before");
-        let Op { f, value, .. } = op_of_call(self.body());
+        let body = self.body();
+        let kind = type_of(&body).unwrap_or_default().to_owned();
+
+        let value = declared_fields(body);
         let fields = (!value.is_null()).then(|| without_ulids(&value.to_string()));
 
-        Label { src: src.to_owned(), dest: dest.to_owned(), kind: f.into_owned(), fields }
+        Label { src: src.to_owned(), dest: dest.to_owned(), kind, fields }
     }
 }
 

@@ -31,13 +31,22 @@ const UNSET_TIMEOUT: Duration = Duration::new(u64::MAX, 0);
 
 /// A call of a typed client, whatever it returns: `client.balance("a").into()`. It keeps its options, such as
 /// [`timeout`](Call::timeout) and [`retries`](Call::retries).
+///
+/// The conversion panics if the call has an [`idempotency_key`](Call::idempotency_key): use [`at_most_once`](Call::at_most_once).
 pub struct AnyCall {
     pub(super) reply: Pin<Box<dyn Future<Output = ()>>>,
     patience: Patience,
 }
 
 impl<T: 'static, S: Shape<T> + Unpin + 'static, E: From<Error> + 'static> From<Call<T, S, E>> for AnyCall {
+    #[track_caller]
     fn from(call: Call<T, S, E>) -> Self {
+        // A search repeats and varies draws, so keys from them would collide.
+        assert!(
+            !Patience::is_key_given(&call),
+            "a load makes its own keys: replace `idempotency_key` with `at_most_once`, or make this call in a scenario"
+        );
+
         let mut patience = Patience::of(&call).unwrap_or_default();
         patience.timeout = patience.timeout.map(|timeout| timeout.min(MAX_WAIT));
 

@@ -60,8 +60,9 @@ impl<N: Node> Simulation<N> {
     /// [time](Self::time_limit) of any test. Several loads share the clients and the rate equally.
     ///
     /// A call keeps its options, such as its [`timeout`](maelstrom::Call::timeout). Each of its
-    /// [retries](maelstrom::Call::retries) is an operation of the history, and none begins after the time limit. One-way
-    /// messages that `draw` sends are operations before the call.
+    /// [retries](maelstrom::Call::retries) is an operation of the history, unless it has
+    /// [`at_most_once`](maelstrom::Call::at_most_once), and none begins after the time limit. One-way messages
+    /// that `draw` sends are operations before the call.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 Simulation::<Register>::model::<Model>()
@@ -117,6 +118,9 @@ Simulation::<Register>::model::<Model>()
     ///
     /// For concurrent calls of one client, `join` their futures. A call that times out, or that the scenario drops,
     /// ends with `net-timeout` in the history.
+    ///
+    /// Equal requests with the same [idempotency key](maelstrom::Call::idempotency_key) are one operation, whichever scenarios
+    /// send them to whichever nodes. While its outcome is unknown, it stays open until the scenarios end.
     #[must_use]
     pub fn scenario(
         mut self,

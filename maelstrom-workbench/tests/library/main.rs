@@ -24,6 +24,7 @@ mod handler_coverage;
 mod handles;
 mod kafka;
 mod kafka_nodes;
+mod keys;
 mod lazy_nodes;
 mod loads;
 mod long_reads;

@@ -15,8 +15,17 @@ use super::{
 /// How much of a refused request is skipped, in bytes.
 const MAX_SKIPPED: u64 = 256 << 20;
 
-/// A request with its body, or why there is none.
-pub type Received<'r> = Result<(&'r Request, &'r [u8]), Unreceived>;
+/// A request with its content, or why there is none.
+pub type Received<'r> = Result<(&'r Request, Content<'r>), Unreceived>;
+
+/// What a request has for a node.
+#[derive(Clone, Copy, Debug)]
+pub struct Content<'r> {
+    /// Its body.
+    pub body: &'r [u8],
+    /// The value of each header `Idempotency-Key`.
+    pub idempotency_keys: &'r [Vec<u8>],
+}
 
 /// The function that answers requests.
 pub(crate) type Respond<'f> = dyn Fn(Received<'_>) -> Response + Sync + 'f;
@@ -85,7 +94,8 @@ fn exchange(input: &mut BufReader<Input<'_>>, offered: Reuse, respond: &Respond<
         Err(reason) => Err(reason),
     };
 
-    let mut response = respond(read.map(|()| (&head.request, &*body)));
+    let content = Content { body: &body, idempotency_keys: &head.idempotency_keys };
+    let mut response = respond(read.map(|()| (&head.request, content)));
     if head.request.method == "HEAD" {
         response.omit_body();
     }

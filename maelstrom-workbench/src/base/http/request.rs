@@ -29,6 +29,7 @@ pub struct Request {
 /// A request, and what it says about its connection.
 pub(super) struct Head {
     pub(super) request: Request,
+    pub(super) idempotency_keys: Vec<Vec<u8>>,
     pub(super) framing: Result<Framing, Unreceived>,
     pub(super) expects_continue: bool,
     pub(super) keeps_alive: bool,
@@ -102,6 +103,7 @@ impl Head {
 
         Some(Self {
             request: Request::new(request),
+            idempotency_keys: headers(request, "Idempotency-Key").map(<[u8]>::to_vec).collect(),
             framing: Framing::new(&values("Content-Length"), &values("Transfer-Encoding")),
             expects_continue: is_current && has("Expect", "100-continue"),
             keeps_alive: (is_current || has("Connection", "keep-alive")) && !has("Connection", "close"),

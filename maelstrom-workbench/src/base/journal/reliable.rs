@@ -2,10 +2,11 @@
 
 use std::borrow::Cow;
 
-use maelstrom::{RawMessage, RawPayload};
+use maelstrom::{__private::once::KEYED, RawMessage, RawPayload};
 use serde_json::{Map, Value};
 
 use super::message_kind;
+use crate::base::keyed::without_key;
 
 /// The type of a batch of `#[message(reliable)]`s.
 pub(crate) const RELIABLE: &str = "$reliable";
@@ -22,8 +23,11 @@ pub(crate) fn message_name(line: &str) -> Cow<'_, str> {
     carried_types(&kind, line).map_or(kind, Cow::Owned)
 }
 
-/// Returns the types in a message of this kind, as `debit+credit`, if it is a batch that has any.
+/// Returns the types in a message of this kind, as `debit+credit`, if it is a batch that has any, or a request with a key.
 pub(crate) fn carried_types(kind: &str, line: &str) -> Option<String> {
+    if kind == KEYED {
+        return Some(without_key(line)?.kind().to_owned());
+    }
     if kind != RELIABLE {
         return None;
     }

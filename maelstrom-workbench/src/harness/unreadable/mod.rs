@@ -30,6 +30,7 @@ use self::{
 };
 use crate::base::{
     journal::{RELIABLE, is_client},
+    keyed::without_key,
     layout::{Layout, role_of},
 };
 
@@ -120,7 +121,7 @@ impl Watch {
 
     /// Notes a message for the node. If its sender is a node, `sender` returns it as it was when it sent that.
     pub(crate) fn received(&mut self, line: &str, sender: impl FnOnce(&str) -> Option<Peer>) {
-        let Ok(message) = RawMessage::from_line(line) else { return };
+        let Some(message) = without_key(line) else { return };
         let kind = SmolStr::new(first_line(message.kind(), MAX_TYPE));
 
         let Some(sender) = sender(&message.src) else {
@@ -161,7 +162,7 @@ impl Watch {
 
     /// Examines a message that the node has sent.
     pub(crate) fn sent(&mut self, line: &str, runtime: Runtime) -> Option<Finding> {
-        let message = RawMessage::from_line(line).ok()?;
+        let message = without_key(line)?;
         if message.expects_reply() && self.requests.len() < MAX_OPERATIONS {
             self.requests.insert(first_line(message.kind(), MAX_TYPE).into());
         }

@@ -78,6 +78,7 @@ fn write_patience(patience: Patience) -> Value {
         ("max-pause", nanos(patience.max_pause).into()),
         ("factor", Value::Float(patience.factor)),
         ("jitter", Value::Float(patience.jitter)),
+        ("at-most-once", patience.has_key.into()),
     ])
 }
 
@@ -96,5 +97,6 @@ fn read_patience(value: &Value) -> Patience {
     patience.factor = float("factor").filter(|factor| *factor >= 1.0).unwrap_or(patience.factor);
     patience.jitter =
         float("jitter").filter(|jitter| (0.0..=1.0).contains(jitter)).unwrap_or(patience.jitter);
+    patience.has_key = value.get("at-most-once") == Some(&Value::Bool(true));
     patience
 }

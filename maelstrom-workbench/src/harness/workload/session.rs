@@ -5,7 +5,10 @@ use std::{collections::BTreeMap, fmt};
 use serde::{Deserialize, Serialize};
 
 use super::Op;
-use crate::{Difference, Value, base::history::Kind};
+use crate::{
+    Difference, Value,
+    base::{history::Kind, keyed::with_key},
+};
 
 /// Enough for most requests, which then take one allocation.
 const TYPICAL_BODY_BYTES: usize = 64;
@@ -48,6 +51,11 @@ impl RequestBody {
 
         self.fields = String::from_utf8(fields).expect("JSON is UTF-8");
         self
+    }
+
+    /// Returns the same request with an idempotency key.
+    pub(crate) fn keyed(&self, key: &str) -> Self {
+        Self { fields: with_key(key, &self.fields) }
     }
 
     pub(crate) fn to_map(&self) -> serde_json::Map<String, serde_json::Value> {

@@ -75,9 +75,9 @@ fn tally_requests(space: &StateSpace) -> Tally {
 
     let mut tally = Tally::default();
     for (received, reply) in exchanges {
-        let label = messages.get(received.request).label();
-        let node = Some((&label.dest).into());
-        let asked = Asked { f: (&label.kind).into(), node, version: received.version, is_final: false };
+        let request = messages.get(received.request);
+        let node = Some((&request.label().dest).into());
+        let asked = Asked { f: request.function().into(), node, version: received.version, is_final: false };
         tally.add(asked, &messages.outcome(reply));
     }
     tally

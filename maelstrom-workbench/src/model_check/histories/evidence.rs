@@ -81,8 +81,11 @@ impl Evidence {
             // A one-way message has no outcome. A workload's operations were added when their histories were checked.
             if request.msg_id.is_some() && request.op.is_none() {
                 let label = request.label();
-                let asked =
-                    Asked { f: (&label.kind).into(), node: Some((&label.dest).into()), ..Asked::default() };
+                let asked = Asked {
+                    f: request.function().into(),
+                    node: Some((&label.dest).into()),
+                    ..Asked::default()
+                };
                 self.tally.add(asked, &messages.outcome(reply));
             }
         }

@@ -11,7 +11,7 @@ use super::{
     specification::{AnswerId, CallResult, ModelState, Specification},
 };
 use crate::{
-    harness::reply::ErrorClass,
+    harness::{attempts::Ending, reply::ErrorClass},
     model_check::{
         ids::MessageId,
         messages::{Messages, Role},
@@ -51,23 +51,30 @@ impl Linearizations {
     pub(super) fn complete(
         &mut self,
         history: &History,
-        request: MessageId,
+        attempt: MessageId,
         reply: MessageId,
         model: &mut Specification,
         messages: &Messages,
     ) {
         let CallResult { class, answer, has_data } = model.outcome(reply, messages);
+        if !history.is_completed_by(attempt, reply, messages) {
+            return;
+        }
+
+        let request = messages.operation_of(attempt);
+        let is_first =
+            || is_first_to_complete(history, attempt) && history.is_only_attempt(attempt, messages);
 
         if messages.get(reply).role != Role::Timeout {
             model.note(request, answer, messages);
 
-            if class != ErrorClass::Result && is_first_to_complete(history, request) {
+            if class != ErrorClass::Result && is_first() {
                 model.probe(|model| self.compare_refusal(history, request, answer, model, messages));
             }
         }
 
         // The states in which a refusal may have come are known only until another operation completes.
-        if class == ErrorClass::Result || has_data && is_first_to_complete(history, request) {
+        if class == ErrorClass::Result || has_data && is_first() {
             let open = open_requests(history, model, messages);
             let fulfilled = self.fulfil(request, answer, Specification::fits, &open, model, messages);
 
@@ -169,12 +176,25 @@ fn is_first_to_complete(history: &History, request: MessageId) -> bool {
 
 /// Returns the request of each operation that can still take effect.
 fn open_requests(history: &History, model: &mut Specification, messages: &Messages) -> Vec<MessageId> {
-    history
-        .operations()
-        .filter(|operation| operation.invoked_after.is_some())
-        .filter(|operation| {
-            operation.reply.is_none_or(|reply| model.outcome(reply, messages).class == ErrorClass::Indefinite)
-        })
-        .map(|operation| operation.request)
-        .collect()
+    let mut open = Vec::new();
+
+    for operation in history.operations().filter(|operation| operation.invoked_after.is_some()) {
+        if operation.reply.is_some_and(|reply| model.outcome(reply, messages).class != ErrorClass::Indefinite)
+        {
+            continue;
+        }
+
+        match messages.get(operation.request).first_attempt {
+            None => open.push(operation.request),
+            Some(first) => {
+                // Here a final reply is indefinite, and leaves the operation open for ever.
+                let is_open = operation.ending == Some(Ending::Final)
+                    || !history.is_decided_by_other(operation.request, messages);
+                if is_open && !open.contains(&first) {
+                    open.push(first);
+                }
+            }
+        }
+    }
+    open
 }

@@ -2,6 +2,7 @@
 //!
 //! Each distinct history has an id, and is checked once, as an extension of the one before it.
 
+mod attempts;
 mod evidence;
 mod linearizations;
 mod repeats;
@@ -28,7 +29,7 @@ use super::{
     scripts::ScriptKind,
     sessions::Sessions,
 };
-use crate::base::journal::message_type;
+use crate::{base::journal::message_type, harness::attempts::Ending};
 
 /// What is kept of a history besides each client's operations.
 pub(super) enum Tracking {
@@ -105,6 +106,8 @@ struct Operation {
     /// How many operations each client had completed at the invocation. `None` before the invocation.
     invoked_after: Option<Rc<[u8]>>,
     reply: Option<MessageId>,
+    /// What that reply means, if this is one attempt of a request with a key.
+    ending: Option<Ending>,
 }
 
 impl Histories {
@@ -214,6 +217,7 @@ impl Histories {
         let request = operation.request;
         let from_asked = messages.with_sender(reply, messages.get(request).dest);
         operation.reply = Some(from_asked);
+        operation.ending = attempts::ending(request, reply, messages);
         let exchange = Exchange { request, reply: operation.reply };
         self.exchanges.insert(exchange);
         self.track_event(&mut next, reply);
@@ -475,7 +479,12 @@ impl History {
 
 impl Client {
     fn send(&mut self, request: MessageId, invoked_after: Option<Rc<[u8]>>) {
-        Rc::make_mut(&mut self.operations).push(Operation { request, invoked_after, reply: None });
+        Rc::make_mut(&mut self.operations).push(Operation {
+            request,
+            invoked_after,
+            reply: None,
+            ending: None,
+        });
     }
 
     fn find_mut(&mut self, is_wanted: impl Fn(&Operation) -> bool) -> Option<&mut Operation> {

@@ -31,7 +31,7 @@ impl Repeats {
     pub(super) fn add(&mut self, histories: &Histories, messages: &Messages) {
         let outcomes = histories.outcomes(messages);
         let types: BTreeSet<&str> =
-            outcomes.keys().map(|exchange| messages.get(exchange.request).label().kind.as_str()).collect();
+            outcomes.keys().map(|exchange| messages.get(exchange.request).function()).collect();
 
         for name in types {
             let best = self.0.entry(name.to_owned()).or_default();
@@ -84,8 +84,7 @@ impl Histories {
     fn is_error_of_model(&self, request: MessageId, reply: MessageId, messages: &Messages) -> bool {
         let Tracking::Linearizations(model) = &self.tracking else { return false };
 
-        let refusal =
-            Refusal::new(&messages.get(request).label().kind, &answer_of(messages.get(reply).body()));
+        let refusal = Refusal::new(messages.get(request).function(), &answer_of(messages.get(reply).body()));
         refusal.is_some_and(|refusal| model.errors.is_of_model(&refusal))
     }
 
@@ -98,7 +97,7 @@ impl Histories {
         let mut replies = Vec::new();
 
         for (&(from, _), (step, exchange)) in &self.after_reply {
-            if messages.get(exchange.request).label().kind == name {
+            if messages.get(exchange.request).function() == name {
                 replies.extend(outcomes.get(exchange).map(|outcome| Reply {
                     from,
                     to: step.history,

@@ -117,11 +117,11 @@ impl Specification {
         let mut objects = self.states[state.0].clone();
         let before = objects.remove(&key).unwrap_or_default();
 
-        let reply = self.model.reply(before, &message.line);
+        let reply = self.model.reply(before, &message.line_without_key());
         let answer = match reply {
             Ok(Some(body)) if !ErrorReply::of(&body).is_some_and(ErrorReply::is_unhandled) => {
                 let answer = self.classify(body).answer;
-                self.errors.add_of_model(&message.label().kind, &self.answers.get(answer.0));
+                self.errors.add_of_model(message.function(), &self.answers.get(answer.0));
                 Some(answer)
             }
             Ok(None) if message.msg_id.is_none() => None,
@@ -179,7 +179,7 @@ impl Specification {
     pub(super) fn note(&mut self, request: MessageId, answer: AnswerId, messages: &Messages) {
         let answer = self.answers.get(answer.0);
         if answer.error.is_some() {
-            self.errors.add_of_node(&messages.get(request).label().kind, &answer);
+            self.errors.add_of_node(messages.get(request).function(), &answer);
         }
     }
 
@@ -191,7 +191,7 @@ impl Specification {
         answer: AnswerId,
         messages: &Messages,
     ) {
-        let Some(refusal) = Refusal::new(&messages.get(request).label().kind, &self.answers.get(answer.0))
+        let Some(refusal) = Refusal::new(messages.get(request).function(), &self.answers.get(answer.0))
         else {
             return;
         };

@@ -52,7 +52,11 @@ impl Histories {
 
         let mut open = Vec::new();
         let mut indefinite = Vec::new();
+        let mut attempts = Vec::new();
         for operation in history.operations() {
+            // They decide what a further attempt means.
+            attempts.extend(operation.ending.map(|ending| (operation.request, ending)));
+
             match operation.reply {
                 // The data of an error is checked only if no other operation has ended meanwhile.
                 None => {
@@ -68,6 +72,6 @@ impl Histories {
                 Some(_) => {}
             }
         }
-        Some(Digest::of((running_scripts, operations, used_ids, open, indefinite, linearizations)))
+        Some(Digest::of((running_scripts, operations, used_ids, open, indefinite, attempts, linearizations)))
     }
 }

@@ -28,6 +28,7 @@ use crate::{
         journal::{Cause, EventKind, Trigger, summary},
     },
     harness::{
+        attempts::KeyedOperations,
         checker::Verdict,
         nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
@@ -49,6 +50,9 @@ pub(crate) struct Recording {
     next_journal_id: u64,
     in_flight: Vec<JournaledMessage>,
     open: Vec<OpenOperation>,
+    keyed: KeyedOperations,
+    /// The requests with a key that have no reply yet. They are not in `open`.
+    attempts: Vec<MessageId>,
     /// The client of each process. Two clients never share one, which would order their operations.
     owners: BTreeMap<u64, Address>,
     /// Empty unless clients have sessions.
@@ -95,9 +99,11 @@ impl Recording {
             run: prefix.run.clone(),
             next_journal_id: prefix.run.journal.len() as u64,
             in_flight: space.network.unfinished().in_flight.clone(),
-            open: space.network.unfinished().operations.clone(),
             ..Self::default()
         };
+        for &operation in &space.network.unfinished().operations {
+            recording.resume(&space.messages, operation);
+        }
         recording.add_states(space, initial);
         for &message in &space.network.unfinished().unsent {
             recording.send(Context::new(space), message, None);
@@ -214,7 +220,9 @@ impl Recording {
         &self.run.history
     }
 
-    pub(super) fn into_run(self) -> RunRecord {
+    pub(super) fn into_run(mut self) -> RunRecord {
+        std::mem::take(&mut self.keyed).close(self.recorder());
+
         let mut run = self.run;
         run.history = run.history.with_nodes_of_clients(run.schedule.nodes_of_workers());
         run.duration += STEP_TIME;
@@ -225,6 +233,20 @@ impl Recording {
         let nodes = setup.nodes().to_vec();
         let schedule = Schedule { concurrency: nodes.len(), nodes, ..Schedule::default() };
         Self { run: RunRecord::new(schedule), ..Self::default() }
+    }
+
+    /// Takes over an operation that a timed prefix has left open.
+    fn resume(&mut self, messages: &Messages, operation: OpenOperation) {
+        let OpenOperation { process, request } = operation;
+        let Some(call) = messages.get(request).keyed() else { return self.open.push(operation) };
+
+        let entries = self.run.history.outline().operations();
+        let invocation = entries.iter().rposition(|entry| entry.process == Process::Client(process));
+        self.keyed.begin(call.clone(), process, invocation.expect("it was invoked"));
+
+        // The request may be a retry, whose refusal decides nothing.
+        self.keyed.join(&call);
+        self.attempts.push(request);
     }
 
     /// Records the states of all nodes, also of those that will make no step.
@@ -275,7 +297,7 @@ impl Recording {
                 None
             }
             Action::TimeOut(request) => {
-                if self.open.iter().all(|open| open.request != request) {
+                if self.open.iter().all(|open| open.request != request) && !self.attempts.contains(&request) {
                     self.invoke(context, request);
                 }
                 self.complete(context, context.messages.known_timeout(request).expect("it has timed out"));
@@ -379,6 +401,14 @@ impl Recording {
             return self.send(context, request, Some(Cause::Operation(invocation)));
         }
 
+        let keyed = message.keyed();
+        if let Some(call) = &keyed {
+            self.attempts.push(request);
+            if let Some(invocation) = self.keyed.join(call) {
+                return self.send(context, request, Some(Cause::Operation(invocation)));
+            }
+        }
+
         let process = self.begin_process(context, message.src, node.index());
         if message.op.is_none() {
             let [_, sender, _] = summary(&message.line);
@@ -387,7 +417,10 @@ impl Recording {
 
         let further = if message.msg_id.is_some() { Further::new() } else { one_way_mark() };
         let invocation = self.recorder().invoke(process, &op_of(message), further);
-        self.open.push(OpenOperation { process, request });
+        match keyed {
+            Some(call) => self.keyed.begin(call, process, invocation),
+            None => self.open.push(OpenOperation { process, request }),
+        }
         self.send(context, request, Some(Cause::Operation(invocation)));
     }
 
@@ -468,7 +501,9 @@ impl Recording {
     fn complete(&mut self, context: Context<'_>, id: MessageId) {
         let reply = context.messages.get(id);
         let is_answered = |open: &OpenOperation| reply.is_reply_to(context.messages.get(open.request));
-        let Some(position) = self.open.iter().position(is_answered) else { return };
+        let Some(position) = self.open.iter().position(is_answered) else {
+            return self.end_attempt(context, reply);
+        };
         let OpenOperation { process, request } = self.open.remove(position);
         let request = context.messages.get(request);
 
@@ -481,11 +516,20 @@ impl Recording {
             ReplyReader { workload: context.setup.workload(), compat: context.setup.test.config.compat };
         let completion = match &request.op {
             Some(op) if reply.role == Role::Timeout => reader.timed_out(op),
-            None if reply.role == Role::Timeout => Completion::Info { error: Some(NO_REPLY.into()) },
             Some(op) => reader.complete(op, reply.body()),
-            None => Completion::of_call(reply.body()),
+            None => completion_of_call(reply),
         };
         self.recorder().complete(process, &op_of(request), completion, Further::new());
+    }
+
+    /// Ends the attempt that waits for this message, if one does.
+    fn end_attempt(&mut self, context: Context<'_>, reply: &Message) {
+        let is_answered = |request: &MessageId| reply.is_reply_to(context.messages.get(*request));
+        let Some(position) = self.attempts.iter().position(is_answered) else { return };
+        let call =
+            context.messages.get(self.attempts.remove(position)).keyed().expect("an attempt has a key");
+
+        self.keyed.end_attempt(&call, completion_of_call(reply), recorder_of(&mut self.run));
     }
 
     /// Returns the first process of a node that no other client has, and whose last operation has a definite outcome.
@@ -516,7 +560,18 @@ impl Recording {
     }
 
     fn recorder(&mut self) -> Recorder<'_> {
-        Recorder { now: self.run.duration, run: &mut self.run, keeps_journal: true, observer: None }
+        recorder_of(&mut self.run)
+    }
+}
+
+fn recorder_of(run: &mut RunRecord) -> Recorder<'_> {
+    Recorder { now: run.duration, run, keeps_journal: true, observer: None }
+}
+
+fn completion_of_call(reply: &Message) -> Completion {
+    match reply.role {
+        Role::Timeout => Completion::Info { error: Some(NO_REPLY.into()) },
+        _ => Completion::of_call(reply.body()),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
+use maelstrom::{__private::once::KEYED, RawPayload};
 use serde::{
     Deserialize, Deserializer,
     de::{MapAccess, Visitor},
@@ -69,6 +70,11 @@ impl<'l> Line<'l> {
             && let Some(types) = self.field("messages").and_then(types_in)
         {
             kind.to_mut().extend(["/", &types]);
+        }
+        if kind == KEYED
+            && let Some(Ok(request)) = self.field("request").map(serde_json::from_str::<RawPayload<'_>>)
+        {
+            kind.to_mut().extend(["/", request.kind()]);
         }
         text::cut(&kind, MAX_TEXT)
     }

@@ -94,7 +94,8 @@ impl RunRecord {
 
     /// Collects the problems and warnings of a live cluster. No checker sees its history.
     pub(crate) fn without_check(cluster: Cluster<'_>) -> Self {
-        let Cluster { config, mut mistakes, mut recording, .. } = cluster;
+        let Cluster { config, mut clients, mut mistakes, mut recording, .. } = cluster;
+        clients.close_keyed_operations(&mut recording);
 
         mistakes.report(&config, &mut recording);
         // Only a person knows whether the replies were right, so they get all that might explain a wrong one.

@@ -166,6 +166,7 @@ impl<'w> Cluster<'w> {
 
     /// Reports a problem that the run can't continue after, and aborts it.
     pub(crate) fn give_up(&mut self, kind: ProblemKind, text: String) {
+        self.clients.close_keyed_operations(&mut self.recording);
         self.problem(kind, text);
         self.abort();
     }

@@ -181,7 +181,7 @@ impl Cluster<'_> {
         self.send(message);
     }
 
-    /// Begins an operation of the history.
+    /// Begins an operation of the history, or continues one that has a key.
     fn attempt(&mut self, worker: usize, op: Op, call: Option<PatientCall>) {
         self.main_phase.occupy(worker);
 
@@ -213,7 +213,15 @@ impl Cluster<'_> {
                 }
                 self.send_request(Requester::Worker(worker), header, &body);
             }
-            NextMove::Complete(completion) => self.complete_operation(worker, completion),
+            NextMove::Complete(completion) => {
+                let elapsed = self.main_elapsed();
+                let ended =
+                    self.clients.end_attempt(worker, completion, elapsed, &self.config, &self.recording);
+
+                if let Some(completion) = ended {
+                    self.complete_operation(worker, completion);
+                }
+            }
         }
     }
 
@@ -221,8 +229,7 @@ impl Cluster<'_> {
         let client = self.clients.worker_mut(worker);
         client.complete(completion, &self.config, &mut self.transport, &mut self.recording);
 
-        let retries = self.clients.plan_retry(worker, self.main_elapsed(), &self.config, &self.recording);
-        if !retries {
+        if !client.has_call() {
             self.main_phase.release(worker);
         }
 

@@ -198,6 +198,7 @@ impl Cluster<'_> {
 
     /// Ends the scenario, and with it the main phase if there are no other operations.
     pub(crate) fn end_scenario(&mut self) {
+        self.clients.close_keyed_operations(&mut self.recording);
         if let Some(scenario) = self.clients.scenario_mut() {
             scenario.end();
         }

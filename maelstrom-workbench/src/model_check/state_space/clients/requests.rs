@@ -2,12 +2,15 @@
 
 use std::{error::Error, fmt};
 
-use maelstrom::ErrorCode;
+use maelstrom::{__private::once::KEYED, ErrorCode};
 
 use super::Clients;
 use crate::{
     Value,
-    base::input::{Writes, check_operation, excerpt, listed},
+    base::{
+        input::{Writes, check_operation, excerpt, listed},
+        keyed::keyed_type,
+    },
     harness::{
         reply::{ErrorReply, is_only_for_peers, type_of},
         workload::Op,
@@ -136,7 +139,8 @@ impl Clients {
 
         let fields = label.fields.as_deref().unwrap_or("{}");
         let mut body: Body = serde_json::from_str(fields).map_err(|_| RequestError::NotAnObject)?;
-        body.insert("type".to_owned(), label.kind.as_str().into());
+        let kind = if keyed_type(&label.kind).is_some() { KEYED } else { &label.kind };
+        body.insert("type".to_owned(), kind.into());
         Ok(body)
     }
 
@@ -148,6 +152,12 @@ impl Clients {
 
         body.remove("msg_id");
         let request = Value::from(serde_json::Value::Object(body));
+        if type_of(&request) == Some(KEYED) {
+            return Err(RequestError::Foreign(
+                "the requests of a workload have no idempotency key".to_owned(),
+            ));
+        }
+
         let workload = self.setup.workload();
         if let Some(op) = workload.operation_of(&request) {
             check_operation(workload.name(), &op.f, &op.value).map_err(RequestError::Foreign)?;

@@ -2,12 +2,16 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use maelstrom::ErrorCode;
+use maelstrom::{
+    __private::once::{KEYED, check_key},
+    ErrorCode,
+};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::value::RawValue;
 
 use crate::{
     Value,
+    base::keyed::{KeyedCall, with_key},
     harness::{operation::op_of_call, workload::Op},
 };
 
@@ -97,6 +101,30 @@ impl Call {
         // In JSON a line break can only be white space.
         let members = members(&kind.into(), &fields).replace(['\n', '\r'], " ");
         Ok(Self { node, kind: kind.to_owned(), members, is_one_way: false })
+    }
+
+    /// Gives it an idempotency key.
+    ///
+    /// # Errors
+    /// If it is one-way, or no node would take the key.
+    pub fn set_key(&mut self, key: &str) -> maelstrom::Result<()> {
+        check_key(key)?;
+        if self.is_one_way {
+            let text = format!("`{}` is a one-way message, which can't have an idempotency key", self.kind);
+            return Err(maelstrom::Error::malformed_request(text));
+        }
+
+        self.members = with_key(key, &self.members);
+        KEYED.clone_into(&mut self.kind);
+        Ok(())
+    }
+
+    /// Returns what it shares with its other attempts, if it has a key.
+    pub(super) fn keyed(&self) -> Option<KeyedCall> {
+        if self.kind != KEYED {
+            return None;
+        }
+        KeyedCall::of(&recordable(&format!("{{{}}}", self.members))?)
     }
 
     /// Returns it for a history. What is not [`recordable`] is kept as text.

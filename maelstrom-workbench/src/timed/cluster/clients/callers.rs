@@ -11,9 +11,11 @@ use super::{
 use crate::{
     base::{
         history::{Kind, NO_REPLY},
-        journal::{Cause, Trigger},
+        journal::Cause,
+        keyed::KeyedCall,
     },
     harness::{
+        attempts::KeyedOperations,
         network::{Address, InFlight},
         operation::Completion,
         recorder::Further,
@@ -39,6 +41,8 @@ pub(crate) struct Callers {
     idle: BTreeMap<usize, Vec<Caller>>,
     /// By `msg_id`, which is also the order of their time-outs.
     pending: BTreeMap<u64, Pending>,
+    /// Only those in the history.
+    keyed: KeyedOperations,
     /// The requests that have ended, for the host to take.
     ended: Vec<(Waiter, CallOutcome)>,
     ids: BTreeMap<Address, RequestIds>,
@@ -46,7 +50,7 @@ pub(crate) struct Callers {
     first_msg_id: u64,
     pub(crate) next_msg_id: u64,
     timeout: Duration,
-    /// The number of requests that were sent, and of those in the history.
+    /// The number of requests that were sent, and of those in the history. Retries of the latter do not count.
     pub(crate) sent: u64,
     recorded: u64,
     recorded_bytes: usize,
@@ -69,8 +73,10 @@ struct RequestIds {
 struct Pending {
     node: usize,
     caller: Caller,
-    /// The operation, if the request is in the history.
+    /// The operation, if the request has begun one in the history.
     op: Option<Op>,
+    /// If it has a key, and its operation is in the history.
+    keyed: Option<KeyedCall>,
     sent_at: Duration,
     waiter: Waiter,
 }
@@ -80,6 +86,7 @@ impl Callers {
         Self {
             idle: BTreeMap::new(),
             pending: BTreeMap::new(),
+            keyed: KeyedOperations::default(),
             ended: Vec::new(),
             ids: BTreeMap::new(),
             first_msg_id,
@@ -103,6 +110,10 @@ impl Callers {
         self.last_msg_id(client).is_some_and(|msg_id| self.pending.contains_key(&msg_id))
     }
 
+    pub(super) fn take_keyed(&mut self) -> KeyedOperations {
+        mem::take(&mut self.keyed)
+    }
+
     pub(crate) fn take_ended(&mut self) -> Vec<(Waiter, CallOutcome)> {
         mem::take(&mut self.ended)
     }
@@ -124,8 +135,17 @@ impl Callers {
         let idle = self.idle.entry(node).or_default().pop();
         let mut caller = idle.unwrap_or_else(|| Caller { address: transport.open_client(), process: None });
         let name = transport.network().name(caller.address);
-        let op = self.count(recording, call).then(|| call.op());
-        let trigger = op.as_ref().map(|op| caller.invoke(recording, name, call, op));
+
+        let keyed = call.keyed();
+        let earlier = keyed.as_ref().and_then(|keyed| self.keyed.join(keyed));
+        let op = (earlier.is_none() && self.count(recording, call)).then(|| call.op());
+        let own = op.as_ref().map(|op| caller.invoke(recording, name, call, op));
+        if let (Some(keyed), Some(process), Some(invocation)) = (&keyed, caller.process, own) {
+            self.keyed.begin(keyed.clone(), process, invocation);
+        }
+
+        let trigger = earlier.or(own).map(|invocation| Cause::Operation(invocation).into());
+        let keyed = keyed.filter(|_| trigger.is_some());
 
         let msg_id = (!call.is_one_way).then_some(self.next_msg_id);
         let message = transport.prepare_request(caller.address, node, &call.members, msg_id, trigger);
@@ -136,7 +156,7 @@ impl Callers {
         } else {
             let sent_at = recording.now();
             self.ids.entry(caller.address).or_default().last = self.next_msg_id;
-            self.pending.insert(self.next_msg_id, Pending { node, caller, op, sent_at, waiter });
+            self.pending.insert(self.next_msg_id, Pending { node, caller, op, keyed, sent_at, waiter });
             self.next_msg_id += 1;
         }
         Some(message)
@@ -212,9 +232,16 @@ impl Callers {
     }
 
     fn end(&mut self, recording: &mut Recording, msg_id: u64, outcome: CallOutcome) {
-        let Some(Pending { node, mut caller, op, waiter, .. }) = self.pending.remove(&msg_id) else { return };
+        let Some(Pending { node, mut caller, op, keyed, waiter, .. }) = self.pending.remove(&msg_id) else {
+            return;
+        };
 
-        if let (Some(op), Some(process)) = (op, caller.process) {
+        if let Some(keyed) = keyed {
+            let completion = self.completion(&outcome);
+            let freed = self.keyed.end_attempt(&keyed, completion, recording.recorder());
+            // An operation that stays open keeps the process of its first attempt.
+            caller.process.take_if(|_| op.is_some() && freed.is_none());
+        } else if let (Some(op), Some(process)) = (op, caller.process) {
             let completion = self.completion(&outcome);
             // The operation may still take effect, so its process can't begin another.
             caller.process.take_if(|_| completion.kind() == Kind::Info);
@@ -237,20 +264,19 @@ impl Callers {
 }
 
 impl Caller {
-    /// Records the beginning of an operation.
-    fn invoke(&mut self, recording: &mut Recording, name: &str, call: &Call, op: &Op) -> Trigger {
+    /// Records the beginning of an operation, and returns its index.
+    fn invoke(&mut self, recording: &mut Recording, name: &str, call: &Call, op: &Op) -> usize {
         // The number of a process tells its node.
         let run = recording.run();
         let unused = client_names(&run.history).len() * run.schedule.concurrency + call.node;
         let process = self.process.take().unwrap_or(unused as u64);
         recording.recorder().name_client(process, name);
 
-        let invocation = if call.is_one_way {
+        if call.is_one_way {
             recording.recorder().one_way(process, op)
         } else {
             self.process = Some(process);
             recording.recorder().invoke(process, op, Further::new())
-        };
-        Cause::Operation(invocation).into()
+        }
     }
 }

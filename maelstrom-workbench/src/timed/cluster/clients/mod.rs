@@ -34,6 +34,7 @@ use crate::{
     harness::{
         handshake::Stage,
         network::{Address, InFlight, Network},
+        operation::Completion,
         reply::body_of,
         schedule::Schedule,
         workload::{GeneratorContext, RequestBody, Workload},
@@ -191,21 +192,31 @@ impl<'w> Clients<'w> {
         self.requests.has_init()
     }
 
-    /// Plans another attempt after the one that a worker has just completed, if its call wants one. Returns whether it does.
-    pub(crate) fn plan_retry(
+    /// Ends a worker's attempt, and plans another if its call wants one. Returns the completion of its operation, unless that goes on.
+    pub(crate) fn end_attempt(
         &mut self,
         worker: usize,
+        completion: Completion,
         elapsed: Duration,
         config: &RunConfig,
         recording: &Recording,
-    ) -> bool {
-        let history = &recording.run().history;
-        let Some(pause) = self.workers[worker].pause_before_retry(elapsed, history, config) else {
-            return false;
-        };
+    ) -> Option<Completion> {
+        let end = self.workers[worker].end_attempt(completion, elapsed, config, recording);
 
-        self.retries.insert((recording.now() + pause, worker));
-        true
+        if let Some(pause) = end.pause {
+            self.retries.insert((recording.now() + pause, worker));
+        }
+        end.completion
+    }
+
+    /// Completes the operations of scenarios and callers that only a further attempt could have decided.
+    pub(crate) fn close_keyed_operations(&mut self, recording: &mut Recording) {
+        if let Some(scenario) = &mut self.scenario {
+            scenario.take_keyed().close(recording.recorder());
+        }
+        if let Some(callers) = &mut self.callers {
+            callers.take_keyed().close(recording.recorder());
+        }
     }
 
     /// Removes the next retry, with its worker, if it is due.

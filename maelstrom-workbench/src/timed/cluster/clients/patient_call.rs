@@ -1,16 +1,19 @@
-//! The calls of a load that have options: a timeout, a deadline, or retries.
+//! The calls of a load that have options: a timeout, a deadline, retries, or a key.
 
 use std::time::Duration;
 
-use maelstrom::{__private::Patience, ErrorCode};
+use maelstrom::{
+    __private::{Patience, once::RETRY_TIME},
+    ErrorCode,
+};
 
 use crate::{
     base::{
-        history::{History, NO_REPLY, Operation, OperationError},
+        history::{NO_REPLY, nanos::nanos},
         random::Streams,
     },
-    harness::workload::Op,
-    timed::config::RunConfig,
+    harness::{attempts::Ending, operation::Completion, workload::Op},
+    timed::{cluster::recording::Recording, config::RunConfig},
 };
 
 /// A call, with what is left of its patience when its current attempt begins.
@@ -18,11 +21,24 @@ use crate::{
 pub(crate) struct PatientCall {
     op: Op,
     patience: Patience,
+    /// When its current operation began, and its current attempt.
+    invoked_at: Duration,
+    attempted_at: Duration,
+    /// The unknown outcome of an attempt with a key. It completes the operation unless a retry learns more.
+    doubt: Option<Completion>,
+}
+
+/// What follows an attempt.
+pub(super) struct AttemptEnd {
+    /// `None` if the operation goes on.
+    pub(super) completion: Option<Completion>,
+    /// That before a retry. Without one, the call is over.
+    pub(super) pause: Option<Duration>,
 }
 
 impl PatientCall {
     pub(crate) fn new(op: Op, patience: Patience) -> Self {
-        Self { op, patience }
+        Self { op, patience, invoked_at: Duration::ZERO, attempted_at: Duration::ZERO, doubt: None }
     }
 
     pub(crate) fn op(&self) -> &Op {
@@ -35,23 +51,60 @@ impl PatientCall {
         self.patience.deadline.map_or(timeout, |left| left.min(timeout))
     }
 
-    /// Charges the attempt that has just completed, and the pause after it, to the call.
-    pub(super) fn pause_before_retry(
+    pub(super) fn has_key(&self) -> bool {
+        self.patience.has_key
+    }
+
+    /// Notes the beginning of an attempt. Returns whether it continues the operation of the one before.
+    pub(super) fn begin_attempt(&mut self, now: Duration) -> bool {
+        self.attempted_at = now;
+        if self.doubt.is_none() {
+            self.invoked_at = now;
+        }
+
+        self.doubt.is_some()
+    }
+
+    /// Ends an attempt, before the history has its completion. `elapsed` is the time of the main phase.
+    pub(super) fn end_attempt(
+        &mut self,
+        completion: Completion,
+        elapsed: Duration,
+        config: &RunConfig,
+        recording: &Recording,
+    ) -> AttemptEnd {
+        let pause =
+            is_transient(&completion).then(|| self.pause_before_retry(elapsed, config, recording)).flatten();
+
+        match Ending::of(&completion) {
+            Ending::Unknown if self.has_key() => self.doubt = Some(completion),
+            Ending::Refused if self.doubt.is_some() => {}
+            _ => return AttemptEnd { completion: Some(completion), pause },
+        }
+        AttemptEnd { completion: self.doubt.take_if(|_| pause.is_none()), pause }
+    }
+
+    /// Charges the attempt that has just ended, and the pause after it, to the call.
+    fn pause_before_retry(
         &mut self,
         elapsed: Duration,
-        history: &History,
         config: &RunConfig,
+        recording: &Recording,
     ) -> Option<Duration> {
-        let completion = history.last().filter(|completion| is_transient(completion))?;
-        let invocation = &history.outline().operations()[history.other_half(history.len() - 1)?];
+        let now = recording.now();
 
+        // Attempts with a key may add nothing to the history, so only their times tell them apart.
+        let sub_stream = if self.has_key() { nanos(now) } else { 0 };
         let mut random = Streams::new(config.seed).stream("retries");
-        random.seek(0, completion.index as u64);
+        random.seek(sub_stream, recording.run().history.len() as u64);
         let pause = self.patience.retry(random.rng())?;
 
+        let due = now.saturating_add(pause);
+        if self.has_key() && due > self.invoked_at + RETRY_TIME {
+            return None;
+        }
         if let Some(left) = &mut self.patience.deadline {
-            let spent = Duration::from_nanos(completion.time - invocation.time).saturating_add(pause);
-            *left = left.checked_sub(spent).filter(|left| !left.is_zero())?;
+            *left = left.checked_sub(due.saturating_sub(self.attempted_at)).filter(|left| !left.is_zero())?;
         }
 
         // Faults last until all workers are free, so retries have to end by themselves.
@@ -60,7 +113,7 @@ impl PatientCall {
 }
 
 /// Whether a call retries after this completion.
-fn is_transient(completion: &Operation) -> bool {
+fn is_transient(completion: &Completion) -> bool {
     let transient = [NO_REPLY, ErrorCode::Timeout.name(), ErrorCode::TemporarilyUnavailable.name()];
-    completion.error.is_some() && transient.contains(&&*OperationError::of(completion).name)
+    completion.error_name().is_some_and(|name| transient.contains(&name))
 }

@@ -11,12 +11,14 @@ use crate::{
     base::{
         history::{History, Kind, NO_REPLY},
         journal::Cause,
+        keyed::KeyedCall,
     },
     harness::{
+        attempts::KeyedOperations,
         network::{Address, InFlight, Network},
         operation::{Completion, op_of_call},
         recorder::Further,
-        reply::{body_of, type_of},
+        reply::body_of,
         workload::Op,
     },
     timed::{
@@ -35,6 +37,7 @@ pub(crate) struct ScenarioClients {
     addresses: Vec<Address>,
     /// Operations without a reply, by scenario and `msg_id`.
     pending: BTreeMap<(usize, u64), PendingCall>,
+    keyed: KeyedOperations,
     /// The scenario to which each process belongs.
     owners: BTreeMap<u64, usize>,
     /// The processes that can't begin another operation.
@@ -55,9 +58,15 @@ pub(crate) struct ScenarioMessage {
 
 #[derive(Debug)]
 struct PendingCall {
-    process: u64,
     node: Address,
-    op: Op,
+    awaited: Awaited,
+}
+
+/// What a reply ends.
+#[derive(Debug)]
+enum Awaited {
+    Operation { process: u64, op: Op },
+    Attempt(KeyedCall),
 }
 
 impl ScenarioClients {
@@ -66,6 +75,7 @@ impl ScenarioClients {
             addresses: vec![address],
             owners: BTreeMap::new(),
             pending: BTreeMap::new(),
+            keyed: KeyedOperations::default(),
             busy: BTreeSet::new(),
             unrecorded: BTreeSet::new(),
             replies: Vec::new(),
@@ -101,27 +111,33 @@ impl ScenarioClients {
         let body = body_of(line).expect("an engine writes messages");
         let address = self.addresses[client];
         if config.layout.has_administration {
-            self.unrecorded.insert(type_of(&body).unwrap_or_default().to_owned());
+            self.unrecorded.insert(op_of_call(body).f.into_owned());
             return ScenarioMessage {
                 message: transport.prepare([address, dest], line, None),
                 request: None,
             };
         }
 
-        let process = self.claim_process(client, dest.0, config);
-        let name = transport.network().name(address);
-        recording.recorder().name_client(process, name);
-        recording.record_sender(process, name);
-
         let msg_id = integer(&body, "msg_id");
+        let keyed = KeyedCall::of(&body);
         let op = op_of_call(body);
         let request =
             msg_id.map(|msg_id| (RequestHeader { client: address, node: dest.0, msg_id }, op.f.to_string()));
 
+        let name = transport.network().name(address);
+        let claim = |this: &mut Self, recording: &mut Recording| {
+            let process = this.claim_process(client, dest.0, config);
+            recording.recorder().name_client(process, name);
+            recording.record_sender(process, name);
+            process
+        };
+
         let invocation = if let Some(msg_id) = msg_id {
-            self.pending.insert((client, msg_id), PendingCall { process, node: dest, op: op.clone() });
-            recording.recorder().invoke(process, &op, Further::new())
+            let (invocation, awaited) = self.invoke(op, keyed, recording, claim);
+            self.pending.insert((client, msg_id), PendingCall { node: dest, awaited });
+            invocation
         } else {
+            let process = claim(self, recording);
             recording.recorder().one_way(process, &op)
         };
 
@@ -153,12 +169,9 @@ impl ScenarioClients {
         };
         self.replies.push((client, line));
 
-        let Some(PendingCall { process, op, .. }) = pending else { return true };
-        let completion = Completion::of_call(body);
-        if completion.kind() != Kind::Info {
-            self.busy.remove(&process);
+        if let Some(call) = pending {
+            self.complete(call, Completion::of_call(body), recording);
         }
-        recording.recorder().complete(process, &op, completion, Further::new());
         true
     }
 
@@ -168,10 +181,14 @@ impl ScenarioClients {
             self.pending.keys().copied().filter(|(client, msg_id)| !waits(*client, *msg_id)).collect();
         let calls: Vec<_> = abandoned.iter().filter_map(|call| self.pending.remove(call)).collect();
 
-        for PendingCall { process, op, .. } in calls {
+        for call in calls {
             let timeout = Completion::Info { error: Some(NO_REPLY.into()) };
-            recording.recorder().complete(process, &op, timeout, Further::new());
+            self.complete(call, timeout, recording);
         }
+    }
+
+    pub(super) fn take_keyed(&mut self) -> KeyedOperations {
+        std::mem::take(&mut self.keyed)
     }
 
     pub(crate) fn take_replies(&mut self) -> Vec<(usize, Arc<str>)> {
@@ -199,6 +216,43 @@ impl ScenarioClients {
         operations.map(|kind| {
             format!("the scenario sent `{kind}`, but beside a workload its calls are not in the history, so the checker does not know of it")
         })
+    }
+
+    /// Returns the index of a request's invocation. Unless an earlier attempt has recorded that, it `claim`s a process for it.
+    fn invoke(
+        &mut self,
+        op: Op,
+        keyed: Option<KeyedCall>,
+        recording: &mut Recording,
+        claim: impl FnOnce(&mut Self, &mut Recording) -> u64,
+    ) -> (usize, Awaited) {
+        if let Some(call) = &keyed
+            && let Some(invocation) = self.keyed.join(call)
+        {
+            return (invocation, Awaited::Attempt(call.clone()));
+        }
+
+        let process = claim(self, recording);
+        let invocation = recording.recorder().invoke(process, &op, Further::new());
+        let Some(call) = keyed else { return (invocation, Awaited::Operation { process, op }) };
+
+        self.keyed.begin(call.clone(), process, invocation);
+        (invocation, Awaited::Attempt(call))
+    }
+
+    fn complete(&mut self, call: PendingCall, completion: Completion, recording: &mut Recording) {
+        let freed = match call.awaited {
+            Awaited::Attempt(call) => self.keyed.end_attempt(&call, completion, recording.recorder()),
+            Awaited::Operation { process, op } => {
+                let is_definite = completion.kind() != Kind::Info;
+                recording.recorder().complete(process, &op, completion, Further::new());
+                is_definite.then_some(process)
+            }
+        };
+
+        if let Some(process) = freed {
+            self.busy.remove(&process);
+        }
     }
 
     /// Returns a process of this scenario and this node that has no operation, and makes it busy.

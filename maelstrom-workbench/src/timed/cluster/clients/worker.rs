@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use super::{PatientCall, RequestHeader};
+use super::{PatientCall, RequestHeader, patient_call::AttemptEnd};
 use crate::{
     Value,
     base::{
-        history::{History, Kind},
+        history::Kind,
         journal::{Cause, Trigger},
     },
     harness::{
@@ -59,7 +59,7 @@ impl<'w> Worker<'w> {
         }
     }
 
-    /// Begins an operation of the history.
+    /// Begins an attempt, and with it an operation of the history, unless it continues one.
     pub(crate) fn invoke(
         &mut self,
         op: Op,
@@ -71,9 +71,13 @@ impl<'w> Worker<'w> {
         self.connect(config, transport, recording);
         self.call = call;
 
+        if self.call.as_mut().is_some_and(|call| call.begin_attempt(recording.now())) {
+            return NextMove::Request(self.request(&op, self.invocation));
+        }
+
         let next = match &mut self.session {
             Some(session) => session.begin(&op).into(),
-            None => NextMove::Request(self.workload.request(&op)),
+            None => NextMove::Request(self.request(&op, recording.run().history.len())),
         };
 
         let further = self.further(&op, Kind::Invoke);
@@ -178,18 +182,26 @@ impl<'w> Worker<'w> {
         }
     }
 
-    /// Returns the pause before another attempt of the call that has just completed. Without one, the call is over.
-    pub(super) fn pause_before_retry(
+    /// Ends an attempt of the current operation. `elapsed` is the time of the main phase.
+    pub(super) fn end_attempt(
         &mut self,
+        completion: Completion,
         elapsed: Duration,
-        history: &History,
         config: &RunConfig,
-    ) -> Option<Duration> {
-        let mut call = self.call.take()?;
-        let pause = call.pause_before_retry(elapsed, history, config)?;
+        recording: &Recording,
+    ) -> AttemptEnd {
+        let Some(mut call) = self.call.take() else {
+            return AttemptEnd { completion: Some(completion), pause: None };
+        };
+        let end = call.end_attempt(completion, elapsed, config, recording);
 
-        self.call = Some(call);
-        Some(pause)
+        self.call = end.pause.is_some().then_some(call);
+        end
+    }
+
+    /// Whether it has a call that is not over.
+    pub(crate) fn has_call(&self) -> bool {
+        self.call.is_some()
     }
 
     pub(super) fn take_call(&mut self) -> Option<PatientCall> {
@@ -222,6 +234,14 @@ impl<'w> Worker<'w> {
     /// Returns the `msg_id` of its last request, if this is its client.
     pub(super) fn last_msg_id(&self, client: Address) -> Option<u64> {
         (self.client == Some(client)).then(|| self.next_msg_id - 1)
+    }
+
+    /// Returns the request of the operation whose invocation has this index, which no other has.
+    fn request(&self, op: &Op, invocation: usize) -> RequestBody {
+        let request = self.workload.request(op);
+        let has_key = self.call.as_ref().is_some_and(PatientCall::has_key);
+
+        if has_key { request.keyed(&format!("@operation-{invocation}")) } else { request }
     }
 
     fn further(&self, op: &Op, kind: Kind) -> Further {

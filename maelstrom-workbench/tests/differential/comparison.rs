@@ -25,7 +25,7 @@ use crate::{
 /// Some outlines have hardly any suitable protocol.
 const MAX_ATTEMPTS_PER_OUTLINE: usize = 16;
 
-/// One of this many protocols has reliable messages, and another one gossips.
+/// One of this many protocols has reliable messages, another one gossips, and two have idempotency keys.
 const SEEDS_PER_CYCLE: u64 = 12;
 
 const TIMED_RUNS: usize = 3;
@@ -50,6 +50,7 @@ impl Case {
             let outline = match seed % SEEDS_PER_CYCLE {
                 0 => Outline::draw_reliable(&mut random),
                 1 => Outline::draw_gossiping(&mut random),
+                2 | 3 => Outline::draw_keyed(&mut random),
                 _ => Outline::draw(&mut random),
             };
 

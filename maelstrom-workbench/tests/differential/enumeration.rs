@@ -12,7 +12,7 @@ use crate::{
     histories::{Histories, HistoryId},
     message::Message,
     observation::{NodeView, Observation},
-    protocol::{Budget, ClientCall, Grains, NODE_NAMES, Protocol},
+    protocol::{Budget, ClientCall, Grains, NODE_NAMES, Protocol, REFUSED},
     replica::Input,
     services::Services,
     witness::SharedFindings,
@@ -54,6 +54,8 @@ pub(crate) enum Unsuitable {
     Tie,
     /// The verdict would rightly be unknown.
     ClientNeverFinishes,
+    /// It would too if clients finished only because their first attempts were cut short.
+    NeverServed,
 }
 
 #[derive(Clone)]
@@ -446,7 +448,7 @@ impl Enumeration<'_> {
     fn send_next_request(&self, world: &mut World, client: usize) {
         let replies = &world.replies[client];
         if let Some(call) = self.protocol.clients[client].get(replies.len()) {
-            let request = Message::request(client, *call, replies);
+            let request = Message::request(client, *call, replies, self.protocol.keys.is_some());
             world.send(request);
         }
     }
@@ -483,6 +485,11 @@ impl Enumeration<'_> {
         }
         if self.findings.get().has_tie || self.histories.is_ambiguous {
             return Err(Unsuitable::Tie);
+        }
+
+        let shows_success = |entry: (&Observation, &Reach)| matches!(entry, (Observation::Replies { values, .. }, Reach::After(_)) if values.last() != Some(&REFUSED));
+        if self.protocol.keys.is_some() && !self.observations.iter().any(shows_success) {
+            return Err(Unsuitable::NeverServed);
         }
 
         let mut finished = BTreeSet::new();

@@ -9,7 +9,7 @@ use crate::{
     nodes::SUBJECTS,
     protocol::{
         Budget, ClientCall, Clock, Grains, Handler, HandlerId, Instruction, Instruction::*, KEYS,
-        KeyOperation, NodeType, Peer, Place, Protocol, Request, StampPlace, Store, VALUES, Visibility,
+        KeyOperation, Keys, NodeType, Peer, Place, Protocol, Request, StampPlace, Store, VALUES, Visibility,
     },
 };
 
@@ -69,6 +69,7 @@ enum Theme {
     /// With `Messages`, most of which it makes reliable.
     Reliability,
     Gossip,
+    Keys,
     Calls,
     Sleeps,
     Tasks,
@@ -184,6 +185,37 @@ impl Outline {
         }
     }
 
+    /// Draws nodes that get the same idempotency key more than once. They read no clock, whose noise would tell requests apart.
+    pub(crate) fn draw_keyed(random: &mut Stream) -> Self {
+        let goals = [
+            Feature::StoredReply,
+            Feature::WaitingRetry,
+            Feature::CutShortAttempt,
+            Feature::RepeatedKeyOfNode,
+        ];
+        let goal = goals[random.index(goals.len())];
+        let has_calls = matches!(goal, Feature::RepeatedKeyOfNode);
+
+        let node_type = if has_calls {
+            draw_node_type(random, |node_type| node_type.is_async && !node_type.gossips)
+        } else {
+            draw_node_type(random, |node_type| !node_type.gossips)
+        };
+
+        let mut themes = vec![Theme::Keys, if node_type.is_async { Theme::Sleeps } else { Theme::Deferral }];
+        themes.extend(has_calls.then_some(Theme::Calls));
+        themes.extend(random.coin().then_some(Theme::Storage));
+
+        Self {
+            node_type,
+            nodes: 1 + usize::from(has_calls),
+            themes,
+            recovers: random.below(5) == 0,
+            has_ordered_links: false,
+            goal: Some(goal),
+        }
+    }
+
     pub(crate) fn protocol(&self, random: &mut Stream) -> Protocol {
         Generator { outline: self, random, first_target: 0 }.protocol()
     }
@@ -216,6 +248,7 @@ impl Generator<'_> {
             recovers,
             own_recovery_time: None,
             has_ordered_links,
+            keys: self.has(Theme::Keys).then(|| self.pick(&[Keys::Made, Keys::Given])),
         };
         self.aim_at_goal(&mut protocol);
 
@@ -246,6 +279,15 @@ impl Generator<'_> {
                 protocol.handlers[0].push(Spawn(HANDLERS - 1));
                 protocol.handlers[1].splice(..0, join(self));
             }
+            Some(goal @ (Feature::StoredReply | Feature::WaitingRetry | Feature::CutShortAttempt)) => {
+                protocol.clients = vec![self.client(true), self.client(true)];
+                protocol.clients[1][0] = protocol.clients[0][0];
+
+                if matches!(goal, Feature::CutShortAttempt) {
+                    protocol.budget.kills = 1;
+                }
+            }
+            Some(Feature::RepeatedKeyOfNode) => protocol.budget.duplicates = 1,
             Some(Feature::Gossip) => {
                 protocol.handlers[0].insert(0, Spread);
 

@@ -20,8 +20,8 @@ use crate::{
     nodes::AnyNode,
     observation::NodeView,
     protocol::{
-        Clock, Grains, HandlerId, Instruction, KeyOperation, Peer, Place, Protocol, Request, StampPlace,
-        Store, VALUES, Visibility, duration, grains,
+        Clock, Grains, HandlerId, Instruction, KeyOperation, Keys, Peer, Place, Protocol, Request,
+        StampPlace, Store, VALUES, Visibility, duration, grains,
     },
     witness::{SharedFindings, Witness},
 };
@@ -404,6 +404,11 @@ impl<'f, N: Interpreter> Frame<'f, N> {
             Request::Run(handler) => peer.run(handler, value, stamp),
             Request::Confide(handler) => peer.confide(handler, value, stamp),
             Request::Defer => peer.defer(value, stamp),
+        };
+        let call = match self.state.program.protocol.keys {
+            None => call,
+            Some(Keys::Made) => call.at_most_once(),
+            Some(Keys::Given) => call.idempotency_key(request.key(value)),
         };
         self.add_result(call.timeout(duration(CALL_TIMEOUT))).await;
     }

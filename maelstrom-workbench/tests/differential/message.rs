@@ -31,12 +31,25 @@ pub(crate) struct Body {
     pub(crate) from: Option<u8>,
     pub(crate) to: Option<u8>,
     #[serde(default)]
-    peers_only: bool,
+    pub(crate) peers_only: bool,
+    code: Option<i64>,
 }
 
 #[derive(Deserialize)]
 struct Envelope {
     body: Body,
+}
+
+impl Body {
+    pub(crate) fn of(line: &str) -> Self {
+        let Envelope { body } = serde_json::from_str(line).expect("nodes send messages");
+        body
+    }
+
+    /// Generated handlers never fail, so only a retry gets this error.
+    pub(crate) fn is_cut_short(&self) -> bool {
+        self.code == Some(13)
+    }
 }
 
 impl Message {
@@ -46,19 +59,19 @@ impl Message {
             return Self::ToNode { node, line: line.into(), src: NODE_NAMES[sender].into() };
         }
 
-        let Envelope { body } = serde_json::from_str(line).expect("nodes send messages");
+        let body = Body::of(line);
         if let Some(service) = Service::named(dest) {
             return Self::ToService(ServiceRequest::new(service, sender, &body));
         }
 
         let client = dest.trim_start_matches('c').parse().expect("all other receivers are clients");
-        let value = if body.peers_only { Some(REFUSED) } else { body.value };
+        let value = if body.peers_only || body.is_cut_short() { Some(REFUSED) } else { body.value };
         let value = value.unwrap_or_else(|| panic!("a client got no value: {line}"));
         Self::ToClient { client, value }
     }
 
     /// Returns the request of a client that has received these replies.
-    pub(crate) fn request(client: usize, call: ClientCall, replies: &[u8]) -> Self {
+    pub(crate) fn request(client: usize, call: ClientCall, replies: &[u8], has_key: bool) -> Self {
         let kind = match call.request {
             Request::Run(handler) => format!(r#""type":"run","handler":{handler}"#),
             Request::Confide(handler) => format!(r#""type":"confide","handler":{handler}"#),
@@ -67,8 +80,11 @@ impl Message {
         let value = call.value_after(replies);
         let msg_id = replies.len();
 
-        let fields = format!(r#"{kind},"value":{value},"stamp":{{"secs":0,"nanos":0}},"msg_id":{msg_id}"#);
-        Self::from_outside(&format!("c{client}"), call.node, &fields)
+        let mut fields = format!(r#"{kind},"value":{value},"stamp":{{"secs":0,"nanos":0}}"#);
+        if has_key {
+            fields = format!(r#""type":"$once","key":"{}","request":{{{fields}}}"#, call.request.key(value));
+        }
+        Self::from_outside(&format!("c{client}"), call.node, &format!(r#"{fields},"msg_id":{msg_id}"#))
     }
 
     /// Returns a message of a client or a service.

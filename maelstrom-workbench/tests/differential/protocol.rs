@@ -7,7 +7,7 @@ use maelstrom_workbench::Bounds;
 /// The number of different values. It is small, so that different traces often lead to states that look equal.
 pub(crate) const VALUES: u8 = 4;
 
-/// The value that a client takes for the refusal of a request that is only for peers.
+/// The value that a client takes for the refusal of a request that is only for peers, or whose first attempt was cut short.
 pub(crate) const REFUSED: u8 = VALUES - 1;
 
 /// The number of keys in each key-value service.
@@ -53,6 +53,17 @@ pub(crate) struct Protocol {
     /// The time for that, unless it is the default.
     pub(crate) own_recovery_time: Option<Grains>,
     pub(crate) has_ordered_links: bool,
+    /// Those of the calls between nodes. If they have any, the requests of clients have [given ones](Keys::Given).
+    pub(crate) keys: Option<Keys>,
+}
+
+/// Where idempotency keys come from.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Keys {
+    /// Each call makes one, which only a duplicate repeats.
+    Made,
+    /// Equal requests have [the same](Request::key).
+    Given,
 }
 
 /// What has to be decided at compile time.
@@ -216,6 +227,12 @@ impl Budget {
     }
 }
 
+impl Request {
+    pub(crate) fn key(self, value: u8) -> String {
+        format!("{self:?} with {value}")
+    }
+}
+
 impl ClientCall {
     pub(crate) fn value_after(self, replies: &[u8]) -> u8 {
         self.value.or(replies.last().copied()).unwrap_or_default()
@@ -226,7 +243,7 @@ impl fmt::Display for Protocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{} × {:?}, {:?} clock, times in {GRAIN:?}", self.nodes, self.node_type, self.clock)?;
         writeln!(f, "{:?}, recovery: {} for {}", self.budget, self.recovers, self.recovery_time())?;
-        writeln!(f, "ordered links: {}", self.has_ordered_links)?;
+        writeln!(f, "ordered links: {}, keys: {:?}", self.has_ordered_links, self.keys)?;
 
         writeln!(f, "  on init: {:?}", self.on_init)?;
         writeln!(f, "  on defer: {:?}", self.on_defer)?;

@@ -3,13 +3,15 @@
 use std::{borrow::Borrow, rc::Rc, time::Duration};
 
 use maelstrom::{
+    RawMessage,
     engine::{Engine, EngineOptions, Output},
     storage::Snapshot,
 };
 
 use crate::{
+    coverage::Feature,
     interpreter::{Config, EPOCH, Interpreter},
-    message::{self, Message, SETUP_CLIENT},
+    message::{self, Body, Message, SETUP_CLIENT},
     nodes,
     observation::NodeView,
     protocol::{Grains, NODE_NAMES, duration, grains},
@@ -145,6 +147,26 @@ impl Replica {
 
         self.engine.receive(self.now, line);
         self.finish_step();
+        self.note_retry(line);
+    }
+
+    /// No handler sees a retry, so no witness does. It is a keyed request that stores nothing.
+    fn note_retry(&self, line: &str) {
+        let Some(findings) = self.config.findings.as_ref().filter(|_| !self.has_stored) else { return };
+        let request = RawMessage::from_line(line).expect("it is a message");
+        if request.kind() != "$once" {
+            return;
+        }
+
+        match self.sent.first().map(|(_, reply)| Body::of(reply)) {
+            Some(reply) if reply.peers_only => {}
+            Some(reply) if reply.is_cut_short() => findings.note(Feature::CutShortAttempt),
+            Some(_) => findings.note(Feature::StoredReply),
+            None => findings.note(Feature::WaitingRetry),
+        }
+        if NODE_NAMES.contains(&request.src.as_str()) {
+            findings.note(Feature::RepeatedKeyOfNode);
+        }
     }
 
     fn fire_next(&mut self) {

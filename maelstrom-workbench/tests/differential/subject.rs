@@ -2,7 +2,10 @@
 
 use std::{io, marker::PhantomData, sync::Arc, time::Duration};
 
-use maelstrom::engine::{Engine, EngineOptions};
+use maelstrom::{
+    ErrorCode,
+    engine::{Engine, EngineOptions},
+};
 use maelstrom_workbench::{
     __private::without_reductions, Exploration, ScenarioError, Simulation, TestCluster,
 };
@@ -119,14 +122,22 @@ async fn run_client<N: Interpreter>(
         let node = cluster.client_as::<AnyNode>(NODE_NAMES[call.node]);
         let value = call.value_after(&values);
 
-        let reply = match call.request {
-            Request::Run(handler) => node.run(handler, value, Duration::ZERO).await?,
-            Request::Defer => node.defer(value, Duration::ZERO).await?,
-            Request::Confide(handler) => match node.confide(handler, value, Duration::ZERO).await {
-                Ok(_) => panic!("a client's request for peers was served"),
-                Err(error) if error.code() == maelstrom::ErrorCode::NotSupported => REFUSED,
-                Err(error) => return Err(error.into()),
-            },
+        let mut request = match call.request {
+            Request::Run(handler) => node.run(handler, value, Duration::ZERO),
+            Request::Defer => node.defer(value, Duration::ZERO),
+            Request::Confide(handler) => node.confide(handler, value, Duration::ZERO),
+        };
+        let has_key = test.protocol.keys.is_some();
+        if has_key {
+            request = request.idempotency_key(call.request.key(value));
+        }
+
+        let is_for_peers = matches!(call.request, Request::Confide(_));
+        let reply = match request.await {
+            Ok(_) if is_for_peers => panic!("a client's request for peers was served"),
+            Err(error) if is_for_peers && error.code() == ErrorCode::NotSupported => REFUSED,
+            Err(error) if has_key && error.code() == ErrorCode::Crash => REFUSED,
+            reply => reply?,
         };
         values.push(reply);
 

@@ -41,6 +41,8 @@ features! {
     RepeatedKeyOfNode,
     DeferredReply,
     Storage,
+    DurableField,
+    LoadedField,
     OneShotTimer,
     RecurringTimer,
     Sleep,
@@ -80,7 +82,7 @@ features! {
 
 /// A set of features.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Features(u64);
+pub(crate) struct Features(u128);
 
 /// The number of protocols with each feature.
 pub(crate) struct Coverage([u64; ALL.len()]);

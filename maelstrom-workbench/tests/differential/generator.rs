@@ -112,7 +112,7 @@ impl Outline {
 
         // These two only add to what the others do.
         for theme in [Theme::Storage, Theme::Clocks] {
-            if random.below(5) < 2 {
+            if random.below(5) < 2 || theme == Theme::Storage && node_type.is_durable {
                 themes.push(theme);
             }
         }

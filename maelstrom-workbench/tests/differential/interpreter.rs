@@ -17,6 +17,7 @@ use maelstrom::{
 
 use crate::{
     coverage::Feature,
+    durable::DurableFields,
     nodes::AnyNode,
     observation::NodeView,
     protocol::{
@@ -42,6 +43,10 @@ pub(crate) trait Interpreter: Node<Config = Config> {
 
     fn spread(&self) -> &Spread {
         unreachable!("only the protocols of nodes that gossip use it")
+    }
+
+    fn durable(&self) -> Option<DurableFields<'_>> {
+        None
     }
 
     fn spawn(_: &Context<Self>, _: HandlerId, _: Locals) -> Task<u8> {
@@ -163,6 +168,9 @@ pub(crate) fn init<N: Interpreter>(node: &N, ctx: &Context<N>) {
     }
     if protocol.node_type.gossips {
         witness.gossip_started();
+    }
+    if node.durable().is_some_and(|fields| fields.get() > 0) {
+        witness.note(Feature::LoadedField);
     }
     without_waiting(run(node, ctx, &protocol.on_init, Locals::default()));
 }
@@ -330,7 +338,10 @@ impl<'f, N: Interpreter> Frame<'f, N> {
         match place {
             Place::Field => self.state.field.get(),
             Place::Hidden => self.state.hidden.get(),
-            Place::Storage => self.ctx.storage().get("value").expect("it is a number").unwrap_or_default(),
+            Place::Storage => match self.node.durable() {
+                Some(fields) => fields.get(),
+                None => self.ctx.storage().get("value").expect("it is a number").unwrap_or_default(),
+            },
         }
     }
 
@@ -339,6 +350,11 @@ impl<'f, N: Interpreter> Frame<'f, N> {
             Place::Field => self.state.field.set(value),
             Place::Hidden => self.state.hidden.set(value),
             Place::Storage => {
+                if let Some(fields) = self.node.durable() {
+                    self.witness().note(Feature::DurableField);
+                    return fields.set(value);
+                }
+
                 self.witness().note(Feature::Storage);
                 self.ctx.storage().put("value", &value).expect("numbers can be stored");
             }

@@ -7,13 +7,14 @@
 //!
 //! | Job | Files |
 //! | --- | --- |
-//! | protocols | `protocol` is their language, `generator` draws them, `interpreter`, `nodes` and `with_handles` run them |
+//! | protocols | `protocol` is their language, `generator` draws them, `interpreter`, `nodes`, `durable` and `with_handles` run them |
 //! | the oracle | `enumeration` schedules the steps of `histories`, `replica` and `services` |
 //! | the comparison | `comparison` and `timed` run a `subject`, and compare `observation`s |
 //! | the test's own evidence | `witness` watches the nodes, and `coverage` lists what has to occur |
 
 mod comparison;
 mod coverage;
+mod durable;
 mod enumeration;
 mod generator;
 mod histories;

@@ -5,6 +5,7 @@ use std::{cell::Cell, fmt, marker::PhantomData, time::Duration};
 use maelstrom::{Context, Later, lock::Mutex};
 
 use crate::{
+    durable::{DurableFields, HighBits, LowBit},
     interpreter::{self, Config, Interpreter, Locals, Register, Spread, State, without_waiting},
     protocol::{Grains, HandlerId, NodeType, Visibility, duration},
     subject::{Subject, SubjectOf},
@@ -42,7 +43,7 @@ macro_rules! is_async {
 }
 
 macro_rules! node_types {
-    ($($module:ident: $visibility:ident, $hidden:ty, [$($derive:ident),*], [$($async:tt)?], $ticks:tt, $gossips:tt;)*) => {
+    ($($module:ident: $visibility:ident, $hidden:ty, [$($derive:ident),*], [$($async:tt)?], $ticks:tt, $gossips:tt, $durable:tt;)*) => {
         pub(crate) const SUBJECTS: &[&dyn Subject] = &[$(
             &SubjectOf::<$module::Generated> {
                 node_type: NodeType {
@@ -51,6 +52,7 @@ macro_rules! node_types {
                     ticks: $ticks,
                     gossips: $gossips,
                     has_tasks: false,
+                    is_durable: $durable,
                 },
                 node: PhantomData,
             },
@@ -64,9 +66,14 @@ macro_rules! node_types {
                 state: State<$hidden>,
                 #[cfg($gossips)]
                 spread: Spread,
+                #[cfg($durable)]
+                low: LowBit,
+                #[cfg($durable)]
+                high: HighBits,
             }
 
-            #[cfg_attr(not($gossips), maelstrom::node)]
+            #[cfg_attr(not(any($gossips, $durable)), maelstrom::node)]
+            #[cfg_attr($durable, maelstrom::node(durable(low, high)))]
             #[cfg_attr($gossips, maelstrom::node(gossip(spread(
                 interval = duration(GOSSIP_INTERVAL),
                 timeout = duration(GOSSIP_TIMEOUT),
@@ -80,9 +87,21 @@ macro_rules! node_types {
                         state: State::new(config),
                         #[cfg($gossips)]
                         spread: Spread::default(),
+                        #[cfg($durable)]
+                        low: LowBit::default(),
+                        #[cfg($durable)]
+                        high: HighBits::default(),
                     };
-                    interpreter::init(&node, ctx);
+                    if !$durable {
+                        interpreter::init(&node, ctx);
+                    }
                     node
+                }
+
+                #[cfg($durable)]
+                #[loaded]
+                fn loaded(&self, ctx: &Context<Self>) {
+                    interpreter::init(self, ctx);
                 }
 
                 #[rpc(reply(value))]
@@ -158,6 +177,11 @@ macro_rules! node_types {
                     &self.spread
                 }
 
+                #[cfg($durable)]
+                fn durable(&self) -> Option<DurableFields<'_>> {
+                    Some(DurableFields { low: &self.low, high: &self.high })
+                }
+
                 fn alarm_event(delay: Grains, handler: HandlerId, locals: Locals) -> GeneratedEvent {
                     GeneratedEvent::Alarm { delay, handler, locals }
                 }
@@ -166,22 +190,22 @@ macro_rules! node_types {
     };
 }
 
-// Each type costs compile time, so not every combination has a recurring timer, or gossips.
+// Each type costs compile time, so not every combination has a recurring timer, gossips, or has durable fields.
 node_types! {
-    sync_shown: Shown, Cell<u8>, [Debug], [], false, false;
-    sync_shown_ticking: Shown, Cell<u8>, [Debug], [], true, false;
-    sync_omitted: Omitted, Omitted, [Debug], [], false, false;
-    sync_omitted_ticking: Omitted, Omitted, [Debug], [], true, false;
-    sync_opaque_ticking: Opaque, Cell<u8>, [], [], true, false;
-    sync_hashed_ticking: Hashed, Omitted, [Debug, Hash], [], true, false;
-    async_shown: Shown, Cell<u8>, [Debug], [async], false, false;
-    async_shown_ticking: Shown, Cell<u8>, [Debug], [async], true, false;
-    async_omitted: Omitted, Omitted, [Debug], [async], false, false;
-    async_locked: Locked, Mutex<u8>, [Debug], [async], false, false;
-    async_opaque: Opaque, Cell<u8>, [], [async], false, false;
-    async_hashed: Hashed, Omitted, [Debug, Hash], [async], false, false;
-    sync_shown_gossiping: Shown, Cell<u8>, [Debug], [], false, true;
-    async_omitted_gossiping: Omitted, Omitted, [Debug], [async], false, true;
+    sync_shown: Shown, Cell<u8>, [Debug], [], false, false, false;
+    sync_shown_ticking: Shown, Cell<u8>, [Debug], [], true, false, true;
+    sync_omitted: Omitted, Omitted, [Debug], [], false, false, false;
+    sync_omitted_ticking: Omitted, Omitted, [Debug], [], true, false, false;
+    sync_opaque_ticking: Opaque, Cell<u8>, [], [], true, false, false;
+    sync_hashed_ticking: Hashed, Omitted, [Debug, Hash], [], true, false, false;
+    async_shown: Shown, Cell<u8>, [Debug], [async], false, false, false;
+    async_shown_ticking: Shown, Cell<u8>, [Debug], [async], true, false, true;
+    async_omitted: Omitted, Omitted, [Debug], [async], false, false, true;
+    async_locked: Locked, Mutex<u8>, [Debug], [async], false, false, false;
+    async_opaque: Opaque, Cell<u8>, [], [async], false, false, false;
+    async_hashed: Hashed, Omitted, [Debug, Hash], [async], false, false, false;
+    sync_shown_gossiping: Shown, Cell<u8>, [Debug], [], false, true, false;
+    async_omitted_gossiping: Omitted, Omitted, [Debug], [async], false, true, false;
 }
 
 pub(crate) fn subject(node_type: NodeType) -> &'static dyn Subject {

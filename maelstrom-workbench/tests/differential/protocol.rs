@@ -77,6 +77,8 @@ pub(crate) struct NodeType {
     pub(crate) gossips: bool,
     /// Whether its async handlers take a `Handle`, so that it can keep a task.
     pub(crate) has_tasks: bool,
+    /// Whether it has durable fields for [`Place::Storage`].
+    pub(crate) is_durable: bool,
 }
 
 /// What the model checker can see of [`Place::Hidden`].

@@ -108,8 +108,8 @@ impl TimedRun {
             return false;
         }
 
-        let may_have_lost_unsent =
-            findings.starts > protocol.nodes && findings.features.contains(Feature::Storage);
+        let has_stored = findings.features.contains(Feature::Storage) || protocol.node_type.is_durable;
+        let may_have_lost_unsent = findings.starts > protocol.nodes && has_stored;
         if protocol.has_ordered_links && may_have_lost_unsent {
             return false;
         }

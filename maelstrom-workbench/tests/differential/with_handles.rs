@@ -18,6 +18,7 @@ pub(crate) const SUBJECT: SubjectOf<Generated> = SubjectOf {
         ticks: false,
         gossips: false,
         has_tasks: true,
+        is_durable: false,
     },
     node: PhantomData,
 };

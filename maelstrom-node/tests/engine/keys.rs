@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use maelstrom::{
     Backoff, CallError, Context, Error, ErrorCode, Handle, Later, Part, RawMessage, Reply, Result,
+    engine::{Engine, EngineOptions},
     testing::{TestNode, Value, json},
 };
 use serde::{Deserialize, Serialize, Serializer};
@@ -429,4 +430,17 @@ fn a_given_key_goes_to_each_of_several_nodes() {
 
     let sent: Vec<Value> = node.sent().into_iter().map(|request| request.body.payload).collect();
     assert_eq!(sent, vec![keyed("all", json!({"type": "buy"})); 2]);
+}
+
+#[test]
+fn a_waiting_retry_is_part_of_what_the_model_checker_hashes() {
+    let mut engine = Engine::<Shop>::new((), EngineOptions::new(0).fingerprints(false));
+    let mut hashes_after = |mut body: Value, msg_id: u64| {
+        body["msg_id"] = msg_id.into();
+        engine.receive_str(Duration::ZERO, &json!({"src": "c1", "dest": "n1", "body": body}).to_string());
+        engine.hash_runtime(Duration::ZERO).unwrap()
+    };
+    hashes_after(json!({"type": "init", "node_id": "n1", "node_ids": ["n1"]}), 0);
+
+    assert_ne!(hashes_after(once("wait"), 1), hashes_after(once("wait"), 2));
 }

@@ -32,6 +32,7 @@ pub(crate) struct Model {
     pub(crate) events: Vec<EventHandler>,
     pub(crate) parts: Vec<Part>,
     pub(crate) durable: Vec<DurableField>,
+    pub(crate) volatile: Option<Volatile>,
     pub(crate) protocols: Vec<ListedProtocol>,
     /// Invalid message handlers, which the client still has methods for.
     pub(crate) stubs: Vec<Stub>,
@@ -48,6 +49,13 @@ pub(crate) struct DurableField {
     pub(crate) field: Ident,
     /// Its name in the storage.
     pub(crate) name: LitStr,
+}
+
+/// The option `volatile(…)`, which says that the annotation lists all fields.
+#[derive(Clone)]
+pub(crate) struct Volatile {
+    pub(crate) word: Ident,
+    pub(crate) fields: Vec<syn::Member>,
 }
 
 /// What the options of a block close to clients.

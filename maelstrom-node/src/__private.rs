@@ -65,6 +65,10 @@ pub mod once {
     pub use crate::once::{KEYED, REFUSALS, RETRY_TIME, check_key};
 }
 
+pub mod wrapper {
+    pub use crate::wrapper::*;
+}
+
 pub mod own_time {
     pub use crate::own_time::*;
 }

@@ -40,6 +40,7 @@ pub mod storage;
 mod task;
 pub mod testing;
 mod wire;
+mod wrapper;
 
 pub use client::{
     Backoff, Call, CallError, CallTarget, Calls, HandlerError, KeyValue, PeerHandle, Recipients, Replies,

@@ -29,6 +29,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
     let parts = parts::messages(model, names).chain(protocols::messages(model));
     let handlers = coverage::declared(model);
     let (durable, loaded) = (durable::fields(model, names), durable::loaded(model, names));
+    let unchecked_size = durable::unchecked_size(model);
     let is_peers_only = model.peers_only.all.is_some();
 
     let has_fallback = match &model.fallback {
@@ -59,6 +60,8 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
             embedded: #embedded,
             durable: &[#(#durable),*],
             loaded: #loaded,
+            unchecked_size: #unchecked_size,
+            wrapped: ::core::option::Option::None,
         }
     })
 }

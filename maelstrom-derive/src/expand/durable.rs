@@ -5,7 +5,7 @@ use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 
 use super::{Names, relocated, tried};
-use crate::model::{DurableField, Model};
+use crate::model::{Block, DurableField, Model, PartKind, Volatile};
 
 /// Generates the `Listed` of each field.
 pub(super) fn fields(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
@@ -30,6 +30,25 @@ pub(super) fn loaded(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
+/// Generates the size of the node, by which a forgotten field shows. With `volatile`, it lets rustc name such a field instead.
+pub(super) fn unchecked_size(model: &Model) -> TokenStream {
+    let Some(Volatile { word, fields }) = &model.volatile else {
+        return if model.block == Block::Node { quote!(::core::mem::size_of::<Self>()) } else { quote!(0) };
+    };
+
+    let krate = &model.krate;
+    let value = quote!(#krate::__private::durable::listed_as_durable_or_volatile());
+    let durable = model.durable.iter().map(|durable| &durable.field);
+    let parts = model.parts.iter().filter(|part| part.kind == PartKind::Node).map(|part| &part.field);
+    let node =
+        quote_spanned!(word.span()=> Self { #(#durable: #value,)* #(#parts: #value,)* #(#fields: #value,)* });
+
+    quote!({
+        let _ = || #node;
+        0
+    })
+}
+
 fn listed(DurableField { field, name }: &DurableField, model: &Model, names: &Names) -> TokenStream {
     let (krate, state) = (&model.krate, &names.state);
     let work = Ident::new("work", Span::mixed_site());
@@ -38,11 +57,12 @@ fn listed(DurableField { field, name }: &DurableField, model: &Model, names: &Na
     // rustc reports a wrong name or type at the name in the annotation.
     let module = relocated(quote!(#krate::__private::durable), field.span());
     let place = quote_spanned!(field.span()=> #module::state::<Self>(#state).#field);
+    let size = quote_spanned!(field.span()=> #module::size_of_field::<Self, _>(|#state| &#state.#field));
     let lend = if model.is_shared {
         quote_spanned!(field.span()=> #module::SharedDurableField::lend(&#place, #work))
     } else {
         quote_spanned!(field.span()=> #module::DurableField::lend(&mut #place, #work))
     };
 
-    quote!(#krate::__private::durable::Listed { field: #text, name: #name, lend: |#state, #work| #lend })
+    quote!(#krate::__private::durable::Listed { field: #text, name: #name, size: #size, lend: |#state, #work| #lend })
 }

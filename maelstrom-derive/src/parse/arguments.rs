@@ -14,13 +14,14 @@ use crate::{
     annotation::{Options, set},
     case::Case,
     errors::Errors,
-    model::{Block, ChosenNames, DurableField, ListedProtocol, Part, PartKind, PeersOnly},
+    model::{Block, ChosenNames, DurableField, ListedProtocol, Part, PartKind, PeersOnly, Volatile},
     names,
 };
 
 const NODE: Options = Options {
     names: &[
         "durable",
+        "volatile",
         "gossip",
         "parts",
         "extends",
@@ -34,7 +35,7 @@ const NODE: Options = Options {
         "async",
         "crate",
     ],
-    syntax: "`durable(field)` for state that survives a restart, \
+    syntax: "`durable(field)` for state that survives a restart, `volatile(field)` for all other state, \
              `gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
              `extends(field: Type)` for a part that keeps its stored data, `derive(Clone)` for traits of the payload enum, \
              `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
@@ -78,6 +79,7 @@ pub(crate) struct Arguments {
     /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
     pub(crate) durable: Vec<DurableField>,
+    pub(crate) volatile: Option<Volatile>,
     pub(crate) protocols: Vec<ListedProtocol>,
 }
 
@@ -102,7 +104,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
     let (mut protocols, mut tokio) = (Vec::new(), None);
     let (mut derives, mut peers_only) = (Vec::new(), PeersOnly::default());
-    let (mut durable, mut rename_all) = (Vec::new(), None);
+    let (mut durable, mut volatile, mut rename_all) = (Vec::new(), None, None);
 
     let options = match block {
         Block::Node => NODE,
@@ -113,6 +115,10 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
         match &*word.to_string() {
             name if !options.names.contains(&name) => return Err(options.unknown(word)),
             "durable" => list(word, input, errors, durable::field, &mut durable)?,
+            "volatile" => {
+                let volatile = volatile.get_or_insert(Volatile { word: word.clone(), fields: Vec::new() });
+                list(word, input, errors, |input, _| input.parse(), &mut volatile.fields)?;
+            }
             "gossip" => list(word, input, errors, gossip::field, &mut gossiping)?,
             "parts" => list(word, input, errors, |input, _| part(input), &mut parts)?,
             "extends" => list(word, input, errors, |input, _| extended(input), &mut parts)?,
@@ -150,6 +156,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
         derives,
         parts,
         durable,
+        volatile,
         protocols,
     };
     check_closed_parts(&arguments, errors);

@@ -180,6 +180,7 @@ fn empty_model(block: &Impl, arguments: &Arguments, errors: &mut Errors) -> Opti
         events: Vec::new(),
         parts: Vec::new(),
         durable: arguments.durable.clone(),
+        volatile: arguments.volatile.clone(),
         protocols: Vec::new(),
         stubs: Vec::new(),
         init: None,

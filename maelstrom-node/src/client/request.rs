@@ -80,6 +80,11 @@ impl Request {
         }
     }
 
+    /// Like [`send`](Self::send), with one attempt.
+    pub(crate) async fn once(self, to: NodeId, timeout: Duration) -> Result<Box<str>> {
+        Self { timeout, ..self }.attempt(&to).await
+    }
+
     /// Puts the key into the payload, if there is one.
     fn add_key(&mut self) {
         let (Some(key), Ok(payload)) = (&self.key, &self.payload) else { return };

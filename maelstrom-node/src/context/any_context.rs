@@ -148,6 +148,10 @@ impl AnyContext {
         &self.shared.runtime
     }
 
+    pub(crate) fn is_of_part(&self) -> bool {
+        !self.shared.location.path.is_empty()
+    }
+
     /// Returns the name under which this node or part stores its data.
     pub(crate) fn storage_name(&self) -> &str {
         &self.shared.location.storage

@@ -76,7 +76,10 @@ use super::{exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
     __private::AnyEngine,
     any_node::UnstartedNode,
-    engine::{EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch},
+    engine::{
+        EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch,
+        embedded::Embedded,
+    },
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
     storage::{Batch, Snapshot},
@@ -143,6 +146,8 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
     let mut responses = BufWriter::with_capacity(PIPE_BYTES, Stdout(stdout));
     check_version(&mut input, &mut responses)?;
 
+    let refusal_of_model_check =
+        embedded.map(Embedded::in_model_checker).or_else(|| node.messages.refusal_of_model_check());
     let mut unrun = UnrunAnswers::new(node.messages);
     let mut node = Some(node);
     let mut stored = Snapshot::default();
@@ -168,8 +173,8 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
         match (name, &mut engine) {
             ("stored", None) => stored.apply(&rest.parse::<Batch>()?),
             ("fingerprints", None) => {
-                if let Some(embedded) = embedded {
-                    return Err(Error::not_supported(embedded.in_model_checker()));
+                if let Some(refusal) = &refusal_of_model_check {
+                    return Err(Error::not_supported(refusal));
                 }
                 are_replies_duplicated = Some(parse_number(rest)? > 0);
             }

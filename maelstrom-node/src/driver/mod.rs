@@ -140,7 +140,7 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     let data = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty());
     let directory = data.map(|path| SystemDirectory::lock(Path::new(&path), DATA_VARIABLE)).transpose()?;
 
-    introduction::introduce(node.messages);
+    introduction::introduce(node.messages.declared());
 
     let mut input = system::StandardInput::new(io::stdin())?;
     let options =

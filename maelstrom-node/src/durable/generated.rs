@@ -19,6 +19,7 @@ pub struct Listed {
     pub field: &'static str,
     /// Its name in the storage.
     pub name: &'static str,
+    pub size: usize,
     /// Passes the field of a node's state to a function.
     pub lend: fn(&mut dyn Any, Work<'_>) -> Result<()>,
 }
@@ -102,4 +103,13 @@ impl LoadedContext {
 #[expect(clippy::missing_panics_doc, reason = "only generated code calls it")]
 pub fn state<N: Node>(state: &mut dyn Any) -> &mut N::State {
     state.downcast_mut().expect("a node's `MESSAGES` list its own fields")
+}
+
+pub const fn size_of_field<N, F>(_: fn(&mut N) -> &F) -> usize {
+    size_of::<F>()
+}
+
+/// Stands for the value of a field, in code that never runs.
+pub fn listed_as_durable_or_volatile<F>() -> F {
+    unreachable!("it is only compiled")
 }

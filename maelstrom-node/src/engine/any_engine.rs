@@ -35,6 +35,8 @@ pub struct AnyEngine {
     pub(super) timers: Rc<Timers>,
     pub(super) phase: Phase,
     marks: Marks,
+    /// Whether the node passes keys and reliable messages on to another.
+    is_wrapper: bool,
     /// `None` until `init` has been handled, and while it is lent to tasks.
     pub(super) state: Option<Box<dyn AnyNode>>,
     pub(super) storage_owner: Option<Owner>,
@@ -85,6 +87,7 @@ impl AnyEngine {
             timers,
             lines_received: 0,
             marks: Marks::of(node.messages),
+            is_wrapper: node.messages.wrapped.is_some(),
             frame: StepFrame::of(node.messages),
             phase: Phase::AwaitingInit(node),
             state: None,
@@ -312,14 +315,14 @@ impl AnyEngine {
         }
         self.runtime().finish_startup();
         match (&self.phase, self.state.as_deref_mut()) {
-            (Phase::Running, Some(state)) if Links::handles(message.kind()) => {
+            (Phase::Running, Some(state)) if Links::handles(message.kind()) && !self.is_wrapper => {
                 let shared = &self.shared;
                 let mut handle =
                     |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
                 shared.runtime.mix("link");
                 shared.runtime.receive_on_link(message, &mut handle);
             }
-            (Phase::Running, Some(state)) if message.kind() == KEYED => {
+            (Phase::Running, Some(state)) if message.kind() == KEYED && !self.is_wrapper => {
                 keys::receive(&self.shared, state, self.marks, message, line.len());
             }
             (Phase::Running, Some(_)) if self.marks.forbid(message, &self.shared.runtime) => {

@@ -45,9 +45,13 @@ impl Identity {
 }
 
 impl Runtime {
+    pub(crate) fn is_client(&self, name: &NodeId) -> bool {
+        self.identity().is_client(name)
+    }
+
     /// Tells a client that its message is only for peers, or logs that if it expects no reply.
     #[cold]
-    pub(super) fn refuse_client(&self, message: &RawMessage<'_>) {
+    pub(crate) fn refuse_client(&self, message: &RawMessage<'_>) {
         let (kind, client) = (message.kind(), &message.src);
         let error =
             Error::not_supported(format_args!("`{kind}` is only for peers: a client may not send it"));

@@ -20,6 +20,7 @@ use crate::{
     part::{self, FoundData, Started},
     task::{BoxFuture, HandlerTask},
     wire::{RawMessage, write_json},
+    wrapper,
 };
 
 /// How long pending tasks may go on after the end of input.
@@ -33,6 +34,7 @@ impl AnyEngine {
         let ctx = self.context(message.src.clone(), message.body.msg_id);
         let is_owner =
             self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(&self.runtime().identity().id));
+        let is_owner = is_owner.and_then(|()| wrapper::refuse_replicated_data(self, node.messages));
         if let Err(error) = is_owner.and_then(|()| self.runtime().restore_links()) {
             ctx.send_error(&error);
             self.stop(Err(error));

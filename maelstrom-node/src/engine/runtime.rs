@@ -80,6 +80,8 @@ pub(crate) struct Runtime {
     body: Cell<Vec<u8>>,
     /// The number of polls of tasks in this step.
     pub(super) polls: Cell<usize>,
+    /// The outcome with which a task wants to stop the node.
+    pub(super) halt: Cell<Option<Result<(), Error>>>,
     /// All parts, for their injected events. They belong to the node's state.
     pub(crate) parts: RefCell<Vec<Weak<Shared>>>,
     /// Whether an injector was ever made. Most nodes have none, and need not take a lock in each step.
@@ -139,6 +141,7 @@ impl Runtime {
             backlog: Backlog::default(),
             body: Cell::default(),
             polls: Cell::default(),
+            halt: Cell::default(),
             parts: RefCell::default(),
             unrun_handlers: options.unrun_handlers,
             read_circumstance: Cell::new(None),
@@ -483,8 +486,12 @@ impl Runtime {
 
         self.log(&failure);
         let error = Error::crash(&failure);
-        self.output.borrow_mut().failures.push(failure);
+        self.add_failure(failure);
         error
+    }
+
+    pub(crate) fn add_failure(&self, failure: Failure) {
+        self.output.borrow_mut().failures.push(failure);
     }
 }
 

@@ -6,12 +6,19 @@ use super::{
     Runtime,
     any_engine::{AnyEngine, Phase},
 };
+use crate::error::Result;
 
 /// After this number of polls in one step, no further round of the executor begins. If tasks are still ready then, the next
 /// [`deadline`](AnyEngine::deadline) is now, so that tasks that always wake themselves or each other do not block input.
 const MAX_POLLS_PER_STEP: usize = 1_000;
 
 impl Runtime {
+    /// Stops the node after this round of the executor.
+    pub(crate) fn halt(&self, outcome: Result<()>) {
+        self.halt.set(Some(outcome));
+        self.use_up_polls();
+    }
+
     /// Makes this round of the executor the last one of the step.
     pub(crate) fn use_up_polls(&self) {
         self.polls.set(MAX_POLLS_PER_STEP);
@@ -66,6 +73,11 @@ impl AnyEngine {
             self.finish_init();
         }
         self.shared.state.take();
+
+        if let Some(outcome) = self.runtime().halt.take() {
+            self.phase = Phase::Stopped;
+            self.stop(outcome);
+        }
     }
 
     /// Polls the ready tasks. Returns false if there were none.

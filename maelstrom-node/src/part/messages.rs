@@ -34,6 +34,10 @@ pub struct Messages {
     pub durable: &'static [Listed],
     /// Its `#[loaded]` method.
     pub loaded: Option<LoadedHook>,
+    /// The size of the node. It is zero if rustc has checked that the annotation lists all fields.
+    pub unchecked_size: usize,
+    /// Those of the node that it replicates.
+    pub wrapped: Option<&'static Messages>,
 }
 
 /// The types of messages that a part handles.
@@ -86,6 +90,8 @@ impl Messages {
         embedded: None,
         durable: &[],
         loaded: None,
+        unchecked_size: 0,
+        wrapped: None,
     };
 
     /// Returns the async runtime that the node itself or one of its parts needs.

@@ -7,6 +7,7 @@ mod overrides;
 mod owner;
 mod ownerless;
 mod peers_only;
+mod replicable;
 mod start;
 mod state;
 pub(crate) mod text;

@@ -34,5 +34,5 @@ impl<N: Node> Protocol for N {
 impl<N: Node> Declares for N {
     type Receiver = N;
 
-    const DECLARED: &'static Messages = N::MESSAGES;
+    const DECLARED: &'static Messages = N::MESSAGES.declared();
 }

@@ -71,6 +71,7 @@ mod field_records;
 mod log_entries;
 mod map;
 mod map_index;
+pub(crate) mod nested;
 mod owner;
 mod range;
 mod record;

@@ -103,6 +103,24 @@ impl Snapshot {
         all.filter(|(_, part)| !part.map.is_empty() || !part.log.is_empty()).map(|(name, _)| name)
     }
 
+    /// Returns the parts whose names begin with `outer/`.
+    pub(super) fn parts_within(&self, outer: &str) -> impl Iterator<Item = (&Arc<str>, &Self)> {
+        // In ASCII, the zero follows the slash.
+        self.parts
+            .range::<str, _>((Bound::Included(&*format!("{outer}/")), Bound::Excluded(&*format!("{outer}0"))))
+    }
+
+    /// Adds a part of another snapshot, under a name that this one does not have.
+    pub(super) fn add_part(&mut self, name: &str, part: Self) {
+        self.parts_bytes += part.wrapped_size(text_size::part(name));
+        self.parts.insert(name.into(), part);
+    }
+
+    /// Like [`keys`](Self::keys), with the places of typed maps.
+    pub(super) fn all_keys(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.map.keys()
+    }
+
     /// Returns the value of a key in the map.
     pub fn get(&self, key: &str) -> Option<&Json> {
         self.map.get(key)
@@ -208,12 +226,14 @@ impl Snapshot {
     /// to hold all data.
     #[doc(hidden)]
     pub fn to_batches(&self) -> impl Iterator<Item = Batch> {
-        const BATCH_BYTES: usize = 1 << 20;
+        self.batches_of(1 << 20)
+    }
 
+    pub(super) fn batches_of(&self, batch_bytes: usize) -> impl Iterator<Item = Batch> {
         let mut records = self.records();
         std::iter::from_fn(move || {
             let (mut batch, mut bytes) = (Batch::default(), 0);
-            while bytes < BATCH_BYTES
+            while bytes < batch_bytes
                 && let Some(record) = records.next()
             {
                 bytes += record.size();

@@ -208,6 +208,10 @@ impl TestDefinition {
         if let Some(embedded) = self.roles.embedded() {
             panic!("{}", embedded.in_model_checker());
         }
+        let mut types = self.roles.iter().flat_map(|role| &role.versions);
+        if let Some(refusal) = types.find_map(|version| version.messages.refusal_of_model_check()) {
+            panic!("{refusal}");
+        }
     }
 
     fn in_order(&self, order: &str) -> Exploration {

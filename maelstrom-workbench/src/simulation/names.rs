@@ -80,8 +80,8 @@ impl TestDefinition {
     /// Returns the test for one run or model check.
     pub(super) fn with_new_lookups(&self) -> Self {
         let types = self.roles.iter().flat_map(|role| &role.versions);
-        let handled =
-            matches!(self.operations, Operations::Typed(_)).then(|| types.map(|it| it.messages).collect());
+        let handled = matches!(self.operations, Operations::Typed(_))
+            .then(|| types.map(|it| it.messages.declared()).collect());
 
         Self { lookups: Arc::new(Lookups { handled, ..Lookups::default() }), ..self.clone() }
     }

@@ -26,7 +26,7 @@ impl UnrunHandlers {
 
     pub(crate) fn declared_in(messages: &Messages) -> Self {
         let mut handlers = Vec::new();
-        add_declared(messages, "", &[], &mut handlers);
+        add_declared(messages.declared(), "", &[], &mut handlers);
 
         Self(Rc::new(RefCell::new(handlers)))
     }

@@ -1,0 +1,126 @@
+//! What a node needs to run another node in an engine of its own, as `maelstrom-replicated` does. It is exported from `__private`.
+
+#![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+pub use crate::storage::nested::{Nested, chunks, part_bytes};
+use crate::{
+    client::Request,
+    context::Context,
+    engine::{EngineOptions, Failure, any_engine::AnyEngine},
+    error::{Error, Result},
+    node::Node,
+    once::{KEYED, KeyedRequest},
+    part::Messages,
+    participant::Participant,
+    reliable,
+    wire::{Body, NodeId, RawMessage},
+};
+
+/// The part of the storage that only a replicated node has.
+pub const REPLICATED: &str = "$replicated";
+
+/// A wrapper's context without its type, so that the wrapper's code is compiled once.
+pub type Outer = Context<Participant>;
+
+/// Returns the own context of a node, unless that is a part.
+pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
+    (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))
+}
+
+/// Returns options for an inner engine, whose handlers count for the coverage of a search.
+pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
+    EngineOptions::new(seed).unrun_handlers(ctx.runtime().unrun_handlers.clone())
+}
+
+/// Sends a request, and returns the line of its reply.
+pub fn call<P: Serialize>(
+    ctx: &Outer,
+    to: &NodeId,
+    payload: &P,
+    timeout: Duration,
+) -> impl Future<Output = Result<Box<str>>> + use<P> {
+    Request::new(ctx.runtime(), payload).once(to.clone(), timeout)
+}
+
+/// Answers a request whose handler has returned.
+pub fn reply<P: Serialize + ?Sized>(ctx: &Outer, to: &NodeId, msg_id: u64, payload: &P) {
+    let runtime = ctx.runtime();
+    runtime.reply(&runtime.identity().id, to, msg_id, payload);
+}
+
+/// Refuses a message if a client has sent it. Returns whether it has.
+pub fn refuse_client(ctx: &Outer, message: &RawMessage<'_>) -> bool {
+    let is_client = ctx.runtime().is_client(&message.src);
+
+    if is_client {
+        ctx.runtime().refuse_client(message);
+    }
+    is_client
+}
+
+/// Like [`refuse_client`], if the inner node has marked the message. Only the receiver knows all of its own clients.
+pub fn refuse_marked(ctx: &Outer, inner: &Messages, message: &RawMessage<'_>) -> bool {
+    if message.kind() == KEYED
+        && let Ok(KeyedRequest { request, .. }) = KeyedRequest::read(&message.body.payload)
+    {
+        let body = Body { msg_id: message.body.msg_id, in_reply_to: None, payload: request };
+        return refuse_marked(
+            ctx,
+            inner,
+            &RawMessage { src: message.src.clone(), dest: message.dest.clone(), body },
+        );
+    }
+
+    inner.refuses_clients(message.kind()) && refuse_client(ctx, message)
+}
+
+/// Whether this is the type of a packet of reliable messages.
+pub fn is_reliable(kind: &str) -> bool {
+    [reliable::BATCH, reliable::ACKNOWLEDGEMENT].contains(&kind)
+}
+
+/// Logs a line about input, unless there were too many.
+pub fn warn(ctx: &Outer, text: std::fmt::Arguments<'_>) {
+    ctx.runtime().warn(text);
+}
+
+/// Passes on a failure, which fails a test, without logging it.
+pub fn pass_on(ctx: &Outer, failure: Failure) {
+    ctx.runtime().add_failure(failure);
+}
+
+/// Stops the node after the present round of its tasks. Only a task may call this.
+pub fn halt(ctx: &Outer, outcome: Result<()>) {
+    ctx.runtime().halt(outcome);
+}
+
+/// Whether the node has stored nothing at all.
+pub fn is_blank(ctx: &Outer) -> bool {
+    ctx.runtime().store.snapshot().is_empty()
+}
+
+/// Returns the approximate size of the records and messages that an engine has not given out yet, in bytes.
+pub fn pending_bytes(engine: &AnyEngine) -> usize {
+    engine.writes_len() + engine.output_len()
+}
+
+/// Whether a call of an engine's node still waits for the reply to this request.
+pub fn awaits_reply(engine: &AnyEngine, msg_id: u64) -> bool {
+    engine.runtime().calls.contains(msg_id)
+}
+
+/// A bare node would find none of its data there, and start empty.
+pub(crate) fn refuse_replicated_data(engine: &AnyEngine, node: &Messages) -> Result<()> {
+    if node.wrapped.is_some() || engine.runtime().store.snapshot().part(REPLICATED).is_empty() {
+        return Ok(());
+    }
+
+    Err(Error::crash(format_args!(
+        "the stored data belongs to a member of a replicated service: run `Replicated<{}>` on it",
+        node.name
+    )))
+}

@@ -35,7 +35,14 @@ class Build:
 ALL_FEATURES = Build(
     REPOSITORY,
     selection=("--workspace", "--all-features"),
-    libraries=("maelstrom", "maelstrom_check", "maelstrom_workbench", "maelstrom_deterministic", "examples"),
+    libraries=(
+        "maelstrom",
+        "maelstrom_check",
+        "maelstrom_workbench",
+        "maelstrom_deterministic",
+        "maelstrom_replicated",
+        "examples",
+    ),
 )
 
 # Rustdoc does not see what a `cfg` leaves out, and an item may be there only without a feature.

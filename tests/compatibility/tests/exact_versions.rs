@@ -5,11 +5,12 @@
 use std::{fs, path::Path};
 
 /// Nothing in this workspace depends on the crate for tokio.
-const FOLDERS: [&str; 5] = [
+const FOLDERS: [&str; 6] = [
     "maelstrom-check",
     "maelstrom-derive",
     "maelstrom-deterministic",
     "maelstrom-node",
+    "maelstrom-replicated",
     "maelstrom-workbench",
 ];
 

@@ -1,0 +1,149 @@
+//! What members store, in types of our own, so that no release of openraft changes it. `wire.rs` has what they send.
+//!
+//! | Part | Content |
+//! | --- | --- |
+//! | `$replicated` | `version`; `id` and `starts`; `cluster`, a [`Cluster`]; `vote`; `purged`; `header`, a [`Header`]; `copies` |
+//! | `$replicated/log` | a log of [`Entry`] |
+//! | `$replicated/data/N` | a copy of the service's storage, with its parts below. `copies` says which one counts. |
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use maelstrom::{NodeId, storage::Batch};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+/// The version of all that is stored and sent.
+pub(crate) const VERSION: u64 = 1;
+
+/// Names a disk, and is drawn when that is first used. So a node that has lost its disk can't pass for the voter that it was.
+pub(crate) type MemberId = u64;
+
+/// Names one life of the service. It is the index of its [`Command::Begin`].
+pub(crate) type InstanceId = u64;
+
+pub(crate) type Raw = Box<RawValue>;
+
+/// What all members know of their cluster's founding. It never changes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Cluster {
+    pub(crate) id: u64,
+    pub(crate) founders: BTreeMap<MemberId, NodeId>,
+}
+
+/// A place in the log. Several members can stand in one term, so the leader is a part of it.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Position {
+    pub(crate) term: u64,
+    pub(crate) leader: MemberId,
+    pub(crate) index: u64,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Vote {
+    pub(crate) term: u64,
+    pub(crate) leader: MemberId,
+    pub(crate) is_won: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Entry {
+    pub(crate) at: Position,
+    pub(crate) content: Content,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Content {
+    Blank,
+    Members(Members),
+    Command(Command),
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Members {
+    /// Two sets during a change.
+    pub(crate) voters: Vec<BTreeSet<MemberId>>,
+    /// Also of those that are still catching up.
+    pub(crate) names: BTreeMap<MemberId, String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Command {
+    /// Begins an instance at the leader that has logged this, and ends all earlier ones.
+    Begin,
+    /// A batch of storage records. It counts only if it is the next one of the current instance.
+    Write {
+        instance: InstanceId,
+        number: u64,
+        records: Raw,
+    },
+    /// An operator has removed this node, which must not join by itself.
+    Exclude(NodeId),
+    Admit(NodeId),
+}
+
+/// The state that follows from the log, apart from the service's storage.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Header {
+    pub(crate) applied: Option<Position>,
+    pub(crate) members: Members,
+    pub(crate) members_since: Option<Position>,
+    pub(crate) excluded: BTreeSet<NodeId>,
+    /// The last [`Command::Begin`], and the number of batches since.
+    pub(crate) begun: Option<Position>,
+    pub(crate) batches: u64,
+}
+
+impl Entry {
+    /// Returns about the length of its text.
+    pub(crate) fn bytes(&self) -> usize {
+        const WITHOUT_RECORDS: usize = 130;
+
+        match &self.content {
+            Content::Command(Command::Write { records, .. }) => WITHOUT_RECORDS + records.get().len(),
+            _ => WITHOUT_RECORDS,
+        }
+    }
+}
+
+impl Members {
+    /// Returns the latest voters that have another name.
+    pub(crate) fn voters_without(&self, name: &str) -> BTreeSet<MemberId> {
+        self.voters.last().into_iter().flatten().copied().filter(|id| self.names[id] != name).collect()
+    }
+}
+
+impl fmt::Display for Members {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let remark =
+            |id| if self.voters.iter().any(|voters| voters.contains(id)) { "" } else { " (joining)" };
+        let mut names: Vec<String> =
+            self.names.iter().map(|(id, name)| format!("{name}{}", remark(id))).collect();
+
+        names.sort();
+        f.write_str(&names.join(", "))
+    }
+}
+
+impl Header {
+    pub(crate) fn instance(&self) -> Option<InstanceId> {
+        Some(self.begun?.index)
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Write { instance, number, .. } => write!(f, "batch {number} of instance {instance}"),
+            other => write!(f, "{other:?}"),
+        }
+    }
+}
+
+pub(crate) fn to_raw(records: &Batch) -> Raw {
+    RawValue::from_string(records.to_string()).expect("the text of a batch is JSON")
+}

@@ -1,0 +1,57 @@
+//! The sizes and times that bound a member.
+
+use std::{
+    any::TypeId,
+    collections::BTreeMap,
+    num::NonZeroUsize,
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+/// The interval of heartbeats, and of all retries.
+pub(crate) const PAUSE: Duration = Duration::from_millis(50);
+/// A follower stands for election when it has not heard of its leader for the longest of these times, and then a random one.
+pub(crate) const ELECTION_MILLIS: std::ops::Range<u64> = 250..400;
+/// How long a member waits for the reply to a short message. Round trips have to be shorter.
+pub(crate) const REPLY_TIME: Duration = Duration::from_millis(350);
+
+/// The limits that tests have set, by the type of the service.
+static OF_TESTS: Mutex<BTreeMap<TypeId, Limits>> = Mutex::new(BTreeMap::new());
+
+/// The limits that tests shrink.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// The size after which a batch, a message with entries or requests, or a chunk of a snapshot ends.
+    pub message_bytes: usize,
+    /// The size of the records of one batch, which has at least one step of the service.
+    pub batch_bytes: usize,
+    /// The size from which the log is shortened, if the data is less than four times as large.
+    pub log_bytes: usize,
+    /// The number of unanswered requests at one member.
+    pub requests: usize,
+    /// The size of the requests that wait at one member, and of the output that waits for its commit.
+    pub waiting_bytes: usize,
+    /// The number of entries that are loaded or removed before the member attends to its peers again.
+    pub slice: NonZeroUsize,
+}
+
+impl Limits {
+    /// The limits outside of tests.
+    pub const USUAL: Self = Self {
+        message_bytes: 256 << 10,
+        batch_bytes: 48 << 20,
+        log_bytes: 1 << 20,
+        requests: 10_000,
+        waiting_bytes: 32 << 20,
+        slice: NonZeroUsize::new(10_000).expect("it is not zero"),
+    };
+
+    /// Gives them to each `Replicated<S>` that starts in this process from now on.
+    pub fn set_for<S: 'static>(self) {
+        OF_TESTS.lock().unwrap_or_else(PoisonError::into_inner).insert(TypeId::of::<S>(), self);
+    }
+
+    pub(crate) fn of(service: TypeId) -> Self {
+        OF_TESTS.lock().unwrap_or_else(PoisonError::into_inner).get(&service).copied().unwrap_or(Self::USUAL)
+    }
+}

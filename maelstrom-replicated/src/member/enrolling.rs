@@ -1,0 +1,173 @@
+//! How a node finds its cluster, by exchanging cards with all nodes that it knows.
+//!
+//! A node without a cluster takes the first one that it hears of. Only if *all* founders answer that they have none, the first of
+//! them founds one. So neither a lost disk nor a longer list of nodes begins a second history.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use maelstrom::{Error, NodeId, Result, future::join_all};
+
+use super::Member;
+use crate::{
+    format::{Cluster, MemberId},
+    limits::{PAUSE, REPLY_TIME},
+    link::{Link, random_id},
+    raft::Role,
+    wire::Card,
+};
+
+/// How long a member is without a leader before it asks around. It may have been replaced meanwhile.
+const LONELINESS: Duration = Duration::from_secs(1);
+/// How often the same trouble is logged.
+const COMPLAINT_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The nodes that a member has heard of since its start. Only peers can add to them.
+pub(super) struct Contacts {
+    /// Empty if it joins.
+    founders: BTreeSet<NodeId>,
+    others: BTreeSet<NodeId>,
+    /// Those that have asked this leader to be members.
+    pub(super) applicants: BTreeMap<NodeId, MemberId>,
+    last_complaints: BTreeMap<NodeId, Duration>,
+}
+
+impl Contacts {
+    pub(super) fn of(link: &Link) -> Result<Self> {
+        let (node, own) = (&link.node, link.node.id());
+        let others: BTreeSet<NodeId> =
+            node.others().filter(|name| name.role() == own.role()).cloned().collect();
+
+        // Each of `alpha`, `beta` and `gamma` would found a service of its own.
+        if others.is_empty() && node.others().next().is_some() && link.cluster().is_none() {
+            return Err(Error::crash(format_args!(
+                "no other node has the role of {own}: give the members of a service names that differ only in a number at their end"
+            )));
+        }
+
+        let founders = others.iter().chain([own]).filter(|_| node.is_founder()).cloned().collect();
+        Ok(Self { founders, others, applicants: BTreeMap::new(), last_complaints: BTreeMap::new() })
+    }
+
+    pub(super) fn add(&mut self, name: &NodeId) {
+        self.others.insert(name.clone());
+    }
+}
+
+impl Member {
+    pub(super) async fn enrol(&self) {
+        while !self.node.is_cluster_up() {
+            self.node.sleep(PAUSE).await;
+        }
+        // A sole founder has nobody to ask, but members that have joined it are calling.
+        if self.contacts.borrow().others.is_empty() {
+            self.node.sleep(REPLY_TIME + 3 * PAUSE).await;
+        }
+
+        while self.link.cluster().is_none() {
+            let cards = self.greet_all().await;
+            if self.may_found(&cards) {
+                self.found(&cards).await;
+            }
+            self.node.sleep(PAUSE).await;
+        }
+
+        loop {
+            if self.raft.role() == Role::Learner || self.raft.silence() > LONELINESS {
+                self.greet_all().await;
+            }
+            self.node.sleep(LONELINESS / 2).await;
+
+            // The first founder may have failed before it has passed on the first entry.
+            self.write_first_entry().await;
+        }
+    }
+
+    pub(super) fn card(&self) -> Card {
+        let names = match self.link.cluster() {
+            Some(_) => self.raft.members().names.values().map(NodeId::from).collect(),
+            None => self.contacts.borrow().founders.clone(),
+        };
+        Card { id: self.link.id, cluster: self.link.cluster().cloned(), names }
+    }
+
+    pub(super) fn meet(&self, name: &NodeId, card: &Card) {
+        let Some(cluster) = &card.cluster else { return };
+        if name.role() != self.node.id().role() || !self.link.adopt(cluster) {
+            return self.complain_of(name, "its data belongs to another cluster");
+        }
+
+        let mut contacts = self.contacts.borrow_mut();
+        contacts.others.extend(card.names.iter().chain([name]).cloned());
+        if self.raft.role() == Role::Leader {
+            contacts.applicants.insert(name.clone(), card.id);
+        }
+    }
+
+    pub(super) async fn greet(&self, name: &NodeId) -> Option<Card> {
+        self.link.exchange_cards(name, &self.card()).await.ok().inspect(|card| self.meet(name, card))
+    }
+
+    pub(super) fn complain_of(&self, name: &NodeId, reason: &str) {
+        let now = self.node.now();
+        let complaints = &mut self.contacts.borrow_mut().last_complaints;
+
+        if complaints.get(name).is_none_or(|last| *last + COMPLAINT_INTERVAL < now) {
+            complaints.insert(name.clone(), now);
+            self.node.log(format_args!("can't form a cluster with {name}: {reason}"));
+        }
+    }
+
+    async fn greet_all(&self) -> BTreeMap<NodeId, Option<Card>> {
+        let mut names = self.card().names;
+        names.extend(self.contacts.borrow().others.iter().cloned());
+        names.remove(self.node.id());
+
+        let cards = join_all(names.iter().map(|name| self.greet(name))).await;
+        names.into_iter().zip(cards).collect()
+    }
+
+    fn may_found(&self, cards: &BTreeMap<NodeId, Option<Card>>) -> bool {
+        let founders = self.contacts.borrow().founders.clone();
+        if self.link.cluster().is_some() || founders.is_empty() {
+            return false;
+        }
+
+        let mut is_unanimous = true;
+        for (name, card) in cards {
+            let obstacle = match card {
+                Some(card) if card.names == founders => continue,
+                Some(_) => "it has other `node_ids`",
+                None => "it does not answer, and a new cluster needs all its founders",
+            };
+
+            is_unanimous = false;
+            if self.node.now() > 5 * LONELINESS {
+                self.complain_of(name, obstacle);
+            }
+        }
+        is_unanimous && founders.first() == Some(self.node.id())
+    }
+
+    async fn found(&self, cards: &BTreeMap<NodeId, Option<Card>>) {
+        let others = cards.iter().filter_map(|(name, card)| Some((card.as_ref()?.id, name.clone())));
+        let founders = others.chain([(self.link.id, self.node.id().clone())]).collect();
+
+        self.link.adopt(&Cluster { id: random_id(&self.node), founders });
+        self.greet_all().await;
+        self.write_first_entry().await;
+    }
+
+    /// It is the same at all founders, so any of them may write it.
+    async fn write_first_entry(&self) {
+        if let Some(cluster) =
+            self.link.cluster().filter(|cluster| cluster.founders.contains_key(&self.link.id))
+            && self.raft.members().names.is_empty()
+        {
+            // It fails if this member has voted, and then the candidate has that entry.
+            self.raft.found(cluster).await.ok();
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! Takes requests to the leader, and replies back.
+//!
+//! A request is sent once, to one instance. If that ends, the client gets an indefinite error, as if a bare node had crashed.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
+
+use maelstrom::{__private::wrapper, Error, NodeId, RawMessage, Result, future::select};
+
+use super::Member;
+use crate::{
+    format::{InstanceId, Raw},
+    limits::{ELECTION_MILLIS, PAUSE},
+    link::Peer,
+    service::NAME,
+    wire::{Packet, REQUESTS, Reply, Request, Ticket, payload},
+};
+
+/// How long a request waits for a leader. It covers two elections.
+const PATIENCE: Duration = Duration::from_secs(2);
+/// After this time, a request without a reply makes room for a new one. The network may have lost it.
+const STALE: Duration = Duration::from_secs(10);
+
+/// The requests that this member has received, and not answered.
+#[derive(Default)]
+pub(super) struct Desk {
+    waiting: VecDeque<(Client, Raw)>,
+    waiting_bytes: usize,
+    /// All of these were sent to `instance`.
+    sent: BTreeMap<Ticket, Client>,
+    instance: Option<InstanceId>,
+}
+
+struct Client {
+    name: NodeId,
+    msg_id: Option<u64>,
+    since: Duration,
+}
+
+impl Desk {
+    fn pop_waiting(&mut self) -> Option<(Client, Raw)> {
+        self.waiting.pop_front().inspect(|(_, payload)| self.waiting_bytes -= payload.get().len())
+    }
+}
+
+impl Member {
+    /// Takes a message for the service.
+    pub(super) fn accept(&self, message: &RawMessage<'_>) -> Result<()> {
+        if wrapper::is_reliable(message.kind()) {
+            return Err(Error::not_supported("a replicated node takes no reliable messages"));
+        }
+        if message.src == NAME {
+            return Err(Error::malformed_request(format_args!(
+                "`{NAME}` is the name of the replicated node itself"
+            )));
+        }
+        if wrapper::refuse_marked(&self.node, self.service.messages, message) {
+            return Ok(());
+        }
+
+        let request = payload(&message.body.payload);
+        let mut desk = self.desk.borrow_mut();
+        self.make_room(&mut desk, request.get().len())?;
+
+        let client =
+            Client { name: message.src.clone(), msg_id: message.body.msg_id, since: self.node.now() };
+        desk.waiting_bytes += request.get().len();
+        desk.waiting.push_back((client, request));
+        self.desk_bell.raise();
+        Ok(())
+    }
+
+    pub(super) fn relay(&self, replies: Vec<Reply>) {
+        for Reply { ticket, payload } in replies {
+            if let Some(Client { name, msg_id: Some(msg_id), .. }) =
+                self.desk.borrow_mut().sent.remove(&ticket)
+            {
+                wrapper::reply(&self.node, &name, msg_id, &payload);
+            }
+        }
+    }
+
+    pub(super) async fn forward(&self) {
+        loop {
+            if self.desk.borrow().waiting.is_empty() && self.desk.borrow().sent.is_empty() {
+                self.desk_bell.wait().await;
+            } else {
+                select(self.desk_bell.wait(), self.node.sleep(PAUSE / 5)).await;
+            }
+
+            // The requests that were read together travel together.
+            self.node.sleep(Duration::ZERO).await;
+
+            self.fail_those_of_ended_instance();
+            match self.address() {
+                Some((leader, instance)) => self.send_waiting(&leader, instance),
+                None => self.refuse_waiting(PATIENCE, "the service has no leader that this member can reach"),
+            }
+        }
+    }
+
+    /// Answers all requests, because this member stops.
+    pub(super) fn close_desk(&self) {
+        self.refuse_waiting(Duration::ZERO, "this member is stopping");
+        self.fail_sent("this member has stopped");
+    }
+
+    /// Returns where the service runs, unless that is in doubt. A request that still waits can get a definite error.
+    pub(super) fn address(&self) -> Option<(Peer, InstanceId)> {
+        let (header, vote) = (self.replica.header(), self.raft.vote());
+        let begun = header.begun.filter(|begun| (begun.term, begun.leader) == (vote.term, vote.leader))?;
+
+        let is_up = if begun.leader == self.link.id {
+            self.instance.borrow().is_some()
+                && self.raft.silence() < Duration::from_millis(ELECTION_MILLIS.end)
+        } else {
+            self.raft.silence() < 3 * PAUSE
+        };
+
+        let name = header.members.names.get(&begun.leader).filter(|_| is_up)?;
+        Some((Peer { id: begun.leader, name: name.into() }, begun.index))
+    }
+
+    fn make_room(&self, desk: &mut Desk, bytes: usize) -> Result<()> {
+        let limits = &self.replica.limits;
+        let is_full = |desk: &Desk| desk.waiting.len() + desk.sent.len() >= limits.requests;
+
+        if is_full(desk)
+            && let Some(oldest) =
+                desk.sent.first_entry().filter(|sent| sent.get().since + STALE < self.node.now())
+        {
+            self.fail(
+                &oldest.remove(),
+                &Error::timeout("the service has not replied, and other requests wait"),
+            );
+        }
+
+        if is_full(desk) || desk.waiting_bytes + bytes > limits.waiting_bytes {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "there is no room for this request; a member holds {} requests and {} bytes",
+                limits.requests, limits.waiting_bytes
+            )));
+        }
+        Ok(())
+    }
+
+    fn send_waiting(&self, leader: &Peer, instance: InstanceId) {
+        while !self.desk.borrow().waiting.is_empty() {
+            let packet = Packet { instance, number: self.link.next_ticket(), requests: self.take_packet() };
+
+            if leader.id == self.link.id {
+                self.serve(leader, packet);
+            } else {
+                self.link.send(leader, REQUESTS, &packet);
+            }
+        }
+    }
+
+    fn take_packet(&self) -> Vec<Request> {
+        let mut desk = self.desk.borrow_mut();
+        let (mut requests, mut bytes) = (Vec::new(), 0);
+
+        while bytes < self.replica.limits.message_bytes
+            && let Some((client, payload)) = desk.pop_waiting()
+        {
+            let ticket = client.msg_id.map(|_| self.link.next_ticket());
+            bytes += payload.get().len() + client.name.len();
+
+            requests.push(Request { ticket, sender: client.name.clone(), payload });
+            desk.sent.extend(ticket.map(|ticket| (ticket, client)));
+        }
+        requests
+    }
+
+    fn fail_those_of_ended_instance(&self) {
+        let current = self.replica.header().instance();
+        let former = std::mem::replace(&mut self.desk.borrow_mut().instance, current);
+
+        if former != current {
+            self.fail_sent("the service has restarted");
+        }
+    }
+
+    fn fail_sent(&self, reason: &str) {
+        let error = Error::timeout(format_args!("{reason}, and the request may have taken effect"));
+
+        for client in std::mem::take(&mut self.desk.borrow_mut().sent).values() {
+            self.fail(client, &error);
+        }
+    }
+
+    /// Refuses the requests that have waited for this long.
+    fn refuse_waiting(&self, time: Duration, reason: &str) {
+        let mut desk = self.desk.borrow_mut();
+
+        while desk.waiting.front().is_some_and(|(client, _)| client.since + time <= self.node.now())
+            && let Some((client, _)) = desk.pop_waiting()
+        {
+            self.fail(&client, &Error::temporarily_unavailable(reason));
+        }
+    }
+
+    fn fail(&self, Client { name, msg_id, .. }: &Client, error: &Error) {
+        match msg_id {
+            Some(msg_id) => wrapper::reply(&self.node, name, *msg_id, error),
+            None => wrapper::warn(&self.node, format_args!("dropped a message from {name}: {error}")),
+        }
+    }
+}

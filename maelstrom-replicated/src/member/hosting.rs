@@ -1,0 +1,195 @@
+//! While a member leads, it runs an instance of the service, with the log as that instance's disk.
+
+use std::{convert::Infallible, future::pending, pin::pin, rc::Rc, sync::Arc, time::Duration};
+
+use maelstrom::{
+    __private::wrapper,
+    Body, Error, Message, NodeId, RawMessage, Result,
+    future::{Either, FutureExt, LocalBoxFuture, join, select},
+};
+
+use super::Member;
+use crate::{
+    format::{Command, InstanceId, Raw},
+    limits::PAUSE,
+    link::Peer,
+    service::{Held, Instance, NAME},
+    wire::{Packet, REPLIES, Reply, payload},
+};
+
+/// An instance ends when its leader has not heard from a majority for this long. By then another one may run.
+const ISOLATION: Duration = Duration::from_secs(1);
+/// The pause before a member that could not start the service tries again. The data may have changed.
+const RESTART_DELAY: Duration = Duration::from_millis(250);
+
+impl Member {
+    pub(super) async fn lead(self: &Rc<Self>) {
+        loop {
+            self.raft.led_term_leaves(None).await;
+            let term = self.raft.led_term();
+
+            select(pin!(self.raft.led_term_leaves(term)), pin!(join(self.host(), self.tend_roster()))).await;
+            self.instance.take();
+        }
+    }
+
+    /// Passes the requests of a member to the service.
+    pub(super) fn serve(&self, member: &Peer, packet: Packet) {
+        let refusals = self.instance.borrow_mut().as_mut().map(|instance| instance.admit(member, packet));
+        self.send_replies(member, refusals.unwrap_or_default());
+    }
+
+    /// Runs one instance after the other.
+    async fn host(self: &Rc<Self>) {
+        loop {
+            if self.is_unfit.get() {
+                self.node.sleep(RESTART_DELAY).await;
+            }
+
+            // Once this is applied, so is every batch that can ever count before it.
+            let Ok(begun) = self.raft.write(Command::Begin).await else {
+                self.node.sleep(PAUSE).await;
+                continue;
+            };
+
+            self.instance.replace(Some(Instance::start(
+                begun.index,
+                &self.service,
+                &self.node,
+                &self.replica,
+            )));
+            let ended =
+                select(pin!(self.run_instance(begun.index)), pin!(self.isolation())).await.factor_first().0;
+            let Err(error) = ended;
+
+            let engine = self.instance.take().expect("it was hosted").engine;
+            if engine.node().is_none() && engine.outcome().is_some() {
+                self.report_unfit(&error);
+                self.hand_over().await;
+            } else {
+                self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
+                self.node.sleep(PAUSE).await;
+            }
+        }
+    }
+
+    async fn isolation(&self) -> Result<Infallible> {
+        loop {
+            self.node.sleep(ISOLATION / 2).await;
+
+            if self.raft.silence() > ISOLATION {
+                return Err(Error::timeout("it can't reach a majority"));
+            }
+        }
+    }
+
+    /// One batch is on its way at a time, and all that happens meanwhile goes into the next.
+    async fn run_instance(self: &Rc<Self>, id: InstanceId) -> Result<Infallible> {
+        let signal = self.with_instance(|instance| Arc::clone(&instance.signal));
+        let mut in_flight: Option<LocalBoxFuture<'_, Result<Held>>> = None;
+
+        loop {
+            // The member reads its input between any two rounds.
+            self.node.sleep(Duration::ZERO).await;
+
+            if in_flight.is_none() {
+                in_flight = self
+                    .with_instance(Instance::next_batch)?
+                    .map(|batch| self.commit(id, batch).boxed_local());
+            }
+            let timer = self.with_instance(Instance::advance).map(|time| self.node.sleep(time));
+            if self.with_instance(|instance| instance.engine.node().is_some()) {
+                self.is_unfit.set(false);
+            }
+
+            let woken = select(signal.wait(), if_any(timer));
+            if let Either::Left((committed, _)) = select(if_any(in_flight.as_mut()), woken).await {
+                in_flight = None;
+                self.release(id, committed?);
+            }
+        }
+    }
+
+    /// Returns a batch once its messages may leave.
+    async fn commit(&self, instance: InstanceId, batch: Held) -> Result<Held> {
+        let number = self.replica.header().batches;
+
+        loop {
+            // A failed attempt may still commit, but then its repetition does not count.
+            let attempt = match batch.records.clone() {
+                Some(records) => {
+                    self.raft.write(Command::Write { instance, number, records }).await.map(drop)
+                }
+                // A reply without a write is stale if another instance has begun.
+                None => self.raft.confirm_leadership().await,
+            };
+
+            if self.replica.header().instance() != Some(instance) {
+                return Err(Error::abort("another instance has begun"));
+            }
+            if attempt.is_ok() {
+                return Ok(batch);
+            }
+            self.node.sleep(PAUSE).await;
+        }
+    }
+
+    fn release(self: &Rc<Self>, id: InstanceId, batch: Held) {
+        for (member, replies) in batch.replies {
+            self.send_replies(&member, replies);
+        }
+
+        for Message { dest, body: Body { msg_id, in_reply_to, payload }, .. } in batch.messages {
+            match msg_id {
+                _ if dest == NAME => {
+                    self.with_instance(|instance| {
+                        instance.receive(&dest, Body { msg_id, in_reply_to, payload: &payload });
+                    });
+                }
+                Some(msg_id) => {
+                    self.spawn(async move |member| member.call_for(id, &dest, msg_id, payload).await);
+                }
+                None => self.node.send(dest, &payload),
+            }
+        }
+    }
+
+    fn send_replies(&self, member: &Peer, replies: Vec<Reply>) {
+        if member.id == self.link.id {
+            self.relay(replies);
+        } else if !replies.is_empty() {
+            self.link.send(member, REPLIES, &replies);
+        }
+    }
+
+    /// Sends a request of the service in this member's name, and waits for as long as the service does.
+    async fn call_for(&self, id: InstanceId, to: &NodeId, msg_id: u64, request: Raw) {
+        const A_YEAR: Duration = Duration::from_secs(365 * 86_400);
+
+        let is_awaited =
+            |instance: &Instance| instance.id == id && wrapper::awaits_reply(&instance.engine, msg_id);
+        let given_up = pin!(async {
+            while self.instance.borrow().as_ref().is_some_and(is_awaited) {
+                self.node.sleep(ISOLATION).await;
+            }
+        });
+
+        let call = pin!(wrapper::call(&self.node, to, &request, A_YEAR));
+        let Either::Left((line, _)) = select(call, given_up).await else { return };
+        let reply = line.and_then(|line| Ok(payload(&RawMessage::from_line(&line)?.body.payload)));
+        let reply = reply.unwrap_or_else(|error| payload(&error));
+
+        if let Some(instance) = self.instance.borrow_mut().as_mut().filter(|instance| is_awaited(instance)) {
+            instance.receive(to, Body { msg_id: None, in_reply_to: Some(msg_id), payload: &reply });
+        }
+    }
+
+    fn with_instance<T>(&self, work: impl FnOnce(&mut Instance) -> T) -> T {
+        work(self.instance.borrow_mut().as_mut().expect("it is hosted"))
+    }
+}
+
+/// Without a future, it waits for ever.
+fn if_any<F: Future>(future: Option<F>) -> Either<F, std::future::Pending<F::Output>> {
+    future.map_or_else(|| Either::Right(pending()), Either::Left)
+}

@@ -1,0 +1,153 @@
+//! One machine's share of a replicated service. Each of its duties is a task, in a file of its own:
+//!
+//! | File | Duty |
+//! | --- | --- |
+//! | `enrolling.rs` | found a cluster, or join one |
+//! | `forwarding.rs` | take requests to the leader, and replies back |
+//! | `hosting.rs` | as the leader, run the service and commit its output |
+//! | `roster.rs` | as the leader, add and remove members |
+//! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
+//!
+//! `receiving.rs` passes each message to one of them, and `operating.rs` serves an operator.
+
+mod enrolling;
+mod forwarding;
+mod hosting;
+mod operating;
+mod receiving;
+mod roster;
+mod upkeep;
+
+use std::{
+    cell::{Cell, Ref, RefCell},
+    fmt,
+    rc::Rc,
+    time::Duration,
+};
+
+use maelstrom::{
+    __private::{
+        AnyEngine,
+        wrapper::{self, Outer},
+    },
+    Result,
+    future::{FutureExt, LocalBoxFuture},
+};
+
+use self::{enrolling::Contacts, forwarding::Desk};
+use crate::{
+    limits::Limits,
+    link::Link,
+    raft::{Consensus, Role},
+    replica::Replica,
+    runtime::{Signal, quietly, spawn, within},
+    service::{Instance, Service},
+};
+
+pub(crate) struct Member {
+    node: Rc<Outer>,
+    link: Rc<Link>,
+    pub(crate) replica: Rc<Replica>,
+    raft: Consensus,
+    service: Service,
+    /// Only a leader has one.
+    instance: RefCell<Option<Instance>>,
+    desk: RefCell<Desk>,
+    desk_bell: Signal,
+    contacts: RefCell<Contacts>,
+    /// The highest index that a leader has called committed.
+    known_commit: Cell<u64>,
+    /// Whether its last attempt to start the service has failed.
+    is_unfit: Cell<bool>,
+}
+
+impl Member {
+    pub(crate) fn start(
+        node: Outer,
+        service: Service,
+        limits: Limits,
+    ) -> LocalBoxFuture<'static, Result<Rc<Self>>> {
+        let node = Rc::new(node);
+        within(&node, quietly(Self::open(Rc::clone(&node), service, limits).boxed_local())).boxed_local()
+    }
+
+    async fn open(node: Rc<Outer>, service: Service, limits: Limits) -> Result<Rc<Self>> {
+        let link = Rc::new(Link::open(Rc::clone(&node))?);
+        let contacts = Contacts::of(&link)?;
+        let replica = Rc::new(Replica::open(Rc::clone(&node), limits)?);
+
+        let member = Rc::new(Self {
+            raft: Consensus::start(&link, &replica).await?,
+            node,
+            link,
+            replica,
+            service,
+            instance: RefCell::default(),
+            desk: RefCell::default(),
+            desk_bell: Signal::default(),
+            contacts: RefCell::new(contacts),
+            known_commit: Cell::default(),
+            is_unfit: Cell::default(),
+        });
+
+        member.spawn(async |member| member.enrol().await);
+        member.spawn(async |member| member.forward().await);
+        member.spawn(async |member| member.lead().await);
+        member.spawn(async |member| member.check_fitness().await);
+        member.spawn(async |member| member.keep_up().await);
+        Ok(member)
+    }
+
+    /// Hands the leadership over, and stops the node.
+    pub(crate) fn stop(self: &Rc<Self>) {
+        /// Long enough for openraft's tasks to send their messages.
+        const FAREWELL: Duration = Duration::from_millis(10);
+
+        self.spawn(async |member| {
+            member.hand_over().await;
+            member.node.sleep(FAREWELL).await;
+
+            member.close_desk();
+            wrapper::halt(&member.node, member.replica.store());
+        });
+    }
+
+    /// Returns the engine of the service, if it runs here.
+    pub(crate) fn engine(&self) -> Option<Ref<'_, AnyEngine>> {
+        Ref::filter_map(self.instance.borrow(), |instance| Some(&instance.as_ref()?.engine)).ok()
+    }
+
+    /// Returns the number of committed entries that it has heard of, and not applied.
+    fn lag(&self) -> u64 {
+        self.known_commit.get().saturating_sub(self.applied_index())
+    }
+
+    fn applied_index(&self) -> u64 {
+        self.replica.header().applied.map_or(0, |applied| applied.index)
+    }
+
+    fn spawn(self: &Rc<Self>, task: impl AsyncFnOnce(Rc<Self>) + 'static) {
+        spawn(&self.node, task(Rc::clone(self)).boxed_local());
+    }
+}
+
+/// Its status.
+impl fmt::Display for Member {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let role = match self.raft.role() {
+            _ if self.link.cluster().is_none() => return f.write_str("looking for its cluster"),
+            _ if self.replica.header().excluded.contains(self.node.id()) => "removed",
+            Role::Leader => "leader",
+            Role::Follower => "follower",
+            Role::Candidate => "candidate",
+            Role::Learner => "joining",
+            Role::Stopped => "stopped",
+        };
+        write!(f, "{role}, term {}, lag {}", self.raft.vote().term, self.lag())?;
+
+        if self.is_unfit.get() {
+            f.write_str(", can't start the service")?;
+        }
+        self.engine().and_then(|engine| engine.status()).map_or(Ok(()), |status| write!(f, ": {status}"))
+    }
+}

@@ -1,0 +1,132 @@
+//! Passes each message to the duty that it is for.
+
+use std::rc::Rc;
+
+use maelstrom::{__private::wrapper, Error, RawMessage, Result};
+use serde::Serialize;
+
+use super::{Member, operating::Operation};
+use crate::{
+    format::VERSION,
+    link::Peer,
+    wire::{
+        APPEND, Append, CHUNK, Envelope, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, PREFIX, REPLIES,
+        REQUESTS, Route, VOTE,
+    },
+};
+
+impl Member {
+    /// An error becomes the reply.
+    pub(crate) fn receive(self: &Rc<Self>, message: &RawMessage<'_>) -> Result<()> {
+        if !message.kind().starts_with(PREFIX) {
+            return self.accept(message);
+        }
+        if wrapper::refuse_client(&self.node, message) {
+            return Ok(());
+        }
+
+        match Operation::read(&message.body.payload)? {
+            Some(operation) => self.answer(message, async |member| member.operate(operation).await),
+            None => self.receive_from_member(message)?,
+        }
+        Ok(())
+    }
+
+    fn receive_from_member(self: &Rc<Self>, message: &RawMessage<'_>) -> Result<()> {
+        let payload = &message.body.payload;
+        let version: u64 = payload.field("version")?;
+        if version != VERSION {
+            let text = format!("it has version {version} of the protocol, and this release reads {VERSION}");
+            return Err(self.refusal(message, &text));
+        }
+
+        if message.kind() == HELLO {
+            self.meet(&message.src, &payload.field("content")?);
+            self.answer_member(message, async |member| Ok(member.card()));
+            return Ok(());
+        }
+
+        let sender = self.sender_of(message)?;
+        match message.kind() {
+            REQUESTS => self.serve(&sender, payload.field("content")?),
+            REPLIES => self.relay(payload.field("content")?),
+            APPEND => {
+                let append: Append = payload.field("content")?;
+                let committed = append.committed.map_or(0, |committed| committed.index);
+
+                self.known_commit.set(self.known_commit.get().max(committed));
+                self.answer_member(message, async |member| member.raft.on_append(append).await);
+            }
+            VOTE => {
+                let candidacy = payload.field("content")?;
+                self.answer_member(message, async |member| member.raft.on_vote(candidacy).await);
+            }
+            PRE_VOTE => {
+                let candidacy = payload.field("content")?;
+                self.answer_member(message, async |member| member.raft.on_pre_vote(candidacy).await);
+            }
+            HANDOVER => {
+                let handover = payload.field("content")?;
+                self.answer_member(message, async |member| member.raft.on_handover(handover).await);
+            }
+            CHUNK => {
+                self.replica.receive(&payload.field("content")?)?;
+                self.answer_member(message, async |_| Ok(()));
+            }
+            INSTALL => {
+                let install: Install = payload.field("content")?;
+                let data = self.replica.complete(install.transfer, install.chunks)?;
+                self.answer_member(message, async |member| member.raft.on_install(install, data).await);
+            }
+            _ => return Err(payload.not_supported()),
+        }
+        Ok(())
+    }
+
+    /// Fails unless the message is for this very disk.
+    fn sender_of(&self, message: &RawMessage<'_>) -> Result<Peer> {
+        let Route { cluster, from, to } = message.body.payload.field("route")?;
+
+        match self.link.cluster() {
+            Some(own) if own.id != cluster => {
+                Err(self.refusal(message, "its data belongs to another cluster"))
+            }
+            Some(_) if to == self.link.id => Ok(Peer { id: from, name: message.src.clone() }),
+            _ => {
+                // It has lost its disk, or has not heard of the founding yet.
+                self.contacts.borrow_mut().add(&message.src);
+                Err(Error::abort("this node is not that member"))
+            }
+        }
+    }
+
+    /// Logs and returns an error that only an operator can mend.
+    fn refusal(&self, message: &RawMessage<'_>, reason: &str) -> Error {
+        self.complain_of(&message.src, reason);
+        Error::abort(format_args!("{} is refused: {reason}", message.src))
+    }
+
+    fn answer_member<C: Serialize>(
+        self: &Rc<Self>,
+        request: &RawMessage<'_>,
+        content: impl AsyncFnOnce(Rc<Self>) -> Result<C> + 'static,
+    ) {
+        self.answer(request, async |member| {
+            Ok(Envelope { kind: OK, version: VERSION, route: None, content: content(member).await? })
+        });
+    }
+
+    fn answer<P: Serialize>(
+        self: &Rc<Self>,
+        request: &RawMessage<'_>,
+        payload: impl AsyncFnOnce(Rc<Self>) -> Result<P> + 'static,
+    ) {
+        let (sender, msg_id) = (request.src.clone(), request.body.msg_id);
+
+        self.spawn(async move |member| match (payload(Rc::clone(&member)).await, msg_id) {
+            (Ok(payload), Some(msg_id)) => wrapper::reply(&member.node, &sender, msg_id, &payload),
+            (Err(error), Some(msg_id)) => wrapper::reply(&member.node, &sender, msg_id, &error),
+            (_, None) => {}
+        });
+    }
+}

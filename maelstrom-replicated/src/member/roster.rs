@@ -1,0 +1,122 @@
+//! How the leader adds and removes members, one change at a time.
+//!
+//! A node that asks becomes a learner, and a voter once it has caught up. It then replaces a voter of the same name, whose disk is gone.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use maelstrom::{NodeId, rand::seq::IndexedRandom};
+
+use super::Member;
+use crate::{
+    format::{MemberId, Members},
+    limits::{PAUSE, REPLY_TIME},
+    link::Peer,
+    raft::Change,
+};
+
+/// After this time without an answer, a member that the cluster can spare is removed. If it returns, it joins again.
+const ABSENCE: Duration = Duration::from_secs(3);
+/// Absent voters are removed only down to this number, or to that of the founders.
+const MIN_VOTERS: usize = 3;
+
+/// What a leader remembers from round to round.
+#[derive(Default)]
+struct Watch {
+    /// When it has first seen each member in the list.
+    listed_since: BTreeMap<MemberId, Duration>,
+    /// A learner has caught up if it has what was applied a round ago.
+    earlier_index: u64,
+}
+
+impl Member {
+    pub(super) async fn tend_roster(&self) {
+        let mut watch = Watch::default();
+
+        loop {
+            watch.earlier_index = self.applied_index();
+            self.node.sleep(4 * PAUSE).await;
+
+            let members = self.raft.members();
+            let since = |id: &MemberId| (*id, watch.listed_since.get(id).copied().unwrap_or(self.node.now()));
+            watch.listed_since = members.names.keys().map(since).collect();
+
+            // With an instance, it has applied all that earlier leaders have decided.
+            let is_current = self.instance.borrow().is_some();
+            if is_current
+                && let Some(change) = self.next_change(&members, &watch)
+                && self.raft.change(change).await.is_ok()
+            {
+                self.node.log(format_args!("the members are now {}", self.raft.members()));
+            }
+        }
+    }
+
+    /// Asks a voter with the longest log to take over, if this member leads.
+    pub(super) async fn hand_over(&self) {
+        let mut heirs: Vec<MemberId> = self.raft.members().voters.pop().into_iter().flatten().collect();
+        heirs.retain(|id| *id != self.link.id && self.is_answering(*id));
+
+        let longest = heirs.iter().filter_map(|id| self.raft.matched(*id)).max();
+        heirs.retain(|id| longest.is_some() && self.raft.matched(*id) == longest);
+
+        // By chance, or two members that can't start the service could pass it back and forth.
+        let heir = heirs.choose(&mut self.node.rng());
+        if let Some(heir) = heir {
+            self.raft.hand_over(*heir).await.ok();
+        }
+    }
+
+    /// Whether these voters could commit anything now.
+    pub(super) fn has_majority(&self, voters: &BTreeSet<MemberId>) -> bool {
+        2 * voters.iter().filter(|id| self.is_answering(**id)).count() > voters.len()
+    }
+
+    fn is_answering(&self, member: MemberId) -> bool {
+        self.link.last_answer(member).is_some_and(|time| self.node.now() <= time + 2 * REPLY_TIME)
+    }
+
+    fn next_change(&self, members: &Members, watch: &Watch) -> Option<Change> {
+        let voters = members.voters.last()?;
+        // An earlier leader has left a change half done.
+        if members.voters.len() > 1 {
+            return Some(Change::SetVoters(voters.clone()));
+        }
+
+        let mut changes =
+            members.names.iter().filter_map(|(id, name)| self.change_of(*id, name, members, watch));
+        let is_safe =
+            |change: &Change| !matches!(change, Change::SetVoters(voters) if !self.has_majority(voters));
+
+        changes.find(is_safe).or_else(|| self.next_applicant(members).map(Change::AddLearner))
+    }
+
+    fn change_of(&self, id: MemberId, name: &str, members: &Members, watch: &Watch) -> Option<Change> {
+        let voters = members.voters.last()?;
+        let last_sign = self.link.last_answer(id).max(watch.listed_since.get(&id).copied())?;
+        let is_absent = last_sign + ABSENCE < self.node.now();
+        let is_excluded = self.replica.header().excluded.contains(name);
+
+        if voters.contains(&id) {
+            let is_spare = voters.len() > self.link.cluster()?.founders.len().max(MIN_VOTERS);
+            return (is_excluded || is_absent && is_spare)
+                .then(|| Change::SetVoters(members.voters_without(name)));
+        }
+        if is_excluded || is_absent {
+            return Some(Change::RemoveLearner(id));
+        }
+
+        let has_caught_up = self.is_answering(id) && self.raft.matched(id)? >= watch.earlier_index;
+        has_caught_up.then(|| Change::SetVoters(&members.voters_without(name) | &[id].into()))
+    }
+
+    fn next_applicant(&self, members: &Members) -> Option<Peer> {
+        let excluded = &self.replica.header().excluded;
+        let applicants = &mut self.contacts.borrow_mut().applicants;
+
+        applicants.retain(|name: &NodeId, id| !members.names.contains_key(id) && !excluded.contains(name));
+        applicants.pop_first().map(|(name, id)| Peer { id, name })
+    }
+}

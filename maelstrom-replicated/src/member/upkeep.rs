@@ -1,0 +1,91 @@
+//! What every member does for its own disk and health.
+
+use std::{convert::Infallible, pin::pin, time::Duration};
+
+use maelstrom::{
+    __private::wrapper,
+    Error, Result,
+    engine::Failure,
+    future::{Either, select},
+};
+
+use super::Member;
+use crate::{limits::PAUSE, raft::LOG};
+
+/// How long the log is kept for a member that has been sent a snapshot.
+const CATCH_UP_TIME: Duration = Duration::from_secs(5);
+/// How long a member waits for a leader before it tries the service on the data that it has.
+const TRIAL_DELAY: Duration = Duration::from_secs(1);
+
+impl Member {
+    /// Stops the node if it can't go on as a member.
+    pub(super) async fn keep_up(&self) {
+        let error = match select(pin!(self.raft.failure()), pin!(self.tidy())).await {
+            Either::Left((error, _)) | Either::Right((Err(error), _)) => error,
+        };
+
+        self.report("replicating", &error);
+        wrapper::halt(&self.node, Err(error));
+    }
+
+    /// Only the leader runs the service, so a version that can't read the data would otherwise show at the last upgrade.
+    pub(super) async fn check_fitness(&self) {
+        loop {
+            self.node.sleep(PAUSE).await;
+
+            let has_data = self.replica.header().begun.is_some();
+            let is_current = self.known_commit.get() > 0 && self.lag() == 0;
+            if has_data && (is_current || self.node.now() > TRIAL_DELAY) {
+                break;
+            }
+        }
+
+        if self.raft.led_term().is_none()
+            && let Err(error) = self.service.try_start(&self.node, &self.replica).await
+        {
+            self.report_unfit(&error);
+        }
+    }
+
+    /// It still votes and keeps its copy, so the others go on serving.
+    pub(super) fn report_unfit(&self, error: &Error) {
+        self.is_unfit.set(true);
+        self.report(&format!("starting `{}` on the replicated data", self.service.messages.name), error);
+    }
+
+    fn report(&self, doing: &str, error: &Error) {
+        let failure = Failure { doing: doing.to_owned(), text: error.text().to_owned(), panic: None };
+
+        self.node.log(&failure);
+        wrapper::pass_on(&self.node, failure);
+    }
+
+    async fn tidy(&self) -> Result<Infallible> {
+        loop {
+            self.node.sleep(2 * PAUSE).await;
+            self.replica.store()?;
+            self.replica.remove_garbage()?;
+
+            if let Some(last) = self.last_needless_entry() {
+                self.raft.shorten_log(last).await?;
+            }
+        }
+    }
+
+    /// The log saves a member that was briefly away a snapshot, so it may be longer where the data is larger.
+    fn last_needless_entry(&self) -> Option<u64> {
+        let log = self.node.storage().part(LOG);
+        let limit = self.replica.limits.log_bytes.max(self.replica.data_bytes() / 4);
+        let is_awaited =
+            self.replica.last_chunk_sent.get().is_some_and(|sent| self.node.now() < sent + CATCH_UP_TIME);
+
+        let bytes = wrapper::part_bytes(log);
+        if bytes <= limit || is_awaited {
+            return None;
+        }
+
+        // About half of the limit stays.
+        let kept = (log.log_len() - log.first_index()) * (limit / 2) as u64 / bytes as u64;
+        self.applied_index().checked_sub(kept)
+    }
+}

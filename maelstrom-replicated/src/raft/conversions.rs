@@ -1,0 +1,194 @@
+//! Between openraft's types and the forms in which we store and send them.
+
+use std::collections::BTreeMap;
+
+use openraft::{
+    BasicNode, EntryPayload, Membership, StoredMembership,
+    impls::leader_id_adv::LeaderId,
+    raft::{
+        AppendEntriesRequest, AppendError, AppendResult, ConflictHint, TransferLeaderRequest, VoteRequest,
+        VoteResponse,
+    },
+    type_config::alias::{EntryOf, LogIdOf, SnapshotMetaOf, VoteOf},
+};
+
+use super::Types;
+use crate::{
+    format::{Content, Entry, Header, MemberId, Members, Position, Vote},
+    wire::{Append, Appended, Ballot, Candidacy, Handover},
+};
+
+impl From<LogIdOf<Types>> for Position {
+    fn from(id: LogIdOf<Types>) -> Self {
+        Self { term: id.leader_id.term, leader: id.leader_id.node_id, index: id.index }
+    }
+}
+
+impl From<Position> for LogIdOf<Types> {
+    fn from(Position { term, leader, index }: Position) -> Self {
+        Self::new(LeaderId { term, node_id: leader }, index)
+    }
+}
+
+impl From<VoteOf<Types>> for Vote {
+    fn from(vote: VoteOf<Types>) -> Self {
+        Self { term: vote.leader_id.term, leader: vote.leader_id.node_id, is_won: vote.committed }
+    }
+}
+
+impl From<Vote> for VoteOf<Types> {
+    fn from(Vote { term, leader, is_won }: Vote) -> Self {
+        if is_won { Self::new_committed(term, leader) } else { Self::new(term, leader) }
+    }
+}
+
+impl From<&Membership<MemberId, BasicNode>> for Members {
+    fn from(members: &Membership<MemberId, BasicNode>) -> Self {
+        let names = members.nodes().map(|(id, node)| (*id, node.addr.clone())).collect();
+        Self { voters: members.get_joint_config().clone(), names }
+    }
+}
+
+impl From<Members> for Membership<MemberId, BasicNode> {
+    fn from(Members { voters, names }: Members) -> Self {
+        let nodes: BTreeMap<_, _> = names.into_iter().map(|(id, name)| (id, BasicNode::new(name))).collect();
+        Self::new(voters, nodes).expect("each voter has a name")
+    }
+}
+
+impl From<EntryOf<Types>> for Entry {
+    fn from(entry: EntryOf<Types>) -> Self {
+        let content = match entry.payload {
+            EntryPayload::Blank => Content::Blank,
+            EntryPayload::Normal(command) => Content::Command(command),
+            EntryPayload::Membership(members) => Content::Members((&members).into()),
+        };
+        Self { at: entry.log_id.into(), content }
+    }
+}
+
+impl From<Entry> for EntryOf<Types> {
+    fn from(entry: Entry) -> Self {
+        let payload = match entry.content {
+            Content::Blank => EntryPayload::Blank,
+            Content::Command(command) => EntryPayload::Normal(command),
+            Content::Members(members) => EntryPayload::Membership(members.into()),
+        };
+        Self { log_id: entry.at.into(), payload }
+    }
+}
+
+impl From<&Header> for SnapshotMetaOf<Types> {
+    fn from(header: &Header) -> Self {
+        let members =
+            |since: Position| StoredMembership::new(Some(since.into()), header.members.clone().into());
+
+        Self {
+            last_log_id: header.applied.map(Into::into),
+            last_membership: header.members_since.map(members).unwrap_or_default(),
+        }
+    }
+}
+
+impl From<AppendEntriesRequest<Types>> for Append {
+    fn from(request: AppendEntriesRequest<Types>) -> Self {
+        Self {
+            vote: request.vote.into(),
+            previous: request.prev_log_id.map(Into::into),
+            entries: all_into(request.entries),
+            committed: request.leader_commit.map(Into::into),
+        }
+    }
+}
+
+impl From<Append> for AppendEntriesRequest<Types> {
+    fn from(append: Append) -> Self {
+        Self {
+            vote: append.vote.into(),
+            prev_log_id: append.previous.map(Into::into),
+            entries: all_into(append.entries),
+            leader_commit: append.committed.map(Into::into),
+        }
+    }
+}
+
+impl From<AppendResult<Types>> for Appended {
+    fn from(result: AppendResult<Types>) -> Self {
+        match result {
+            Ok(last) => Self::Until(last.map(Into::into)),
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
+            Err(AppendError::Conflict { log_id, hint }) => {
+                Self::Conflict { at: log_id.into(), samples: hint.map(|hint| all_into(hint.log_ids)) }
+            }
+        }
+    }
+}
+
+impl From<Appended> for AppendResult<Types> {
+    fn from(appended: Appended) -> Self {
+        match appended {
+            Appended::Until(last) => Ok(last.map(Into::into)),
+            Appended::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
+            Appended::Conflict { at, samples } => Err(AppendError::Conflict {
+                log_id: at.into(),
+                hint: samples.map(all_into).map(ConflictHint::new),
+            }),
+        }
+    }
+}
+
+impl From<VoteRequest<Types>> for Candidacy {
+    fn from(request: VoteRequest<Types>) -> Self {
+        Self {
+            vote: request.vote.into(),
+            last: request.last_log_id.map(Into::into),
+            handover: request.leadership_transfer_from.map(Into::into),
+        }
+    }
+}
+
+impl From<Candidacy> for VoteRequest<Types> {
+    fn from(Candidacy { vote, last, handover }: Candidacy) -> Self {
+        Self {
+            vote: vote.into(),
+            last_log_id: last.map(Into::into),
+            leadership_transfer_from: handover.map(Into::into),
+        }
+    }
+}
+
+impl From<VoteResponse<Types>> for Ballot {
+    fn from(response: VoteResponse<Types>) -> Self {
+        Self {
+            vote: response.vote.into(),
+            is_granted: response.vote_granted,
+            last: response.last_log_id.map(Into::into),
+        }
+    }
+}
+
+impl From<Ballot> for VoteResponse<Types> {
+    fn from(Ballot { vote, is_granted, last }: Ballot) -> Self {
+        Self { vote: vote.into(), vote_granted: is_granted, last_log_id: last.map(Into::into) }
+    }
+}
+
+impl From<TransferLeaderRequest<Types>> for Handover {
+    fn from(request: TransferLeaderRequest<Types>) -> Self {
+        Self {
+            vote: (*request.from_leader()).into(),
+            heir: *request.to_node_id(),
+            last: request.last_log_id().copied().map(Into::into),
+        }
+    }
+}
+
+impl From<Handover> for TransferLeaderRequest<Types> {
+    fn from(Handover { vote, heir, last }: Handover) -> Self {
+        Self::new(vote.into(), heir, last.map(Into::into))
+    }
+}
+
+pub(super) fn all_into<A: Into<B>, B>(items: Vec<A>) -> Vec<B> {
+    items.into_iter().map(Into::into).collect()
+}

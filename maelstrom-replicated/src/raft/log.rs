@@ -1,0 +1,124 @@
+//! Raft's log and vote, in the member's storage.
+
+use std::{io, ops::RangeBounds, rc::Rc};
+
+use maelstrom::{
+    __private::wrapper::{Outer, REPLICATED},
+    storage::Storage,
+};
+use openraft::{
+    storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage},
+    type_config::alias::{EntryOf, LogIdOf, VoteOf},
+};
+
+use super::{Types, conversions::all_into};
+use crate::format::{Entry, Position, Vote};
+
+/// The part with the entries. Their indices in its log are Raft's.
+pub(crate) const LOG: &str = "$replicated/log";
+
+#[derive(Clone)]
+pub(super) struct Log {
+    pub(super) node: Rc<Outer>,
+    pub(super) message_bytes: usize,
+}
+
+impl Log {
+    fn entries(&self) -> Storage<'_> {
+        self.node.storage().part(LOG)
+    }
+
+    fn values(&self) -> Storage<'_> {
+        self.node.storage().part(REPLICATED)
+    }
+
+    fn entry(&self, index: u64) -> io::Result<Option<Entry>> {
+        self.entries().entry(index).map_err(io::Error::other)
+    }
+}
+
+impl RaftLogReader<Types> for Log {
+    async fn try_get_log_entries<R: RangeBounds<u64>>(
+        &mut self,
+        range: R,
+    ) -> io::Result<Vec<EntryOf<Types>>> {
+        self.entries().entries::<Entry>(range).map(all_into).map_err(io::Error::other)
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<EntryOf<Types>>> {
+        let (mut entries, mut bytes) = (Vec::new(), 0);
+
+        for index in start..end {
+            let Some(entry) = self.entry(index)? else { break };
+            bytes += entry.bytes();
+            entries.push(entry.into());
+
+            if bytes >= self.message_bytes {
+                break;
+            }
+        }
+        Ok(entries)
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<VoteOf<Types>>> {
+        Ok(self.values().get::<Vote>("vote").map_err(io::Error::other)?.map(Into::into))
+    }
+}
+
+impl RaftLogStorage<Types> for Log {
+    type LogReader = Self;
+
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
+        let purged: Option<Position> = self.values().get("purged").map_err(io::Error::other)?;
+        let last = self.entry(self.entries().log_len().saturating_sub(1))?.map(|entry| entry.at);
+
+        Ok(LogState {
+            last_purged_log_id: purged.map(Into::into),
+            last_log_id: last.or(purged).map(Into::into),
+        })
+    }
+
+    async fn get_log_reader(&mut self) -> Self {
+        self.clone()
+    }
+
+    async fn save_vote(&mut self, vote: &VoteOf<Types>) -> io::Result<()> {
+        self.values().put("vote", &Vote::from(*vote)).map_err(io::Error::other)
+    }
+
+    async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> io::Result<()>
+    where
+        I: IntoIterator<Item = EntryOf<Types>>,
+    {
+        let log = self.entries();
+
+        for entry in entries {
+            let index = entry.log_id.index;
+            if log.first_index() == log.log_len() {
+                log.drop_prefix(index);
+            }
+            if index != log.log_len() {
+                return Err(io::Error::other(format!(
+                    "entry {index} does not follow a log of length {}",
+                    log.log_len()
+                )));
+            }
+
+            log.append(&Entry::from(entry)).map_err(io::Error::other)?;
+        }
+
+        // They are as good as durable, because no message leaves a node before its earlier writes are.
+        flushed.io_completed(Ok(()));
+        Ok(())
+    }
+
+    async fn truncate_after(&mut self, last: Option<LogIdOf<Types>>) -> io::Result<()> {
+        self.entries().truncate(last.map_or(0, |last| last.index + 1));
+        Ok(())
+    }
+
+    async fn purge(&mut self, last: LogIdOf<Types>) -> io::Result<()> {
+        self.entries().drop_prefix(last.index + 1);
+        self.values().put("purged", &Position::from(last)).map_err(io::Error::other)
+    }
+}

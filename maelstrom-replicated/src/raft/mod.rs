@@ -1,0 +1,219 @@
+//! All that knows openraft's types. [`Consensus`] is what the rest of the crate sees of it.
+
+mod conversions;
+mod log;
+mod machine;
+mod network;
+#[cfg(test)]
+mod suites;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
+
+use maelstrom::{Error, Result};
+use openraft::{
+    BasicNode, ChangeMembers, Config, Raft, ReadPolicy, ServerState, Snapshot, SnapshotPolicy,
+    rt::{Instant as _, WatchReceiver as _},
+};
+
+pub(crate) use self::log::LOG;
+use self::{
+    log::Log,
+    machine::{Image, Machine},
+    network::Network,
+};
+use crate::{
+    format::{Cluster, Command, MemberId, Members, Position, Vote},
+    limits::{ELECTION_MILLIS, PAUSE},
+    link::{Link, Peer},
+    replica::{Replica, Staged},
+    runtime::{Runtime, quietly},
+    wire::{Append, Appended, Ballot, Candidacy, Handover, Install},
+};
+
+openraft::declare_raft_types!(pub(crate) Types: D = Command, R = (), AsyncRuntime = Runtime);
+
+pub(crate) struct Consensus(Raft<Types, Machine>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Leader,
+    Follower,
+    Candidate,
+    /// It has no vote.
+    Learner,
+    Stopped,
+}
+
+/// A change of the members.
+pub(crate) enum Change {
+    AddLearner(Peer),
+    RemoveLearner(MemberId),
+    /// Other voters stop being members.
+    SetVoters(BTreeSet<MemberId>),
+}
+
+impl Consensus {
+    pub(crate) async fn start(link: &Rc<Link>, replica: &Rc<Replica>) -> Result<Self> {
+        let heartbeat_interval = u64::from(PAUSE.subsec_millis());
+        let config = Config {
+            election_timeout_min: ELECTION_MILLIS.start,
+            election_timeout_max: ELECTION_MILLIS.end,
+            heartbeat_interval,
+            heartbeat_min_interval: Some(heartbeat_interval / 2),
+            backoff: Some(format!("{heartbeat_interval}ms")),
+            enable_pre_vote: Some(true),
+            // A leader that can send but not receive has to fall silent, or no other is elected.
+            quorum_loss_probe_interval: Some(3 * ELECTION_MILLIS.end),
+            // Otherwise a follower that is started on an old copy of its disk would stop the leader.
+            allow_log_reversion: Some(true),
+            // The member shortens the log by its size.
+            snapshot_policy: SnapshotPolicy::Never,
+            max_in_snapshot_log_to_keep: u64::MAX / 2,
+            ..Config::default()
+        };
+
+        let network = Network { link: Rc::clone(link), replica: Rc::clone(replica) };
+        let log = Log { node: Rc::clone(&link.node), message_bytes: replica.limits.message_bytes };
+        let raft = Raft::new(link.id, Arc::new(config), network, log, Machine::new(Rc::clone(replica)));
+
+        raft.await.map(Self).map_err(|error| Error::crash(format_args!("starting Raft: {error}")))
+    }
+
+    pub(crate) fn role(&self) -> Role {
+        match self.0.metrics().borrow_watched().state {
+            ServerState::Leader => Role::Leader,
+            ServerState::Follower => Role::Follower,
+            ServerState::Candidate => Role::Candidate,
+            ServerState::Learner => Role::Learner,
+            ServerState::Shutdown => Role::Stopped,
+        }
+    }
+
+    pub(crate) fn vote(&self) -> Vote {
+        self.0.metrics().borrow_watched().vote.into()
+    }
+
+    /// Returns the term in which this member leads.
+    pub(crate) fn led_term(&self) -> Option<u64> {
+        (self.role() == Role::Leader).then(|| self.vote().term)
+    }
+
+    /// Returns the time since a leader has heard from a majority, or another member from its leader.
+    pub(crate) fn silence(&self) -> Duration {
+        let metrics = self.0.metrics();
+        let now = metrics.borrow_watched();
+        if now.membership_config.voter_ids().eq([now.id]) {
+            return Duration::ZERO;
+        }
+
+        let contact =
+            if now.state == ServerState::Leader { &now.last_quorum_acked } else { &now.last_leader_contact };
+
+        contact.as_ref().map_or(Duration::MAX, |instant| instant.elapsed())
+    }
+
+    /// Returns the latest members in its log, which may not be committed.
+    pub(crate) fn members(&self) -> Members {
+        self.0.metrics().borrow_watched().membership_config.membership().into()
+    }
+
+    /// At the leader, returns the index up to which a member has the log.
+    pub(crate) fn matched(&self, member: MemberId) -> Option<u64> {
+        Some((*self.0.metrics().borrow_watched().replication.as_ref()?.get(&member)?)?.index)
+    }
+
+    /// Waits until [`led_term`](Self::led_term) is another.
+    pub(crate) async fn led_term_leaves(&self, term: Option<u64>) {
+        let mut changes = self.0.server_metrics();
+
+        while self.led_term() == term {
+            if changes.changed().await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
+    /// Waits until openraft has stopped, which only a failure of the storage or a bug causes.
+    pub(crate) async fn failure(&self) -> Error {
+        let mut changes = self.0.server_metrics();
+        while self.role() != Role::Stopped && changes.changed().await.is_ok() {}
+
+        match &self.0.metrics().borrow_watched().running_state {
+            Err(fatal) => Error::crash(format_args!("Raft has stopped: {fatal}")),
+            Ok(()) => Error::crash("Raft has stopped"),
+        }
+    }
+
+    /// Writes the first entry, unless this member has one or has voted.
+    pub(crate) async fn found(&self, cluster: &Cluster) -> Result<()> {
+        let founders: BTreeMap<_, _> =
+            cluster.founders.iter().map(|(id, name)| (*id, BasicNode::new(name))).collect();
+        ask(self.0.initialize(founders)).await
+    }
+
+    /// Returns once the command has been applied here.
+    pub(crate) async fn write(&self, command: Command) -> Result<Position> {
+        Ok(ask(self.0.client_write(command)).await?.log_id.into())
+    }
+
+    /// Returns once this member has applied all that was committed before the call.
+    pub(crate) async fn confirm_leadership(&self) -> Result<()> {
+        ask(self.0.ensure_linearizable(ReadPolicy::ReadIndex)).await.map(drop)
+    }
+
+    pub(crate) async fn change(&self, change: Change) -> Result<()> {
+        let change = match change {
+            Change::AddLearner(Peer { id, name }) => {
+                ChangeMembers::AddNodes([(id, BasicNode::new(name))].into())
+            }
+            Change::RemoveLearner(id) => ChangeMembers::RemoveNodes([id].into()),
+            Change::SetVoters(voters) => ChangeMembers::ReplaceAllVoters(voters),
+        };
+        ask(self.0.change_membership(change, false)).await.map(drop)
+    }
+
+    pub(crate) async fn hand_over(&self, heir: MemberId) -> Result<()> {
+        ask(self.0.trigger().transfer_leader(heir)).await
+    }
+
+    /// Asks for the log to be removed up to an index. That may take a second call, once openraft knows that the replica has it.
+    pub(crate) async fn shorten_log(&self, last: u64) -> Result<()> {
+        ask(self.0.trigger().snapshot()).await?;
+        ask(self.0.trigger().purge_log(last)).await
+    }
+
+    pub(crate) async fn on_append(&self, append: Append) -> Result<Appended> {
+        ask(self.0.append_entries(append.into())).await.map(Appended::from)
+    }
+
+    pub(crate) async fn on_vote(&self, candidacy: Candidacy) -> Result<Ballot> {
+        ask(self.0.vote(candidacy.into())).await.map(Ballot::from)
+    }
+
+    pub(crate) async fn on_pre_vote(&self, candidacy: Candidacy) -> Result<Ballot> {
+        ask(self.0.pre_vote(candidacy.into())).await.map(Ballot::from)
+    }
+
+    pub(crate) async fn on_handover(&self, handover: Handover) -> Result<()> {
+        ask(self.0.handle_transfer_leader(handover.into())).await.map(drop)
+    }
+
+    pub(crate) async fn on_install(
+        &self,
+        Install { vote, header, .. }: Install,
+        data: Staged,
+    ) -> Result<Vote> {
+        let snapshot = Snapshot { meta: (&header).into(), snapshot: Image::Received { header, data } };
+        Ok(ask(self.0.install_full_snapshot(vote.into(), snapshot)).await?.vote.into())
+    }
+}
+
+/// The texts of openraft's errors can have the system's time in them, so they stay out of messages.
+async fn ask<T, E>(call: impl Future<Output = Result<T, E>>) -> Result<T> {
+    quietly(Box::pin(call)).await.map_err(|_| Error::timeout("Raft can't do that now"))
+}

@@ -1,0 +1,150 @@
+//! Raft's messages on their way out.
+
+use std::{pin::pin, rc::Rc};
+
+use maelstrom::{
+    __private::wrapper,
+    Error, ErrorCode, Result,
+    future::{Either, select},
+    storage::Batch,
+};
+use openraft::{
+    BasicNode, RaftNetworkFactory, RaftNetworkV2,
+    errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
+    network::RPCOption,
+    raft::{
+        AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+        VoteRequest, VoteResponse,
+    },
+    type_config::alias::{SnapshotOf, VoteOf},
+};
+
+use super::{Types, machine::Image};
+use crate::{
+    format::{Entry, MemberId, Vote, to_raw},
+    link::{Link, Peer},
+    replica::Replica,
+    wire::{
+        APPEND, Append, Appended, Ballot, CHUNK, Candidacy, Chunk, HANDOVER, Handover, INSTALL, Install,
+        PRE_VOTE, Transfer, VOTE,
+    },
+};
+
+/// How often a chunk is sent again before its snapshot is given up.
+const CHUNK_RETRIES: usize = 8;
+
+pub(super) struct Network {
+    pub(super) link: Rc<Link>,
+    pub(super) replica: Rc<Replica>,
+}
+
+pub(super) struct Connection {
+    link: Rc<Link>,
+    replica: Rc<Replica>,
+    peer: Peer,
+}
+
+type Sent<T> = Result<T, RPCError<Types>>;
+
+impl RaftNetworkFactory<Types> for Network {
+    type Network = Connection;
+
+    async fn new_client(&mut self, id: MemberId, node: &BasicNode) -> Connection {
+        let peer = Peer { id, name: node.addr.as_str().into() };
+        Connection { link: Rc::clone(&self.link), replica: Rc::clone(&self.replica), peer }
+    }
+}
+
+impl Connection {
+    async fn ask_for(&self, kind: &'static str, request: VoteRequest<Types>) -> Sent<VoteResponse<Types>> {
+        let ballot: Ballot =
+            self.link.call(&self.peer, kind, &Candidacy::from(request), 0).await.map_err(lost)?;
+        Ok(ballot.into())
+    }
+
+    /// Returns the receiver's vote.
+    async fn send_snapshot(&self, vote: Vote) -> Result<Vote> {
+        let transfer = Transfer { term: vote.term, leader: vote.leader, ticket: self.link.next_ticket() };
+
+        // The data is copied only for a member that answers.
+        self.send_chunk(transfer, 0, &Batch::default()).await?;
+        let (header, data) = (self.replica.header().clone(), self.replica.data());
+        if header.applied.is_some_and(|applied| (applied.term, applied.leader) > (vote.term, vote.leader)) {
+            return Err(Error::abort("this member follows a later leader by now"));
+        }
+
+        let mut chunks = 1;
+        for batch in wrapper::chunks(&data, self.replica.limits.message_bytes) {
+            self.send_chunk(transfer, chunks, &batch).await?;
+            self.replica.last_chunk_sent.set(Some(self.link.node.now()));
+            chunks += 1;
+        }
+
+        self.link.call(&self.peer, INSTALL, &Install { transfer, chunks, vote, header }, 0).await
+    }
+
+    async fn send_chunk(&self, transfer: Transfer, number: u64, batch: &Batch) -> Result<()> {
+        let chunk = Chunk { transfer, number, records: to_raw(batch) };
+        let send = || self.link.call(&self.peer, CHUNK, &chunk, chunk.records.get().len());
+
+        for _ in 0..CHUNK_RETRIES {
+            match send().await {
+                Err(error) if error.code() == ErrorCode::Timeout => {}
+                result => return result,
+            }
+        }
+        send().await
+    }
+}
+
+// The options suggest the interval of heartbeats as the timeout, which a link of 30 ms would miss.
+impl RaftNetworkV2<Types> for Connection {
+    type SnapshotData = Image;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<Types>,
+        _: RPCOption,
+    ) -> Sent<AppendResult<Types>> {
+        let append = Append::from(request);
+        let bytes = append.entries.iter().map(Entry::bytes).sum();
+
+        let appended: Appended = self.link.call(&self.peer, APPEND, &append, bytes).await.map_err(lost)?;
+        Ok(appended.into())
+    }
+
+    async fn vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {
+        self.ask_for(VOTE, request).await
+    }
+
+    async fn pre_vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {
+        self.ask_for(PRE_VOTE, request).await
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<Types>,
+        _: RPCOption,
+    ) -> Sent<TransferLeaderResponse<Types>> {
+        // A node that stops gets no replies. If this is lost, an ordinary election follows.
+        self.link.send(&self.peer, HANDOVER, &Handover::from(request));
+        Ok(Ok(()))
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: VoteOf<Types>,
+        _: SnapshotOf<Types, Image>,
+        cancelled: impl Future<Output = ReplicationClosed>,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        match select(pin!(cancelled), pin!(self.send_snapshot(vote.into()))).await {
+            Either::Left((closed, _)) => Err(closed.into()),
+            Either::Right((sent, _)) => Ok(SnapshotResponse { vote: sent.map_err(lost)?.into() }),
+        }
+    }
+}
+
+fn lost(error: Error) -> Unreachable<Types> {
+    Unreachable::new(&error)
+}

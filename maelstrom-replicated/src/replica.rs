@@ -1,0 +1,228 @@
+//! A member's copy of the service's storage. It follows the log, runs no code of the service, and knows no consensus.
+//!
+//! The copy lies within the member's own storage, which compacts itself. So the log can be shortened without writing a snapshot.
+
+use std::{
+    cell::{Cell, Ref, RefCell},
+    collections::BTreeSet,
+    rc::{Rc, Weak},
+    time::Duration,
+};
+
+use maelstrom::{
+    __private::wrapper::{Nested, Outer, REPLICATED},
+    Error, Result,
+    storage::{Batch, Snapshot},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    format::{Command, Content, Entry, Header},
+    limits::Limits,
+    wire::{Chunk, Transfer},
+};
+
+pub(crate) struct Replica {
+    node: Rc<Outer>,
+    pub(crate) limits: Limits,
+    header: RefCell<Header>,
+    /// Applied batches that only the log has so far. Storing each at once would cost every write another sync.
+    unstored: RefCell<Vec<Batch>>,
+    unstored_bytes: Cell<usize>,
+    copies: RefCell<Copies>,
+    staged: RefCell<Vec<Weak<u64>>>,
+    incoming: RefCell<Option<Incoming>>,
+    /// When a chunk has last arrived at another member, which will need the log that follows its snapshot.
+    pub(crate) last_chunk_sent: Cell<Option<Duration>>,
+}
+
+/// The numbers of the copies in the storage.
+#[derive(Default, Serialize, Deserialize)]
+struct Copies {
+    current: u64,
+    last: u64,
+    /// Those that were replaced, and the snapshots that have not been installed.
+    others: BTreeSet<u64>,
+}
+
+/// The last snapshot that has begun to arrive.
+struct Incoming {
+    transfer: Transfer,
+    chunks: u64,
+    /// `None` once it is complete.
+    staged: Option<Staged>,
+}
+
+/// A copy that is not removed for as long as this exists.
+pub(crate) struct Staged(Rc<u64>);
+
+impl Replica {
+    pub(crate) fn open(node: Rc<Outer>, limits: Limits) -> Result<Self> {
+        let storage = node.storage().part(REPLICATED);
+
+        Ok(Self {
+            header: RefCell::new(storage.get("header")?.unwrap_or_default()),
+            copies: RefCell::new(storage.get("copies")?.unwrap_or_default()),
+            unstored: RefCell::default(),
+            unstored_bytes: Cell::default(),
+            incoming: RefCell::default(),
+            staged: RefCell::default(),
+            last_chunk_sent: Cell::default(),
+            limits,
+            node,
+        })
+    }
+
+    pub(crate) fn header(&self) -> Ref<'_, Header> {
+        self.header.borrow()
+    }
+
+    /// Returns what the service finds at a start.
+    pub(crate) fn data(&self) -> Snapshot {
+        let mut data = self.current().to_snapshot();
+
+        for batch in &*self.unstored.borrow() {
+            data.apply(batch);
+        }
+        data
+    }
+
+    pub(crate) fn data_bytes(&self) -> usize {
+        self.current().bytes()
+    }
+
+    pub(crate) fn apply(&self, entry: Entry) -> Result<()> {
+        self.unstored_bytes.set(self.unstored_bytes.get() + entry.bytes());
+        let mut header = self.header.borrow_mut();
+
+        match entry.content {
+            Content::Blank => {}
+            Content::Members(members) => (header.members, header.members_since) = (members, Some(entry.at)),
+            Content::Command(Command::Begin) => (header.begun, header.batches) = (Some(entry.at), 0),
+            Content::Command(Command::Exclude(name)) => _ = header.excluded.insert(name),
+            Content::Command(Command::Admit(name)) => _ = header.excluded.remove(&name),
+            Content::Command(Command::Write { instance, number, records }) => {
+                // Any other batch was computed from a state that is not this one.
+                if header.instance() == Some(instance) && header.batches == number {
+                    self.unstored.borrow_mut().push(records.get().parse()?);
+                    header.batches += 1;
+                }
+            }
+        }
+        header.applied = Some(entry.at);
+        drop(header);
+
+        if self.unstored_bytes.get() > self.limits.message_bytes {
+            self.store()?;
+        }
+        Ok(())
+    }
+
+    /// Stores all that was applied, so that a restart needs no entry up to there.
+    pub(crate) fn store(&self) -> Result<()> {
+        if self.unstored_bytes.take() == 0 {
+            return Ok(());
+        }
+
+        let current = self.current();
+        for batch in self.unstored.take() {
+            current.apply(batch);
+        }
+        self.put("header", &*self.header())
+    }
+
+    /// Adds a chunk to a new copy. A repeated chunk has no effect.
+    pub(crate) fn receive(&self, Chunk { transfer, number, records }: &Chunk) -> Result<()> {
+        let mut incoming = self.incoming.borrow_mut();
+        if *number == 0 && incoming.as_ref().is_none_or(|earlier| earlier.transfer < *transfer) {
+            *incoming = Some(Incoming { transfer: *transfer, chunks: 0, staged: Some(self.stage()?) });
+        }
+
+        match incoming.as_mut().filter(|incoming| incoming.transfer == *transfer) {
+            Some(Incoming { chunks, .. }) if *number < *chunks => Ok(()),
+            Some(Incoming { chunks, staged: Some(staged), .. }) if *number == *chunks => {
+                self.add_to(staged, records.get().parse()?);
+                *chunks += 1;
+                Ok(())
+            }
+            _ => Err(broken_transfer()),
+        }
+    }
+
+    /// Returns the copy of a transfer, if all its chunks have arrived.
+    pub(crate) fn complete(&self, transfer: Transfer, chunks: u64) -> Result<Staged> {
+        let mut incoming = self.incoming.borrow_mut();
+        let complete =
+            incoming.as_mut().filter(|incoming| incoming.transfer == transfer && incoming.chunks == chunks);
+
+        complete.and_then(|incoming| incoming.staged.take()).ok_or_else(broken_transfer)
+    }
+
+    /// Returns a new, empty copy.
+    pub(crate) fn stage(&self) -> Result<Staged> {
+        let mut copies = self.copies.borrow_mut();
+        copies.last += 1;
+
+        let copy = Rc::new(copies.last);
+        copies.others.insert(*copy);
+        self.staged.borrow_mut().push(Rc::downgrade(&copy));
+
+        self.put("copies", &*copies)?;
+        Ok(Staged(copy))
+    }
+
+    pub(crate) fn add_to(&self, Staged(copy): &Staged, records: Batch) {
+        self.copy(**copy).apply(records);
+    }
+
+    /// Replaces the whole state, in one step.
+    pub(crate) fn install(&self, header: Header, Staged(copy): Staged) -> Result<()> {
+        let mut copies = self.copies.borrow_mut();
+        let replaced = std::mem::replace(&mut copies.current, *copy);
+        copies.others.remove(&copy);
+        copies.others.insert(replaced);
+
+        self.unstored.take();
+        self.header.replace(header);
+
+        self.put("copies", &*copies)?;
+        self.put("header", &*self.header())
+    }
+
+    /// Removes a slice of a copy that is of no more use.
+    pub(crate) fn remove_garbage(&self) -> Result<()> {
+        // Its leader has been replaced, so the rest will not come.
+        let term = self.header().applied.map(|applied| applied.term);
+        self.incoming.borrow_mut().take_if(|incoming| Some(incoming.transfer.term) < term);
+
+        let mut staged = self.staged.borrow_mut();
+        staged.retain(|copy| copy.strong_count() > 0);
+        let is_staged = |copy: u64| staged.iter().filter_map(Weak::upgrade).any(|staged| *staged == copy);
+
+        let mut copies = self.copies.borrow_mut();
+        let Some(garbage) = copies.others.iter().copied().find(|copy| !is_staged(*copy)) else {
+            return Ok(());
+        };
+
+        if self.copy(garbage).remove_some(self.limits.slice.get()) {
+            copies.others.remove(&garbage);
+        }
+        self.put("copies", &*copies)
+    }
+
+    fn current(&self) -> Nested<'_> {
+        self.copy(self.copies.borrow().current)
+    }
+
+    fn copy(&self, number: u64) -> Nested<'_> {
+        Nested::new(self.node.storage(), &format!("{REPLICATED}/data/{number}"))
+    }
+
+    fn put(&self, key: &str, value: &impl Serialize) -> Result<()> {
+        self.node.storage().part(REPLICATED).put(key, value)
+    }
+}
+
+fn broken_transfer() -> Error {
+    Error::abort("this member does not have the earlier chunks of that snapshot")
+}

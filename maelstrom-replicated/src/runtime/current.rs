@@ -1,0 +1,105 @@
+//! The node whose future is being polled. The functions of openraft's runtime have no receiver, so it is in a thread-local.
+
+use std::{
+    cell::RefCell,
+    future::poll_fn,
+    pin::{Pin, pin},
+    rc::Rc,
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use maelstrom::{
+    __private::wrapper::Outer,
+    engine::EngineOptions,
+    future::{FutureExt, LocalBoxFuture},
+    testing::Participant,
+};
+use tracing::{Dispatch, dispatcher};
+
+thread_local! {
+    static CURRENT: RefCell<Option<Rc<Outer>>> = const { RefCell::new(None) };
+}
+
+/// A future that is polled and dropped with its node as the current one.
+struct Within<T> {
+    node: Rc<Outer>,
+    work: Option<LocalBoxFuture<'static, T>>,
+}
+
+/// Makes the former node current again when it is dropped.
+struct Entered(Option<Rc<Outer>>);
+
+pub(super) fn current() -> Rc<Outer> {
+    CURRENT.with_borrow(Clone::clone).expect("openraft runs within a node")
+}
+
+/// Lets a future use openraft.
+pub(crate) fn within<T>(
+    node: &Rc<Outer>,
+    work: LocalBoxFuture<'static, T>,
+) -> impl Future<Output = T> + use<T> {
+    Within { node: Rc::clone(node), work: Some(work) }
+}
+
+/// Starts a task that may use openraft.
+pub(crate) fn spawn(node: &Rc<Outer>, work: LocalBoxFuture<'static, ()>) {
+    let work = within(node, work);
+
+    node.spawn(async move |_, _| {
+        work.await;
+        Ok(())
+    });
+}
+
+/// Hides the `tracing` events of a future. Those of openraft would flood a node's log, and have the system's time in them.
+pub(crate) fn quietly<'w, T: 'w>(mut work: LocalBoxFuture<'w, T>) -> LocalBoxFuture<'w, T> {
+    Box::pin(poll_fn(move |cx| dispatcher::with_default(&Dispatch::none(), || work.poll_unpin(cx))))
+}
+
+/// Runs a future beside the tasks of a new node. Only openraft's own test suites ask for that.
+pub(super) fn run_in_virtual_time<T>(work: impl Future<Output = T>) -> T {
+    let (mut engine, node) = Participant::start(&"n0".into(), &[], EngineOptions::new(0));
+    let _entered = Entered::new(&Rc::new(node));
+    let mut work = pin!(work);
+    let mut now = Duration::ZERO;
+
+    loop {
+        // The future and the tasks wake each other, and time passes only when neither does.
+        for _ in 0..100 {
+            if let Poll::Ready(value) = Participant::poll(work.as_mut()) {
+                return value;
+            }
+            engine.advance(now);
+        }
+        now = engine.deadline().expect("the future waits for a task or a time");
+    }
+}
+
+impl<T> Future for Within<T> {
+    type Output = T;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {
+        let _entered = Entered::new(&self.node);
+        self.work.as_mut().expect("it has not been dropped").poll_unpin(cx)
+    }
+}
+
+impl<T> Drop for Within<T> {
+    fn drop(&mut self) {
+        let _entered = Entered::new(&self.node);
+        self.work = None;
+    }
+}
+
+impl Entered {
+    fn new(node: &Rc<Outer>) -> Self {
+        Self(CURRENT.replace(Some(Rc::clone(node))))
+    }
+}
+
+impl Drop for Entered {
+    fn drop(&mut self) {
+        CURRENT.set(self.0.take());
+    }
+}

@@ -1,0 +1,284 @@
+//! One life of the service, at the leader. It runs ahead of the log, and its output is held until the member has committed it.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    fmt::Write,
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
+
+use maelstrom::{
+    __private::{
+        AnyEngine,
+        wrapper::{self, Outer},
+    },
+    Body, Error, Message, NodeId, RawMessage, Result,
+    engine::{Failure, Output},
+};
+use serde_json::value::RawValue;
+
+use super::{NAME, Service, copies::SeenPackets};
+use crate::{
+    format::{InstanceId, MemberId, Raw, to_raw},
+    limits::Limits,
+    link::Peer,
+    replica::Replica,
+    runtime::Signal,
+    wire::{Packet, Reply, Request, Ticket, payload},
+};
+
+/// The number of unanswered requests that it remembers. The engine refuses more that really wait, so others get no reply anyway.
+const MAX_CALLERS: usize = 200_000;
+
+pub(crate) struct Instance {
+    pub(crate) id: InstanceId,
+    pub(crate) engine: AnyEngine,
+    /// Raised when there may be output.
+    pub(crate) signal: Arc<Signal>,
+    node: Rc<Outer>,
+    limits: Limits,
+    started_at: Duration,
+    seen: BTreeMap<MemberId, SeenPackets>,
+    /// By the `msg_id` that the service has got.
+    callers: BTreeMap<u64, Caller>,
+    next_msg_id: u64,
+    /// The batches that are complete, and not yet on their way into the log.
+    queue: VecDeque<Held>,
+    queued_bytes: usize,
+    /// Why no batch follows them.
+    end: Option<Error>,
+    output: Output,
+    line: String,
+}
+
+struct Caller {
+    member: Peer,
+    ticket: Ticket,
+}
+
+/// A batch of output. Its messages may leave once its records, and all before them, are committed.
+#[derive(Default)]
+pub(crate) struct Held {
+    pub(crate) records: Option<Raw>,
+    /// By the member that has received their requests.
+    pub(crate) replies: BTreeMap<Peer, Vec<Reply>>,
+    pub(crate) messages: Vec<Message<Raw>>,
+    bytes: usize,
+}
+
+impl Instance {
+    pub(crate) fn start(id: InstanceId, service: &Service, node: &Rc<Outer>, replica: &Replica) -> Self {
+        let signal = Arc::default();
+
+        Self {
+            id,
+            engine: service.start(node, replica, Arc::clone(&signal)),
+            signal,
+            node: Rc::clone(node),
+            limits: replica.limits,
+            started_at: node.now(),
+            seen: BTreeMap::new(),
+            callers: BTreeMap::new(),
+            next_msg_id: 0,
+            queue: VecDeque::new(),
+            queued_bytes: 0,
+            end: None,
+            output: Output::default(),
+            line: String::new(),
+        }
+    }
+
+    /// Passes requests to the service, unless they are copies or for another instance. Returns the replies to those that it refuses.
+    pub(crate) fn admit(
+        &mut self,
+        member: &Peer,
+        Packet { instance, number, requests }: Packet,
+    ) -> Vec<Reply> {
+        let mut refusals = Vec::new();
+        if instance != self.id || !self.seen.entry(member.id).or_default().insert(number) {
+            return refusals;
+        }
+
+        for Request { ticket, sender, payload: request } in requests {
+            match (self.refusal(), ticket) {
+                (Some(error), Some(ticket)) => refusals.push(Reply { ticket, payload: payload(&error) }),
+                (Some(error), None) => {
+                    wrapper::warn(&self.node, format_args!("dropped a message from {sender}: {error}"));
+                }
+                (None, ticket) => {
+                    let msg_id =
+                        ticket.map(|ticket| self.add_caller(Caller { member: member.clone(), ticket }));
+                    self.receive(&sender, Body { msg_id, in_reply_to: None, payload: &request });
+                }
+            }
+        }
+        refusals
+    }
+
+    /// Passes a message to the service. Its payload is an object with a type.
+    pub(crate) fn receive(&mut self, sender: &NodeId, body: Body<&RawValue>) {
+        if self.end.is_some() {
+            return;
+        }
+        write_line(&mut self.line, sender, &body).expect("a string accepts everything");
+
+        let now = self.set_clock();
+        self.engine.receive_str(now, &self.line);
+        self.line.shrink_to(self.limits.message_bytes);
+        self.after_step();
+    }
+
+    /// Fires the timers that are due. Returns the time until the next.
+    pub(crate) fn advance(&mut self) -> Option<Duration> {
+        if self.time_to_next_timer()?.is_zero() {
+            let now = self.set_clock();
+            self.engine.advance(now);
+            self.after_step();
+        }
+        self.time_to_next_timer()
+    }
+
+    /// Returns the next batch, if there is any output. After the last, it fails.
+    pub(crate) fn next_batch(&mut self) -> Result<Option<Held>> {
+        if self.queue.is_empty() && self.end.is_none() {
+            self.end_batch();
+        }
+
+        match (self.queue.pop_front(), &self.end) {
+            (None, Some(error)) => Err(error.clone()),
+            (batch, _) => Ok(batch.inspect(|batch| self.queued_bytes -= batch.bytes)),
+        }
+    }
+
+    fn refusal(&self) -> Option<Error> {
+        if self.end.is_some() {
+            return Some(Error::temporarily_unavailable("the service is restarting"));
+        }
+
+        let is_full = self.queued_bytes >= self.limits.waiting_bytes;
+        is_full.then(|| Error::temporarily_unavailable("too much output of the service waits for its commit"))
+    }
+
+    /// While the queue is full, timers wait, as they would for a slow disk.
+    fn time_to_next_timer(&self) -> Option<Duration> {
+        let deadline = self.engine.deadline().filter(|_| self.refusal().is_none())?;
+        Some(deadline.saturating_sub(self.age()))
+    }
+
+    fn age(&self) -> Duration {
+        self.node.now().saturating_sub(self.started_at)
+    }
+
+    /// Gives the service the member's wall clock, and returns the time since its start.
+    fn set_clock(&mut self) -> Duration {
+        let age = self.age();
+
+        self.engine.set_unix_epoch(self.node.unix_time().saturating_sub(age));
+        age
+    }
+
+    fn add_caller(&mut self, caller: Caller) -> u64 {
+        if self.callers.len() == MAX_CALLERS {
+            self.callers.pop_first();
+        }
+
+        self.next_msg_id += 1;
+        self.callers.insert(self.next_msg_id, caller);
+        self.next_msg_id
+    }
+
+    fn after_step(&mut self) {
+        if wrapper::pending_bytes(&self.engine) >= self.limits.message_bytes
+            || self.engine.outcome().is_some()
+        {
+            self.end_batch();
+        }
+        self.signal.raise();
+    }
+
+    fn end_batch(&mut self) {
+        let bytes = wrapper::pending_bytes(&self.engine);
+        self.engine.take_output(&mut self.output);
+
+        self.output.logs.iter().for_each(|line| self.node.log(&line.text));
+        self.output.failures.drain(..).for_each(|failure| wrapper::pass_on(&self.node, failure));
+        self.end = self.engine.outcome().cloned().and_then(Result::err);
+        if self.output.writes.is_empty() && self.output.lines.is_empty() {
+            return;
+        }
+
+        let mut batch = Held { bytes, ..Held::default() };
+        if let Err(error) = self.sort_output(&mut batch) {
+            self.refuse(&mut batch, error);
+        }
+
+        self.queued_bytes += bytes;
+        self.queue.push_back(batch);
+    }
+
+    /// Fails if the batch can't be replicated.
+    fn sort_output(&mut self, batch: &mut Held) -> Result<()> {
+        let mut has_reliable = false;
+
+        for (_, line) in self.output.messages() {
+            let RawMessage { src, dest, body } = RawMessage::from_line(line)?;
+            has_reliable |= wrapper::is_reliable(body.payload.kind());
+            let body =
+                Body { msg_id: body.msg_id, in_reply_to: body.in_reply_to, payload: payload(&body.payload) };
+
+            let Some(request) = body.in_reply_to.filter(|_| dest != NAME) else {
+                batch.messages.push(Message { src, dest, body });
+                continue;
+            };
+            if let Some(Caller { member, ticket }) = self.callers.remove(&request) {
+                batch.replies.entry(member).or_default().push(Reply { ticket, payload: body.payload });
+            }
+        }
+
+        batch.records = (!self.output.writes.is_empty()).then(|| to_raw(&self.output.writes));
+        let (bytes, limit) = (batch.record_bytes(), self.limits.batch_bytes);
+
+        if bytes > limit {
+            return Err(Error::crash(format_args!(
+                "it has written {bytes} bytes at once, and the limit is {limit}"
+            )));
+        }
+        if has_reliable {
+            return Err(Error::crash(
+                "a replicated node can't send reliable messages: call an `#[rpc]` with `at_most_once`",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Ends the instance, as if it had been killed before this batch. Its callers learn why.
+    fn refuse(&mut self, batch: &mut Held, error: Error) {
+        batch.records = None;
+        batch.messages.clear();
+        batch.replies.values_mut().flatten().for_each(|reply| reply.payload = payload(&error));
+
+        let doing = "replicating the output of the service".to_owned();
+        wrapper::pass_on(&self.node, Failure { doing, text: error.text().to_owned(), panic: None });
+        self.end = Some(error);
+    }
+}
+
+impl Held {
+    fn record_bytes(&self) -> usize {
+        self.records.as_ref().map_or(0, |records| records.get().len())
+    }
+}
+
+fn write_line(line: &mut String, sender: &NodeId, body: &Body<&RawValue>) -> std::fmt::Result {
+    line.clear();
+    write!(line, r#"{{"src":{},"dest":"{NAME}","body":{{"#, payload(sender))?;
+
+    if let Some(id) = body.msg_id {
+        write!(line, r#""msg_id":{id},"#)?;
+    }
+    if let Some(id) = body.in_reply_to {
+        write!(line, r#""in_reply_to":{id},"#)?;
+    }
+    write!(line, "{}}}", body.payload.get().strip_prefix('{').unwrap_or_default())
+}

@@ -1,0 +1,60 @@
+//! The user's node, in an engine of its own. Nothing here knows Raft: the member is this engine's disk and network.
+
+mod copies;
+mod instance;
+
+use std::{sync::Arc, time::Duration};
+
+use maelstrom::{
+    __private::{
+        AnyEngine, Messages, UnstartedNode,
+        wrapper::{self, Outer},
+    },
+    NodeId, Result,
+    rand::Rng,
+};
+use serde_json::json;
+
+pub(crate) use self::instance::{Held, Instance};
+use crate::{replica::Replica, runtime::Signal};
+
+/// The id of the node, whichever member runs it.
+pub(crate) const NAME: &str = "service";
+
+/// The type of the node, and its configuration.
+pub(crate) struct Service {
+    pub(crate) messages: &'static Messages,
+    pub(crate) make: Box<dyn Fn() -> UnstartedNode>,
+}
+
+impl Service {
+    /// Finds out whether the node can start on the replica's data. All its output is dropped.
+    pub(crate) async fn try_start(&self, node: &Outer, replica: &Replica) -> Result<()> {
+        let mut engine = self.start(node, replica, Arc::default());
+
+        // An `#[init]` that waits for a time or a reply gets no further here.
+        while engine.node().is_none() && engine.deadline() == Some(Duration::ZERO) {
+            node.sleep(Duration::ZERO).await;
+            engine.advance(Duration::ZERO);
+        }
+        engine.outcome().cloned().unwrap_or(Ok(()))
+    }
+
+    /// Returns an engine that has received `init`.
+    fn start(&self, node: &Outer, replica: &Replica, signal: Arc<Signal>) -> AnyEngine {
+        let options = wrapper::inner_options(node, node.rng().next_u64());
+        let options =
+            options.stored(replica.data()).unix_epoch(node.unix_time()).waker(move || signal.raise());
+
+        let mut engine = AnyEngine::new((self.make)(), options);
+        engine.load_in_slices(replica.limits.slice);
+
+        let of_other_roles = node.node_ids().iter().filter(|name| name.role() != node.id().role());
+        let names: Vec<&str> = of_other_roles.map(NodeId::as_str).chain([NAME]).collect();
+        let init =
+            json!({"src": NAME, "dest": NAME, "body": {"type": "init", "node_id": NAME, "node_ids": names}});
+
+        engine.receive_str(Duration::ZERO, &init.to_string());
+        engine
+    }
+}

@@ -1,0 +1,157 @@
+//! What members send each other.
+//!
+//! ```text
+//! {"type":"$replicated.vote","version":1,"route":{"cluster":9,"from":4,"to":7},"content":{…},"msg_id":3}
+//! {"type":"$replicated.ok","version":1,"content":{…},"in_reply_to":3}
+//! ```
+
+use std::collections::BTreeSet;
+
+use maelstrom::NodeId;
+use serde::{Deserialize, Serialize};
+
+use crate::format::{Cluster, Entry, Header, InstanceId, MemberId, Position, Raw, Vote};
+
+/// What all these types begin with.
+pub(crate) const PREFIX: &str = "$replicated.";
+pub(crate) const OK: &str = "$replicated.ok";
+
+/// A [`Card`], answered with the receiver's. It alone has no [`Route`].
+pub(crate) const HELLO: &str = "$replicated.hello";
+/// An [`Append`], answered with [`Appended`].
+pub(crate) const APPEND: &str = "$replicated.append";
+/// A [`Candidacy`], answered with a [`Ballot`].
+pub(crate) const VOTE: &str = "$replicated.vote";
+pub(crate) const PRE_VOTE: &str = "$replicated.pre_vote";
+/// A [`Chunk`], answered with `null`.
+pub(crate) const CHUNK: &str = "$replicated.chunk";
+/// An [`Install`], answered with the receiver's [`Vote`].
+pub(crate) const INSTALL: &str = "$replicated.install";
+/// A [`Handover`], one-way.
+pub(crate) const HANDOVER: &str = "$replicated.handover";
+/// A [`Packet`], one-way.
+pub(crate) const REQUESTS: &str = "$replicated.requests";
+/// A list of [`Reply`], one-way.
+pub(crate) const REPLIES: &str = "$replicated.replies";
+
+#[derive(Serialize)]
+pub(crate) struct Envelope<C> {
+    #[serde(rename = "type")]
+    pub(crate) kind: &'static str,
+    pub(crate) version: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) route: Option<Route>,
+    pub(crate) content: C,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Route {
+    pub(crate) cluster: u64,
+    pub(crate) from: MemberId,
+    pub(crate) to: MemberId,
+}
+
+/// Who a node is, and whom it knows.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Card {
+    pub(crate) id: MemberId,
+    pub(crate) cluster: Option<Cluster>,
+    /// Without a cluster, those with whom it would found one. Otherwise the members.
+    pub(crate) names: BTreeSet<NodeId>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Append {
+    pub(crate) vote: Vote,
+    pub(crate) previous: Option<Position>,
+    pub(crate) entries: Vec<Entry>,
+    pub(crate) committed: Option<Position>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Appended {
+    Until(Option<Position>),
+    /// With some places of the follower's log.
+    Conflict {
+        at: Position,
+        samples: Option<Vec<Position>>,
+    },
+    HigherVote(Vote),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Candidacy {
+    pub(crate) vote: Vote,
+    pub(crate) last: Option<Position>,
+    /// The leader that has asked for this election.
+    pub(crate) handover: Option<Vote>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Ballot {
+    pub(crate) vote: Vote,
+    pub(crate) is_granted: bool,
+    pub(crate) last: Option<Position>,
+}
+
+/// Names the transfer of one snapshot. A later one is greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Transfer {
+    pub(crate) term: u64,
+    pub(crate) leader: MemberId,
+    pub(crate) ticket: Ticket,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Chunk {
+    pub(crate) transfer: Transfer,
+    pub(crate) number: u64,
+    pub(crate) records: Raw,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Install {
+    pub(crate) transfer: Transfer,
+    pub(crate) chunks: u64,
+    pub(crate) vote: Vote,
+    pub(crate) header: Header,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Handover {
+    pub(crate) vote: Vote,
+    pub(crate) heir: MemberId,
+    pub(crate) last: Option<Position>,
+}
+
+/// The number of a member's start, and a count since. It never repeats, and only grows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Ticket(pub(crate) u64, pub(crate) u64);
+
+/// Messages for one instance. They are sent once, so only the network can repeat them.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Packet {
+    pub(crate) instance: InstanceId,
+    pub(crate) number: Ticket,
+    pub(crate) requests: Vec<Request>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Request {
+    /// `None` for a one-way message.
+    pub(crate) ticket: Option<Ticket>,
+    pub(crate) sender: NodeId,
+    pub(crate) payload: Raw,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Reply {
+    pub(crate) ticket: Ticket,
+    pub(crate) payload: Raw,
+}
+
+/// Returns the text of a payload that was read from JSON, or of an error.
+pub(crate) fn payload(payload: &impl Serialize) -> Raw {
+    serde_json::value::to_raw_value(payload).expect("it is JSON")
+}

@@ -1,0 +1,165 @@
+//! Generated clusters, loads and faults, with tiny limits. The node is its own model. `CASES` sets the number of cases.
+
+use std::{num::NonZeroUsize, ops::Range, time::Duration};
+
+use maelstrom::{
+    Context, Durable, DurableMap, Result,
+    rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::IndexedRandom},
+};
+use maelstrom_replicated::{__private::Limits, Replicated};
+use maelstrom_workbench::{Simulation, checker::Verdict, nemesis::Nemesis};
+use serde::{Deserialize, Serialize};
+
+/// A snapshot has a chunk for each record, and the log has a few entries.
+pub(crate) const TINY: Limits = Limits {
+    message_bytes: 1,
+    log_bytes: 600,
+    requests: 4,
+    waiting_bytes: 2_000,
+    slice: NonZeroUsize::new(2).unwrap(),
+    ..Limits::USUAL
+};
+
+/// Each place in the storage has a number for each key.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+enum Place {
+    Map,
+    Value,
+    ByHand,
+    Log,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Counters<const VERSION: u8> {
+    map: DurableMap<usize, u64>,
+    value: Durable<[u64; KEYS]>,
+}
+
+const KEYS: usize = 6;
+
+#[maelstrom::node(durable(map, value))]
+impl<const VERSION: u8> Counters<VERSION> {
+    /// Counts up in some places, and returns the sum of all. So without places it is a read.
+    #[rpc(reply(sum))]
+    fn count(&mut self, ctx: &Context<Self>, key: usize, places: Vec<Place>) -> Result<u64> {
+        let part = format!("outer/{key}");
+        let storage = ctx.storage().part(&part);
+
+        for place in places {
+            match place {
+                Place::Map if self.map.get(&key) == Some(&2) => {
+                    self.value[key] += self.map.remove(&key).unwrap() + 1
+                }
+                Place::Map => *self.map.entry(key).or_default() += 1,
+                Place::Value => self.value[key] += 1,
+                Place::ByHand => storage.put("count", &(storage.get("count")?.unwrap_or(0) + 1))?,
+                Place::Log => storage.drop_prefix(storage.append(&())?),
+            }
+        }
+
+        let by_hand: u64 = storage.get("count")?.unwrap_or(0);
+        Ok(self.map.get(&key).unwrap_or(&0) + self.value[key] + by_hand + storage.log_len())
+    }
+}
+
+type Old = Replicated<Counters<0>>;
+type New = Replicated<Counters<1>>;
+
+/// Those after which a majority always returns.
+fn passing_faults() -> [Nemesis; 9] {
+    [
+        Nemesis::partitions(),
+        Nemesis::one_way_partitions(),
+        Nemesis::holds(),
+        Nemesis::kills(),
+        Nemesis::pauses(),
+        Nemesis::loss(),
+        Nemesis::duplication(),
+        Nemesis::reordering(),
+        Nemesis::wrong_clocks(),
+    ]
+}
+
+fn cluster(rng: &mut ChaCha8Rng) -> Simulation<Old> {
+    TINY.set_for::<Counters<0>>();
+    TINY.set_for::<Counters<1>>();
+
+    let all = [Place::Map, Place::Value, Place::ByHand, Place::Log];
+    let programs: Vec<Vec<Place>> =
+        (0..KEYS).map(|key| all.sample(rng, 1 + key % 3).copied().collect()).collect();
+    let has_keys = rng.random_bool(0.3);
+
+    Simulation::<Old>::model::<Counters<0>>()
+        .load(move |counters, random| {
+            let key = random.index(KEYS);
+            let call = counters.count(key, if random.coin() { programs[key].clone() } else { Vec::new() });
+
+            if has_keys && key == 0 { call.at_most_once().retries(3).into() } else { call.into() }
+        })
+        .independent_by("key")
+        .nodes(*[3, 3, 3, 5].choose(rng).unwrap())
+        .latency(Duration::from_millis(*[0, 2, 10].choose(rng).unwrap()))
+        .clients_per_node(2)
+        .client_timeout(Duration::from_secs(1))
+        .rate(20.0)
+}
+
+/// Returns the verdict, unless it is invalid.
+fn check(case: u64) -> Verdict {
+    let mut rng = ChaCha8Rng::seed_from_u64(case);
+    let every = |seconds, fault: Nemesis| fault.interval(Duration::from_secs(seconds));
+
+    let mut test =
+        cluster(&mut rng).time_limit(Duration::from_secs(12)).recovery_time(Duration::from_secs(6));
+    test = test.nemeses(passing_faults().sample(&mut rng, 3).map(|fault| every(2, fault.clone())));
+    test =
+        test.upgrade::<Old, New>().nemeses([every(4, Nemesis::upgrades()), every(8, Nemesis::downgrades())]);
+    test = test.spare_nodes("n", 1).nemesis(every(6, Nemesis::joins()));
+
+    // These can take a majority for good. Then the service has to stop, and not to start anew.
+    test = if rng.random_bool(0.3) {
+        test.nemeses([every(8, Nemesis::disk_losses()), every(8, Nemesis::leaves())])
+    } else {
+        test.converges_across(|node| {
+            node.state::<Old>().map(Old::stored).or_else(|| node.state::<New>().map(New::stored))
+        })
+    };
+
+    let verdict = test.run_seed(case).verdict();
+    if verdict == Verdict::Invalid {
+        test.seeds(case..case + 1).run().assert_valid();
+    }
+    verdict
+}
+
+fn check_all(cases: Range<u64>) {
+    let verdicts: Vec<Verdict> = cases.map(check).collect();
+    let valid = verdicts.iter().filter(|verdict| **verdict == Verdict::Valid).count();
+
+    println!("{valid} of {} cases are valid, and the others unknown", verdicts.len());
+    assert!(!verdicts.contains(&Verdict::Invalid) && valid * 10 >= verdicts.len() * 7);
+}
+
+#[test]
+fn a_cluster_behaves_like_one_node() {
+    check_all(0..std::env::var("CASES").map_or(40, |cases| cases.parse().unwrap()));
+}
+
+#[test]
+fn a_search_finds_nothing() {
+    let runs = std::env::var("CASES").map_or(60, |cases| cases.parse().unwrap());
+    let test = cluster(&mut ChaCha8Rng::seed_from_u64(0)).nodes(3).time_limit(Duration::from_secs(8));
+
+    test.survives(passing_faults()).find(runs).assert_valid();
+}
+
+#[test]
+fn runs_repeat() {
+    let test = cluster(&mut ChaCha8Rng::seed_from_u64(1)).time_limit(Duration::from_secs(10));
+
+    test.nemesis(Nemesis::kills().interval(Duration::from_secs(2)))
+        .check_determinism()
+        .seeds(0..2)
+        .run()
+        .assert_valid();
+}

@@ -1,0 +1,122 @@
+//! What a node and its tests can do is the same when it is replicated.
+
+use std::time::Duration;
+
+use maelstrom::{CallError, ErrorCode, describe, testing::TestNode};
+use maelstrom_replicated::Replicated;
+use maelstrom_workbench::{Bounds, Simulation};
+
+use crate::nodes::{Bank, Listener, Overdrawn};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn banks() -> Simulation<Replicated<Bank>> {
+    Simulation::without_model().nodes(3)
+}
+
+#[test]
+fn handlers_of_all_kinds_work_at_any_member() {
+    let test = banks().scenario(async |cluster| {
+        let bank = cluster.client("n1");
+
+        assert_eq!(bank.pay_slowly().await?, 11);
+        assert!(matches!(bank.withdraw(20).await, Err(CallError::Handler(Overdrawn(11)))));
+        assert_eq!(bank.visits().visit().await?, 1);
+        assert!(bank.who().await.is_ok_and(|names| names.starts_with('c') && names.ends_with(" at service")));
+
+        assert_eq!(bank.look_up(1).await?, 7);
+        assert_eq!(bank.look_up(2).await.unwrap_err().code(), ErrorCode::KeyDoesNotExist);
+
+        bank.donate();
+        cluster.sleep(SECOND).await;
+        cluster.kill("n0").await;
+        cluster.sleep(2 * SECOND).await;
+        assert_eq!((bank.read().await?, bank.visits().visit().await?), (111, 2));
+        Ok(())
+    });
+
+    let has_total = |member: &&Replicated<Bank>| member.node().is_some_and(|bank| *bank.total == 111);
+    test.eventually("a leader has the total", move |members| members.iter().any(has_total))
+        .run()
+        .assert_valid();
+}
+
+#[test]
+fn other_roles_do_not_vote() {
+    let test = banks().role::<Listener>("listener", 3).scenario(async |cluster| {
+        cluster.client("n0").pay(1).await?;
+        cluster.kill("n0").await;
+
+        assert_eq!(cluster.client("n1").pay(1).at_most_once().retries(3).await?, 2);
+        Ok(())
+    });
+
+    test.run().assert_valid();
+}
+
+#[test]
+fn all_founders_are_replaced_by_joins_and_leaves() {
+    let test = banks().spare_nodes("n", 3).scenario(async |cluster| {
+        for (old, new) in [("n0", "n3"), ("n1", "n4"), ("n2", "n5")] {
+            cluster.client(old).pay(1).await?;
+            cluster.join(new).await;
+            cluster.sleep(2 * SECOND).await;
+            cluster.leave(old).await;
+            cluster.sleep(6 * SECOND).await;
+        }
+
+        assert_eq!(cluster.client("n5").read().await?, 3);
+        Ok(())
+    });
+
+    test.time_limit(40 * SECOND).run().assert_valid();
+}
+
+#[test]
+fn links_of_100_ms_work() {
+    let test = banks().latency(Duration::from_millis(100)).scenario(async |cluster| {
+        cluster.sleep(3 * SECOND).await;
+        cluster.client("n1").pay(1).await?;
+        cluster.kill("n0").await;
+
+        assert_eq!(cluster.client("n1").pay(1).at_most_once().retries(5).await?, 2);
+        Ok(())
+    });
+
+    test.time_limit(30 * SECOND).seeds(0..3).run().assert_valid();
+}
+
+struct Greeter(String);
+
+#[maelstrom::node(volatile(0))]
+impl Greeter {
+    #[init]
+    fn new(greeting: String) -> Self {
+        Self(greeting)
+    }
+
+    #[rpc(reply(greeting))]
+    fn greet(&self) -> &str {
+        &self.0
+    }
+}
+
+#[test]
+fn the_node_gets_its_configuration() {
+    let mut node = TestNode::<Replicated<Greeter>>::with_seed("hello".into(), 0, "n0", ["n0"]);
+
+    assert_eq!(node.run(async |greeter| greeter.greet().await).unwrap(), "hello");
+}
+
+#[test]
+fn it_is_described_like_the_bare_node() {
+    assert_eq!(describe::<Replicated<Bank>>().to_string(), describe::<Bank>().to_string());
+}
+
+#[test]
+#[should_panic(expected = "check a single bare node, with kills")]
+fn a_model_check_is_refused_with_advice() {
+    let test = banks().scenario(async |cluster| Ok(cluster.client("n0").note(0, 1).await?));
+
+    test.every_order(Bounds::default()).assert_valid();
+}

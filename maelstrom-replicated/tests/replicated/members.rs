@@ -1,0 +1,187 @@
+//! Founding a cluster, and changing its members.
+
+use maelstrom_replicated::Replicated;
+use serde_json::{Value, json};
+
+use crate::{
+    nodes::Bank,
+    rig::{Rig, THREE, pay},
+};
+
+fn operate(rig: &mut Rig, at: &str, operation: &str, node: &str) -> Value {
+    rig.call_as("operator", at, json!({"type": format!("$replicated.{operation}"), "node": node}))
+}
+
+fn voters(rig: &mut Rig, at: &str) -> Value {
+    operate(rig, at, "members", "")["voters"].take()
+}
+
+#[test]
+fn one_member_grows_to_three_with_its_data() {
+    let mut rig = Rig::new::<Bank>(&["n2"]);
+    rig.pay("n2", 1);
+    rig.kill("n2");
+
+    // The new ones are a majority, and the first by name is among them.
+    rig.start::<Bank>("n0", &THREE);
+    rig.start::<Bank>("n1", &THREE);
+    rig.run(6_000);
+    assert_eq!(rig.call("n0", pay(10))["code"], 11);
+    assert!(rig.logs.contains("can't form a cluster with n2: it does not answer"));
+
+    rig.start::<Bank>("n2", &THREE);
+    rig.run(4_000);
+    rig.kill("n2");
+    rig.run(2_000);
+    assert_eq!(rig.pay("n0", 1), 2);
+
+    // Without its disk, and with its first list, it hears of the others in time.
+    rig.disks.remove("n2");
+    rig.start::<Bank>("n2", &["n2"]);
+    rig.run(3_000);
+    assert_eq!(rig.pay("n2", 1), 3);
+}
+
+#[test]
+fn one_of_three_does_not_go_on_alone() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    rig.kill("n1");
+    rig.kill("n2");
+
+    rig.start::<Bank>("n0", &["n0"]);
+    assert_eq!(rig.call("n0", pay(1))["code"], 11);
+}
+
+#[test]
+fn all_disks_can_be_lost_one_after_the_other() {
+    let mut rig = Rig::new::<Bank<true>>(&THREE);
+
+    for name in THREE {
+        rig.pay(name, 1);
+        rig.disks.remove(name);
+        rig.start::<Bank<true>>(name, &THREE);
+        rig.run(4_000);
+    }
+
+    assert_eq!(rig.pay("n0", 0), 3);
+    assert_eq!(voters(&mut rig, "n0"), json!(THREE));
+}
+
+#[test]
+fn a_member_without_its_disk_gives_no_vote_to_one_that_lacks_a_write() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, wiped, behind] = rig.roles();
+    rig.kill(behind);
+    rig.pay(leader, 1);
+
+    rig.kill(leader);
+    rig.disks.remove(wiped);
+    rig.start::<Bank>(wiped, &THREE);
+    rig.start::<Bank>(behind, &THREE);
+    rig.run(5_000);
+    assert_eq!(rig.call(behind, pay(10))["code"], 11);
+
+    rig.start::<Bank>(leader, &THREE);
+    rig.run(4_000);
+    assert_eq!(rig.pay(wiped, 0), 1);
+}
+
+#[test]
+fn a_follower_on_an_old_copy_of_its_disk_catches_up() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, restored, other] = rig.roles();
+    let backup = rig.disks[restored].clone();
+    rig.pay(leader, 1);
+
+    rig.disks.insert(restored, backup);
+    rig.start::<Bank>(restored, &THREE);
+    rig.kill(other);
+    assert_eq!(rig.pay(leader, 1), 2);
+}
+
+#[test]
+fn an_operator_removes_and_adds_a_member() {
+    for position in [0, 1] {
+        let mut rig = Rig::new::<Bank>(&THREE);
+        let roles = rig.roles::<3>();
+        let (removed, other) = (roles[position], roles[2]);
+        rig.pay(other, 1);
+
+        assert_eq!(
+            operate(&mut rig, other, "remove_member", removed)["type"],
+            "$replicated.remove_member_ok"
+        );
+        rig.run(5_000);
+        assert_eq!(voters(&mut rig, other).as_array().unwrap().len(), 2, "it does not join by itself");
+        assert!(rig.status(removed).starts_with("removed"));
+
+        assert_eq!(operate(&mut rig, other, "add_member", removed)["voters"], json!(THREE));
+        assert_eq!(rig.pay(removed, 1), 2);
+    }
+}
+
+#[test]
+fn a_removal_that_would_stop_the_service_is_refused() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, up, down] = rig.roles();
+    rig.kill(down);
+    rig.run(1_000);
+
+    assert_eq!(operate(&mut rig, leader, "remove_member", up)["code"], 22);
+    assert_eq!(operate(&mut rig, leader, "add_member", "gateway0")["code"], 12);
+}
+
+#[test]
+fn a_client_is_neither_an_operator_nor_a_peer() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let audit = json!({"type": "audit"});
+
+    for client in ["c1", "starter", "_INBOX.a"] {
+        for request in [
+            json!({"type": "$replicated.remove_member", "node": "n0"}),
+            json!({"type": "$replicated.vote"}),
+            audit.clone(),
+            crate::rig::keyed("key", audit.clone()),
+        ] {
+            assert_eq!(rig.call_as(client, "n1", request)["peers_only"], true);
+        }
+    }
+    assert_eq!(rig.call_as("gateway0", "n1", audit)["type"], "audit_ok");
+}
+
+#[test]
+fn the_disk_of_another_cluster_takes_no_part() {
+    let mut foreign = Rig::with_seed::<Bank>(&THREE, 1);
+    foreign.pay("n0", 100);
+
+    let mut rig = Rig::new::<Bank>(&THREE);
+    rig.pay("n0", 1);
+    rig.disks.insert("n0", foreign.disks["n0"].clone());
+    rig.start::<Bank>("n0", &THREE);
+    rig.run(3_000);
+
+    assert_eq!(rig.pay("n1", 0), 1);
+    assert_eq!(rig.call("n0", pay(0))["code"], 11);
+    assert!(rig.logs.contains("can't form a cluster with n0: its data belongs to another cluster"));
+}
+
+#[test]
+fn a_start_that_would_hide_or_split_data_is_refused() {
+    let mut rig = Rig::new::<Bank>(&["n0"]);
+    rig.try_start::<Bank>("n1", &["n1"]);
+    rig.disks
+        .entry("n2")
+        .or_default()
+        .apply(&r#"[["part","$replicated",["put","version",2]]]"#.parse().unwrap());
+    let before = rig.disks.clone();
+
+    for (reply, reason) in [
+        (rig.try_start::<Bank>("n0", &["n0"]), "run `Replicated<Bank>` on it"),
+        (rig.try_start::<Replicated<Bank>>("n1", &["n1"]), "a node that is not replicated"),
+        (rig.try_start::<Replicated<Bank>>("n2", &["n2"]), "has version 2"),
+        (rig.try_start::<Replicated<Bank>>("alpha", &["alpha", "beta"]), "differ only in a number"),
+    ] {
+        assert!(reply["text"].as_str().unwrap().contains(reason), "{reply}");
+    }
+    assert!(before.iter().all(|(name, disk)| rig.disks[name] == *disk));
+}

@@ -1,0 +1,85 @@
+//! No version of a node rewrites what another has done.
+
+use maelstrom::{Durable, Error, Result};
+use serde_json::json;
+
+use crate::{
+    nodes::Bank,
+    rig::{Rig, THREE, pay},
+};
+
+/// A later [`Bank`], with a new rule and a new field.
+#[derive(Default)]
+struct Strict {
+    total: Durable<u64>,
+}
+
+#[maelstrom::node(durable(total))]
+impl Strict {
+    #[rpc(reply(total))]
+    fn pay(&mut self, amount: u64, tip: Option<u64>) -> Result<u64> {
+        if amount > 100 {
+            return Err(Error::precondition_failed("too much"));
+        }
+
+        *self.total += amount + tip.unwrap_or(0);
+        Ok(*self.total)
+    }
+}
+
+#[derive(Default)]
+struct Incompatible {
+    total: Durable<String>,
+}
+
+#[maelstrom::node(durable(total))]
+impl Incompatible {
+    #[rpc]
+    fn pay() {}
+}
+
+#[test]
+fn each_leader_of_an_upgrade_and_a_rollback_goes_on_from_the_last_reply() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let mut total = rig.pay("n0", 500);
+    let mut rises = Vec::new();
+
+    for start in [Rig::start::<Strict>, Rig::start::<Bank>] {
+        for name in THREE {
+            start(&mut rig, name, &THREE);
+            rig.run(2_000);
+            assert_eq!(rig.pay(name, 0), total);
+
+            let reply = rig.call("n2", json!({"type": "pay", "amount": 10, "tip": 5}));
+            rises.push(reply["total"].as_u64().unwrap() - total);
+            total += rises.last().unwrap();
+        }
+    }
+    assert_eq!((rises[2], rises[5]), (15, 10));
+}
+
+#[test]
+fn a_version_that_cannot_read_the_data_says_so_at_once_and_lets_others_lead() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, one, other] = rig.roles();
+    rig.pay(leader, 1);
+
+    for name in [one, other] {
+        rig.start::<Incompatible>(name, &THREE);
+        rig.run(1_500);
+
+        let failure = rig.failures.pop().unwrap();
+        assert!(failure.starts_with(name) && failure.contains("the durable field `total`"), "{failure}");
+        assert!(rig.status(name).ends_with("can't start the service"));
+    }
+    assert_eq!(rig.pay(one, 1), 2);
+
+    rig.kill(leader);
+    rig.run(3_000);
+    assert_eq!(rig.call(one, pay(0))["type"], "error");
+
+    rig.start::<Bank>(leader, &THREE);
+    rig.run(10_000);
+    assert_eq!(rig.pay(one, 1), 3);
+    assert!(std::mem::take(&mut rig.failures).len() < 50, "the others have not tried without a pause");
+}

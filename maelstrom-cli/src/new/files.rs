@@ -11,6 +11,10 @@ use crate::{invocation::Invocation, origin::Origin};
 const PROFILES: &str = include_str!("profiles.toml");
 const FOR_REAL_TIME: &str = include_str!("real_time.toml");
 
+const REPLICATED_NODE: &str = include_str!("../../templates/replicated.rs");
+/// It continues the last table of [`PROFILES`].
+const FOR_OPENRAFT: &str = "openraft.debug-assertions = false\nvalidit.debug-assertions = false\n";
+
 /// The features and the optimisation of a new crate's libraries.
 #[derive(Clone, Copy)]
 pub(super) enum Libraries {
@@ -18,6 +22,13 @@ pub(super) enum Libraries {
     Minimal,
     /// Those with which this program was built, so that the crate can reuse that build.
     OfProgram,
+}
+
+/// What a new crate starts from.
+#[derive(Clone, Copy)]
+pub(super) enum Template {
+    Workload(&'static WorkloadEntry),
+    Replicated,
 }
 
 /// All that a new crate can have, with each folder after its files.
@@ -36,7 +47,7 @@ const ENTRIES: [&str; 8] = [
 pub(super) struct Files<'c> {
     pub(super) directory: &'c Path,
     pub(super) name: &'c str,
-    pub(super) workload: &'c WorkloadEntry,
+    pub(super) template: Template,
     pub(super) origin: &'c Origin,
     pub(super) invocation: &'c Invocation,
 }
@@ -44,13 +55,18 @@ pub(super) struct Files<'c> {
 impl Files<'_> {
     /// Writes a member of a workspace, whose root has the profiles and the lock file.
     pub(super) fn write_member(&self) -> io::Result<()> {
-        let Self { directory, name, workload, origin, invocation } = *self;
+        let Self { directory, name, template, origin, invocation } = *self;
 
         fs::create_dir_all(directory.join("src"))?;
-        fs::write(directory.join("Cargo.toml"), package(name, workload.name, origin, Libraries::Minimal))?;
+        fs::write(directory.join("Cargo.toml"), package(name, template, origin, Libraries::Minimal))?;
         fs::write(directory.join(".gitignore"), "/target\n/store\n")?;
-        fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
-        fs::write(directory.join("src/main.rs"), workload.node_template)?;
+        match template {
+            Template::Workload(workload) => {
+                fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
+                fs::write(directory.join("src/main.rs"), workload.node_template)?;
+            }
+            Template::Replicated => fs::write(directory.join("src/main.rs"), REPLICATED_NODE)?,
+        }
 
         if let Invocation::Alias(clone) = invocation {
             fs::create_dir_all(directory.join(".cargo"))?;
@@ -61,8 +77,8 @@ impl Files<'_> {
 
     /// Turns that member into a workspace of its own.
     pub(super) fn make_standalone(&self, libraries: Libraries) -> io::Result<()> {
-        let Self { directory, name, workload, origin, .. } = *self;
-        fs::write(directory.join("Cargo.toml"), manifest(name, workload.name, origin, libraries))?;
+        let Self { directory, name, template, origin, .. } = *self;
+        fs::write(directory.join("Cargo.toml"), manifest(name, template, origin, libraries))?;
 
         if let Origin::Clone(clone) = origin {
             // The same versions of dependencies are already downloaded.
@@ -80,19 +96,27 @@ impl Files<'_> {
     }
 }
 
-fn manifest(name: &str, workload: &str, origin: &Origin, libraries: Libraries) -> String {
+fn manifest(name: &str, template: Template, origin: &Origin, libraries: Libraries) -> String {
     format!(
         "{package}
 # Not part of a workspace in a directory above, whose profiles would replace these.
 [workspace]
 
-{profiles}",
-        package = package(name, workload, origin, libraries),
+{profiles}{for_openraft}",
+        for_openraft = if let Template::Replicated = template { FOR_OPENRAFT } else { "" },
+        package = package(name, template, origin, libraries),
         profiles = profiles(origin, libraries),
     )
 }
 
-fn package(name: &str, workload: &str, origin: &Origin, libraries: Libraries) -> String {
+fn package(name: &str, template: Template, origin: &Origin, libraries: Libraries) -> String {
+    let replicated = match template {
+        Template::Replicated => {
+            format!("maelstrom-replicated = {{ {} }}\n", source(origin, "maelstrom-replicated"))
+        }
+        Template::Workload(_) => String::new(),
+    };
+
     format!(
         r#"[package]
 name = "{name}"
@@ -101,11 +125,11 @@ edition = "2024"
 
 [dependencies]
 maelstrom = {{ {node} }}
-serde = {{ version = "1", features = ["derive"] }}
+{replicated}serde = {{ version = "1", features = ["derive"] }}
 
 {dev_dependencies}"#,
         node = source(origin, "maelstrom-node"),
-        dev_dependencies = dev_dependencies(workload, origin, libraries),
+        dev_dependencies = dev_dependencies(template, origin, libraries),
     )
 }
 
@@ -118,7 +142,7 @@ fn profiles(origin: &Origin, libraries: Libraries) -> String {
     }
 }
 
-fn dev_dependencies(workload: &str, origin: &Origin, libraries: Libraries) -> String {
+fn dev_dependencies(template: Template, origin: &Origin, libraries: Libraries) -> String {
     let workbench = source(origin, "maelstrom-workbench");
 
     match libraries {
@@ -128,7 +152,7 @@ fn dev_dependencies(workload: &str, origin: &Origin, libraries: Libraries) -> St
 [dev-dependencies]
 maelstrom-workbench = {{ {workbench}, default-features = false, features = [{feature}] }}
 "#,
-            feature = feature_of(workload).map(toml_string).unwrap_or_default(),
+            feature = feature_of(template).map(toml_string).unwrap_or_default(),
         ),
         Libraries::OfProgram => format!(
             r#"# These have the features of `cargo workbench`, so that its build is reused.
@@ -160,9 +184,11 @@ fn source(origin: &Origin, directory: &str) -> String {
 }
 
 /// Returns the feature of the workbench that a workload needs, if it needs one.
-fn feature_of(workload: &str) -> Option<&str> {
-    match workload {
-        "kafka" | "lin-kv" => Some(workload),
+fn feature_of(template: Template) -> Option<&'static str> {
+    let Template::Workload(workload) = template else { return None };
+
+    match workload.name {
+        "kafka" | "lin-kv" => Some(workload.name),
         "txn-list-append" | "txn-rw-register" => Some("txn"),
         _ => None,
     }
@@ -209,13 +235,26 @@ mod tests {
         assert!(manifest.contains(&format!("\nmaelstrom-workbench = {{ {source}, ")), "{manifest}");
     }
 
+    fn of(workload: &str) -> Template {
+        Template::Workload(maelstrom_workbench::workload::find(workload).unwrap())
+    }
+
+    #[test]
+    fn only_a_replicated_service_depends_on_that_crate() {
+        let [service, node] = [Template::Replicated, of("echo")]
+            .map(|it| manifest("node", it, &registry(), Libraries::Minimal));
+
+        assert!(service.contains("\nmaelstrom-replicated = { version = "), "{service}");
+        assert!(!node.contains("replicated") && !node.contains("openraft"), "{node}");
+    }
+
     fn registry() -> Origin {
         Origin::Registry { runtime: "free-name".to_owned() }
     }
 
     #[test]
     fn a_program_from_the_registry_depends_on_its_own_version_and_the_published_name() {
-        let manifest = manifest("node", "echo", &registry(), Libraries::Minimal);
+        let manifest = manifest("node", of("echo"), &registry(), Libraries::Minimal);
 
         let version = format!("version = \"{}\"", env!("CARGO_PKG_VERSION"));
         let runtime = format!("\nmaelstrom = {{ package = \"free-name\", {version} }}\n");
@@ -227,7 +266,7 @@ mod tests {
     #[test]
     fn a_program_from_git_depends_on_its_own_commit() {
         let origin = Origin::Git { url: "https://example.org/m".to_owned(), revision: "abc123".to_owned() };
-        let manifest = manifest("node", "echo", &origin, Libraries::Minimal);
+        let manifest = manifest("node", of("echo"), &origin, Libraries::Minimal);
 
         assert_source(&manifest, r#"git = "https://example.org/m", rev = "abc123""#);
     }
@@ -237,7 +276,7 @@ mod tests {
         for (workload, features) in
             [("echo", "[]"), ("kafka", r#"["kafka"]"#), ("txn-rw-register", r#"["txn"]"#)]
         {
-            let manifest = manifest("node", workload, &registry(), Libraries::Minimal);
+            let manifest = manifest("node", of(workload), &registry(), Libraries::Minimal);
 
             assert!(
                 manifest.contains(&format!("default-features = false, features = {features} }}\n")),

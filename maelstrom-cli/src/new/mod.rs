@@ -20,7 +20,7 @@ use maelstrom_workbench::{
 
 use self::{
     build_copy::Build,
-    files::{Files, Libraries},
+    files::{Files, Libraries, Template},
     surroundings::{Surroundings, outer_workspace},
 };
 use crate::{
@@ -38,6 +38,10 @@ pub(super) struct New {
     /// Workload of the node; `list` prints all
     #[arg(short, long, value_name = "NAME", default_value = "echo")]
     workload: String,
+
+    /// Create a service that survives the loss of a machine, in place of a node for a workload
+    #[arg(long, conflicts_with = "workload")]
+    replicated: bool,
 }
 
 pub(super) fn run(new: &New) -> Result<Status, Failure> {
@@ -46,10 +50,17 @@ pub(super) fn run(new: &New) -> Result<Status, Failure> {
     let origin = Origin::of(&program)?;
     let invocation = Invocation::of(&program);
 
+    // openraft changes the features of the libraries, so a replicated service can't reuse their build.
+    let (template, build) = if new.replicated {
+        (Template::Replicated, None)
+    } else {
+        (Template::Workload(workload), Build::of(&program))
+    };
+
     let files =
-        Files { directory: &new.path, name: &name, workload, origin: &origin, invocation: &invocation };
+        Files { directory: &new.path, name: &name, template, origin: &origin, invocation: &invocation };
     let surroundings = Surroundings::survey(&new.path)?;
-    let outer = create(&files, &surroundings, Build::of(&program)).map_err(|error| {
+    let outer = create(&files, &surroundings, build).map_err(|error| {
         files.remove();
         surroundings.restore();
         format!("{}: {error}", new.path.display())
@@ -142,14 +153,17 @@ fn describe_dependency(origin: &Origin) -> String {
 }
 
 fn next_steps(files: &Files<'_>, target: &Path) -> String {
-    let Files { directory, name, workload, invocation, .. } = *files;
+    let Files { directory, name, template, invocation, .. } = *files;
+    let directory = directory.display().to_string();
+    let node = target.join("debug").join(name).display().to_string();
+    let Template::Workload(workload) = template else {
+        return next_steps_of_service(files, &directory, &node);
+    };
 
     let test = challenge::of_workload(workload.name).next().map_or_else(
         || format!("test -w {} --node-count 1 --time-limit 10", workload.name),
         |challenge| format!("challenge {challenge}"),
     );
-    let directory = directory.display().to_string();
-    let node = target.join("debug").join(name).display().to_string();
 
     format!(
         "\
@@ -173,5 +187,30 @@ Run its tests, which simulate a cluster:
         node = quoted(&node),
         program = invocation.command(),
         workload = workload.name,
+    )
+}
+
+fn next_steps_of_service(files: &Files<'_>, directory: &str, node: &str) -> String {
+    format!(
+        r#"Created the crate `{name}`, a replicated service. Go there:
+
+  cd {directory}
+
+Start three members:
+
+  cargo build && {program} run --bin {node} --data data
+
+Call one of them, from another terminal:
+
+  curl 127.0.0.1:8080/n1/restock -d '{{"item": "tea", "count": 3}}'
+
+Run its test, which simulates partitions and kills:
+
+  cargo test
+"#,
+        name = files.name,
+        directory = quoted(directory),
+        node = quoted(node),
+        program = files.invocation.command(),
     )
 }

@@ -6,7 +6,8 @@ use std::path::Path;
 const RESERVED: &str = "Self abstract as async await become box break const continue crate do dyn else enum extern \
     false final fn for if impl in let loop macro match mod move mut override priv pub ref return self static struct \
     super trait true try type typeof unsafe unsized use virtual where while yield alloc build core deps examples \
-    incremental maelstrom maelstrom-check maelstrom-derive maelstrom-workbench proc_macro serde std test";
+    incremental maelstrom maelstrom-check maelstrom-derive maelstrom-replicated maelstrom-workbench \
+    proc_macro serde std test";
 
 /// Returns the name of the crate in this directory, which need not exist yet.
 pub(super) fn of(path: &Path) -> Result<String, String> {

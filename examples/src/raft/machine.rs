@@ -8,7 +8,7 @@ use serde::{Serialize, de::DeserializeOwned};
 /// A deterministic state machine, which all nodes run on the same log (§2). Its answers may depend only on earlier
 /// commands.
 ///
-/// For several operations, declare a protocol, and use its payload as both command and answer: see `docs/guide/parts.md`.
+/// For several operations, declare a protocol, and use its payload as both command and answer.
 ///
 /// ```
 /// use examples::raft::{Raft, StateMachine};

@@ -18,7 +18,9 @@
 //! batched in the same way: they wait for a reply to a request that was sent after they arrived.
 //!
 //! **Not implemented.** The log is never compacted (§7), and a restarted node applies all of it again. The cluster's
-//! members do not change (§6).
+//! members do not change (§6): all of `node_ids` vote, whatever their role, and none may lose its disk. A new version of the state
+//! machine applies old commands by its new rules, and an old version drops the fields that it does not know. So this Raft is for
+//! learning. For a service, use `maelstrom-replicated`.
 
 mod clients;
 mod election;

@@ -149,6 +149,10 @@ mod async_handlers {
     }
 }
 
+mod replication {
+    page!("docs/guide/replication.md");
+}
+
 mod storage {
     page!("docs/guide/storage.md");
 }
@@ -210,34 +214,6 @@ mod parts {
 
         node.advance(Duration::ZERO);
         assert_eq!(node.state().lines, ["hello"]);
-    }
-
-    #[test]
-    fn replicas_keep_a_value_when_all_are_killed() {
-        use maelstrom_workbench::Simulation;
-
-        let simulation = Simulation::<Replica>::model::<Store>().scenario(async |cluster| {
-            cluster.client("n0").put("x".into(), 7).await?;
-            for node in ["n0", "n1", "n2"] {
-                cluster.kill(node).await;
-            }
-
-            cluster.restart().await;
-            assert_eq!(cluster.client("n1").get("x".into()).await?, 7);
-            Ok(())
-        });
-        simulation.nodes(3).seeds(0..3).run().assert_valid();
-    }
-
-    #[test]
-    fn a_read_is_not_written_to_disk() {
-        let mut node = TestNode::<Replica>::new("n0", ["n0"]);
-        node.advance(Duration::from_secs(1));
-        node.run(async |replica| replica.put("x".into(), 7).await).unwrap();
-        assert!(!node.writes().is_empty());
-
-        assert_eq!(node.run(async |replica| replica.get("x".into()).await).unwrap(), 7);
-        assert!(node.writes().is_empty());
     }
 }
 

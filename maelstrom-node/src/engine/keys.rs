@@ -248,11 +248,14 @@ impl Claim {
         let Running { request, begun, retries } = runtime.keys.release(key).expect("a claim replies once");
         runtime.mix(KEYED);
 
+        // A handler that has waited may have done half of its work, and then passed on the error 11 of a call.
+        let frees_key = answer.frees_key && begun.is_none();
+
         // The reply may be in a later period.
         if let Some(begun) = begun {
             begun.remove(runtime.storage());
         }
-        if !answer.frees_key {
+        if !frees_key {
             runtime.keys.ledger.advance(runtime.storage(), runtime.time_of_keys());
             runtime.keys.ledger.put_reply(runtime.storage(), key, request, &answer.json);
         }

@@ -94,6 +94,13 @@ impl Shop {
         self.deferred.drain(..).filter(|_| !is_dropped).for_each(|reply| reply.send(runs));
     }
 
+    #[rpc]
+    async fn stumble(ctx: &Context<Self>) -> Result<()> {
+        let runs = count(ctx);
+        ctx.sleep(SECOND / 10).await;
+        Err(Error::temporarily_unavailable(runs))
+    }
+
     #[rpc(reply(runs))]
     fn hesitate(ctx: &Context<Self>) -> Result<u64> {
         Some(count(ctx)).filter(|runs| *runs > 2).ok_or_else(|| Error::temporarily_unavailable("not yet"))
@@ -379,6 +386,13 @@ fn a_typed_error_reaches_a_call_that_has_retried() {
 #[test]
 fn a_retry_after_error_11_runs_the_handler() {
     assert_eq!(shop().run(async |shop| shop.hesitate().at_most_once().retries(2).await).unwrap(), 3);
+}
+
+#[test]
+fn a_handler_that_has_waited_does_not_begin_again_after_error_11() {
+    let error = shop().run(async |shop| shop.stumble().at_most_once().retries(2).await).unwrap_err();
+
+    assert_eq!(error.text(), "1");
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn start(directory: &Path) -> (Running, u64) {
 
     let found = serde_json::from_str::<Value>(&running.line()).unwrap()["body"].take();
     let count = found["count"].as_u64().unwrap();
-    assert_eq!(found["recent"], json!(Vec::from_iter(count.saturating_sub(WINDOW) + 1..=count)));
+    assert_eq!(found["recent"], json!((count.saturating_sub(WINDOW) + 1..=count).collect::<Vec<_>>()));
     (running, count)
 }
 

@@ -29,9 +29,9 @@ pub(crate) async fn load(
     runtime: &Runtime,
     part: &str,
     node: &Messages,
+    catalog: Catalog,
     state: &mut dyn Any,
 ) -> Result<Loaded> {
-    let catalog = Catalog::read(runtime, part)?;
     let mut slots = Vec::new();
 
     for listed in node.durable {
@@ -79,7 +79,7 @@ async fn load_field(
             }
             Ok(())
         }),
-        None if is_map && (has_entries || catalog.has(name)) => {
+        None if is_map && (has_entries || catalog.is_stored_empty(name)) => {
             load_entries(runtime, listed, state, records).await
         }
         None => listed.with(state, |field| save_all(field, records)),

@@ -14,6 +14,7 @@ mod tag;
 mod value;
 
 pub(crate) use self::{
+    catalog::Catalog,
     load::{Loaded, load},
     registry::{PartState, Registry},
     tag::{Noted, Watch},

@@ -6,7 +6,7 @@ use super::unlisted::MadeParts;
 use crate::{
     any_node::{AnyNode, UnstartedNode},
     context::AnyContext,
-    durable::{self, Loaded, Noted, Watch, generated::LoadedContext},
+    durable::{self, Catalog, Loaded, Noted, Watch, generated::LoadedContext},
     error::{Error, Result},
     task::BoxFuture,
 };
@@ -26,6 +26,8 @@ struct Made {
 
 pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<Started>> {
     let UnstartedNode { messages, type_name, init } = node;
+    let catalog = (!messages.durable.is_empty()).then(|| Catalog::read(ctx.runtime(), ctx.storage_name()));
+
     let mut made = Made::default();
     let state = made.collect(|| init(ctx));
     let ctx = ctx.detached();
@@ -34,9 +36,12 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
         let mut state = pin!(state.result());
         let mut state = poll_fn(|cx| made.collect(|| state.as_mut().poll(cx))).await?;
 
-        let fields = match messages.durable {
-            [] => None,
-            _ => Some(durable::load(ctx.runtime(), ctx.storage_name(), messages, state.any_state()).await?),
+        let fields = match catalog {
+            None => None,
+            Some(catalog) => Some(
+                durable::load(ctx.runtime(), ctx.storage_name(), messages, catalog?, state.any_state())
+                    .await?,
+            ),
         };
 
         for (part, messages) in state.parts().iter().zip(messages.parts) {

@@ -227,7 +227,6 @@ struct Shared {
 #[maelstrom::node(durable(count), parts(part: Careless))]
 impl Shared {
     #[rpc]
-    #[expect(clippy::await_holding_refcell_ref, reason = "it is the mistake")]
     async fn add(&self, ctx: &Context<Self>, holds: String) {
         **self.count.borrow_mut() += 1;
         ctx.send("n2", &json!({"type": "news"}));

@@ -211,3 +211,29 @@ fn init_converts_data_and_loaded_acts_on_it() {
 fn an_error_of_loaded_fails_init() {
     assert_eq!(refusal::<Lease>(&disk(r#"[["put","holder",0]]"#)), "no such client");
 }
+
+/// A later [`Shop`], whose number has become a map.
+struct Converted {
+    sold: DurableMap<u8, u64>,
+}
+
+#[maelstrom::node(durable(sold))]
+impl Converted {
+    #[init]
+    fn new(ctx: &Context<Self>) -> Result<Self> {
+        let old: Option<u64> = ctx.storage().get("sold")?;
+
+        ctx.storage().remove("sold");
+        Ok(Self { sold: old.map(|sold| (0, sold)).into_iter().collect() })
+    }
+
+    #[rpc]
+    fn ping() {}
+}
+
+#[test]
+fn data_that_init_removes_gives_way_to_the_first_values() {
+    let upgraded = Machine::started::<Converted>(&disk(SHOP));
+
+    assert_eq!(Machine::started::<Converted>(&upgraded.disk).node::<Converted>().sold[&0], 7);
+}

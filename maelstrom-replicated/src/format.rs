@@ -93,6 +93,8 @@ pub(crate) struct Header {
     pub(crate) members: Members,
     pub(crate) members_since: Option<Position>,
     pub(crate) excluded: BTreeSet<NodeId>,
+    /// Whether an operator has ever added or removed a member. From then on, only operators remove voters.
+    pub(crate) is_managed: bool,
     /// The last [`Command::Begin`], and the number of batches since.
     pub(crate) begun: Option<Position>,
     pub(crate) batches: u64,

@@ -8,6 +8,8 @@ use std::{
     time::Duration,
 };
 
+use maelstrom::{Error, Result};
+
 /// The interval of heartbeats, and of all retries.
 pub(crate) const PAUSE: Duration = Duration::from_millis(50);
 /// A follower stands for election when it has not heard of its leader for the longest of these times, and then a random one.
@@ -49,6 +51,17 @@ impl Limits {
     /// Gives them to each `Replicated<S>` that starts in this process from now on.
     pub fn set_for<S: 'static>(self) {
         OF_TESTS.lock().unwrap_or_else(PoisonError::into_inner).insert(TypeId::of::<S>(), self);
+    }
+
+    pub(crate) fn check_batch(&self, bytes: usize) -> Result<()> {
+        let limit = self.batch_bytes;
+
+        if bytes > limit {
+            return Err(Error::crash(format_args!(
+                "it has written {bytes} bytes at once, and the limit is {limit}"
+            )));
+        }
+        Ok(())
     }
 
     pub(crate) fn of(service: TypeId) -> Self {

@@ -94,6 +94,8 @@ impl Replica {
     pub(crate) fn apply(&self, entry: Entry) -> Result<()> {
         self.unstored_bytes.set(self.unstored_bytes.get() + entry.bytes());
         let mut header = self.header.borrow_mut();
+        header.is_managed |=
+            matches!(entry.content, Content::Command(Command::Exclude(_) | Command::Admit(_)));
 
         match entry.content {
             Content::Blank => {}

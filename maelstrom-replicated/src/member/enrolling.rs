@@ -1,7 +1,7 @@
 //! How a node finds its cluster, by exchanging cards with all nodes that it knows.
 //!
 //! A node without a cluster takes the first one that it hears of. Only if *all* founders answer that they have none, the first of
-//! them founds one. So neither a lost disk nor a longer list of nodes begins a second history.
+//! them founds one. So no second history begins as long as one node in the list has its data.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -131,7 +131,9 @@ impl Member {
 
     fn may_found(&self, cards: &BTreeMap<NodeId, Option<Card>>) -> bool {
         let founders = self.contacts.borrow().founders.clone();
-        if self.link.cluster().is_some() || founders.is_empty() {
+        // Only a member of an existing cluster becomes a contact without being a founder.
+        let is_called = !self.contacts.borrow().others.is_subset(&founders);
+        if self.link.cluster().is_some() || founders.is_empty() || is_called {
             return false;
         }
 
@@ -160,7 +162,7 @@ impl Member {
         self.write_first_entry().await;
     }
 
-    /// It is the same at all founders, so any of them may write it.
+    /// It names the same members at all founders, so any of them may write it.
     async fn write_first_entry(&self) {
         if let Some(cluster) =
             self.link.cluster().filter(|cluster| cluster.founders.contains_key(&self.link.id))

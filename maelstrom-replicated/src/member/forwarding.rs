@@ -113,7 +113,7 @@ impl Member {
         let begun = header.begun.filter(|begun| (begun.term, begun.leader) == (vote.term, vote.leader))?;
 
         let is_up = if begun.leader == self.link.id {
-            self.instance.borrow().is_some()
+            self.instance.borrow().as_ref().is_some_and(|instance| !instance.is_loading())
                 && self.raft.silence() < Duration::from_millis(ELECTION_MILLIS.end)
         } else {
             self.raft.silence() < 3 * PAUSE

@@ -11,7 +11,7 @@ use maelstrom::{
 use super::Member;
 use crate::{
     format::{Command, InstanceId, Raw},
-    limits::PAUSE,
+    limits::{PAUSE, REPLY_TIME},
     link::Peer,
     service::{Held, Instance, NAME},
     wire::{Packet, REPLIES, Reply, payload},
@@ -19,8 +19,6 @@ use crate::{
 
 /// An instance ends when its leader has not heard from a majority for this long. By then another one may run.
 const ISOLATION: Duration = Duration::from_secs(1);
-/// The pause before a member that could not start the service tries again. The data may have changed.
-const RESTART_DELAY: Duration = Duration::from_millis(250);
 
 impl Member {
     pub(super) async fn lead(self: &Rc<Self>) {
@@ -42,29 +40,24 @@ impl Member {
     /// Runs one instance after the other.
     async fn host(self: &Rc<Self>) {
         loop {
-            if self.is_unfit.get() {
-                self.node.sleep(RESTART_DELAY).await;
-            }
-
             // Once this is applied, so is every batch that can ever count before it.
             let Ok(begun) = self.raft.write(Command::Begin).await else {
                 self.node.sleep(PAUSE).await;
                 continue;
             };
 
-            self.instance.replace(Some(Instance::start(
-                begun.index,
-                &self.service,
-                &self.node,
-                &self.replica,
-            )));
+            let instance = Instance::start(begun.index, &self.service, &self.node, &self.replica);
+            self.instance.replace(Some(instance));
+
             let ended =
                 select(pin!(self.run_instance(begun.index)), pin!(self.isolation())).await.factor_first().0;
             let Err(error) = ended;
 
-            let engine = self.instance.take().expect("it was hosted").engine;
-            if engine.node().is_none() && engine.outcome().is_some() {
+            if self.instance.take().is_some_and(|instance| instance.has_failed_to_start()) {
                 self.report_unfit(&error);
+
+                // Meanwhile the slower members catch up, one of which may be the only fit heir.
+                self.node.sleep(REPLY_TIME).await;
                 self.hand_over().await;
             } else {
                 self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
@@ -98,7 +91,7 @@ impl Member {
                     .map(|batch| self.commit(id, batch).boxed_local());
             }
             let timer = self.with_instance(Instance::advance).map(|time| self.node.sleep(time));
-            if self.with_instance(|instance| instance.engine.node().is_some()) {
+            if self.with_instance(|instance| instance.has_started) {
                 self.is_unfit.set(false);
             }
 

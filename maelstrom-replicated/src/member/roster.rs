@@ -100,7 +100,8 @@ impl Member {
         let is_excluded = self.replica.header().excluded.contains(name);
 
         if voters.contains(&id) {
-            let is_spare = voters.len() > self.link.cluster()?.founders.len().max(MIN_VOTERS);
+            let is_spare = !self.replica.header().is_managed
+                && voters.len() > self.link.cluster()?.founders.len().max(MIN_VOTERS);
             return (is_excluded || is_absent && is_spare)
                 .then(|| Change::SetVoters(members.voters_without(name)));
         }

@@ -18,6 +18,7 @@ use openraft::{
     },
     type_config::alias::{SnapshotOf, VoteOf},
 };
+use serde::{Serialize, de::DeserializeOwned};
 
 use super::{Types, machine::Image};
 use crate::{
@@ -80,12 +81,22 @@ impl Connection {
             chunks += 1;
         }
 
-        self.link.call(&self.peer, INSTALL, &Install { transfer, chunks, vote, header }, 0).await
+        // If only its reply is lost, the repetition is refused, and the transfer begins again.
+        self.insist(INSTALL, &Install { transfer, chunks, vote, header }, 0).await
     }
 
     async fn send_chunk(&self, transfer: Transfer, number: u64, batch: &Batch) -> Result<()> {
         let chunk = Chunk { transfer, number, records: to_raw(batch) };
-        let send = || self.link.call(&self.peer, CHUNK, &chunk, chunk.records.get().len());
+        self.insist(CHUNK, &chunk, chunk.records.get().len()).await
+    }
+
+    async fn insist<R: DeserializeOwned>(
+        &self,
+        kind: &'static str,
+        content: &impl Serialize,
+        bytes: usize,
+    ) -> Result<R> {
+        let send = || self.link.call(&self.peer, kind, content, bytes);
 
         for _ in 0..CHUNK_RETRIES {
             match send().await {

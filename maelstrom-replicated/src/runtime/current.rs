@@ -5,7 +5,8 @@ use std::{
     future::poll_fn,
     pin::{Pin, pin},
     rc::Rc,
-    task::{Context, Poll},
+    sync::Arc,
+    task::{Context, Poll, Waker},
     time::Duration,
 };
 
@@ -16,6 +17,8 @@ use maelstrom::{
     testing::Participant,
 };
 use tracing::{Dispatch, dispatcher};
+
+use super::Signal;
 
 thread_local! {
     static CURRENT: RefCell<Option<Rc<Outer>>> = const { RefCell::new(None) };
@@ -64,15 +67,19 @@ pub(super) fn run_in_virtual_time<T>(work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     let mut now = Duration::ZERO;
 
+    let woken = Arc::new(Signal::default());
+    let waker = Waker::from(Arc::clone(&woken));
+
     loop {
-        // The future and the tasks wake each other, and time passes only when neither does.
-        for _ in 0..100 {
-            if let Poll::Ready(value) = Participant::poll(work.as_mut()) {
-                return value;
-            }
+        if let Poll::Ready(value) = work.as_mut().poll(&mut Context::from_waker(&waker)) {
+            return value;
+        }
+
+        engine.advance(now);
+        while woken.wait().now_or_never().is_none() {
+            now = engine.deadline().expect("the future waits for a task or a time");
             engine.advance(now);
         }
-        now = engine.deadline().expect("the future waits for a task or a time");
     }
 }
 

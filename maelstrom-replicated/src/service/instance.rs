@@ -48,6 +48,8 @@ pub(crate) struct Instance {
     queued_bytes: usize,
     /// Why no batch follows them.
     end: Option<Error>,
+    /// Whether the output of its whole start has become a batch.
+    pub(crate) has_started: bool,
     output: Output,
     line: String,
 }
@@ -71,7 +73,7 @@ impl Instance {
     pub(crate) fn start(id: InstanceId, service: &Service, node: &Rc<Outer>, replica: &Replica) -> Self {
         let signal = Arc::default();
 
-        Self {
+        let mut instance = Self {
             id,
             engine: service.start(node, replica, Arc::clone(&signal)),
             signal,
@@ -86,7 +88,15 @@ impl Instance {
             end: None,
             output: Output::default(),
             line: String::new(),
-        }
+            has_started: false,
+        };
+
+        instance.after_step();
+        instance
+    }
+
+    pub(crate) fn has_failed_to_start(&self) -> bool {
+        self.end.is_some() && !self.has_started
     }
 
     /// Passes requests to the service, unless they are copies or for another instance. Returns the replies to those that it refuses.
@@ -152,7 +162,7 @@ impl Instance {
     }
 
     fn refusal(&self) -> Option<Error> {
-        if self.end.is_some() {
+        if self.end.is_some() || self.is_loading() {
             return Some(Error::temporarily_unavailable("the service is restarting"));
         }
 
@@ -162,8 +172,15 @@ impl Instance {
 
     /// While the queue is full, timers wait, as they would for a slow disk.
     fn time_to_next_timer(&self) -> Option<Duration> {
-        let deadline = self.engine.deadline().filter(|_| self.refusal().is_none())?;
+        let deadline = self.engine.deadline().filter(|_| self.is_loading() || self.refusal().is_none())?;
         Some(deadline.saturating_sub(self.age()))
+    }
+
+    /// Whether it is between two slices of its start, which on a bare node are one step.
+    pub(crate) fn is_loading(&self) -> bool {
+        self.end.is_none()
+            && self.engine.node().is_none()
+            && self.engine.deadline().is_some_and(|due| due <= self.age())
     }
 
     fn age(&self) -> Duration {
@@ -189,22 +206,28 @@ impl Instance {
     }
 
     fn after_step(&mut self) {
-        if wrapper::pending_bytes(&self.engine) >= self.limits.message_bytes
-            || self.engine.outcome().is_some()
-        {
+        let is_large = wrapper::pending_bytes(&self.engine) >= self.limits.message_bytes;
+
+        if is_large || !self.has_started || self.engine.outcome().is_some() {
             self.end_batch();
         }
+        self.has_started |= self.engine.node().is_some() && self.end.is_none();
         self.signal.raise();
     }
 
     fn end_batch(&mut self) {
+        // `#[init]` may have removed data that a later slice stores in another form.
+        if self.is_loading() {
+            return;
+        }
+
         let bytes = wrapper::pending_bytes(&self.engine);
         self.engine.take_output(&mut self.output);
 
         self.output.logs.iter().for_each(|line| self.node.log(&line.text));
         self.output.failures.drain(..).for_each(|failure| wrapper::pass_on(&self.node, failure));
         self.end = self.engine.outcome().cloned().and_then(Result::err);
-        if self.output.writes.is_empty() && self.output.lines.is_empty() {
+        if self.has_failed_to_start() || self.output.writes.is_empty() && self.output.lines.is_empty() {
             return;
         }
 
@@ -237,13 +260,8 @@ impl Instance {
         }
 
         batch.records = (!self.output.writes.is_empty()).then(|| to_raw(&self.output.writes));
-        let (bytes, limit) = (batch.record_bytes(), self.limits.batch_bytes);
+        self.limits.check_batch(batch.records.as_ref().map_or(0, |records| records.get().len()))?;
 
-        if bytes > limit {
-            return Err(Error::crash(format_args!(
-                "it has written {bytes} bytes at once, and the limit is {limit}"
-            )));
-        }
         if has_reliable {
             return Err(Error::crash(
                 "a replicated node can't send reliable messages: call an `#[rpc]` with `at_most_once`",
@@ -261,12 +279,6 @@ impl Instance {
         let doing = "replicating the output of the service".to_owned();
         wrapper::pass_on(&self.node, Failure { doing, text: error.text().to_owned(), panic: None });
         self.end = Some(error);
-    }
-}
-
-impl Held {
-    fn record_bytes(&self) -> usize {
-        self.records.as_ref().map_or(0, |records| records.get().len())
     }
 }
 

@@ -11,6 +11,7 @@ use maelstrom::{
         wrapper::{self, Outer},
     },
     NodeId, Result,
+    engine::Output,
     rand::Rng,
 };
 use serde_json::json;
@@ -37,7 +38,11 @@ impl Service {
             node.sleep(Duration::ZERO).await;
             engine.advance(Duration::ZERO);
         }
-        engine.outcome().cloned().unwrap_or(Ok(()))
+        engine.outcome().cloned().transpose()?;
+
+        let mut output = Output::default();
+        engine.take_output(&mut output);
+        replica.limits.check_batch(output.writes.to_string().len())
     }
 
     /// Returns an engine that has received `init`.

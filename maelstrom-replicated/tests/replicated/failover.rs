@@ -134,7 +134,7 @@ fn a_member_without_a_majority_refuses_definitely() {
 
     let ids = [1, 2, 3, 4, 5].map(|amount| rig.send("c1", leader, pay(amount)));
     rig.run(1);
-    assert_eq!(Vec::from_iter(rig.replies.keys()), [&ids[4]], "its queue is full");
+    assert_eq!(rig.replies.keys().collect::<Vec<_>>(), [&ids[4]], "its queue is full");
     assert!(ids.into_iter().all(|id| rig.reply(id)["code"] == 11));
 
     rig.heal();

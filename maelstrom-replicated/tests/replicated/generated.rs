@@ -48,7 +48,7 @@ impl<const VERSION: u8> Counters<VERSION> {
         for place in places {
             match place {
                 Place::Map if self.map.get(&key) == Some(&2) => {
-                    self.value[key] += self.map.remove(&key).unwrap() + 1
+                    self.value[key] += self.map.remove(&key).unwrap() + 1;
                 }
                 Place::Map => *self.map.entry(key).or_default() += 1,
                 Place::Value => self.value[key] += 1,
@@ -111,7 +111,7 @@ fn check(case: u64) -> Verdict {
 
     let mut test =
         cluster(&mut rng).time_limit(Duration::from_secs(12)).recovery_time(Duration::from_secs(6));
-    test = test.nemeses(passing_faults().sample(&mut rng, 3).map(|fault| every(2, fault.clone())));
+    test = test.nemeses(passing_faults().sample(&mut rng, 3).map(|fault| every(2, *fault)));
     test =
         test.upgrade::<Old, New>().nemeses([every(4, Nemesis::upgrades()), every(8, Nemesis::downgrades())]);
     test = test.spare_nodes("n", 1).nemesis(every(6, Nemesis::joins()));

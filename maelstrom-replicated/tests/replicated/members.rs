@@ -121,6 +121,20 @@ fn an_operator_removes_and_adds_a_member() {
 }
 
 #[test]
+fn a_silent_extra_member_is_dropped_unless_an_operator_has_added_it() {
+    for (operation, voters_left) in [("members", 3), ("add_member", 4)] {
+        let mut rig = Rig::new::<Bank>(&THREE);
+        rig.start::<Bank>("n3", &["n0", "n3"]);
+        rig.run(2_000);
+        assert_eq!(operate(&mut rig, "n0", operation, "n3")["voters"][3], "n3");
+
+        rig.kill("n3");
+        rig.run(5_000);
+        assert_eq!(voters(&mut rig, "n0").as_array().unwrap().len(), voters_left);
+    }
+}
+
+#[test]
 fn a_removal_that_would_stop_the_service_is_refused() {
     let mut rig = Rig::new::<Bank>(&THREE);
     let [leader, up, down] = rig.roles();

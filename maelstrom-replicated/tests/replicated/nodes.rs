@@ -64,8 +64,8 @@ impl<const IS_TINY: bool> Bank<IS_TINY> {
 
     #[rpc(reply(value))]
     async fn look_up(ctx: &Context<Self>, key: u64) -> Result<u64> {
-        ctx.lin_kv().write(&1, &7).await?;
-        ctx.lin_kv().read(&key).await
+        ctx.lin_kv().write(1, 7).await?;
+        ctx.lin_kv().read(key).await
     }
 
     #[message]

@@ -1,9 +1,10 @@
 //! No version of a node rewrites what another has done.
 
-use maelstrom::{Durable, Error, Result};
+use maelstrom::{Context, Durable, DurableMap, Error, Result};
 use serde_json::json;
 
 use crate::{
+    generated::TINY,
     nodes::Bank,
     rig::{Rig, THREE, pay},
 };
@@ -82,4 +83,45 @@ fn a_version_that_cannot_read_the_data_says_so_at_once_and_lets_others_lead() {
     rig.run(10_000);
     assert_eq!(rig.pay(one, 1), 3);
     assert!(std::mem::take(&mut rig.failures).len() < 50, "the others have not tried without a pause");
+}
+
+/// Its `#[init]` takes the total out of the storage, and it fails only after the slices of its map.
+struct Spoilt {
+    notes: DurableMap<u64, String>,
+    sum: Durable<f64>,
+}
+
+#[maelstrom::node(durable(notes, sum))]
+impl Spoilt {
+    #[init]
+    fn new(ctx: &Context<Self>) -> Self {
+        ctx.storage().remove("total");
+        Self { notes: DurableMap::new(), sum: Durable::default() }
+    }
+
+    #[loaded]
+    fn spoil(&mut self) {
+        *self.sum = f64::NAN;
+    }
+
+    #[rpc]
+    fn pay() {}
+}
+
+#[test]
+fn a_start_that_fails_after_some_slices_commits_nothing() {
+    TINY.set_for::<Spoilt>();
+    let mut rig = Rig::new::<Bank>(&["n0"]);
+    rig.pay("n0", 7);
+    for key in 0..20 {
+        rig.call("n0", json!({"type": "note", "key": key, "bytes": 1}));
+    }
+
+    rig.start::<Spoilt>("n0", &["n0"]);
+    rig.run(2_000);
+    assert!(rig.status("n0").starts_with("leader") && rig.status("n0").contains("can't start"));
+    rig.failures.clear();
+
+    rig.start::<Bank>("n0", &["n0"]);
+    assert_eq!(rig.pay("n0", 0), 7);
 }

@@ -60,7 +60,7 @@ impl Cluster {
 
         let (routes, stdout) = (Arc::clone(&self.routes), child.stdout.take().unwrap());
         thread::spawn(move || {
-            BufReader::new(stdout).lines().map_while(Result::ok).for_each(|line| route(&routes, line))
+            BufReader::new(stdout).lines().map_while(Result::ok).for_each(|line| route(&routes, line));
         });
 
         self.routes.write().unwrap().insert(name, sender);

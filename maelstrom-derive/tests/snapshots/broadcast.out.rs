@@ -359,6 +359,8 @@ impl ::maelstrom::Node for Broadcast {
             embedded: ::core::option::Option::None,
             durable: &[],
             loaded: ::core::option::Option::None,
+            unchecked_size: ::core::mem::size_of::<Self>(),
+            wrapped: ::core::option::Option::None,
         }
     };
     type Config = ();

@@ -175,6 +175,10 @@ impl ::maelstrom::Node for Shop {
                 ::maelstrom::__private::durable::Listed {
                     field: "sold",
                     name: "sold",
+                    size: ::maelstrom::__private::durable::size_of_field::<
+                        Self,
+                        _,
+                    >(|state| &state.sold),
                     lend: |state, work| ::maelstrom::__private::durable::DurableField::lend(
                         &mut ::maelstrom::__private::durable::state::<Self>(state).sold,
                         work,
@@ -183,6 +187,10 @@ impl ::maelstrom::Node for Shop {
                 ::maelstrom::__private::durable::Listed {
                     field: "items",
                     name: "stock",
+                    size: ::maelstrom::__private::durable::size_of_field::<
+                        Self,
+                        _,
+                    >(|state| &state.items),
                     lend: |state, work| ::maelstrom::__private::durable::DurableField::lend(
                         &mut ::maelstrom::__private::durable::state::<Self>(state).items,
                         work,
@@ -195,6 +203,8 @@ impl ::maelstrom::Node for Shop {
                 ::maelstrom::__private::fallible::<(), _>(Self::resume(state, &ctx))?;
                 ::core::result::Result::Ok(())
             }),
+            unchecked_size: ::core::mem::size_of::<Self>(),
+            wrapped: ::core::option::Option::None,
         }
     };
     type Config = ();

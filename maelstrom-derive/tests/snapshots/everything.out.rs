@@ -690,6 +690,8 @@ where
             embedded: ::core::option::Option::None,
             durable: &[],
             loaded: ::core::option::Option::None,
+            unchecked_size: ::core::mem::size_of::<Self>(),
+            wrapped: ::core::option::Option::None,
         }
     };
     type Config = Config;

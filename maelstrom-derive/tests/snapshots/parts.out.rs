@@ -257,6 +257,8 @@ impl ::maelstrom::Node for Bank {
             embedded: ::core::option::Option::None,
             durable: &[],
             loaded: ::core::option::Option::None,
+            unchecked_size: ::core::mem::size_of::<Self>(),
+            wrapped: ::core::option::Option::None,
         }
     };
     fn parts(&self) -> ::std::vec::Vec<::maelstrom::__private::BoundPart<Self>> {

@@ -164,6 +164,8 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             embedded: ::core::option::Option::None,
             durable: &[],
             loaded: ::core::option::Option::None,
+            unchecked_size: 0,
+            wrapped: ::core::option::Option::None,
         }
     };
 }

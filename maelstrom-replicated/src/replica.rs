@@ -228,3 +228,38 @@ impl Replica {
 fn broken_transfer() -> Error {
     Error::abort("this member does not have the earlier chunks of that snapshot")
 }
+
+#[cfg(test)]
+mod tests {
+    use maelstrom::{engine::EngineOptions, testing::Participant};
+
+    use super::*;
+    use crate::{format::Position, wire::payload};
+
+    #[test]
+    fn only_the_next_batch_of_the_latest_instance_counts() {
+        let (_, node) = Participant::start(&"n0".into(), &[], EngineOptions::new(0));
+        let replica = Replica::open(Rc::new(node), Limits::USUAL).unwrap();
+        let write = |instance, number, text| Command::Write {
+            instance,
+            number,
+            records: payload(&[["append", text]]),
+        };
+
+        let commands = [
+            Command::Begin,
+            write(0, 0, "first"),
+            write(0, 0, "repeated"),
+            write(0, 2, "after a gap"),
+            Command::Begin,
+            write(0, 0, "of an ended instance"),
+            write(4, 0, "second"),
+        ];
+        for (index, command) in (0..).zip(commands) {
+            let at = Position { term: 1, leader: 0, index };
+            replica.apply(Entry { at, content: Content::Command(command) }).unwrap();
+        }
+
+        assert_eq!(replica.data().to_batch().to_string(), r#"[["append","first"],["append","second"]]"#);
+    }
+}

@@ -43,6 +43,22 @@ fn a_clean_stop_needs_no_election_timeout() {
 }
 
 #[test]
+fn a_new_leader_has_a_write_of_whose_commit_it_never_heard() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, follower, _] = rig.roles();
+
+    rig.holds = Box::new(|message| message["body"]["content"]["entries"] == json!([]));
+    rig.pay(leader, 1);
+    assert_ne!(rig.member::<Bank>(follower).stored(), rig.member::<Bank>(leader).stored());
+
+    rig.kill(leader);
+    rig.held.clear();
+    rig.heal();
+    rig.run(2_000);
+    assert_eq!(rig.pay(follower, 0), 1);
+}
+
+#[test]
 fn a_deposed_leader_neither_reads_nor_writes() {
     for request in [json!({"type": "read"}), pay(10)] {
         let mut rig = Rig::new::<Bank>(&THREE);

@@ -13,7 +13,7 @@ const MEMBERS: &str = "$replicated.members";
 const ADD_MEMBER: &str = "$replicated.add_member";
 const REMOVE_MEMBER: &str = "$replicated.remove_member";
 
-/// How long an operator waits. A change that takes longer goes on.
+/// How long an operator waits. A change that takes longer may still happen.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 #[derive(Serialize)]

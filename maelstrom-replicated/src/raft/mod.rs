@@ -1,4 +1,4 @@
-//! All that knows openraft's types. [`Consensus`] is what the rest of the crate sees of it.
+//! The adapter for openraft. [`Consensus`] is what the rest of the crate sees of it.
 
 mod conversions;
 mod log;

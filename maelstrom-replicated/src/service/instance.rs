@@ -28,7 +28,7 @@ use crate::{
     wire::{Packet, Reply, Request, Ticket, payload},
 };
 
-/// The number of unanswered requests that it remembers. The engine refuses more that really wait, so others get no reply anyway.
+/// The number of unanswered requests that it remembers. Beyond it, the oldest gets no reply.
 const MAX_CALLERS: usize = 200_000;
 
 pub(crate) struct Instance {

@@ -40,7 +40,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         let log = &self.state.log;
         let candidacy = Candidacy { term, last_log_index: log.last_index(), last_log_term: log.last_term() };
 
-        self.state.vote(&ctx.storage(), term, Some(ctx.id().clone()))?;
+        self.state.vote(ctx, term, Some(ctx.id().clone()))?;
         self.state.role = Role::Candidate { votes: BTreeSet::new() };
         self.reset_election_timer(ctx);
 
@@ -82,7 +82,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         maelstrom::log!(ctx, "leads in term {term}, from index {next_index} on");
 
         self.heartbeat(ctx);
-        self.advance();
+        self.advance(ctx);
         Ok(())
     }
 
@@ -94,7 +94,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
         let was_leader = matches!(self.state.role, Role::Leader(_));
         self.state.role = Role::Follower { leader: None };
-        self.state.vote(&ctx.storage(), term, None)?;
+        self.state.vote(ctx, term, None)?;
 
         // A leader has no election timer running.
         if was_leader {

@@ -1,9 +1,14 @@
 //! The replicated state machine.
 
-use std::fmt;
+use std::{
+    fmt,
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
+};
 
-use maelstrom::Result;
+use maelstrom::{Context, Error, Result};
 use serde::{Serialize, de::DeserializeOwned};
+
+use super::{Raft, Rules};
 
 /// A deterministic state machine, which all nodes run on the same log (§2). Its answers may depend only on earlier
 /// commands.
@@ -60,6 +65,23 @@ pub trait StateMachine: Default + fmt::Debug + 'static {
     }
 
     /// Executes a command. An error is a valid answer, but must not have code 0 or 11, after which
-    /// [`Raft`](super::Raft) retries.
+    /// [`Raft`] retries.
+    ///
+    /// After a panic, the answer is error 13, and the command is not executed again. What it has changed until then stays,
+    /// on every node. Each of them reports the panic as it does that of a task.
     fn apply(&mut self, command: &Self::Command) -> Result<Self::Answer>;
+}
+
+/// Executes a command, and turns a panic into its answer. Without an answer, a retry would not be known as a duplicate.
+pub(super) fn answer<S: StateMachine, R: Rules>(
+    machine: &mut S,
+    ctx: &Context<Raft<S, R>>,
+    command: &S::Command,
+) -> Result<S::Answer> {
+    catch_unwind(AssertUnwindSafe(|| machine.apply(command))).unwrap_or_else(|panic| {
+        // It is still a bug, which the runtime has to log, and which has to fail a test.
+        ctx.spawn(async move |_, _| -> Result<()> { resume_unwind(panic) });
+
+        Err(Error::crash("the state machine panicked, and the command may have taken effect in part"))
+    })
 }

@@ -18,14 +18,16 @@
 //! batched in the same way: they wait for a reply to a request that was sent after they arrived.
 //!
 //! **Not implemented.** The log is never compacted (§7), and a restarted node applies all of it again. The cluster's
-//! members do not change (§6): all of `node_ids` vote, whatever their role, and none may lose its disk. A new version of the state
-//! machine applies old commands by its new rules, and an old version drops the fields that it does not know. So this Raft is for
-//! learning. For a service, use `maelstrom-replicated`.
+//! members do not change (§6): all of `node_ids` vote, whatever their role, and none may lose its disk. A node refuses to start
+//! with other `node_ids` than those of its data; data from a release that did not store them takes those of its next start. A new
+//! version of the state machine applies old commands by its new rules, and an old version drops the fields that it does not know. So
+//! this Raft is for learning. For a service, use `maelstrom-replicated`.
 
 mod clients;
 mod election;
 mod log;
 mod machine;
+mod members;
 mod migration;
 mod replication;
 mod rules;
@@ -76,6 +78,8 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Every node starts as a follower (§5.2), with its stored state.
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {
+        members::check(&ctx.storage(), ctx.node_ids())?;
+
         let state = State::restore::<R>(&ctx.storage(), election_timer(ctx))?;
         Ok(Self { state, flushes: false, rules: PhantomData })
     }
@@ -97,7 +101,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         let vote_granted = term == self.state.term && is_free && is_up_to_date;
 
         if vote_granted {
-            self.state.vote(&ctx.storage(), term, Some(ctx.sender().clone()))?;
+            self.state.vote(ctx, term, Some(ctx.sender().clone()))?;
             self.reset_election_timer(ctx);
         }
         Ok((self.state.term, vote_granted))
@@ -130,7 +134,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
         self.state.log.merge::<R>(&ctx.storage(), prev_log_index, entries)?;
         let last_new = prev_log_index + entries.len();
-        self.state.commit(leader_commit.min(last_new));
+        self.state.commit(ctx, leader_commit.min(last_new));
         Ok((term, true, last_new + 1))
     }
 

@@ -37,7 +37,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
             let Ok(reply) = exchange.call.await else { break };
 
             node.with(|raft| raft.observe(ctx, reply.0))?;
-            if !node.with(|raft| raft.take_reply(follower, exchange.term, exchange.began, reply)) {
+            if !node.with(|raft| raft.take_reply(ctx, follower, exchange.term, exchange.began, reply)) {
                 break;
             }
         }
@@ -65,7 +65,14 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
     /// Handles the reply of a follower, if this node is still the leader of that term. Returns whether to send another
     /// request: no other is in flight, and the follower still needs entries.
-    fn take_reply(&mut self, follower: &NodeId, term: Term, began: Duration, reply: AppendEntriesOk) -> bool {
+    fn take_reply(
+        &mut self,
+        ctx: &Context<Self>,
+        follower: &NodeId,
+        term: Term,
+        began: Duration,
+        reply: AppendEntriesOk,
+    ) -> bool {
         let Role::Leader(leadership) = &mut self.state.role else { return false };
         let Some(progress) = leadership.followers.get_mut(follower).filter(|_| term == self.state.term)
         else {
@@ -87,7 +94,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
             progress.asked = None;
         }
 
-        self.advance();
+        self.advance(ctx);
         is_last && self.lacks_something(follower)
     }
 
@@ -99,14 +106,14 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     }
 
     /// Commits entries that a majority has (§5.3, §5.4.2), and replies to reads.
-    pub(super) fn advance(&mut self) {
+    pub(super) fn advance(&mut self, ctx: &Context<Self>) {
         let Role::Leader(leadership) = &self.state.role else { return };
         let replicated = leadership.replicated(self.state.log.last_index());
         // All entries before a committed one are committed.
         if self.state.log.term(replicated).is_some_and(|entry| R::commits(entry, self.state.term)) {
-            self.state.commit(replicated);
+            self.state.commit(ctx, replicated);
         }
-        self.state.answer_reads();
+        self.state.answer_reads(ctx);
     }
 
     /// Sends new entries to all followers that have no request in flight; the others receive them next. Entries
@@ -121,7 +128,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
             ctx.sleep(Duration::ZERO).await;
             node.with(|raft| {
                 raft.flushes = false;
-                raft.advance();
+                raft.advance(&ctx);
                 raft.replicate_to(&ctx, |follower| follower.asked.is_none());
             });
             Ok(())

@@ -5,9 +5,9 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{Error, NodeId, Result, Timer, Ulid, oneshot, storage::Storage};
+use maelstrom::{Context, Error, NodeId, Result, Timer, Ulid, oneshot, storage::Storage};
 
-use super::{Index, Request, Rules, StateMachine, Term, log::Log};
+use super::{Index, Raft, Request, Rules, StateMachine, Term, log::Log, machine, members};
 
 /// The key of term and vote in the storage. They share one, because they change together.
 pub(super) const VOTE: &str = "vote";
@@ -96,24 +96,27 @@ impl<S: StateMachine> State<S> {
         })
     }
 
-    pub(super) fn vote(
+    pub(super) fn vote<R: Rules>(
         &mut self,
-        storage: &Storage<'_>,
+        ctx: &Context<Raft<S, R>>,
         term: Term,
         candidate: Option<NodeId>,
     ) -> Result<()> {
+        // A term is the first thing that a node stores.
+        members::remember(&ctx.storage(), ctx.node_ids())?;
+
         (self.term, self.voted_for) = (term, candidate);
-        storage.put(VOTE, &(self.term, &self.voted_for))
+        ctx.storage().put(VOTE, &(self.term, &self.voted_for))
     }
 
     /// Applies newly committed entries (§5.3), and replies to the requests that wait for them.
-    pub(super) fn commit(&mut self, index: Index) {
+    pub(super) fn commit<R: Rules>(&mut self, ctx: &Context<Raft<S, R>>, index: Index) {
         self.commit_index = self.commit_index.max(index);
         let unapplied = self.commit_index - self.last_applied;
         for entry in self.log.after(self.last_applied).iter().take(unapplied) {
             self.last_applied += 1;
             let answer = entry.request.as_ref().map(|Request { id, command }| {
-                self.answers.entry(*id).or_insert_with(|| self.machine.apply(command))
+                self.answers.entry(*id).or_insert_with(|| machine::answer(&mut self.machine, ctx, command))
             });
             let Some(proposal) = self.proposals.remove(&self.last_applied) else { continue };
             // If the entry is from another term, the request was not executed here, and its index is taken.
@@ -124,13 +127,13 @@ impl<S: StateMachine> State<S> {
     }
 
     /// Replies to the reads that a majority has confirmed, and whose index is applied.
-    pub(super) fn answer_reads(&mut self) {
+    pub(super) fn answer_reads<R: Rules>(&mut self, ctx: &Context<Raft<S, R>>) {
         let Role::Leader(leadership) = &mut self.role else { return };
         let confirmed = leadership.confirmed();
         let last_applied = self.last_applied;
         let is_due = |read: &mut Read<S>| read.came <= Some(confirmed) && read.index <= last_applied;
         for read in leadership.reads.extract_if(.., is_due) {
-            let _ = read.answer.send(self.machine.apply(&read.command));
+            let _ = read.answer.send(machine::answer(&mut self.machine, ctx, &read.command));
         }
     }
 }

@@ -20,7 +20,7 @@ fn main() {
 }
 
 fn copy_reliable() {
-    let mut copy = Copy::of("reliable", "inbox outbox queue wire");
+    let mut copy = Copy::of("reliable", "../../maelstrom-node/src/reliable", "inbox outbox queue wire");
 
     // The runtime would take messages and storage with the original names for its own.
     copy.source = copy.source.replace("$reliable", "$copy");
@@ -32,7 +32,8 @@ fn copy_reliable() {
 }
 
 fn copy_gossip() {
-    let mut copy = Copy::of("gossip", "field gossiper link merge repair routing state types wire");
+    let modules = "field gossiper link merge repair routing state types wire";
+    let mut copy = Copy::of("gossip", "../../maelstrom-node/src/gossip", modules);
     copy.source = copy.source.replace("crate::gossip", "crate::copy::runtime::gossip");
 
     for mistake in gossip::MISTAKES {

@@ -1,4 +1,4 @@
-//! Copies a protocol of the runtime for the test of the same name, with a switch for each of its mistakes.
+//! Copies the source of a protocol for a test, with a switch for each of its mistakes.
 
 use std::{env, fmt::Write, fs, path::Path};
 
@@ -9,12 +9,11 @@ pub(crate) struct Copy {
 }
 
 impl Copy {
-    /// Reads some modules of a folder of the runtime. Blanks separate their names.
-    pub(crate) fn of(name: &'static str, modules: &str) -> Self {
-        let folder = format!("../../maelstrom-node/src/{name}");
+    /// Reads some modules of a folder. Blanks separate their names, and `lib` is a whole crate.
+    pub(crate) fn of(name: &'static str, folder: &str, modules: &str) -> Self {
         println!("cargo::rerun-if-changed={folder}");
 
-        let source = modules.split(' ').map(|module| inline_module(&folder, module)).collect();
+        let source = modules.split(' ').map(|module| inline_module(folder, module)).collect();
         Self { name, source, mistakes: 0 }
     }
 
@@ -48,8 +47,9 @@ fn inline_module(parent: &str, name: &str) -> String {
     let file = if Path::new(&path).is_dir() { format!("{path}/mod.rs") } else { format!("{path}.rs") };
     let text = fs::read_to_string(file).expect("the protocol has this file");
 
+    let folder = if name == "lib" { parent } else { &path };
     let inline = |line: &str| match declared_module(line) {
-        Some(child) => inline_module(&path, child),
+        Some(child) => inline_module(folder, child),
         None => format!("{line}\n"),
     };
     let body: String = text.lines().map(inline).collect();

@@ -1,0 +1,37 @@
+//! The copy of the crate, and its switches.
+
+use std::cell::RefCell;
+
+use maelstrom::storage::Batch;
+
+pub(crate) use self::source::lib;
+use crate::mistakes::{Mistake, edits};
+
+#[allow(warnings, clippy::all, clippy::pedantic, clippy::unwrap_used, reason = "it is a copy with mistakes")]
+mod source {
+    include!(concat!(env!("OUT_DIR"), "/replicated.rs"));
+}
+
+thread_local! {
+    /// Whether each edit is in force. A rig runs all its members on the thread of its test.
+    static SWITCHES: RefCell<Vec<bool>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Lets the copy make these mistakes, and no others.
+pub(crate) fn plant(mistakes: &[Mistake]) {
+    SWITCHES.set(edits().map(|(mistake, _)| mistakes.contains(&mistake)).collect());
+}
+
+fn is_planted(index: usize) -> bool {
+    SWITCHES.with_borrow(|switches| switches[index])
+}
+
+/// Returns the records whose text does not have this word.
+fn without(word: &str, batch: &Batch) -> Batch {
+    let mut rest = Batch::default();
+
+    for record in batch.records().iter().filter(|record| !record.to_string().contains(word)) {
+        rest.push(record.clone());
+    }
+    rest
+}

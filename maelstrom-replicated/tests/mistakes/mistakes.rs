@@ -1,0 +1,114 @@
+//! Mistakes in the rules of replication. The build script plants them in a copy of the crate's source.
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Mistake {
+    DeposedLeaderKeepsInstance,
+    InstanceStartsBeforeBegin,
+    MisfitBatchCounts,
+    BatchOvertakesEarlierOne,
+    ReadIsNotConfirmed,
+    RequestForAnotherInstanceRuns,
+    CopyOfRequestRuns,
+    RequestIsSentToNextInstance,
+    KeysAreNotReplicated,
+    BegunMarkersAreNotReplicated,
+}
+
+pub(crate) struct Edit {
+    /// An expression that occurs once in the source.
+    pub(crate) right: &'static str,
+    pub(crate) wrong: &'static str,
+}
+
+const MISTAKES: &[(Mistake, &[Edit])] = &[
+    (
+        Mistake::DeposedLeaderKeepsInstance,
+        &[Edit { right: "self.led_term() == term", wrong: "term.is_some() || self.led_term().is_none()" }],
+    ),
+    (
+        Mistake::InstanceStartsBeforeBegin,
+        &[
+            Edit {
+                right: "self.raft.write(Command::Begin).await",
+                wrong: "let start = || Instance::start(0, &self.service, &self.node, &self.replica);
+                        self.instance.borrow_mut().get_or_insert_with(start);
+                        self.raft.write(Command::Begin).await",
+            },
+            Edit {
+                right: "Instance::start(begun.index, &self.service, &self.node, &self.replica)",
+                wrong: "let mut early = self.instance.take().unwrap();
+                        early.id = begun.index;
+                        early",
+            },
+        ],
+    ),
+    (
+        Mistake::MisfitBatchCounts,
+        &[Edit { right: "header.instance() == Some(instance) && header.batches == number", wrong: "true" }],
+    ),
+    (
+        Mistake::BatchOvertakesEarlierOne,
+        &[Edit {
+            right: "in_flight.is_none()",
+            wrong: "if in_flight.is_some() && let Some(batch) = self.with_instance(Instance::next_batch)? {
+                        self.spawn(async move |member| {
+                            if let Ok(batch) = member.commit(id, batch).await {
+                                member.release(id, batch);
+                            }
+                        });
+                    }
+                    in_flight.is_none()",
+        }],
+    ),
+    (
+        Mistake::ReadIsNotConfirmed,
+        &[Edit {
+            right: "ask(self.0.ensure_linearizable(ReadPolicy::ReadIndex)).await.map(drop)",
+            wrong: "Ok(())",
+        }],
+    ),
+    (Mistake::RequestForAnotherInstanceRuns, &[Edit { right: "instance != self.id", wrong: "false" }]),
+    (
+        Mistake::CopyOfRequestRuns,
+        &[Edit { right: "self.seen.entry(member.id).or_default().insert(number)", wrong: "true" }],
+    ),
+    (
+        Mistake::RequestIsSentToNextInstance,
+        &[
+            Edit {
+                right: "client.msg_id.map(|_| self.link.next_ticket())",
+                wrong: "let ticket = self.link.next_ticket();
+                        desk.payloads.insert(ticket, payload.clone());
+                        client.msg_id.map(|_| ticket)",
+            },
+            Edit {
+                right: r#"self.fail_sent("the service has restarted")"#,
+                wrong: "let mut desk = self.desk.borrow_mut();
+                        for (ticket, client) in std::mem::take(&mut desk.sent) {
+                            let payload = desk.payloads.remove(&ticket).unwrap();
+                            desk.waiting_bytes += payload.get().len();
+                            desk.waiting.push_back((client, payload));
+                        }",
+            },
+        ],
+    ),
+    (
+        Mistake::KeysAreNotReplicated,
+        &[Edit {
+            right: "to_raw(&self.output.writes)",
+            wrong: r#"to_raw(&crate::copy::without("$once", &self.output.writes))"#,
+        }],
+    ),
+    (
+        Mistake::BegunMarkersAreNotReplicated,
+        &[Edit {
+            right: "to_raw(&self.output.writes)",
+            wrong: r#"to_raw(&crate::copy::without("\"begun\"", &self.output.writes))"#,
+        }],
+    ),
+];
+
+/// Returns all edits, in the order of their switches.
+pub(crate) fn edits() -> impl Iterator<Item = (Mistake, &'static Edit)> {
+    MISTAKES.iter().flat_map(|(mistake, edits)| edits.iter().map(|edit| (*mistake, edit)))
+}

@@ -1,13 +1,14 @@
-//! What replication costs, with real processes and disks: `cargo bench -p replicated-examples`.
+//! What replication costs, with real processes and disks, and in a simulation: `cargo bench -p replicated-examples`.
 
 #![allow(clippy::unwrap_used)]
 
 mod cluster;
+mod simulation;
 
 use std::{env, time::Instant};
 
 use cluster::{Cluster, FOUNDERS};
-use maelstrom::{DurableMap, Result};
+use maelstrom::{DurableMap, Error, Result};
 use maelstrom_replicated::Replicated;
 use serde_json::json;
 
@@ -18,9 +19,25 @@ struct Store {
 
 #[maelstrom::node(durable(values))]
 impl Store {
+    #[rpc(reply(value))]
+    fn read(&self, key: u64) -> Result<u64> {
+        self.values.get(&key).copied().ok_or_else(|| Error::key_does_not_exist("no such key"))
+    }
+
     #[rpc]
     fn write(&mut self, key: u64, value: u64) {
         self.values.insert(key, value);
+    }
+
+    #[rpc]
+    fn cas(&mut self, key: u64, from: u64, to: u64) -> Result<()> {
+        let value = self.read(key)?;
+        if value != from {
+            return Err(Error::precondition_failed(format_args!("expected {from}, but it is {value}")));
+        }
+
+        self.write(key, to);
+        Ok(())
     }
 }
 
@@ -31,8 +48,12 @@ fn main() -> Result<()> {
         Err(_) => {}
     }
 
-    let parts: [(&str, fn()); 3] =
-        [("cpu", compare_cpu), ("growth", measure_growth), ("large", move_large_data)];
+    let parts: [(&str, fn()); 4] = [
+        ("cpu", compare_cpu),
+        ("growth", measure_growth),
+        ("large", move_large_data),
+        ("simulation", simulation::compare_cpu),
+    ];
     let wanted: Vec<String> = env::args().skip(1).filter(|arg| !arg.starts_with('-')).collect();
 
     for (name, part) in parts {

@@ -62,7 +62,10 @@ pub mod first_panic {
 }
 
 pub mod once {
-    pub use crate::once::{KEYED, REFUSALS, RETRY_TIME, check_key};
+    pub use crate::{
+        client::retry_with_keys,
+        once::{KEYED, REFUSALS, RETRY_TIME, check_key},
+    };
 }
 
 pub mod wrapper {

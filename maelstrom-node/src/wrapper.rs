@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use serde::Serialize;
+use serde_json::Value;
 
 pub use crate::storage::nested::{Nested, chunks, part_bytes};
 use crate::{
@@ -17,7 +18,7 @@ use crate::{
     part::Messages,
     participant::Participant,
     reliable,
-    wire::{Body, NodeId, RawMessage},
+    wire::{Body, NodeId, RawMessage, RawPayload},
 };
 
 /// The part of the storage that only a replicated node has.
@@ -25,6 +26,25 @@ pub const REPLICATED: &str = "$replicated";
 
 /// A wrapper's context without its type, so that the wrapper's code is compiled once.
 pub type Outer = Context<Participant>;
+
+/// What the host of a real machine says in `init`, in the field `$deployment`. Tests and `run` start a whole cluster, and say nothing.
+#[derive(Clone, Copy, Debug)]
+pub struct Deployment {
+    /// Whether the data directory is a copy, and so may lack what the node has stored since.
+    pub is_copy: bool,
+}
+
+impl Deployment {
+    pub(crate) fn of(init: &RawPayload<'_>) -> Option<Self> {
+        let deployment: Value = init.field("$deployment").ok()?;
+        deployment.is_object().then(|| Self { is_copy: deployment["is_copy"] == true })
+    }
+}
+
+/// Returns `None` unless the node runs on a real machine.
+pub fn deployment(ctx: &Outer) -> Option<Deployment> {
+    ctx.runtime().identity().deployment
+}
 
 /// Returns the own context of a node, unless that is a part.
 pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {

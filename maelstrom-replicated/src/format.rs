@@ -31,6 +31,17 @@ pub(crate) type Raw = Box<RawValue>;
 pub(crate) struct Cluster {
     pub(crate) id: u64,
     pub(crate) founders: BTreeMap<MemberId, NodeId>,
+    /// `None` if its nodes have founded it by themselves, as in a test.
+    pub(crate) charter: Option<Charter>,
+}
+
+/// What an operator has founded a cluster with.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Charter {
+    /// Greater than that of each cluster that this one replaces. Hosts compare it.
+    pub(crate) generation: u64,
+    /// The checksum of the backup that has to be loaded before the service runs.
+    pub(crate) backup: Option<String>,
 }
 
 /// A place in the log. Several members can stand in one term, so the leader is a part of it.
@@ -81,7 +92,13 @@ pub(crate) enum Command {
         number: u64,
         records: Raw,
     },
-    /// An operator has removed this node, which must not join by itself.
+    /// A chunk of a backup. It counts only if it is the next one, and the last has not come.
+    Load {
+        number: u64,
+        records: Raw,
+        is_last: bool,
+    },
+    /// An operator has removed or added a node.
     Exclude(NodeId),
     Admit(NodeId),
 }
@@ -92,9 +109,11 @@ pub(crate) struct Header {
     pub(crate) applied: Option<Position>,
     pub(crate) members: Members,
     pub(crate) members_since: Option<Position>,
-    pub(crate) excluded: BTreeSet<NodeId>,
-    /// Whether an operator has ever added or removed a member. From then on, only operators remove voters.
-    pub(crate) is_managed: bool,
+    /// The names that may be members, once an operator has added or removed one.
+    pub(crate) chosen: Option<BTreeSet<NodeId>>,
+    /// The number of chunks of a backup, and whether those were all.
+    pub(crate) loaded_chunks: u64,
+    pub(crate) is_loaded: bool,
     /// The last [`Command::Begin`], and the number of batches since.
     pub(crate) begun: Option<Position>,
     pub(crate) batches: u64,
@@ -106,7 +125,9 @@ impl Entry {
         const WITHOUT_RECORDS: usize = 130;
 
         match &self.content {
-            Content::Command(Command::Write { records, .. }) => WITHOUT_RECORDS + records.get().len(),
+            Content::Command(Command::Write { records, .. } | Command::Load { records, .. }) => {
+                WITHOUT_RECORDS + records.get().len()
+            }
             _ => WITHOUT_RECORDS,
         }
     }
@@ -135,12 +156,18 @@ impl Header {
     pub(crate) fn instance(&self) -> Option<InstanceId> {
         Some(self.begun?.index)
     }
+
+    /// An operator's first change starts from the present members.
+    pub(crate) fn chosen_mut(&mut self) -> &mut BTreeSet<NodeId> {
+        self.chosen.get_or_insert_with(|| self.members.names.values().map(NodeId::from).collect())
+    }
 }
 
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Write { instance, number, .. } => write!(f, "batch {number} of instance {instance}"),
+            Self::Load { number, .. } => write!(f, "chunk {number} of a backup"),
             other => write!(f, "{other:?}"),
         }
     }

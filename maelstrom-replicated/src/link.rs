@@ -61,6 +61,15 @@ impl Link {
         let id = storage.get("id")?.unwrap_or_else(|| random_id(&node));
         let starts = storage.get("starts")?.unwrap_or(0) + 1;
         let cluster = storage.get::<Cluster>("cluster")?.map(OnceCell::from).unwrap_or_default();
+
+        if cluster.get().is_some() && wrapper::deployment(&node).is_some_and(|deployment| deployment.is_copy)
+        {
+            return Err(Error::precondition_failed(
+                "the data directory is a copy, so it may lack votes and writes that this member has acknowledged: \
+                 if the other members serve, start it with an empty directory, and it gets the data from them",
+            ));
+        }
+
         storage.put("id", &id)?;
         storage.put("starts", &starts)?;
 

@@ -94,20 +94,25 @@ impl Replica {
     pub(crate) fn apply(&self, entry: Entry) -> Result<()> {
         self.unstored_bytes.set(self.unstored_bytes.get() + entry.bytes());
         let mut header = self.header.borrow_mut();
-        header.is_managed |=
-            matches!(entry.content, Content::Command(Command::Exclude(_) | Command::Admit(_)));
 
         match entry.content {
             Content::Blank => {}
             Content::Members(members) => (header.members, header.members_since) = (members, Some(entry.at)),
             Content::Command(Command::Begin) => (header.begun, header.batches) = (Some(entry.at), 0),
-            Content::Command(Command::Exclude(name)) => _ = header.excluded.insert(name),
-            Content::Command(Command::Admit(name)) => _ = header.excluded.remove(&name),
+            Content::Command(Command::Exclude(name)) => _ = header.chosen_mut().remove(&name),
+            Content::Command(Command::Admit(name)) => _ = header.chosen_mut().insert(name),
             Content::Command(Command::Write { instance, number, records }) => {
                 // Any other batch was computed from a state that is not this one.
                 if header.instance() == Some(instance) && header.batches == number {
                     self.unstored.borrow_mut().push(records.get().parse()?);
                     header.batches += 1;
+                }
+            }
+            Content::Command(Command::Load { number, records, is_last }) => {
+                if !header.is_loaded && header.loaded_chunks == number {
+                    self.unstored.borrow_mut().push(records.get().parse()?);
+                    header.loaded_chunks += 1;
+                    header.is_loaded = is_last;
                 }
             }
         }

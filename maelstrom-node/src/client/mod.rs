@@ -18,6 +18,7 @@ pub use self::{
     calls::{Calls, Replies},
     patience::Patience,
     peer_handle::{CallTarget, PeerHandle, Recipients},
+    request::retry_with_keys,
     services::{KeyValue, Timestamps},
 };
 pub(crate) use self::{

@@ -12,9 +12,11 @@ use serde::Serialize;
 
 use super::{Backoff, pending_calls::ReplyReceiver};
 use crate::{
+    context::Context,
     engine::Runtime,
     error::{Error, ErrorCode, Result},
     once::{REFUSALS, RETRY_TIME},
+    participant::Participant,
     task::Sleep,
     wire::NodeId,
 };
@@ -40,21 +42,26 @@ pub(crate) struct Request {
 pub(super) enum Key {
     /// Made when the request is sent.
     New,
+    /// The same, unless the call is declared read-only.
+    ByDefault,
     Given(Rc<str>),
 }
 
 impl Request {
     pub(crate) fn new<P: Serialize + ?Sized>(runtime: &Rc<Runtime>, payload: &P) -> Self {
+        let keyed_retries = runtime.keyed_retries.get();
+        let (retries, backoff) = keyed_retries.unwrap_or_default();
+
         Self {
             runtime: Rc::clone(runtime),
             prefix: Box::default(),
             payload: runtime.serialize(payload).map_err(Error::crash),
             timeout: runtime.call_timeout,
-            retries: 0,
-            backoff: Backoff::default(),
+            retries,
+            backoff,
             deadline: None,
             is_read_only: false,
-            key: None,
+            key: keyed_retries.map(|_| Key::ByDefault),
         }
     }
 
@@ -64,7 +71,9 @@ impl Request {
 
     /// Asks for a new key, unless one was given.
     pub(super) fn require_key(&mut self) {
-        self.key.get_or_insert(Key::New);
+        if !matches!(self.key, Some(Key::Given(_))) {
+            self.key = Some(Key::New);
+        }
     }
 
     /// Sends the request, and returns the line of the reply.
@@ -87,9 +96,11 @@ impl Request {
 
     /// Puts the key into the payload, if there is one.
     fn add_key(&mut self) {
+        self.key.take_if(|key| matches!(key, Key::ByDefault) && self.is_read_only);
+
         let (Some(key), Ok(payload)) = (&self.key, &self.payload) else { return };
         let key = match key {
-            Key::New => self.runtime.make_key(),
+            Key::New | Key::ByDefault => self.runtime.make_key(),
             Key::Given(key) => Rc::clone(key),
         };
 
@@ -146,6 +157,11 @@ impl Request {
 
         timeout(runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await
     }
+}
+
+/// Gives each later call of this engine an idempotency key, and retries unless it sets its own.
+pub fn retry_with_keys(ctx: &Context<Participant>, retries: u32, backoff: Backoff) {
+    ctx.runtime().keyed_retries.set(Some((retries, backoff)));
 }
 
 fn is_transient(error: &Error) -> bool {

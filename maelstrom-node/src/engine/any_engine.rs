@@ -36,7 +36,7 @@ pub struct AnyEngine {
     pub(super) phase: Phase,
     marks: Marks,
     /// Whether the node passes keys and reliable messages on to another.
-    is_wrapper: bool,
+    pub(super) is_wrapper: bool,
     /// `None` until `init` has been handled, and while it is lent to tasks.
     pub(super) state: Option<Box<dyn AnyNode>>,
     pub(super) storage_owner: Option<Owner>,

@@ -7,6 +7,7 @@ use crate::{
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
     wire::{NodeId, RawMessage},
+    wrapper::Deployment,
 };
 
 impl Runtime {
@@ -85,7 +86,8 @@ impl Runtime {
         let joins = payload.get("joins").is_some_and(|joins| joins.get() == "true");
         let id: NodeId = payload.field("node_id")?;
         let node_ids: Vec<NodeId> = payload.field("node_ids")?;
-        Ok(Identity { id, node_ids, is_founder: !joins, starter: message.src.clone() })
+        let deployment = Deployment::of(payload);
+        Ok(Identity { id, node_ids, is_founder: !joins, deployment, starter: message.src.clone() })
     }
 
     #[cold]

@@ -68,7 +68,14 @@ impl AnyEngine {
         match state.take() {
             None => {}
             Some(Ok(state)) => {
-                ctx.send_reply(&|text| write_json(text, &json!({"type": "init_ok"})));
+                // A machine's host can't ask whether its node is replicated, since a foreign one may crash on the question.
+                let reply = if self.is_wrapper && self.runtime().identity().deployment.is_some() {
+                    json!({"type": "init_ok", wrapper::REPLICATED: true})
+                } else {
+                    json!({"type": "init_ok"})
+                };
+
+                ctx.send_reply(&|text| write_json(text, &reply));
                 self.phase = Phase::Running;
                 self.state = Some(state);
                 for (number, line) in std::mem::take(&mut self.queue) {

@@ -28,7 +28,7 @@ use super::{
     tokio_advice,
 };
 use crate::{
-    client::PendingCalls,
+    client::{Backoff, PendingCalls},
     context::Shared,
     durable::Registry,
     error::Error,
@@ -37,6 +37,7 @@ use crate::{
     storage::{Storage, Store},
     task::{BoxFuture, HandlerTask, Sleepers},
     wire::{NodeId, write_json},
+    wrapper::Deployment,
 };
 
 /// Identity, clock, random generator, storage and output of one node. It owns neither the node's state nor its tasks,
@@ -55,6 +56,8 @@ pub(crate) struct Runtime {
     pub(super) output: RefCell<Output>,
     starts_with_cluster: bool,
     pub(crate) call_timeout: Duration,
+    /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
+    pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
     pub(super) startup: ClusterStartup,
     pub(crate) store: Store,
     pub(crate) durable: Registry,
@@ -105,6 +108,7 @@ pub(crate) struct Identity {
     pub(crate) id: NodeId,
     pub(crate) node_ids: Vec<NodeId>,
     pub(crate) is_founder: bool,
+    pub(crate) deployment: Option<Deployment>,
     /// The sender of `init`.
     pub(super) starter: NodeId,
 }
@@ -123,6 +127,7 @@ impl Runtime {
             output: RefCell::default(),
             starts_with_cluster: options.starts_with_cluster,
             call_timeout: options.call_timeout,
+            keyed_retries: Cell::default(),
             startup: ClusterStartup::new(options.has_disk),
             store: Store::new(options.stored, options.storage_file),
             durable: Registry::default(),

@@ -1,18 +1,18 @@
 //! How a node finds its cluster, by exchanging cards with all nodes that it knows.
 //!
 //! A node without a cluster takes the first one that it hears of. Only if *all* founders answer that they have none, the first of
-//! them founds one. So no second history begins as long as one node in the list has its data.
+//! them founds one. Nodes that have all lost their disks look like new ones, so on real machines an operator has to ask for that.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
 
-use maelstrom::{Error, NodeId, Result, future::join_all};
+use maelstrom::{__private::wrapper, Error, NodeId, Result, future::join_all};
 
 use super::Member;
 use crate::{
-    format::{Cluster, MemberId},
+    format::{Charter, Cluster, MemberId},
     limits::{PAUSE, REPLY_TIME},
     link::{Link, random_id},
     raft::Role,
@@ -23,6 +23,9 @@ use crate::{
 const LONELINESS: Duration = Duration::from_secs(1);
 /// How often the same trouble is logged.
 const COMPLAINT_INTERVAL: Duration = Duration::from_secs(60);
+
+/// `None` for a node that has not answered.
+type Cards = BTreeMap<NodeId, Option<Card>>;
 
 /// The nodes that a member has heard of since its start. Only peers can add to them.
 pub(super) struct Contacts {
@@ -68,8 +71,13 @@ impl Member {
 
         while self.link.cluster().is_none() {
             let cards = self.greet_all().await;
+
+            if wrapper::deployment(&self.node).is_some() {
+                self.node.sleep(LONELINESS / 4).await;
+                continue;
+            }
             if self.may_found(&cards) {
-                self.found(&cards).await;
+                self.found(&cards, None).await;
             }
             self.node.sleep(PAUSE).await;
         }
@@ -83,6 +91,26 @@ impl Member {
             // The first founder may have failed before it has passed on the first entry.
             self.write_first_entry().await;
         }
+    }
+
+    /// Founds a cluster for an operator.
+    pub(super) async fn found_with(&self, charter: Charter) -> Result<()> {
+        let cards = self.greet_all().await;
+        let refuse =
+            |reason: &str| Error::precondition_failed(format_args!("no cluster was founded: {reason}"));
+
+        if self.link.cluster().is_some() || self.is_called() {
+            return Err(refuse("this node belongs to one, or a member of one has called it"));
+        }
+        if let Some((name, obstacle)) = self.obstacles(&cards).first() {
+            return Err(refuse(&format!("{name} {obstacle}")));
+        }
+        if !self.is_first_founder() {
+            return Err(refuse("only the first of the founders can do that"));
+        }
+
+        self.found(&cards, Some(charter)).await;
+        Ok(())
     }
 
     pub(super) fn card(&self) -> Card {
@@ -120,7 +148,7 @@ impl Member {
         }
     }
 
-    async fn greet_all(&self) -> BTreeMap<NodeId, Option<Card>> {
+    async fn greet_all(&self) -> Cards {
         let mut names = self.card().names;
         names.extend(self.contacts.borrow().others.iter().cloned());
         names.remove(self.node.id());
@@ -129,35 +157,46 @@ impl Member {
         names.into_iter().zip(cards).collect()
     }
 
-    fn may_found(&self, cards: &BTreeMap<NodeId, Option<Card>>) -> bool {
-        let founders = self.contacts.borrow().founders.clone();
-        // Only a member of an existing cluster becomes a contact without being a founder.
-        let is_called = !self.contacts.borrow().others.is_subset(&founders);
-        if self.link.cluster().is_some() || founders.is_empty() || is_called {
+    fn may_found(&self, cards: &Cards) -> bool {
+        if self.link.cluster().is_some() || self.contacts.borrow().founders.is_empty() || self.is_called() {
             return false;
         }
 
-        let mut is_unanimous = true;
-        for (name, card) in cards {
-            let obstacle = match card {
-                Some(card) if card.names == founders => continue,
-                Some(_) => "it has other `node_ids`",
-                None => "it does not answer, and a new cluster needs all its founders",
-            };
-
-            is_unanimous = false;
-            if self.node.now() > 5 * LONELINESS {
-                self.complain_of(name, obstacle);
+        let obstacles = self.obstacles(cards);
+        if self.node.now() > 5 * LONELINESS {
+            for (name, obstacle) in &obstacles {
+                self.complain_of(name, &format!("it {obstacle}"));
             }
         }
-        is_unanimous && founders.first() == Some(self.node.id())
+        obstacles.is_empty() && self.is_first_founder()
     }
 
-    async fn found(&self, cards: &BTreeMap<NodeId, Option<Card>>) {
+    /// Only a member of an existing cluster becomes a contact without being a founder.
+    fn is_called(&self) -> bool {
+        let contacts = self.contacts.borrow();
+        !contacts.others.is_subset(&contacts.founders)
+    }
+
+    /// If any founder could found a cluster, two could do so at once.
+    fn is_first_founder(&self) -> bool {
+        self.contacts.borrow().founders.first() == Some(self.node.id())
+    }
+
+    /// Returns the nodes that keep a cluster from being founded, and how.
+    fn obstacles<'c>(&self, cards: &'c Cards) -> Vec<(&'c NodeId, &'static str)> {
+        let obstacle = |card: &Option<Card>| match card {
+            Some(card) if card.names == self.contacts.borrow().founders => None,
+            Some(_) => Some("has other `node_ids`"),
+            None => Some("does not answer, and a new cluster needs all its founders"),
+        };
+        cards.iter().filter_map(|(name, card)| Some((name, obstacle(card)?))).collect()
+    }
+
+    async fn found(&self, cards: &Cards, charter: Option<Charter>) {
         let others = cards.iter().filter_map(|(name, card)| Some((card.as_ref()?.id, name.clone())));
         let founders = others.chain([(self.link.id, self.node.id().clone())]).collect();
 
-        self.link.adopt(&Cluster { id: random_id(&self.node), founders });
+        self.link.adopt(&Cluster { id: random_id(&self.node), founders, charter });
         self.greet_all().await;
         self.write_first_entry().await;
     }

@@ -20,6 +20,8 @@ use crate::{
 
 /// How long a request waits for a leader. It covers two elections.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// The same, once the member has had no leader for that long. It ends before a caller's default timeout, which is indefinite.
+const SHORT_PATIENCE: Duration = Duration::from_millis(500);
 /// After this time, a request without a reply makes room for a new one. The network may have lost it.
 const STALE: Duration = Duration::from_secs(10);
 
@@ -96,7 +98,7 @@ impl Member {
             self.fail_those_of_ended_instance();
             match self.address() {
                 Some((leader, instance)) => self.send_waiting(&leader, instance),
-                None => self.refuse_waiting(PATIENCE, "the service has no leader that this member can reach"),
+                None => self.refuse_waiting(self.patience(), self.why_unavailable()),
             }
         }
     }
@@ -121,6 +123,21 @@ impl Member {
 
         let name = header.members.names.get(&begun.leader).filter(|_| is_up)?;
         Some((Peer { id: begun.leader, name: name.into() }, begun.index))
+    }
+
+    /// Returns why there is no [address](Self::address).
+    pub(super) fn why_unavailable(&self) -> &'static str {
+        if self.link.cluster().is_none() && wrapper::deployment(&self.node).is_some() {
+            "this member knows no cluster; a new service waits for its operator's `init` or `restore`"
+        } else if self.is_restoring() {
+            "the service is being restored from a backup"
+        } else {
+            "the service has no leader that this member can reach"
+        }
+    }
+
+    fn patience(&self) -> Duration {
+        if self.raft.silence().min(self.node.now()) > PATIENCE { SHORT_PATIENCE } else { PATIENCE }
     }
 
     fn make_room(&self, desk: &mut Desk, bytes: usize) -> Result<()> {

@@ -39,6 +39,10 @@ impl Member {
 
     /// Runs one instance after the other.
     async fn host(self: &Rc<Self>) {
+        while self.is_restoring() {
+            self.node.sleep(PAUSE).await;
+        }
+
         loop {
             // Once this is applied, so is every batch that can ever count before it.
             let Ok(begun) = self.raft.write(Command::Begin).await else {

@@ -8,19 +8,20 @@
 //! | `roster.rs` | as the leader, add and remove members |
 //! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
 //!
-//! `receiving.rs` passes each message to one of them, and `operating.rs` serves an operator.
+//! `receiving.rs` passes each message to one of them. `operating.rs` serves an operator, with `backups.rs` and `status.rs`.
 
+mod backups;
 mod enrolling;
 mod forwarding;
 mod hosting;
 mod operating;
 mod receiving;
 mod roster;
+mod status;
 mod upkeep;
 
 use std::{
     cell::{Cell, Ref, RefCell},
-    fmt,
     rc::Rc,
     time::Duration,
 };
@@ -34,11 +35,11 @@ use maelstrom::{
     future::{FutureExt, LocalBoxFuture},
 };
 
-use self::{enrolling::Contacts, forwarding::Desk};
+use self::{backups::Backup, enrolling::Contacts, forwarding::Desk};
 use crate::{
     limits::Limits,
     link::Link,
-    raft::{Consensus, Role},
+    raft::Consensus,
     replica::Replica,
     runtime::{Signal, quietly, spawn, within},
     service::{Instance, Service},
@@ -55,6 +56,8 @@ pub(crate) struct Member {
     desk: RefCell<Desk>,
     desk_bell: Signal,
     contacts: RefCell<Contacts>,
+    /// The one that an operator is fetching.
+    backup: RefCell<Option<Backup>>,
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
     /// Whether its last attempt to start the service has failed.
@@ -86,6 +89,7 @@ impl Member {
             desk: RefCell::default(),
             desk_bell: Signal::default(),
             contacts: RefCell::new(contacts),
+            backup: RefCell::default(),
             known_commit: Cell::default(),
             is_unfit: Cell::default(),
         });
@@ -128,26 +132,5 @@ impl Member {
 
     fn spawn(self: &Rc<Self>, task: impl AsyncFnOnce(Rc<Self>) + 'static) {
         spawn(&self.node, task(Rc::clone(self)).boxed_local());
-    }
-}
-
-/// Its status.
-impl fmt::Display for Member {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let role = match self.raft.role() {
-            _ if self.link.cluster().is_none() => return f.write_str("looking for its cluster"),
-            _ if self.replica.header().excluded.contains(self.node.id()) => "removed",
-            Role::Leader => "leader",
-            Role::Follower => "follower",
-            Role::Candidate => "candidate",
-            Role::Learner => "joining",
-            Role::Stopped => "stopped",
-        };
-        write!(f, "{role}, term {}, lag {}", self.raft.vote().term, self.lag())?;
-
-        if self.is_unfit.get() {
-            f.write_str(", can't start the service")?;
-        }
-        self.engine().and_then(|engine| engine.status()).map_or(Ok(()), |status| write!(f, ": {status}"))
     }
 }

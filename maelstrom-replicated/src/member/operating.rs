@@ -1,4 +1,6 @@
-//! An operator's requests. They say what is wanted, and wait until the leader's [roster](super::roster) has got there.
+//! An operator's requests. `docs/crate.md` lists them.
+//!
+//! A change of the members says what is wanted, and waits until the leader's [roster](super::roster) has got there.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -6,18 +8,37 @@ use maelstrom::{Error, NodeId, RawPayload, Result};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::Member;
-use crate::{format::Command, limits::PAUSE};
+use super::{Member, backups::Load};
+use crate::{
+    format::{Charter, Command, Raw},
+    limits::PAUSE,
+    wire::payload,
+};
 
+const STATUS: &str = "$replicated.status";
+const FOUND: &str = "$replicated.found";
 const MEMBERS: &str = "$replicated.members";
 const ADD_MEMBER: &str = "$replicated.add_member";
 const REMOVE_MEMBER: &str = "$replicated.remove_member";
+const BEGIN_BACKUP: &str = "$replicated.begin_backup";
+const READ_BACKUP: &str = "$replicated.read_backup";
+const LOAD_BACKUP: &str = "$replicated.load_backup";
 
 /// How long an operator waits. A change that takes longer may still happen.
 const PATIENCE: Duration = Duration::from_secs(10);
 
+pub(super) enum Operation {
+    Status,
+    Found(Charter),
+    Members(OfMembers),
+    BeginBackup,
+    ReadBackup { backup: u64, number: usize },
+    LoadBackup(Load),
+}
+
+/// A request about the members, which any of them passes on to the leader.
 #[derive(Serialize)]
-pub(super) struct Operation {
+pub(super) struct OfMembers {
     #[serde(rename = "type")]
     kind: &'static str,
     node: Option<NodeId>,
@@ -26,38 +47,59 @@ pub(super) struct Operation {
 impl Operation {
     /// Returns `None` for a message of another type.
     pub(super) fn read(payload: &RawPayload<'_>) -> Result<Option<Self>> {
-        Ok(match payload.kind() {
-            MEMBERS => Some(Self { kind: MEMBERS, node: None }),
-            ADD_MEMBER => Some(Self { kind: ADD_MEMBER, node: Some(payload.field("node")?) }),
-            REMOVE_MEMBER => Some(Self { kind: REMOVE_MEMBER, node: Some(payload.field("node")?) }),
-            _ => None,
-        })
+        let of_members = |kind, node| Self::Members(OfMembers { kind, node });
+
+        Ok(Some(match payload.kind() {
+            STATUS => Self::Status,
+            FOUND => Self::Found(payload.field("charter")?),
+            MEMBERS => of_members(MEMBERS, None),
+            ADD_MEMBER => of_members(ADD_MEMBER, Some(payload.field("node")?)),
+            REMOVE_MEMBER => of_members(REMOVE_MEMBER, Some(payload.field("node")?)),
+            BEGIN_BACKUP => Self::BeginBackup,
+            READ_BACKUP => {
+                Self::ReadBackup { backup: payload.field("backup")?, number: payload.field("number")? }
+            }
+            LOAD_BACKUP => Self::LoadBackup(payload.field("chunk")?),
+            _ => return Ok(None),
+        }))
     }
 }
 
 impl Member {
-    pub(super) async fn operate(&self, operation: Operation) -> Result<Value> {
-        let Some((leader, _)) = self.address() else {
-            return Err(Error::temporarily_unavailable(
-                "the service has no leader that this member can reach",
-            ));
+    /// Returns the payload of the reply.
+    pub(super) async fn operate(&self, operation: Operation) -> Result<Raw> {
+        let work = async {
+            Ok(match operation {
+                Operation::Status => reply(STATUS, self.status()),
+                Operation::Found(charter) => reply(FOUND, self.found_with(charter).await?),
+                Operation::Members(request) => payload(&self.serve_members(request).await?),
+                Operation::BeginBackup => reply(BEGIN_BACKUP, self.begin_backup().await?),
+                Operation::ReadBackup { backup, number } => {
+                    reply(READ_BACKUP, self.read_backup(backup, number)?)
+                }
+                Operation::LoadBackup(chunk) => reply(LOAD_BACKUP, self.load_backup(chunk).await?),
+            })
         };
+        self.node.within(PATIENCE, work).await
+    }
+
+    async fn serve_members(&self, request: OfMembers) -> Result<Value> {
+        let (leader, _) =
+            self.address().ok_or_else(|| Error::temporarily_unavailable(self.why_unavailable()))?;
+
         // It can't go in a circle, since each member passes it to the leader of a later election.
         if leader.id != self.link.id {
-            return self.node.rpc(leader.name, &operation).timeout(PATIENCE).await;
+            return self.node.rpc(leader.name, &request).timeout(PATIENCE).await;
         }
 
-        let work = async {
-            match &operation.node {
-                None => self.raft.confirm_leadership().await,
-                Some(name) if operation.kind == ADD_MEMBER => self.add_member(name).await,
-                Some(name) => self.remove_member(name).await,
-            }
-        };
-        self.node.within(PATIENCE, work).await?;
+        match &request.node {
+            None => self.raft.confirm_leadership().await?,
+            Some(name) if request.kind == ADD_MEMBER => self.add_member(name).await?,
+            Some(name) => self.remove_member(name).await?,
+        }
 
         Ok(json!({
-            "type": format!("{}_ok", operation.kind),
+            "type": format!("{}_ok", request.kind),
             "leader": leader.name,
             "term": self.raft.vote().term,
             "voters": self.voter_names(),
@@ -99,4 +141,16 @@ impl Member {
         let members = &self.replica.header().members;
         members.voters.iter().flatten().map(|id| members.names[id].clone()).collect()
     }
+}
+
+fn reply(request: &str, fields: impl Serialize) -> Raw {
+    #[derive(Serialize)]
+    struct Tagged<F> {
+        #[serde(rename = "type")]
+        kind: String,
+        #[serde(flatten)]
+        fields: F,
+    }
+
+    payload(&Tagged { kind: format!("{request}_ok"), fields })
 }

@@ -11,7 +11,7 @@ use maelstrom::{NodeId, rand::seq::IndexedRandom};
 
 use super::Member;
 use crate::{
-    format::{MemberId, Members},
+    format::{Cluster, MemberId, Members},
     limits::{PAUSE, REPLY_TIME},
     link::Peer,
     raft::Change,
@@ -74,6 +74,17 @@ impl Member {
         2 * voters.iter().filter(|id| self.is_answering(**id)).count() > voters.len()
     }
 
+    /// Whether a node may be a member. Until an operator decides that, any may.
+    pub(super) fn is_wanted(&self, name: &str) -> bool {
+        match (&self.replica.header().chosen, self.link.cluster()) {
+            (Some(chosen), _) => chosen.contains(name),
+            (None, Some(Cluster { founders, charter: Some(_), .. })) => {
+                founders.values().any(|founder| founder == name)
+            }
+            (None, _) => true,
+        }
+    }
+
     fn is_answering(&self, member: MemberId) -> bool {
         self.link.last_answer(member).is_some_and(|time| self.node.now() <= time + 2 * REPLY_TIME)
     }
@@ -97,10 +108,10 @@ impl Member {
         let voters = members.voters.last()?;
         let last_sign = self.link.last_answer(id).max(watch.listed_since.get(&id).copied())?;
         let is_absent = last_sign + ABSENCE < self.node.now();
-        let is_excluded = self.replica.header().excluded.contains(name);
+        let is_excluded = !self.is_wanted(name);
 
         if voters.contains(&id) {
-            let is_spare = !self.replica.header().is_managed
+            let is_spare = self.replica.header().chosen.is_none()
                 && voters.len() > self.link.cluster()?.founders.len().max(MIN_VOTERS);
             return (is_excluded || is_absent && is_spare)
                 .then(|| Change::SetVoters(members.voters_without(name)));
@@ -114,10 +125,9 @@ impl Member {
     }
 
     fn next_applicant(&self, members: &Members) -> Option<Peer> {
-        let excluded = &self.replica.header().excluded;
         let applicants = &mut self.contacts.borrow_mut().applicants;
 
-        applicants.retain(|name: &NodeId, id| !members.names.contains_key(id) && !excluded.contains(name));
+        applicants.retain(|name: &NodeId, id| !members.names.contains_key(id) && self.is_wanted(name));
         applicants.pop_first().map(|(name, id)| Peer { id, name })
     }
 }

@@ -65,6 +65,7 @@ impl Member {
             self.node.sleep(2 * PAUSE).await;
             self.replica.store()?;
             self.replica.remove_garbage()?;
+            self.drop_abandoned_backup();
 
             if let Some(last) = self.last_needless_entry() {
                 self.raft.shorten_log(last).await?;

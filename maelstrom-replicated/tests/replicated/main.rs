@@ -7,5 +7,6 @@ mod generated;
 mod language;
 mod members;
 mod nodes;
+mod operators;
 mod rig;
 mod upgrades;

@@ -113,7 +113,7 @@ fn an_operator_removes_and_adds_a_member() {
         );
         rig.run(5_000);
         assert_eq!(voters(&mut rig, other).as_array().unwrap().len(), 2, "it does not join by itself");
-        assert!(rig.status(removed).starts_with("removed"));
+        assert!(rig.status(removed).starts_with("not a member"));
 
         assert_eq!(operate(&mut rig, other, "add_member", removed)["voters"], json!(THREE));
         assert_eq!(rig.pay(removed, 1), 2);
@@ -132,6 +132,16 @@ fn a_silent_extra_member_is_dropped_unless_an_operator_has_added_it() {
         rig.run(5_000);
         assert_eq!(voters(&mut rig, "n0").as_array().unwrap().len(), voters_left);
     }
+}
+
+#[test]
+fn once_an_operator_has_chosen_the_members_no_other_joins() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    operate(&mut rig, "n0", "add_member", "n1");
+
+    rig.start::<Bank>("n3", &["n0", "n3"]);
+    rig.run(3_000);
+    assert_eq!(voters(&mut rig, "n0"), json!(THREE));
 }
 
 #[test]

@@ -30,6 +30,8 @@ pub(crate) struct Rig {
     pub(crate) logs: String,
     /// A test has to take those that it expects.
     pub(crate) failures: Vec<String>,
+    /// What `init` says in `$deployment`.
+    pub(crate) deployment: Value,
     next_id: u64,
 }
 
@@ -56,6 +58,7 @@ impl Rig {
             replies: BTreeMap::new(),
             logs: String::new(),
             failures: Vec::new(),
+            deployment: Value::Null,
             next_id: seed << 20,
         };
         for name in names {
@@ -76,7 +79,10 @@ impl Rig {
         let engine = AnyEngine::new(UnstartedNode::new::<N>(()), options);
 
         self.running.insert(name, Running { engine, started_at: self.now });
-        self.call_as("starter", name, json!({"type": "init", "node_id": name, "node_ids": node_ids}))
+
+        let init =
+            json!({"type": "init", "node_id": name, "node_ids": node_ids, "$deployment": self.deployment});
+        self.call_as("starter", name, init)
     }
 
     pub(crate) fn kill(&mut self, name: &str) {

@@ -1,0 +1,137 @@
+//! The member's side of a backup, and of its restoration.
+//!
+//! A backup is the leader's replica at one place in the log, which an operator fetches in chunks. A restoration founds a new cluster
+//! that runs no instance until all chunks have gone through its log. So it survives a failover, and can be resumed.
+
+use std::time::Duration;
+
+use maelstrom::{__private::wrapper, Error, Result, storage::Batch};
+use serde::{Deserialize, Serialize};
+
+use super::Member;
+use crate::{
+    format::{Command, Raw, to_raw},
+    link::random_id,
+    raft::Role,
+};
+
+/// How long a backup is kept after its operator has last asked for it.
+const KEEPING_TIME: Duration = Duration::from_secs(30);
+
+pub(super) struct Backup {
+    id: u64,
+    chunks: Vec<Batch>,
+    last_use: Duration,
+}
+
+#[derive(Serialize)]
+pub(super) struct Begun {
+    backup: u64,
+    chunks: usize,
+    generation: u64,
+}
+
+#[derive(Serialize)]
+pub(super) struct Read {
+    records: Raw,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Load {
+    /// The checksum of the whole backup.
+    backup: String,
+    number: u64,
+    records: Raw,
+    is_last: bool,
+}
+
+impl Member {
+    /// Copies all that was committed before the call. It replaces an earlier backup, so that the memory is bounded.
+    pub(super) async fn begin_backup(&self) -> Result<Begun> {
+        self.require_leadership()?;
+        self.raft.confirm_leadership().await?;
+        if self.is_restoring() {
+            return Err(Error::precondition_failed(self.why_unavailable()));
+        }
+
+        let data = self.replica.data();
+        let mut chunks = Vec::new();
+        for chunk in wrapper::chunks(&data, self.replica.limits.message_bytes) {
+            chunks.push(chunk);
+            self.node.sleep(Duration::ZERO).await;
+        }
+
+        let begun =
+            Begun { backup: random_id(&self.node), chunks: chunks.len(), generation: self.generation() };
+        self.backup.replace(Some(Backup { id: begun.backup, chunks, last_use: self.node.now() }));
+        Ok(begun)
+    }
+
+    pub(super) fn read_backup(&self, id: u64, number: usize) -> Result<Read> {
+        let mut backup = self.backup.borrow_mut();
+        let backup = backup.as_mut().filter(|backup| backup.id == id).ok_or_else(|| {
+            Error::abort(
+                "this member no longer has that backup: it has restarted, or another backup has begun",
+            )
+        })?;
+
+        backup.last_use = self.node.now();
+        let chunk = backup
+            .chunks
+            .get(number)
+            .ok_or_else(|| Error::malformed_request("the backup has no such chunk"))?;
+        Ok(Read { records: to_raw(chunk) })
+    }
+
+    pub(super) fn drop_abandoned_backup(&self) {
+        self.backup.borrow_mut().take_if(|backup| backup.last_use + KEEPING_TIME < self.node.now());
+    }
+
+    /// Returns once the chunk is committed. A repeated chunk has no effect.
+    pub(super) async fn load_backup(&self, Load { backup, number, records, is_last }: Load) -> Result<()> {
+        if self.founding_backup() != Some(&backup) {
+            return Err(Error::precondition_failed("this cluster was not founded from that backup"));
+        }
+
+        // Each member would stop at a committed entry that it can't read.
+        records.get().parse::<Batch>()?;
+        self.replica
+            .limits
+            .check_batch(records.get().len())
+            .map_err(|error| Error::malformed_request(error.text()))?;
+
+        let is_loaded = || number < self.replica.header().loaded_chunks;
+        if !is_loaded() {
+            self.require_leadership()?;
+            self.raft.write(Command::Load { number, records, is_last }).await?;
+        }
+
+        if is_loaded() {
+            Ok(())
+        } else {
+            Err(Error::precondition_failed("that is not the next chunk of the backup"))
+        }
+    }
+
+    pub(super) fn is_restoring(&self) -> bool {
+        self.founding_backup().is_some() && !self.replica.header().is_loaded
+    }
+
+    pub(super) fn founding_backup(&self) -> Option<&String> {
+        self.link.cluster()?.charter.as_ref()?.backup.as_ref()
+    }
+
+    pub(super) fn generation(&self) -> u64 {
+        self.link
+            .cluster()
+            .and_then(|cluster| cluster.charter.as_ref())
+            .map_or(0, |charter| charter.generation)
+    }
+
+    fn require_leadership(&self) -> Result<()> {
+        match self.raft.role() {
+            Role::Leader => Ok(()),
+            _ => Err(Error::temporarily_unavailable("this member is not the leader")),
+        }
+    }
+}

@@ -50,18 +50,6 @@ jobs:
         with: { fetch-depth: 0 }
       - run: .ci/install
 
-  # A node as a service. Its dependencies take minutes to build, so it is not in `.ci/run`.
-  nats:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends nats-server
-      - run: cargo fmt --check && cargo clippy --all-targets --locked -- -D warnings
-        working-directory: examples/nats-host
-      - run: cargo test --locked -- --nocapture
-        working-directory: examples/nats-host
-
   # Published consensus libraries as nodes. They are a build of their own, so they are not in `.ci/run`.
   libraries:
     runs-on: ubuntu-24.04
@@ -99,6 +87,8 @@ jobs:
           cargo "+$version" check --workspace --locked
           # Cargo finds its compiler flag only in its folder.
           cd maelstrom-tokio
+          cargo "+$version" check --locked
+          cd ../maelstrom-nats
           cargo "+$version" check --locked
 
   dependencies:

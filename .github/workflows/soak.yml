@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, upgrade, states, libraries, tokio, axum, nats, limits, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, axum, nats, machines, limits, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -21,6 +21,8 @@ jobs:
         with:
           # `upgrade` builds an earlier release.
           fetch-depth: 0
+      # Otherwise Ubuntu lets no ordinary user make the network namespaces of `machines`.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/soak ${{ matrix.part }}
 
   # `maelstrom-tokio` allows one minor release of tokio. This tells whether it could allow the newest.

@@ -4,7 +4,7 @@ import argparse
 import subprocess
 import sys
 
-from build import ALL_FEATURES, NO_FEATURES, REPOSITORY, TOKIO, document
+from build import ALL_FEATURES, NATS, NO_FEATURES, REPOSITORY, TOKIO, document
 from crate import Crate
 from program import programs
 from releases import Releases
@@ -45,6 +45,7 @@ def main() -> None:
 def check() -> None:
     crates = document(ALL_FEATURES)
     crates += document(TOKIO, dependencies=crates)
+    crates += document(NATS, dependencies=crates)
     crates_without_features = document(NO_FEATURES)
     released = Releases(RELEASES).paths
 

@@ -59,6 +59,12 @@ TOKIO = Build(
     rustdoc_flags=("--cfg=tokio_unstable",),
 )
 
+NATS = Build(
+    REPOSITORY / "maelstrom-nats",
+    selection=("--target-dir=../target/side",),
+    libraries=("maelstrom_nats",),
+)
+
 
 def document(build: Build, dependencies: Sequence[Crate] = ()) -> list[Crate]:
     """Returns the libraries of a build, as their sources are now."""

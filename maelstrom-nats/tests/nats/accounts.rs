@@ -1,13 +1,13 @@
 //! What the accounts of `nats.conf` keep apart. The test itself answers in place of a host.
 
-mod support;
-
 use std::time::Duration;
 
+use crate::support::{CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OTHER_PASSWORD, Server};
 use async_nats::{Client, ConnectOptions, Message, Subscriber};
 use futures_util::StreamExt;
-use support::{CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OTHER_PASSWORD, Server};
 use tokio::time::timeout;
+
+trials![a_client_gets_only_its_own_replies];
 
 async fn connect(server: &Server, user: &str, password: &str) -> Client {
     let options = ConnectOptions::with_user_and_password(user.to_owned(), password.to_owned());
@@ -18,7 +18,6 @@ async fn next(subscriber: &mut Subscriber) -> Message {
     timeout(Duration::from_secs(60), subscriber.next()).await.unwrap().unwrap()
 }
 
-#[tokio::test]
 async fn a_client_gets_only_its_own_replies() {
     let server = Server::with_configuration("accounts", &CONFIGURATION.replace("# other:", "other:"));
     let node = connect(&server, "node", NODE_PASSWORD).await;

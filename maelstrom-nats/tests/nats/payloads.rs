@@ -1,20 +1,26 @@
 //! What passes between a client and a node, and what does not. The node is a script that returns each request's body.
 
-mod support;
-
 use std::{
     fs::{self, File},
-    os::unix::fs::PermissionsExt,
     time::Duration,
 };
 
-use async_nats::Client;
+use crate::support::{NODE_PASSWORD, Program, Server, client_options, until};
+use async_nats::{Client, ConnectOptions, Request};
+use futures_util::StreamExt;
 use serde_json::Value;
-use support::{Program, Server, client_options};
-use tokio::time::sleep;
+
+trials![
+    a_malformed_request_gets_error_12,
+    a_server_without_accounts_works_too,
+    the_released_configuration_works_too,
+    numbers_arrive_and_return_as_they_were_written,
+    a_request_is_one_line_with_the_type_of_its_subject,
+    a_message_beyond_max_payload_is_reported_or_sent_in_pieces,
+];
 
 /// Before it returns a body, `{"send": N}` makes it send `N` bytes to the node `n2`, and `{"reply": N}` to the client.
-const MIRROR: &str = r#"#!/bin/sh
+const MIRROR: &str = r#"
 filler() { head -c "$1" /dev/zero | tr '\0' x; }
 while IFS= read -r line; do
     rest=${line#'{"src":'}
@@ -32,6 +38,8 @@ while IFS= read -r line; do
 done
 "#;
 
+const RETRY: Duration = Duration::from_millis(500);
+
 struct Service {
     client: Client,
     _host: Program,
@@ -44,25 +52,23 @@ impl Service {
     }
 
     async fn behind(server: Server) -> Self {
-        let node = server.directory.join("mirror");
-        fs::write(&node, MIRROR).unwrap();
-        fs::set_permissions(&node, PermissionsExt::from_mode(0o755)).unwrap();
-
+        let node = server.script(MIRROR);
         let log = File::create(server.directory.join("log")).unwrap();
         let host = Program::start(server.host("n1", &node).stderr(log));
         let client = client_options().connect(&server.url).await.unwrap();
 
-        for _ in 0..600 {
-            if client.request("request.read", "{}".into()).await.is_ok() {
-                return Self { client, _host: host, server };
-            }
-            sleep(Duration::from_millis(100)).await;
-        }
-        panic!("the host does not start");
+        let ask = async || {
+            client
+                .send_request("request.read", Request::new().payload("{}".into()).timeout(Some(RETRY)))
+                .await
+                .ok()
+        };
+        until("the host answers", ask).await;
+        Self { client, _host: host, server }
     }
 
     async fn request(&self, payload: impl AsRef<[u8]>) -> String {
-        let request = async_nats::Request::new().payload(payload.as_ref().to_vec().into());
+        let request = Request::new().payload(payload.as_ref().to_vec().into());
         let request = request.timeout(Some(Duration::from_secs(60)));
 
         let reply = self.client.send_request("request.write", request).await.unwrap();
@@ -76,7 +82,6 @@ impl Service {
     }
 }
 
-#[tokio::test]
 async fn a_malformed_request_gets_error_12() {
     let service = Service::start("malformed").await;
     let long_string = format!("\"{}\"", "x".repeat(7 << 20));
@@ -108,7 +113,6 @@ async fn a_malformed_request_gets_error_12() {
     );
 }
 
-#[tokio::test]
 async fn a_server_without_accounts_works_too() {
     let users = "{ user: node, password: $NODE_PASSWORD }, { user: client, password: $CLIENT_PASSWORD }";
     let configuration = format!("authorization {{ users = [{users}] }}");
@@ -119,7 +123,13 @@ async fn a_server_without_accounts_works_too() {
     assert!(service.log().await.contains("n1: ignored a `write`"));
 }
 
-#[tokio::test]
+async fn the_released_configuration_works_too() {
+    let configuration = include_str!("../../../examples/nats-host/nats.conf");
+    let service = Service::behind(Server::with_configuration("released", configuration)).await;
+
+    assert_eq!(service.request(r#"{"key":1}"#).await, r#"{"key":1,"msg_id":1,"type":"write"}"#);
+}
+
 async fn numbers_arrive_and_return_as_they_were_written() {
     let service = Service::start("numbers").await;
     let numbers = format!(
@@ -131,7 +141,6 @@ async fn numbers_arrive_and_return_as_they_were_written() {
     assert_eq!(reply, format!(r#"{{"msg_id":1,"type":"write","value":{numbers}}}"#));
 }
 
-#[tokio::test]
 async fn a_request_is_one_line_with_the_type_of_its_subject() {
     let service = Service::start("one-line").await;
     let payload = "{\r\n \"typ\\u0065\": \"init\", \"in_reply_to\": 3, \"value\": [\n1,\r\n\"a\\nb\"]\n}\n";
@@ -139,8 +148,7 @@ async fn a_request_is_one_line_with_the_type_of_its_subject() {
     assert_eq!(service.request(payload).await, r#"{"msg_id":1,"type":"write","value":[ 1,  "a\nb"]}"#);
 }
 
-#[tokio::test]
-async fn a_message_beyond_max_payload_is_reported() {
+async fn a_message_beyond_max_payload_is_reported_or_sent_in_pieces() {
     let service = Service::start("max-payload").await;
 
     assert_eq!(service.request(r#"{"reply":8388606}"#).await.len(), 8 << 20);
@@ -148,14 +156,21 @@ async fn a_message_beyond_max_payload_is_reported() {
     assert_eq!(reply["code"], 13);
     assert_eq!(reply["text"], "the reply has 8388609 bytes, but the server's max_payload is 8388608");
 
+    let login = ConnectOptions::with_user_and_password("node".to_owned(), NODE_PASSWORD.to_owned());
+    let peer = login.connect(&service.server.url).await.unwrap();
+    let mut pieces = peer.subscribe("node.n2").await.unwrap();
+    // Its own message shows that the server has the subscription.
+    peer.publish("node.n2", "".into()).await.unwrap();
+    pieces.next().await;
+
     service.request(r#"{"send":9000000}"#).await;
+    assert_eq!(
+        pieces.take(2).map(|piece| piece.payload.len()).collect::<Vec<_>>().await.iter().sum::<usize>(),
+        9_000_034
+    );
+
     service.request(r#"{"send":70000000}"#).await;
     let log = service.log().await;
-    for reason in [
-        "it is for node.n2 and has 9000034 bytes, but the server's max_payload is 8388608\n",
-        "it is longer than 64 MiB\n",
-    ] {
-        assert!(log.contains(&format!("n1: a message was dropped: {reason}")), "{log}");
-    }
+    assert!(log.contains("n1: a message was dropped: it is longer than 64 MiB\n"), "{log}");
     assert!(!log.contains("restarted"), "{log}");
 }

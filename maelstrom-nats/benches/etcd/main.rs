@@ -1,0 +1,162 @@
+//! A replicated key-value store beside etcd, both with three members on loopback and with synced disks: `cargo bench`.
+//!
+//! It needs Linux, and `nats-server` and `etcd` in the `PATH`. With the argument `--tiny` it only shows that it runs.
+
+#![allow(clippy::unwrap_used)]
+
+mod etcd;
+mod ours;
+#[allow(dead_code, reason = "the tests use the rest")]
+#[path = "../../tests/nats/support.rs"]
+mod support;
+
+use std::{
+    cell::RefCell,
+    env, fs,
+    time::{Duration, Instant},
+};
+
+use futures_util::future::join_all;
+
+const KEYS: usize = 1_000;
+/// All values have this many bytes.
+const VALUE_BYTES: usize = 64;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Operation {
+    Write,
+    Read,
+}
+
+/// A running cluster.
+trait System {
+    fn name(&self) -> String;
+
+    /// Returns the ids of the processes of all its servers.
+    fn processes(&self) -> Vec<String>;
+
+    /// Panics unless it succeeds.
+    async fn call(&self, operation: Operation, key: String, value: String);
+}
+
+#[derive(Clone, Copy)]
+struct Figures {
+    per_second: f64,
+    p99_millis: f64,
+    cpu_micros: f64,
+}
+
+fn main() -> maelstrom::Result<()> {
+    if env::var_os(ours::NODE_VARIABLE).is_some() {
+        return ours::run_node();
+    }
+
+    let is_tiny = env::args().any(|argument| argument == "--tiny");
+    let (rounds, time) = if is_tiny { (1, Duration::from_millis(100)) } else { (3, Duration::from_secs(4)) };
+
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(compare(rounds, time));
+    Ok(())
+}
+
+/// The systems take turns, and only one runs at a time.
+async fn compare(rounds: usize, time: Duration) {
+    let mut all: Vec<Vec<(String, Vec<Figures>)>> = Vec::new();
+
+    for _ in 0..rounds {
+        let mut round = Vec::new();
+
+        round.push(measure_all(etcd::Cluster::start().await, time).await);
+        for (servers, has_keys) in [(3, false), (3, true), (1, false)] {
+            round.push(measure_all(ours::Cluster::start(servers, has_keys).await, time).await);
+        }
+        all.push(round);
+    }
+
+    for (number, (operation, clients)) in loads().enumerate() {
+        let median = |system: usize, figure: fn(Figures) -> f64| {
+            let mut values: Vec<f64> = all.iter().map(|round| figure(round[system].1[number])).collect();
+            values.sort_by(f64::total_cmp);
+            values[values.len() / 2]
+        };
+
+        println!("{operation:?}, {clients} clients (medians of {rounds} rounds)");
+        for (system, (name, _)) in all[0].iter().enumerate() {
+            let rate = median(system, |figures| figures.per_second);
+            let ratio = rate / median(0, |figures| figures.per_second);
+            let (p99, cpu) =
+                (median(system, |figures| figures.p99_millis), median(system, |figures| figures.cpu_micros));
+
+            println!(
+                "  {name:36} {rate:6.0} per s, {ratio:4.2} times etcd; p99 {p99:5.1} ms; CPU {cpu:4.0} µs each"
+            );
+        }
+    }
+}
+
+fn loads() -> impl Iterator<Item = (Operation, usize)> {
+    [Operation::Write, Operation::Read].into_iter().flat_map(|operation| [(operation, 1), (operation, 64)])
+}
+
+async fn measure_all(system: impl System, time: Duration) -> (String, Vec<Figures>) {
+    join_all((0..KEYS).map(|number| system.call(Operation::Write, key(number), value(number)))).await;
+
+    let mut figures = Vec::new();
+    for (operation, clients) in loads() {
+        figures.push(measure(&system, operation, clients, time).await);
+    }
+    (system.name(), figures)
+}
+
+/// Each client sends its next request when it has the last reply.
+#[expect(clippy::cast_precision_loss, reason = "the counts are small")]
+async fn measure(system: &impl System, operation: Operation, clients: usize, time: Duration) -> Figures {
+    let processes = system.processes();
+    let (began, cpu_before) = (Instant::now(), cpu_seconds(&processes));
+    let latencies = RefCell::new(Vec::new());
+
+    let work = async |client: usize| {
+        for number in (client..).step_by(clients).take_while(|_| began.elapsed() < time) {
+            let sent = Instant::now();
+
+            system.call(operation, key(number), value(number)).await;
+            latencies.borrow_mut().push(sent.elapsed());
+        }
+    };
+    join_all((0..clients).map(work)).await;
+
+    let mut latencies = latencies.into_inner();
+    latencies.sort_unstable();
+    Figures {
+        per_second: latencies.len() as f64 / began.elapsed().as_secs_f64(),
+        p99_millis: latencies[latencies.len() * 99 / 100].as_secs_f64() * 1e3,
+        cpu_micros: (cpu_seconds(&processes) - cpu_before) * 1e6 / latencies.len() as f64,
+    }
+}
+
+fn key(number: usize) -> String {
+    format!("key-{:04}", number % KEYS)
+}
+
+/// Never the same for long, since our storage skips a write that changes nothing.
+fn value(number: usize) -> String {
+    let nanos = std::time::UNIX_EPOCH.elapsed().unwrap().subsec_nanos();
+    format!("{:>VALUE_BYTES$}", format!("{number}-{nanos}"))
+}
+
+/// Returns the user and system time of all threads of some processes.
+fn cpu_seconds(processes: &[String]) -> f64 {
+    const TICKS_PER_SECOND: f64 = 100.0;
+
+    let ticks = |id: &String| -> f64 {
+        let stat = fs::read_to_string(format!("/proc/{id}/stat")).unwrap();
+        stat.rsplit_once(") ")
+            .unwrap()
+            .1
+            .split(' ')
+            .skip(11)
+            .take(2)
+            .map(|ticks| ticks.parse::<f64>().unwrap())
+            .sum()
+    };
+    processes.iter().map(ticks).sum::<f64>() / TICKS_PER_SECOND
+}

@@ -1,0 +1,5 @@
+//! Hosts a node, or looks after a service. `maelstrom-nats --help` lists the commands.
+
+fn main() -> std::process::ExitCode {
+    maelstrom_nats::__private::main()
+}

@@ -1,0 +1,165 @@
+//! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
+//! attempt becomes one request of NATS.
+
+use std::{
+    cell::RefCell,
+    rc::Rc,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use futures_util::FutureExt;
+use maelstrom::{
+    __private::once::retry_with_keys,
+    Backoff, Body, Context, Message, RawMessage, Result,
+    engine::{Engine, EngineOptions, Output},
+    testing::Participant,
+};
+use serde::Serialize;
+use tokio::{
+    select,
+    sync::{Notify, mpsc},
+    time::sleep,
+};
+
+use super::transport::{Reply, Transport};
+use crate::{options::Options, random_number};
+
+/// The engine's name for whichever node gets a request.
+pub(super) const SERVICE: &str = "the service";
+
+/// An attempt may have gone to a machine that has fallen silent, so the next one comes soon.
+const ATTEMPT_TIME: Duration = Duration::from_secs(1);
+const RETRIES: u32 = 24;
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
+const LONGEST_PAUSE: Duration = Duration::from_millis(250);
+/// The timeout if there is no second attempt.
+const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
+
+/// Starts the task of a call. Only the function is `Send`, since generated clients are not.
+pub(super) type Job = Box<dyn FnOnce(&Context<Participant>, Finished) + Send>;
+/// The deliveries of results. They wait until the messages of their calls have left, since the program may end with its last call.
+pub(super) type Finished = Rc<RefCell<Vec<Box<dyn FnOnce()>>>>;
+
+pub(super) struct Caller {
+    transport: Transport,
+    engine: Engine<Participant>,
+    ctx: Context<Participant>,
+    started: Instant,
+    woken: Arc<Notify>,
+    finished: Finished,
+    output: Output,
+}
+
+impl Caller {
+    pub(super) async fn connect(options: Options) -> Result<Self> {
+        let mut transport = Transport::connect(options).await?;
+        let is_replicated = transport.discover().await?;
+
+        let woken = Arc::new(Notify::new());
+        let waker = Arc::clone(&woken);
+        let attempt_time = if is_replicated { ATTEMPT_TIME } else { ONLY_ATTEMPT_TIME };
+        let settings =
+            EngineOptions::new(random_number()).call_timeout(attempt_time).waker(move || waker.notify_one());
+
+        // Keys follow from the seed and the name, so both are random.
+        let name = format!("c{}", random_number());
+        let (engine, ctx) = Participant::start(&name.into(), &[SERVICE.into()], settings);
+        if is_replicated {
+            retry_with_keys(&ctx, RETRIES, Backoff::exponential(FIRST_PAUSE, LONGEST_PAUSE));
+        }
+
+        Ok(Self {
+            transport,
+            engine,
+            ctx,
+            started: Instant::now(),
+            woken,
+            finished: Rc::default(),
+            output: Output::default(),
+        })
+    }
+
+    /// Runs until all clients are dropped.
+    pub(super) async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
+        let mut jobs = Vec::new();
+
+        loop {
+            // Only a call has a deadline, so an idle client sends nothing.
+            let mut pause = Duration::MAX;
+            if let Some(due) = self.engine.deadline() {
+                pause = due.saturating_sub(self.started.elapsed()).min(self.transport.look_for_hosts().await);
+            }
+
+            select! {
+                count = queue.recv_many(&mut jobs, usize::MAX) => if count == 0 { return },
+                reply = self.transport.next_reply() => match reply {
+                    Some(reply) => self.receive_replies(reply),
+                    None if self.transport.reconnect().await.is_ok() => {}
+                    // A file with credentials may be missing for a moment.
+                    None => sleep(LONGEST_PAUSE).await,
+                },
+                () = self.woken.notified() => {}
+                () = sleep(pause) => {}
+            }
+
+            for job in jobs.drain(..) {
+                job(&self.ctx, Rc::clone(&self.finished));
+            }
+            self.engine.advance(self.started.elapsed());
+            self.send_output().await;
+        }
+    }
+
+    /// Takes a reply, and those that have come with it.
+    fn receive_replies(&mut self, first: Reply) {
+        let mut next = Some(first);
+
+        while let Some(reply) = next {
+            match reply.payload() {
+                Ok(payload) => self.answer(reply.msg_id, &payload),
+                Err(error) => self.answer(reply.msg_id, &error),
+            }
+            next = self.transport.next_reply().now_or_never().flatten();
+        }
+    }
+
+    async fn send_output(&mut self) {
+        let mut output = std::mem::take(&mut self.output);
+        let mut has_one_way = false;
+
+        loop {
+            self.engine.take_output(&mut output);
+            if output.lines.is_empty() {
+                break;
+            }
+
+            for (_, line) in output.messages() {
+                let Ok(RawMessage { body, .. }) = RawMessage::from_line(line) else { continue };
+                has_one_way |= body.msg_id.is_none();
+
+                if let (Err(error), Some(msg_id)) =
+                    (self.transport.send(body.msg_id, &body.payload).await, body.msg_id)
+                {
+                    self.answer(msg_id, &error.context("the request was not sent"));
+                }
+            }
+        }
+        self.output = output;
+
+        if has_one_way {
+            self.transport.flush().await;
+        }
+        for deliver in self.finished.take() {
+            deliver();
+        }
+    }
+
+    fn answer(&mut self, msg_id: u64, payload: &impl Serialize) {
+        let body = Body { msg_id: None, in_reply_to: Some(msg_id), payload };
+        let reply = Message { src: SERVICE.into(), dest: self.ctx.id().clone(), body };
+
+        let line = serde_json::to_string(&reply).expect("it is an error, or was read from JSON");
+        self.engine.receive_str(self.started.elapsed(), &line);
+    }
+}

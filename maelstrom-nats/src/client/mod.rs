@@ -1,0 +1,102 @@
+//! [`Client`], with which an ordinary async program calls a service.
+
+mod caller;
+mod transport;
+
+use std::{fmt, marker::PhantomData, sync::Arc, thread};
+
+use maelstrom::{Error, NodeId, Protocol, Result};
+use tokio::sync::{Semaphore, mpsc, oneshot};
+
+use self::caller::{Caller, Job, SERVICE};
+use crate::options::Options;
+
+/// Further calls wait for one of these to end.
+const MAX_CALLS: usize = 4_096;
+
+/// The typed client of a service whose nodes are `P`, or have the protocol `P`: `Client<Shop>`, or `Client<dyn Kv>`.
+///
+/// It is `Send`, `Sync` and cheap to clone. It has a thread of its own, so it works on any async runtime.
+pub struct Client<P: ?Sized> {
+    jobs: mpsc::UnboundedSender<Job>,
+    room: Arc<Semaphore>,
+    protocol: PhantomData<fn(&P)>,
+}
+
+impl<P: Protocol + ?Sized + 'static> Client<P> {
+    /// Connects to NATS, and asks the service whether it is replicated. From then on, it reconnects by itself.
+    ///
+    /// # Errors
+    /// Code 11 if no server can be reached, or no host of the service answers within 10 s. Code 14 if the credentials are refused,
+    /// and 12 if an option is wrong.
+    pub async fn connect(options: Options) -> Result<Self> {
+        let (jobs, queue) = mpsc::unbounded_channel();
+        let (outcome, connected) = oneshot::channel();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+
+        thread::Builder::new().name("maelstrom-nats".to_owned()).spawn(move || {
+            runtime.block_on(async {
+                match Caller::connect(options).await {
+                    Ok(caller) => {
+                        outcome.send(Ok(())).ok();
+                        caller.run(queue).await;
+                    }
+                    Err(error) => _ = outcome.send(Err(error)),
+                }
+            });
+        })?;
+
+        connected.await.map_err(|_| Error::crash("the client's thread has ended"))??;
+        Ok(Self { jobs, room: Arc::new(Semaphore::new(MAX_CALLS)), protocol: PhantomData })
+    }
+
+    /// Runs a function with the generated client: `client.call(async move |kv| kv.read(key).await).await`.
+    ///
+    /// The function runs on the client's thread, so it must not block. Its requests are ordinary [calls](maelstrom::Call), with all
+    /// their options. These are the defaults:
+    ///
+    /// | The service is | An attempt waits for | Retries | Idempotency key |
+    /// | --- | --- | --- | --- |
+    /// | replicated | 1 s | 24, which take up to about 30 s | a new one, unless the call is [`read_only`](maelstrom::Call::read_only) |
+    /// | any other | 5 s | none | none; it is refused with error 10 if the service has several nodes |
+    ///
+    /// So no request runs twice unless you ask for that. If an error [is definite](Error::is_definite), the request has had no
+    /// effect. A one-way message may be lost without an error. Dropping the future does not cancel a function that has begun.
+    ///
+    /// # Errors
+    /// Those of the function, and error 13 if it panics.
+    pub async fn call<T, E, F>(&self, function: F) -> Result<T, E>
+    where
+        F: AsyncFnOnce(P::Client<'_, NodeId>) -> Result<T, E> + Send + 'static,
+        T: Send + 'static,
+        E: From<Error> + Send + 'static,
+    {
+        let permit = Arc::clone(&self.room).acquire_owned().await.expect("it is never closed");
+        let (outcome, result) = oneshot::channel();
+
+        let job: Job = Box::new(|ctx, finished| {
+            ctx.spawn(async move |_, ctx| {
+                let result = function(ctx.peer_as::<P>(SERVICE)).await;
+
+                drop(permit);
+                finished.borrow_mut().push(Box::new(|| _ = outcome.send(result)));
+                Ok(())
+            });
+        });
+
+        self.jobs.send(job).map_err(|_| Error::temporarily_unavailable("the client's thread has ended"))?;
+        result.await.unwrap_or_else(|_| Err(Error::crash("the function of the call has panicked").into()))
+    }
+}
+
+impl<P: ?Sized> Clone for Client<P> {
+    fn clone(&self) -> Self {
+        Self { jobs: self.jobs.clone(), room: Arc::clone(&self.room), protocol: PhantomData }
+    }
+}
+
+impl<P: ?Sized> fmt::Debug for Client<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,205 @@
+//! The client's way to the service. It sends each attempt once, to the best host that has answered lately.
+//!
+//! The queue group would do, except that a server keeps a silent host in it for seconds, and `nats-server` 2.9 for as long as it has
+//! something to send there. It also knows no leader, to which a follower has to forward each request.
+
+use std::{
+    collections::BTreeMap,
+    future::pending,
+    time::{Duration, Instant},
+};
+
+use async_nats::{Message, StatusCode, Subscriber};
+use futures_util::StreamExt;
+use maelstrom::{Error, RawPayload, Result};
+use tokio::time::timeout;
+
+use crate::{
+    connection::{Connection, Outgoing},
+    options::Options,
+    report::Offer,
+    subjects::{DISCOVERY, Subjects},
+};
+
+const USER: &str = "client";
+/// How often a busy client asks for the hosts' offers,
+const OFFER_INTERVAL: Duration = Duration::from_millis(250);
+/// and for how long one holds. Without any, requests go to the queue group.
+const OFFER_LIFE: Duration = Duration::from_millis(550);
+const DISCOVERY_TIME: Duration = Duration::from_secs(10);
+
+// The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
+const OF_OFFER: &str = "offer";
+const OF_DISCOVERY: &str = "discovery";
+const OF_ONE_WAY: &str = "none";
+
+pub(super) struct Transport {
+    options: Options,
+    subjects: Subjects,
+    connection: Connection,
+    inbox: String,
+    replies: Subscriber,
+    /// By host, with their times.
+    offers: BTreeMap<String, (Offer, Instant)>,
+    last_asked: Option<Instant>,
+    /// Spreads the attempts over equally good hosts.
+    attempts: usize,
+}
+
+pub(super) struct Reply {
+    pub(super) msg_id: u64,
+    message: Message,
+}
+
+impl Transport {
+    pub(super) async fn connect(options: Options) -> Result<Self> {
+        let connection = Connection::open(&options, USER).await?;
+        Self::new(options, connection).await
+    }
+
+    pub(super) async fn reconnect(&mut self) -> Result<()> {
+        let connection = Connection::begin(&self.options, self.options.identity(USER)?).await?;
+
+        *self = Self::new(self.options.clone(), connection).await?;
+        Ok(())
+    }
+
+    async fn new(options: Options, connection: Connection) -> Result<Self> {
+        let inbox = connection.0.new_inbox();
+        let replies = connection.subscribe(format!("{inbox}.*")).await?;
+        let subjects = options.subjects()?;
+
+        Ok(Self {
+            options,
+            subjects,
+            connection,
+            inbox,
+            replies,
+            offers: BTreeMap::new(),
+            last_asked: None,
+            attempts: 0,
+        })
+    }
+
+    /// Returns whether the service is replicated. If that ever changes, the hosts refuse the keys that are no longer safe.
+    pub(super) async fn discover(&mut self) -> Result<bool> {
+        let began = Instant::now();
+
+        while began.elapsed() < DISCOVERY_TIME {
+            self.look_for_hosts().await;
+            if let Ok(is_replicated) = timeout(OFFER_INTERVAL, self.next_discovery()).await {
+                return Ok(is_replicated);
+            }
+
+            // An earlier configuration of the server lets a client publish only requests.
+            self.ask(self.subjects.request(DISCOVERY), OF_DISCOVERY).await;
+        }
+
+        Err(Error::temporarily_unavailable(format_args!(
+            "no host of the service `{}` answers on `{}`: check that one runs, and that this user may publish there",
+            self.subjects.service(),
+            self.subjects.request(">"),
+        )))
+    }
+
+    /// Asks for offers, if that is due. Returns the time until it is due again.
+    pub(super) async fn look_for_hosts(&mut self) -> Duration {
+        if let Some(rest) = self.last_asked.and_then(|time| OFFER_INTERVAL.checked_sub(time.elapsed())) {
+            return rest;
+        }
+
+        self.offers.retain(|_, (_, time)| time.elapsed() < OFFER_LIFE);
+        self.last_asked = Some(Instant::now());
+        self.ask(self.subjects.hosts(), OF_OFFER).await;
+        OFFER_INTERVAL
+    }
+
+    /// A host wants a subject for the reply even of a one-way message, since that is the sender's name.
+    pub(super) async fn send(&mut self, msg_id: Option<u64>, payload: &RawPayload<'_>) -> Result<()> {
+        self.attempts = self.attempts.wrapping_add(1);
+
+        let subject = match self.best_host() {
+            Some(host) => self.subjects.direct(host, payload.kind()),
+            None => self.subjects.request(payload.kind()),
+        };
+        let inbox = msg_id.map_or_else(|| self.inbox_for(OF_ONE_WAY), |id| self.inbox_for(id));
+
+        self.connection.publish(Outgoing::new(subject, serde_json::to_vec(payload)?).reply_to(inbox)).await
+    }
+
+    /// Returns `None` when the connection has given up. Dropping the future loses nothing.
+    pub(super) async fn next_reply(&mut self) -> Option<Reply> {
+        loop {
+            let message = self.replies.next().await?;
+
+            match purpose_of(&message).parse() {
+                Ok(msg_id) => return Some(Reply { msg_id, message }),
+                Err(_) => _ = self.note_offer(&message),
+            }
+        }
+    }
+
+    pub(super) async fn flush(&self) {
+        self.connection.flush().await;
+    }
+
+    async fn next_discovery(&mut self) -> bool {
+        while let Some(message) = self.replies.next().await {
+            if let Some(offer) = self.note_offer(&message).filter(|offer| offer.takes_requests) {
+                return offer.is_replicated;
+            }
+
+            // A host of an earlier release passes the question on to its node, which refuses it.
+            if purpose_of(&message) == OF_DISCOVERY && message.status.is_none() {
+                return serde_json::from_slice(&message.payload)
+                    .is_ok_and(|offer: Offer| offer.is_replicated);
+            }
+        }
+
+        // The connection has given up, so the caller's time runs out.
+        pending().await
+    }
+
+    fn note_offer(&mut self, message: &Message) -> Option<&Offer> {
+        let offer: Offer =
+            serde_json::from_slice(&message.payload).ok().filter(|_| purpose_of(message) == OF_OFFER)?;
+        let host = offer.host.clone();
+
+        self.offers.insert(host.clone(), (offer, Instant::now()));
+        Some(&self.offers[&host].0)
+    }
+
+    fn best_host(&self) -> Option<&str> {
+        let open = || {
+            self.offers.values().filter(|(offer, time)| offer.takes_requests && time.elapsed() < OFFER_LIFE)
+        };
+        let has_leader = open().any(|(offer, _)| offer.leads);
+        let best = || open().filter(|(offer, _)| offer.leads == has_leader);
+
+        let (offer, _) = best().nth(self.attempts.checked_rem(best().count())?)?;
+        Some(&offer.host)
+    }
+
+    /// A question that is lost is asked again soon.
+    async fn ask(&self, subject: String, purpose: &str) {
+        self.connection.publish(Outgoing::new(subject, "{}").reply_to(self.inbox_for(purpose))).await.ok();
+    }
+
+    fn inbox_for(&self, purpose: impl std::fmt::Display) -> String {
+        format!("{}.{purpose}", self.inbox)
+    }
+}
+
+impl Reply {
+    pub(super) fn payload(&self) -> Result<RawPayload<'_>> {
+        if self.message.status == Some(StatusCode::NO_RESPONDERS) {
+            return Err(Error::temporarily_unavailable("no host of the service takes requests"));
+        }
+        serde_json::from_slice(&self.message.payload)
+            .map_err(|error| Error::crash(format_args!("the reply is unreadable: {error}")))
+    }
+}
+
+fn purpose_of(reply: &Message) -> &str {
+    reply.subject.rsplit('.').next().unwrap_or_default()
+}

@@ -1,0 +1,146 @@
+//! A connection to NATS that notices a silent server soon, and delivers no message long after it was published.
+//!
+//! A late copy of a request could outlast its idempotency key, and run a second time. The library queues messages for as long as
+//! it reconnects. So a connection gives up after a few attempts, which drops its queue, and its owner opens another.
+
+use std::{
+    future::ready,
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+use async_nats::{
+    ConnectErrorKind, ConnectOptions, HeaderMap, ReconnectToServer, Server, Subject, Subscriber,
+    client::PublishErrorKind, connection::State,
+};
+use bytes::Bytes;
+use maelstrom::{Error, Result};
+use tokio::time::timeout;
+
+use crate::options::Options;
+
+/// The server counts as gone after three times this without a word.
+const PING_INTERVAL: Duration = Duration::from_millis(500);
+/// The time for the handshake with one server.
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(1);
+const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
+/// With the times above, these end well within the minute that a key leaves for the way to its node.
+const RECONNECTS: usize = 15;
+/// How long a message waits for room in the queue.
+const PUBLISH_TIMEOUT: Duration = Duration::from_secs(2);
+
+#[derive(Clone)]
+pub(crate) struct Connection(pub(crate) async_nats::Client);
+
+/// A message to publish.
+pub(crate) struct Outgoing {
+    pub(crate) subject: Subject,
+    pub(crate) reply: Option<Subject>,
+    pub(crate) headers: Option<HeaderMap>,
+    pub(crate) payload: Bytes,
+}
+
+impl Outgoing {
+    pub(crate) fn new(subject: impl Into<Subject>, payload: impl Into<Bytes>) -> Self {
+        Self { subject: subject.into(), reply: None, headers: None, payload: payload.into() }
+    }
+
+    pub(crate) fn reply_to(self, inbox: impl Into<Subject>) -> Self {
+        Self { reply: Some(inbox.into()), ..self }
+    }
+}
+
+impl Connection {
+    /// Fails if no server accepts it now.
+    pub(crate) async fn open(options: &Options, default_user: &str) -> Result<Self> {
+        Self::connect(options, options.identity(default_user)?).await
+    }
+
+    /// Returns at once, and connects in the background. `settings` are the [identity](Options::identity), and any others.
+    pub(crate) async fn begin(options: &Options, settings: ConnectOptions) -> Result<Self> {
+        Self::connect(options, settings.retry_on_initial_connect()).await
+    }
+
+    async fn connect(options: &Options, settings: ConnectOptions) -> Result<Self> {
+        let last = Mutex::new(None);
+        let settings = settings
+            .ping_interval(PING_INTERVAL)
+            .connection_timeout(CONNECTION_TIMEOUT)
+            .reconnect_delay_callback(|attempt| if attempt <= 2 { Duration::ZERO } else { RECONNECT_PAUSE })
+            .reconnect_to_server_callback(move |servers, _| ready(next_server(&servers, &last)))
+            .max_reconnects(RECONNECTS);
+
+        settings.connect(options.addresses()?).await.map(Self).map_err(|error| match error.kind() {
+            ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => Error::abort(
+                "NATS refuses the credentials: check `NATS_USER` and `NATS_PASSWORD`, or `NATS_CREDS`",
+            ),
+            _ => Error::temporarily_unavailable(format_args!("can't connect to NATS: {error}")),
+        })
+    }
+
+    pub(crate) fn is_up(&self) -> bool {
+        self.0.connection_state() == State::Connected
+    }
+
+    pub(crate) fn max_payload(&self) -> usize {
+        self.0.max_payload()
+    }
+
+    /// The subscription ends when the connection gives up.
+    pub(crate) async fn subscribe(&self, subject: String) -> Result<Subscriber> {
+        self.0.subscribe(subject).await.map_err(|error| Error::crash(format_args!("subscribing: {error}")))
+    }
+
+    /// After an error, which is definite, the message never leaves.
+    pub(crate) async fn publish(
+        &self,
+        Outgoing { subject, reply, headers, payload }: Outgoing,
+    ) -> Result<()> {
+        let unavailable = || Error::temporarily_unavailable("there is no connection to NATS");
+        if !self.is_up() {
+            return Err(unavailable());
+        }
+
+        let bytes = payload.len();
+        let queued = async {
+            match (reply, headers) {
+                (None, None) => self.0.publish(subject, payload).await,
+                (None, Some(headers)) => self.0.publish_with_headers(subject, headers, payload).await,
+                (Some(reply), None) => self.0.publish_with_reply(subject, reply, payload).await,
+                (Some(reply), Some(headers)) => {
+                    self.0.publish_with_reply_and_headers(subject, reply, headers, payload).await
+                }
+            }
+        };
+
+        timeout(PUBLISH_TIMEOUT, queued).await.map_err(|_| unavailable())?.map_err(|error| {
+            match error.kind() {
+                PublishErrorKind::MaxPayloadExceeded => Error::malformed_request(format_args!(
+                    "it has {bytes} bytes, but the server's max_payload is {}",
+                    self.max_payload()
+                )),
+                PublishErrorKind::InvalidSubject => {
+                    Error::malformed_request("its type or receiver fits no subject of NATS")
+                }
+                PublishErrorKind::Send => unavailable(),
+            }
+        })
+    }
+
+    /// Waits a while for the published messages to leave the process.
+    pub(crate) async fn flush(&self) {
+        if self.is_up() {
+            timeout(PUBLISH_TIMEOUT, self.0.flush()).await.ok();
+        }
+    }
+}
+
+/// Goes through the servers in turn. The library would choose by chance, and lose a second at the one that has just fallen silent.
+/// Before the first connection it returns `None`, which leaves the choice to the library.
+fn next_server(servers: &[Server], last: &Mutex<Option<usize>>) -> Option<ReconnectToServer> {
+    let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
+    let next = (last.or_else(|| servers.iter().position(|server| server.did_connect))? + 1) % servers.len();
+
+    *last = Some(next);
+    Some(ReconnectToServer { addr: servers[next].addr.clone(), delay: None })
+}

@@ -1,0 +1,310 @@
+//! Runs a node's program on one machine: carries its lines over NATS, and restarts it with its storage after a crash.
+//!
+//! One loop owns everything. `routing.rs` handles its messages, and its ticks look after the node.
+
+mod lines;
+mod log;
+mod mailboxes;
+mod neighbours;
+mod node;
+mod process;
+mod requests;
+mod routing;
+mod service_api;
+mod stamp;
+
+use std::{
+    ffi::OsString,
+    fs,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use futures_util::StreamExt;
+use maelstrom::{Error, NodeId, Result};
+use tokio::{
+    select,
+    signal::unix::{SignalKind, signal},
+    task::JoinHandle,
+    time::{MissedTickBehavior, interval, timeout},
+};
+
+pub(crate) use self::log::log;
+use self::{
+    log::Rare,
+    mailboxes::Mailboxes,
+    neighbours::{Neighbours, ROLL_CALL_INTERVAL},
+    node::{Kind, Node},
+    requests::Requests,
+};
+use crate::{
+    connection::Connection,
+    options::Options,
+    pieces::Joiner,
+    random_number,
+    report::{NodeState, Report, unix_millis},
+    subjects::{Subjects, check_id},
+};
+
+const TICK: Duration = Duration::from_millis(100);
+/// How long the host listens to its first roll call, before it starts its node.
+const PROBATION: Duration = Duration::from_millis(300);
+/// After this time, a node that has not answered `init` gets requests anyway.
+const INIT_TIME: Duration = Duration::from_secs(1);
+/// A member goes on taking requests for this long without a leader, since they can wait out an election.
+const ELECTION_TIME: Duration = Duration::from_secs(2);
+/// How long a stopping host goes on serving, until the server and the clients know that it takes no more requests.
+const NOTICE_TIME: Duration = Duration::from_millis(600);
+/// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
+const STOP_TIME: Duration = Duration::from_secs(2);
+
+/// The node to run.
+pub(crate) struct Hosting {
+    pub(crate) id: NodeId,
+    pub(crate) node_ids: Vec<NodeId>,
+    pub(crate) data: PathBuf,
+    pub(crate) program: PathBuf,
+    pub(crate) arguments: Vec<OsString>,
+}
+
+struct Host {
+    hosting: Hosting,
+    options: Options,
+    subjects: Subjects,
+    /// Names this run.
+    id: String,
+    started: u64,
+    mailboxes: Mailboxes,
+    node: Node,
+    requests: Requests,
+    neighbours: Neighbours,
+    joiner: Joiner,
+    /// When the first and the latest roll call have left.
+    roll_calls: Option<(Instant, Instant)>,
+    /// When the latest renewal of the stamp began. It syncs, so it has a thread.
+    stamping: Option<(Instant, JoinHandle<()>)>,
+    stopping: Option<Stopping>,
+    complaints: Rare,
+    connection_failures: Arc<Mutex<Rare>>,
+}
+
+struct Stopping {
+    since: Instant,
+    outcome: Result<()>,
+}
+
+/// Runs until SIGTERM or SIGINT. It fails if the program can't be started at all, or this host must not run.
+pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
+    hosting.check()?;
+
+    let mut terminations = signal(SignalKind::terminate())?;
+    let mut interrupts = signal(SignalKind::interrupt())?;
+    let mut ticks = interval(TICK);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
+    let mut host = Host::new(hosting, options).await?;
+    while !host.is_drained() {
+        select! {
+            mail = host.mailboxes.next() => match mail {
+                Some((mail, message)) => host.receive(mail, message).await,
+                None => host.reconnect().await?,
+            },
+            line = host.node.next_line() => match line {
+                Some(line) => host.send(line).await,
+                None => host.bury_node().await?,
+            },
+            _ = ticks.tick() => host.tick().await?,
+            _ = terminations.recv() => host.begin_stop(Ok(())),
+            _ = interrupts.recv() => host.begin_stop(Ok(())),
+        }
+    }
+    host.finish_stop().await
+}
+
+impl Hosting {
+    fn check(&self) -> Result<()> {
+        self.node_ids.iter().try_for_each(|id| check_id(id))?;
+
+        if !self.node_ids.contains(&self.id) {
+            let (id, node_ids) = (&self.id, &self.node_ids);
+            return Err(Error::malformed_request(format_args!("the node {id:?} is not among {node_ids:?}")));
+        }
+        Ok(())
+    }
+}
+
+impl Host {
+    async fn new(hosting: Hosting, options: Options) -> Result<Self> {
+        let id = format!("{:016x}", random_number());
+        let mailboxes = Mailboxes::open(&options, &hosting.id, &id).await?;
+
+        Ok(Self {
+            subjects: options.subjects()?,
+            id,
+            started: unix_millis(),
+            node: Node::new(),
+            requests: Requests::default(),
+            neighbours: Neighbours::default(),
+            joiner: Joiner::default(),
+            roll_calls: None,
+            stamping: None,
+            stopping: None,
+            complaints: Rare::default(),
+            connection_failures: Arc::default(),
+            hosting,
+            options,
+            mailboxes,
+        })
+    }
+
+    async fn reconnect(&mut self) -> Result<()> {
+        let (options, failures) = (self.options.clone(), Arc::clone(&self.connection_failures));
+
+        // Only an attempt in the foreground says why it fails.
+        tokio::spawn(async move {
+            if let Err(error) = Connection::open(&options, mailboxes::USER).await {
+                failures.lock().unwrap_or_else(PoisonError::into_inner).log(error.text());
+            }
+        });
+
+        self.mailboxes = Mailboxes::open(&self.options, &self.hosting.id, &self.id).await?;
+        Ok(())
+    }
+
+    async fn bury_node(&mut self) -> Result<()> {
+        self.mailboxes.take_requests(false).await.ok();
+        self.fail_open_requests().await;
+        self.node.bury(&self.hosting).await
+    }
+
+    async fn tick(&mut self) -> Result<()> {
+        self.call_the_roll_if_due().await;
+
+        let report = self.report();
+        if let Err(error) = self.neighbours.check(&report) {
+            self.begin_stop(Err(error));
+        }
+
+        if self.stopping.is_none() {
+            self.tend_node()?;
+        }
+
+        // It fails only if the connection has given up, and the next one begins without requests.
+        let is_wanted = self.should_take_requests(&report);
+        self.mailboxes.take_requests(is_wanted).await.ok();
+        Ok(())
+    }
+
+    async fn call_the_roll_if_due(&mut self) {
+        if self.roll_calls.is_some_and(|(_, latest)| latest.elapsed() < ROLL_CALL_INTERVAL) {
+            return;
+        }
+
+        self.neighbours.forget_silent();
+        self.requests.forget_old();
+
+        if self.mailboxes.call_the_roll().await.is_ok() {
+            let now = Instant::now();
+            self.roll_calls = Some((self.roll_calls.map_or(now, |(first, _)| first), now));
+        }
+    }
+
+    fn tend_node(&mut self) -> Result<()> {
+        let is_past_probation = self.roll_calls.is_some_and(|(first, _)| first.elapsed() >= PROBATION);
+
+        if self.node.state() == NodeState::Unstarted && is_past_probation {
+            self.node.start(&self.hosting)?;
+            log(format_args!("started {} of the service `{}`", self.hosting.id, self.subjects.service()));
+        }
+        self.node.restart_if_due(&self.hosting);
+        self.node.ask_for_status(&self.hosting.id);
+
+        // Only now, because a member that has refused a copy has to refuse it again.
+        if self.node.kind() == Kind::Replicated {
+            self.renew_stamp_if_due();
+        }
+        Ok(())
+    }
+
+    fn renew_stamp_if_due(&mut self) {
+        let is_due = |(began, task): &(Instant, JoinHandle<()>)| {
+            task.is_finished() && began.elapsed() >= stamp::RENEWAL_INTERVAL
+        };
+
+        if self.stamping.as_ref().is_none_or(is_due) {
+            // A disk that fails stops the node, which says why.
+            let data = self.hosting.data.clone();
+            self.stamping =
+                Some((Instant::now(), tokio::task::spawn_blocking(move || drop(stamp::renew(&data)))));
+        }
+    }
+
+    /// A host leaves the requests to the others if its node would only fail them.
+    fn should_take_requests(&mut self, report: &Report) -> bool {
+        if let Some(rival) = self.neighbours.rival(report) {
+            self.complaints.log(format_args!(
+                "{} takes no requests, because {} serves another cluster as the same service: stop the hosts of one",
+                report.node, rival.node
+            ));
+            return false;
+        }
+
+        self.stopping.is_none()
+            && match (self.node.kind(), report.state) {
+                (Kind::Plain, _) => true,
+                (Kind::Unknown, _) => self.node.age() > INIT_TIME && !self.neighbours.is_any_replicated(),
+                // If nobody has a leader, a definite error is better than no reply.
+                (Kind::Replicated, NodeState::Running) => {
+                    self.node.has_had_leader_within(ELECTION_TIME) || !self.neighbours.has_any_a_leader()
+                }
+                (Kind::Replicated, _) => false,
+            }
+    }
+
+    fn report(&self) -> Report {
+        let files = fs::read_dir(&self.hosting.data).into_iter().flatten();
+
+        Report {
+            node: self.hosting.id.clone(),
+            node_ids: self.hosting.node_ids.clone(),
+            host: self.id.clone(),
+            started: self.started,
+            state: self.node.state(),
+            restarts: self.node.starts.saturating_sub(1),
+            disk_bytes: files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum(),
+            takes_requests: self.mailboxes.takes_requests(),
+            member: self.node.status().cloned(),
+        }
+    }
+
+    fn begin_stop(&mut self, outcome: Result<()>) {
+        self.stopping.get_or_insert(Stopping { since: Instant::now(), outcome });
+    }
+
+    /// Whether the host is stopping, and no client waits for it.
+    fn is_drained(&self) -> bool {
+        self.stopping.as_ref().is_some_and(|Stopping { since, .. }| {
+            since.elapsed() > STOP_TIME || since.elapsed() > NOTICE_TIME && self.requests.are_all_answered()
+        })
+    }
+
+    /// Ends the node's input, and passes on its last messages. A leader hands over with those.
+    async fn finish_stop(mut self) -> Result<()> {
+        if let Some(mut process) = self.node.take_process() {
+            process.end_input();
+
+            let farewell = async {
+                while let Some(line) = process.next_line().await {
+                    self.send(line).await;
+                }
+            };
+            timeout(STOP_TIME, farewell).await.ok();
+
+            self.fail_open_requests().await;
+            self.mailboxes.connection.flush().await;
+            log(format_args!("{} has stopped ({})", self.hosting.id, process.end().await?));
+        }
+        self.stopping.map_or(Ok(()), |stopping| stopping.outcome)
+    }
+}

@@ -1,0 +1,138 @@
+//! What a host concludes from the reports of the service's other hosts.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use maelstrom::{Error, Result};
+
+use crate::report::{NodeState, Report};
+
+pub(super) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
+/// A host that misses two roll calls is forgotten.
+const MEMORY: Duration = Duration::from_millis(2_500);
+
+/// An older report may speak of a leader that this host's node has rightly given up.
+const FRESHNESS: Duration = Duration::from_millis(1_500);
+
+#[derive(Default)]
+pub(super) struct Neighbours {
+    /// By the ids of their hosts.
+    reports: BTreeMap<String, (Report, Instant)>,
+}
+
+impl Neighbours {
+    pub(super) fn add(&mut self, report: Report) {
+        self.reports.insert(report.host.clone(), (report, Instant::now()));
+    }
+
+    pub(super) fn forget_silent(&mut self) {
+        self.reports.retain(|_, (_, time)| time.elapsed() < MEMORY);
+    }
+
+    /// Fails if this host has to stop.
+    pub(super) fn check(&self, own: &Report) -> Result<()> {
+        self.all().try_for_each(|other| give_way(own, other))
+    }
+
+    pub(super) fn is_any_replicated(&self) -> bool {
+        self.all().any(|other| other.member.is_some())
+    }
+
+    pub(super) fn has_any_a_leader(&self) -> bool {
+        self.reports.values().any(|(report, time)| report.has_leader() && time.elapsed() < FRESHNESS)
+    }
+
+    /// Returns a host that serves another cluster under the same name. Nothing says which of the two has the right data.
+    pub(super) fn rival(&self, own: &Report) -> Option<&Report> {
+        let own = own.in_cluster()?;
+
+        self.all().find(|other| {
+            other.in_cluster().is_some_and(|other| {
+                other.has_leader && other.generation == own.generation && other.cluster != own.cluster
+            })
+        })
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Report> {
+        self.reports.values().map(|(report, _)| report)
+    }
+}
+
+/// Of two hosts that can't both run, it fails for exactly one.
+fn give_way(own: &Report, other: &Report) -> Result<()> {
+    if let (Some(mine), Some(theirs)) = (own.in_cluster(), other.in_cluster())
+        && mine.generation != theirs.generation
+    {
+        if mine.generation > theirs.generation {
+            return Ok(());
+        }
+        return Err(Error::precondition_failed(format_args!(
+            "the service was restored from a backup, as {} shows, and this member is of the cluster before that: to join, start it \
+             with an empty directory",
+            other.node
+        )));
+    }
+
+    // A host that has started its node goes first, whatever the clocks say.
+    let rank = |report: &Report| (report.state == NodeState::Unstarted, report.started, report.host.clone());
+    if own.node == other.node && rank(own) > rank(other) {
+        return Err(Error::precondition_failed(format_args!(
+            "another host already runs {}: stop it, or give this one its own id or `--service`",
+            own.node
+        )));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::MemberStatus;
+
+    #[test]
+    fn exactly_one_of_two_conflicting_hosts_stops_and_never_the_restored_one() {
+        let mut reports = Vec::new();
+        for node in ["n1", "n2"] {
+            for (state, generation) in [
+                (NodeState::Unstarted, None),
+                (NodeState::Running, None),
+                (NodeState::Running, Some(0)),
+                (NodeState::Running, Some(7)),
+            ] {
+                for started in [1, 1, 2] {
+                    let member = generation.map(|generation| MemberStatus {
+                        cluster: Some(generation),
+                        generation,
+                        ..MemberStatus::default()
+                    });
+
+                    reports.push(Report {
+                        node: node.into(),
+                        node_ids: Vec::new(),
+                        host: reports.len().to_string(),
+                        started,
+                        state,
+                        restarts: 0,
+                        disk_bytes: 0,
+                        takes_requests: false,
+                        member,
+                    });
+                }
+            }
+        }
+
+        for (position, one) in reports.iter().enumerate() {
+            for other in &reports[..position] {
+                let stops = [give_way(one, other).is_err(), give_way(other, one).is_err()];
+
+                match [one, other].map(|report| report.in_cluster().map(|member| member.generation)) {
+                    [Some(a), Some(b)] if a != b => assert_eq!(stops, [a < b, b < a]),
+                    _ if one.node == other.node => assert_ne!(stops[0], stops[1]),
+                    _ => assert_eq!(stops, [false; 2]),
+                }
+            }
+        }
+    }
+}

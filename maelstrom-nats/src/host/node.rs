@@ -1,0 +1,213 @@
+//! The life of the hosted node: its starts, what it has said of itself, and the pauses between its crashes.
+
+use std::{
+    future::pending,
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
+use serde_json::{Value, json};
+
+use super::{
+    Hosting,
+    lines::{STARTER, WATCHER, request_line},
+    log::log,
+    process::Process,
+    stamp,
+};
+use crate::report::{MemberStatus, NodeState};
+
+/// The pause before a restart doubles from the first of these to the second.
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+/// After a life of this length, the pause begins anew.
+const STEADY_LIFE: Duration = Duration::from_secs(10);
+/// A member that has not answered its host for this long is stuck.
+const STUCK_TIME: Duration = Duration::from_secs(2);
+
+pub(super) struct Node {
+    life: Option<Life>,
+    pub(super) starts: u64,
+    /// `None` before the first life.
+    restart_at: Option<Instant>,
+    pause: Duration,
+}
+
+struct Life {
+    process: Process,
+    began: Instant,
+    is_on_copy: bool,
+    kind: Kind,
+    status: Option<MemberStatus>,
+    /// When the host has asked for the status, if the answer is missing.
+    asked: Option<Instant>,
+    last_leader: Option<Instant>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// It has not answered `init`.
+    Unknown,
+    Plain,
+    Replicated,
+}
+
+impl Node {
+    pub(super) fn new() -> Self {
+        Self { life: None, starts: 0, restart_at: None, pause: FIRST_PAUSE }
+    }
+
+    pub(super) fn start(&mut self, hosting: &Hosting) -> Result<()> {
+        self.starts += 1;
+        let process = Process::start(hosting)?;
+        let is_on_copy = stamp::is_copy(&hosting.data);
+
+        let body = json!({
+            "type": "init",
+            "msg_id": 1,
+            "node_id": hosting.id,
+            "node_ids": hosting.node_ids,
+            "$deployment": {"is_copy": is_on_copy},
+        });
+        process.send(json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into())?;
+
+        let began = Instant::now();
+        self.life = Some(Life {
+            process,
+            began,
+            is_on_copy,
+            kind: Kind::Unknown,
+            status: None,
+            asked: None,
+            last_leader: None,
+        });
+        Ok(())
+    }
+
+    /// Starts the node again, if its pause is over. The program may be missing for a moment, while it is replaced.
+    pub(super) fn restart_if_due(&mut self, hosting: &Hosting) {
+        if self.life.is_none()
+            && self.restart_at.is_some_and(|time| time <= Instant::now())
+            && let Err(error) = self.start(hosting)
+        {
+            log(format_args!("{}; the next attempt is in {:?}", error.text(), self.schedule_restart()));
+        }
+    }
+
+    /// Waits for the end of a node whose output has ended, and plans its restart.
+    pub(super) async fn bury(&mut self, hosting: &Hosting) -> Result<()> {
+        let Some(Life { process, began, is_on_copy, kind, .. }) = self.life.take() else { return Ok(()) };
+        let status = process.end().await?;
+
+        if is_on_copy && kind == Kind::Unknown {
+            log(format_args!(
+                "if the directory was moved while {} was stopped, and so is its latest state, remove {}",
+                hosting.id,
+                stamp::path(&hosting.data).display()
+            ));
+        }
+
+        if began.elapsed() > STEADY_LIFE {
+            self.pause = FIRST_PAUSE;
+        }
+        log(format_args!(
+            "{} ended ({status}), and is restarted with its storage in {:?}",
+            hosting.id,
+            self.schedule_restart()
+        ));
+        Ok(())
+    }
+
+    /// Gives up the process, without a restart.
+    pub(super) fn take_process(&mut self) -> Option<Process> {
+        self.life.take().map(|life| life.process)
+    }
+
+    /// Returns `None` when the output ends. While the node is down, it waits for ever.
+    pub(super) async fn next_line(&mut self) -> Option<Bytes> {
+        match &mut self.life {
+            Some(life) => life.process.next_line().await,
+            None => pending().await,
+        }
+    }
+
+    /// After an error, the node never gets the line.
+    pub(super) fn send(&self, line: impl Into<Bytes>) -> Result<()> {
+        let life = self.life.as_ref().ok_or_else(|| Error::temporarily_unavailable("the node is down"))?;
+        life.process.send(line.into())
+    }
+
+    /// Takes a message to the sender of `init`. Returns whether it is the reply.
+    pub(super) fn take_init_reply(&mut self, body: &str) -> bool {
+        let Some(life) = self.life.as_mut().filter(|life| life.kind == Kind::Unknown) else { return false };
+        let body: Value = body.parse().unwrap_or_default();
+
+        // After an error, our runtime says why in the log, and exits.
+        if body["type"] == "init_ok" {
+            life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
+        }
+        body["in_reply_to"] == 1
+    }
+
+    /// Asks a replicated node for its status, unless an answer is still due.
+    pub(super) fn ask_for_status(&mut self, id: &str) {
+        if let Some(life) =
+            self.life.as_mut().filter(|life| life.kind == Kind::Replicated && life.asked.is_none())
+        {
+            let line = request_line(WATCHER, id, "$replicated.status", b"{}");
+            life.asked = line.and_then(|line| life.process.send(line.into())).ok().map(|()| Instant::now());
+        }
+    }
+
+    pub(super) fn take_status(&mut self, body: &str) -> Result<()> {
+        let Some(life) = &mut self.life else { return Ok(()) };
+        life.asked = None;
+
+        let status: MemberStatus = serde_json::from_str(body)?;
+        if status.has_leader {
+            life.last_leader = Some(Instant::now());
+        }
+        life.status = Some(status);
+        Ok(())
+    }
+
+    pub(super) fn state(&self) -> NodeState {
+        match &self.life {
+            None if self.starts == 0 => NodeState::Unstarted,
+            None => NodeState::Down,
+            Some(life) if life.asked.is_some_and(|time| time.elapsed() > STUCK_TIME) => NodeState::Stuck,
+            Some(life) if life.kind == Kind::Plain || life.status.is_some() => NodeState::Running,
+            Some(_) => NodeState::Starting,
+        }
+    }
+
+    pub(super) fn is_up(&self) -> bool {
+        self.life.is_some()
+    }
+
+    pub(super) fn kind(&self) -> Kind {
+        self.life.as_ref().map_or(Kind::Unknown, |life| life.kind)
+    }
+
+    pub(super) fn age(&self) -> Duration {
+        self.life.as_ref().map_or(Duration::ZERO, |life| life.began.elapsed())
+    }
+
+    pub(super) fn status(&self) -> Option<&MemberStatus> {
+        self.life.as_ref().filter(|_| self.state() == NodeState::Running)?.status.as_ref()
+    }
+
+    pub(super) fn has_had_leader_within(&self, time: Duration) -> bool {
+        self.life.as_ref().and_then(|life| life.last_leader).is_some_and(|last| last.elapsed() < time)
+    }
+
+    /// Returns the pause.
+    fn schedule_restart(&mut self) -> Duration {
+        let pause = self.pause;
+
+        self.restart_at = Some(Instant::now() + pause);
+        self.pause = (pause * 2).min(LONGEST_PAUSE);
+        pause
+    }
+}

@@ -1,0 +1,51 @@
+//! The clients' requests that a node has yet to answer, and the counts of all.
+
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
+
+use maelstrom::Error;
+
+/// A request is forgotten after this time, since a one-way message gets no reply. A later reply is still delivered.
+const MEMORY: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(super) struct Requests {
+    /// When each arrived, by its inbox.
+    open: HashMap<String, Instant>,
+    pub(super) count: u64,
+    pub(super) errors: u64,
+    pub(super) last_error: Option<Error>,
+    pub(super) processing_time: Duration,
+}
+
+impl Requests {
+    pub(super) fn begin(&mut self, inbox: &str) {
+        self.count += 1;
+        self.open.insert(inbox.to_owned(), Instant::now());
+    }
+
+    pub(super) fn end(&mut self, inbox: &str, error: Option<Error>) {
+        if let Some(arrival) = self.open.remove(inbox) {
+            self.processing_time += arrival.elapsed();
+        }
+
+        if error.is_some() {
+            self.errors += 1;
+            self.last_error = error;
+        }
+    }
+
+    pub(super) fn are_all_answered(&self) -> bool {
+        self.open.is_empty()
+    }
+
+    pub(super) fn open_inboxes(&self) -> Vec<String> {
+        self.open.keys().cloned().collect()
+    }
+
+    pub(super) fn forget_old(&mut self) {
+        self.open.retain(|_, arrival| arrival.elapsed() < MEMORY);
+    }
+}

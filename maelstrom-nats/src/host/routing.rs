@@ -1,0 +1,220 @@
+//! Carries messages between NATS and the node. Who has sent one follows from its [subject](crate::subjects).
+
+use async_nats::Message;
+use bytes::Bytes;
+use maelstrom::{__private::once::KEYED, Error, Result};
+
+use super::{
+    Host,
+    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line},
+    mailboxes::Mail,
+    node::Kind,
+    service_api,
+};
+use crate::{
+    connection::Outgoing,
+    pieces::{self, MAX_LINE_BYTES},
+    report::{Offer, Report, Role},
+    subjects::{DISCOVERY, INBOX, is_inbox},
+};
+
+/// What an operator may ask of a replicated node. The other types of `$replicated` are for its peers.
+const OPERATIONS: [&str; 7] =
+    ["found", "members", "add_member", "remove_member", "begin_backup", "read_backup", "load_backup"];
+
+impl Host {
+    pub(super) async fn receive(&mut self, mail: Mail, message: Message) {
+        if let Err(error) = self.dispatch(mail, &message).await {
+            self.complaints.log(format_args!("{}: {}", self.hosting.id, error.text()));
+        }
+    }
+
+    /// Takes a line of the node.
+    pub(super) async fn send(&mut self, line: Bytes) {
+        // Without a connection everything is dropped, which its own line of the log says.
+        if let Err(error) = self.route(&line).await
+            && self.mailboxes.connection.is_up()
+        {
+            self.complaints.log(format_args!("{}: a message was dropped: {}", self.hosting.id, error.text()));
+        }
+    }
+
+    /// Answers the requests of a node that has ended, so that their clients need not wait.
+    pub(super) async fn fail_open_requests(&mut self) {
+        let error = Error::timeout("the node has ended, and the request may have taken effect");
+
+        for inbox in self.requests.open_inboxes() {
+            self.answer_client(&inbox, error_body(&error).into(), Some(error.clone())).await.ok();
+        }
+    }
+
+    async fn dispatch(&mut self, mail: Mail, message: &Message) -> Result<()> {
+        match mail {
+            Mail::FromPeer => self.receive_from_peer(message),
+            Mail::Request => self.receive_request(message, true).await,
+            Mail::DirectRequest => {
+                let is_retiring = self.stopping.as_ref().is_some_and(|stopping| stopping.outcome.is_ok());
+                self.receive_request(message, self.mailboxes.takes_requests() || is_retiring).await
+            }
+            Mail::CallForOffers => self.make_offer(message).await,
+            Mail::Operation => self.receive_operation(message).await,
+            Mail::RollCall => self.answer(message, serde_json::to_vec(&self.report())?).await,
+            Mail::Report => {
+                // The server answers too, if nobody else does.
+                if let Ok(report) = serde_json::from_slice::<Report>(&message.payload)
+                    && report.host != self.id
+                {
+                    self.neighbours.add(report);
+                }
+                Ok(())
+            }
+            Mail::ServiceApi => {
+                match service_api::answer(&message.subject, &self.subjects, &self.report(), &self.requests) {
+                    Some(answer) => self.answer(message, answer.to_string()).await,
+                    None => Ok(()),
+                }
+            }
+        }
+    }
+
+    fn receive_from_peer(&mut self, message: &Message) -> Result<()> {
+        let Some(line) = self.joiner.add(message) else { return Ok(()) };
+
+        // As in Maelstrom, the messages to a node that is down are lost.
+        if !self.node.is_up() {
+            return Ok(());
+        }
+        self.node.send(line).map_err(|error| error.context("a message to it was dropped"))
+    }
+
+    async fn receive_request(&mut self, request: &Message, is_welcome: bool) -> Result<()> {
+        let kind = self.subjects.type_of(&request.subject).unwrap_or_default();
+        let inbox = inbox_of(request, kind)?;
+
+        if kind == DISCOVERY {
+            return self.make_offer(request).await;
+        }
+
+        self.requests.begin(inbox);
+        let line = self
+            .admit(kind, is_welcome)
+            .and_then(|()| request_line(inbox, &self.hosting.id, kind, &request.payload));
+
+        match line.and_then(|line| self.node.send(line)) {
+            Ok(()) => Ok(()),
+            Err(error) => self.answer_client(inbox, error_body(&error).into(), Some(error)).await,
+        }
+    }
+
+    fn admit(&self, kind: &str, is_welcome: bool) -> Result<()> {
+        match (kind, self.node.kind()) {
+            _ if !is_welcome => Err(Error::temporarily_unavailable("this host takes no requests now")),
+            // A node on another runtime might take a second one.
+            ("init", _) => Err(Error::not_supported("only the host sends `init`")),
+            (KEYED, Kind::Unknown) => Err(Error::temporarily_unavailable("the node is starting")),
+            (KEYED, Kind::Plain) if self.hosting.node_ids.len() > 1 => Err(Error::not_supported(
+                "an idempotency key needs a replicated service or a single node: a retry could reach another node, and run again",
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    async fn make_offer(&self, request: &Message) -> Result<()> {
+        // A client must not take a member that is starting for a plain node.
+        if self.node.kind() == Kind::Unknown {
+            return Ok(());
+        }
+
+        let offer = Offer {
+            host: self.id.clone(),
+            takes_requests: self.mailboxes.takes_requests(),
+            is_replicated: self.node.kind() == Kind::Replicated,
+            leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
+        };
+        self.answer(request, serde_json::to_vec(&offer)?).await
+    }
+
+    async fn receive_operation(&mut self, request: &Message) -> Result<()> {
+        let operation = self.subjects.operation_of(&request.subject).unwrap_or_default();
+        let inbox = inbox_of(request, operation)?;
+        let Some(payload) = self.joiner.add(request) else { return Ok(()) };
+
+        let line = match self.node.kind() {
+            _ if !OPERATIONS.contains(&operation) => {
+                Err(Error::not_supported("this host knows no such operation"))
+            }
+            Kind::Plain => Err(Error::not_supported("the node is not replicated")),
+            Kind::Unknown => Err(Error::temporarily_unavailable("the node is not running")),
+            Kind::Replicated => request_line(
+                &format!("{OPERATOR}{inbox}"),
+                &self.hosting.id,
+                &format!("$replicated.{operation}"),
+                &payload,
+            ),
+        };
+
+        match line.and_then(|line| self.node.send(line)) {
+            Ok(()) => Ok(()),
+            Err(error) => self.answer(request, error_body(&error)).await,
+        }
+    }
+
+    /// A client and an operator get only the body, and another node the whole line.
+    async fn route(&mut self, text: &Bytes) -> Result<()> {
+        if text.len() > MAX_LINE_BYTES {
+            return Err(Error::malformed_request(format_args!(
+                "it is longer than {} MiB",
+                MAX_LINE_BYTES >> 20
+            )));
+        }
+
+        let line = Line::read(text)?;
+        let body_bytes = || line.body().map(|body| text.slice_ref(body.as_bytes()));
+
+        let message = match line.receiver() {
+            Receiver::Client => {
+                return self.answer_client(&line.dest, body_bytes()?, error_of(line.body()?)).await;
+            }
+            Receiver::Watcher => return self.node.take_status(line.body()?),
+            Receiver::Operator { inbox } => Outgoing::new(inbox, body_bytes()?),
+            Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => {
+                return Ok(());
+            }
+            Receiver::Node => Outgoing::new(self.subjects.node(&line.dest), text.clone()),
+        };
+        pieces::publish(&self.mailboxes.connection, message).await
+    }
+
+    /// A client may use any library, so it gets no pieces.
+    async fn answer_client(&mut self, inbox: &str, body: Bytes, error: Option<Error>) -> Result<()> {
+        let connection = &self.mailboxes.connection;
+        let (bytes, limit) = (body.len(), connection.max_payload());
+
+        if bytes <= limit {
+            self.requests.end(inbox, error);
+            return connection.publish(Outgoing::new(inbox, body)).await;
+        }
+
+        // Indefinite, because the node has handled the request.
+        let error = Error::crash(format_args!(
+            "the reply has {bytes} bytes, but the server's max_payload is {limit}"
+        ));
+        self.requests.end(inbox, Some(error.clone()));
+        connection.publish(Outgoing::new(inbox, error_body(&error))).await?;
+        Err(error)
+    }
+
+    async fn answer(&self, request: &Message, payload: impl Into<Bytes>) -> Result<()> {
+        let inbox = inbox_of(request, &request.subject)?;
+        self.mailboxes.connection.publish(Outgoing::new(inbox, payload)).await
+    }
+}
+
+/// With any other subject for its reply, a sender could make the host write to a node, or pass for one.
+fn inbox_of<'r>(request: &'r Message, what: &str) -> Result<&'r str> {
+    request.reply.as_deref().filter(|reply| is_inbox(reply)).ok_or_else(|| {
+        Error::malformed_request(format_args!(
+            "ignored a `{what}` whose reply subject does not begin with `{INBOX}`"
+        ))
+    })
+}

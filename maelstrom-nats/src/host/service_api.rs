@@ -1,0 +1,64 @@
+//! Answers NATS's [service API](https://docs.nats.io/using-nats/developer/services), for tools such as `nats micro`.
+//!
+//! The library's own server counts only the replies that it sends itself, and leaves the body out of an error. Its subscription
+//! also can't pause, as ours does while the node can't serve.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use serde_json::{Value, json};
+
+use super::{mailboxes::QUEUE_GROUP, requests::Requests};
+use crate::{report::Report, subjects::Subjects};
+
+pub(super) const SUBJECTS: &str = "$SRV.>";
+
+/// Returns `None` unless the subject asks this host.
+pub(super) fn answer(
+    subject: &str,
+    subjects: &Subjects,
+    report: &Report,
+    requests: &Requests,
+) -> Option<Value> {
+    let mut words = subject.split('.').skip(1);
+    let verb = words.next()?;
+    let is_for_this_host = words.next().is_none_or(|name| name == subjects.service())
+        && words.next().is_none_or(|id| id == report.host);
+
+    let mut answer = json!({
+        "type": format!("io.nats.micro.v1.{}_response", verb.to_lowercase()),
+        "name": subjects.service(),
+        "id": report.host,
+        "version": env!("CARGO_PKG_VERSION"),
+        "metadata": {"node": report.node},
+    });
+    let mut endpoint =
+        json!({"name": "request", "subject": subjects.request(">"), "queue_group": QUEUE_GROUP});
+
+    match verb {
+        "PING" => {}
+        "INFO" => {
+            answer["description"] = format!("the host of the node {}", report.node).into();
+            answer["endpoints"] = json!([endpoint]);
+        }
+        "STATS" => {
+            let nanos = u64::try_from(requests.processing_time.as_nanos()).unwrap_or(u64::MAX);
+            let last_error = requests
+                .last_error
+                .as_ref()
+                .map(|error| format!("{}:{}", error.code().number(), error.text()));
+            let started = UNIX_EPOCH + Duration::from_millis(report.started);
+
+            endpoint["num_requests"] = requests.count.into();
+            endpoint["num_errors"] = requests.errors.into();
+            endpoint["last_error"] = last_error.unwrap_or_default().into();
+            endpoint["processing_time"] = nanos.into();
+            endpoint["average_processing_time"] = (nanos / requests.count.max(1)).into();
+            endpoint["data"] = json!(report);
+
+            answer["started"] = humantime::format_rfc3339_millis(started).to_string().into();
+            answer["endpoints"] = json!([endpoint]);
+        }
+        _ => return None,
+    }
+    is_for_this_host.then_some(answer)
+}

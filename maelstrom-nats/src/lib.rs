@@ -1,0 +1,26 @@
+#![doc = include_str!("../docs/crate.md")]
+
+mod cli;
+mod client;
+mod connection;
+mod host;
+mod operator;
+mod options;
+mod pieces;
+mod report;
+mod subjects;
+
+pub use self::{client::Client, options::Options};
+
+/// For this package's programs. **Not part of the public interface.**
+#[doc(hidden)]
+pub mod __private {
+    pub use crate::cli::{main, main_of_nats_host};
+}
+
+/// The standard library seeds each `RandomState` anew, from the system's random source.
+fn random_number() -> u64 {
+    use std::hash::{BuildHasher, RandomState};
+
+    RandomState::new().hash_one(())
+}

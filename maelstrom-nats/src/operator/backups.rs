@@ -1,0 +1,119 @@
+//! Takes a backup from the leader, and loads one into a new cluster.
+
+use std::path::Path;
+
+use maelstrom::{Error, NodeId, Result};
+use serde::{Deserialize, Serialize};
+use serde_json::{json, value::RawValue};
+
+use super::{
+    Operator, PATIENCE,
+    backup_file::{Header, Reader, Summary, Writer},
+    members::Charter,
+    persist,
+};
+use crate::report::unix_millis;
+
+/// A chunk of a restoration ends after this many bytes.
+const CHUNK_BYTES: usize = 256 << 10;
+
+#[derive(Deserialize)]
+struct Begun {
+    backup: u64,
+    chunks: usize,
+    generation: u64,
+}
+
+#[derive(Deserialize)]
+struct Read<'r> {
+    #[serde(borrow)]
+    records: Vec<&'r RawValue>,
+}
+
+/// Not built with `json!`, which would round the numbers in its records.
+#[derive(Serialize)]
+struct Load<'l> {
+    chunk: Chunk<'l>,
+}
+
+#[derive(Serialize)]
+struct Chunk<'c> {
+    backup: &'c str,
+    number: u64,
+    records: Vec<Box<RawValue>>,
+    is_last: bool,
+}
+
+impl Operator {
+    /// The file has all writes that were acknowledged before the call. It appears whole, or not at all.
+    pub(crate) async fn backup(&self, path: &Path) -> Result<Summary> {
+        Writer::check_is_free(path)?;
+
+        // A failover costs the chunks so far, since another member has no copy of that moment.
+        persist(PATIENCE, async || {
+            let leader = self.leader().await?.node;
+            let begun: Begun = serde_json::from_slice(&self.ask(&leader, "begin_backup", &json!({})).await?)?;
+            let mut file = Writer::create(path, &Header::new(self.subjects.service(), begun.generation))?;
+
+            for number in 0..begun.chunks {
+                let reply = self
+                    .ask(&leader, "read_backup", &json!({"backup": begun.backup, "number": number}))
+                    .await?;
+                serde_json::from_slice::<Read<'_>>(&reply)?
+                    .records
+                    .into_iter()
+                    .try_for_each(|record| file.add(record))?;
+            }
+            file.finish()
+        })
+        .await
+    }
+
+    /// Founds a cluster with the data of a file, or goes on with an interrupted restoration of the same file.
+    pub(crate) async fn restore(&self, path: &Path) -> Result<(Summary, Vec<NodeId>)> {
+        let (header, summary) = Reader::verify(path)?;
+        // Chunks are known by their numbers, so their size belongs to the name.
+        let backup = format!("{}-{}-{CHUNK_BYTES}", summary.crc32, summary.records);
+
+        let roll = persist(PATIENCE, async || self.call_the_roll().await).await?;
+        let awaited = roll.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref());
+
+        if awaited != Some(&backup) {
+            // The clock orders two restorations of one file.
+            let generation = unix_millis().max(header.generation.saturating_add(1));
+            self.found(&Charter { generation, backup: Some(backup.clone()) }).await?;
+        }
+
+        let loaded = self.load(path, &backup, &summary).await;
+        loaded
+            .map_err(|error| error.context("the restoration is incomplete; repeat the command to go on"))?;
+        Ok((summary, self.members_once_serving().await?))
+    }
+
+    async fn load(&self, path: &Path, backup: &str, verified: &Summary) -> Result<()> {
+        let (_, mut file) = Reader::open(path)?;
+        let mut leader = self.leader().await?.node;
+
+        for number in 0.. {
+            let (records, end) = file.next_chunk(CHUNK_BYTES)?;
+            if end.as_ref().is_some_and(|summary| summary != verified) {
+                return Err(Error::abort(format_args!("{} has changed meanwhile", path.display())));
+            }
+
+            let request = Load { chunk: Chunk { backup, number, records, is_last: end.is_some() } };
+            persist(PATIENCE, async || {
+                let reply = self.ask(&leader, "load_backup", &request).await;
+                if reply.is_err() {
+                    leader = self.leader().await?.node;
+                }
+                reply
+            })
+            .await?;
+
+            if end.is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! Founds a cluster, and changes its members.
+
+use std::time::Duration;
+
+use maelstrom::{Error, NodeId, RawPayload, Result};
+use serde::Serialize;
+use serde_json::json;
+
+use super::{Operator, PATIENCE, Roll, persist};
+use crate::subjects::check_id;
+
+/// A new member has to copy all data first.
+const CHANGE_TIME: Duration = Duration::from_secs(600);
+
+/// What a cluster is founded with. The rustdoc of `maelstrom-replicated` explains it.
+#[derive(Default, Serialize)]
+pub(super) struct Charter {
+    pub(super) generation: u64,
+    pub(super) backup: Option<String>,
+}
+
+impl Operator {
+    /// Founds an empty cluster. Returns its members.
+    pub(crate) async fn init(&self) -> Result<Vec<NodeId>> {
+        self.found(&Charter::default()).await?;
+        self.members_once_serving().await
+    }
+
+    pub(crate) async fn add_member(&self, node: &NodeId) -> Result<Vec<NodeId>> {
+        check_id(node)?;
+
+        // A misspelt name would be waited for until the end.
+        persist(PATIENCE, async || {
+            let roll = self.call_the_roll().await?;
+            roll.require_replicated()?;
+            roll.of(node).and_then(|report| report.member.as_ref()).map(drop).ok_or_else(|| {
+                Error::temporarily_unavailable(format_args!(
+                    "{node} is not running: start its host, with an empty directory"
+                ))
+            })
+        })
+        .await?;
+
+        self.change("add_member", node).await
+    }
+
+    pub(crate) async fn remove_member(&self, node: &NodeId) -> Result<Vec<NodeId>> {
+        let members = self.leader().await?.member.unwrap_or_default().members;
+
+        if !members.contains_key(node) {
+            let names: Vec<&str> = members.keys().map(NodeId::as_str).collect();
+            return Err(Error::precondition_failed(format_args!(
+                "{node} is not among the members {}",
+                names.join(", ")
+            )));
+        }
+        self.change("remove_member", node).await
+    }
+
+    /// Founds a cluster, if all hosts run and none has data.
+    pub(super) async fn found(&self, charter: &Charter) -> Result<()> {
+        let first = persist(PATIENCE, async || self.call_the_roll().await?.first_founder()).await?;
+        self.ask(&first, "found", &json!({"charter": charter})).await.map(drop)
+    }
+
+    /// Returns the voters, once the leader runs the service.
+    pub(super) async fn members_once_serving(&self) -> Result<Vec<NodeId>> {
+        persist(CHANGE_TIME, async || {
+            let roll = self.call_the_roll().await?;
+
+            if roll.0.iter().all(|report| report.member.as_ref().is_some_and(|member| member.is_unfit)) {
+                return Err(Error::abort(
+                    "the cluster is founded, but no member can start the service on its data: see their logs",
+                ));
+            }
+            let leader =
+                roll.leader().ok_or_else(|| Error::temporarily_unavailable("the service has no leader"))?;
+            voters(&self.ask(&leader.node, "members", &json!({})).await?)
+        })
+        .await
+    }
+
+    async fn change(&self, operation: &str, node: &NodeId) -> Result<Vec<NodeId>> {
+        let mut leader = self.leader().await?;
+
+        persist(CHANGE_TIME, async || {
+            let reply = self.ask(&leader.node, operation, &json!({"node": node})).await;
+            if reply.is_err() {
+                leader = self.leader().await?;
+            }
+            voters(&reply?)
+        })
+        .await
+    }
+}
+
+impl Roll {
+    fn first_founder(&self) -> Result<NodeId> {
+        self.require_replicated()?;
+
+        if let Some(report) = self.0.iter().find(|report| report.in_cluster().is_some()) {
+            return Err(Error::precondition_failed(format_args!(
+                "{} already belongs to a cluster, and nothing was changed: a new one needs all hosts started with empty directories",
+                report.node
+            )));
+        }
+
+        let founders = self.expected();
+        if let Some(name) =
+            founders.iter().find(|name| self.of(name).is_none_or(|report| report.member.is_none()))
+        {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "{name} is not running, and a new cluster needs all its members"
+            )));
+        }
+        founders.into_iter().next().ok_or_else(|| Error::crash("the hosts list no nodes"))
+    }
+}
+
+fn voters(reply: &[u8]) -> Result<Vec<NodeId>> {
+    serde_json::from_slice::<RawPayload<'_>>(reply)?.field("voters")
+}

@@ -1,0 +1,156 @@
+//! [`Options`]: where NATS is, and who connects to it.
+
+use std::{env, fmt, path::PathBuf};
+
+use async_nats::{ConnectOptions, ServerAddr};
+use maelstrom::{Error, Result};
+
+use crate::subjects::Subjects;
+
+const DEFAULT_SERVER: &str = "nats://127.0.0.1:4222";
+
+/// The NATS servers, the credentials, and the name of the service.
+#[derive(Clone, Default)]
+#[must_use]
+pub struct Options {
+    pub(crate) servers: Option<String>,
+    pub(crate) service: Option<String>,
+    pub(crate) user: Option<String>,
+    pub(crate) password: Option<String>,
+    pub(crate) credentials: Option<PathBuf>,
+    pub(crate) ca: Option<PathBuf>,
+    pub(crate) certificate: Option<PathBuf>,
+    pub(crate) key: Option<PathBuf>,
+}
+
+impl Options {
+    /// Returns options for these servers, whose URLs are separated by commas.
+    pub fn new(servers: impl Into<String>) -> Self {
+        Self { servers: Some(servers.into()), ..Self::default() }
+    }
+
+    /// Reads the variables that the program `maelstrom-nats` reads. All but the last are those of NATS's own tools.
+    ///
+    /// | Variable | Method | Default |
+    /// | --- | --- | --- |
+    /// | `NATS_URL` | [`new`](Self::new) | `nats://127.0.0.1:4222` |
+    /// | `NATS_USER`, `NATS_PASSWORD` | [`user`](Self::user) | the user `client`, if there is a password |
+    /// | `NATS_CREDS` | [`credentials`](Self::credentials) | |
+    /// | `NATS_CA` | [`ca`](Self::ca) | the system's authorities |
+    /// | `NATS_CERT`, `NATS_KEY` | [`certificate`](Self::certificate) | |
+    /// | `MAELSTROM_SERVICE` | [`service`](Self::service) | the service without a name |
+    pub fn from_env() -> Self {
+        let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
+        let text = |name| variable(name).map(|value| value.to_string_lossy().into_owned());
+        let path = |name| variable(name).map(PathBuf::from);
+
+        Self {
+            servers: text("NATS_URL"),
+            service: text("MAELSTROM_SERVICE"),
+            user: text("NATS_USER"),
+            password: text("NATS_PASSWORD"),
+            credentials: path("NATS_CREDS"),
+            ca: path("NATS_CA"),
+            certificate: path("NATS_CERT"),
+            key: path("NATS_KEY"),
+        }
+    }
+
+    /// Names the service, if several share these servers.
+    pub fn service(self, name: impl Into<String>) -> Self {
+        Self { service: Some(name.into()), ..self }
+    }
+
+    /// Logs in with a password.
+    pub fn user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
+        Self { user: Some(name.into()), password: Some(password.into()), ..self }
+    }
+
+    /// Logs in with a `.creds` file, which has a user's JWT and key.
+    pub fn credentials(self, file: impl Into<PathBuf>) -> Self {
+        Self { credentials: Some(file.into()), ..self }
+    }
+
+    /// Requires TLS, and trusts only the certificate authorities in this PEM file.
+    pub fn ca(self, file: impl Into<PathBuf>) -> Self {
+        Self { ca: Some(file.into()), ..self }
+    }
+
+    /// Requires TLS, and shows the servers this certificate. Both files are PEM.
+    pub fn certificate(self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
+        Self { certificate: Some(certificate.into()), key: Some(key.into()), ..self }
+    }
+
+    pub(crate) fn subjects(&self) -> Result<Subjects> {
+        Subjects::of(self.service.as_deref())
+    }
+
+    pub(crate) fn addresses(&self) -> Result<Vec<ServerAddr>> {
+        // The URL may have a password, so an error has only its position.
+        let parse = |(number, url): (usize, &str)| {
+            url.trim()
+                .parse()
+                .map_err(|error| invalid(format_args!("the URL of NATS server {number}: {error}")))
+        };
+        (1..).zip(self.servers.as_deref().unwrap_or(DEFAULT_SERVER).split(',')).map(parse).collect()
+    }
+
+    /// Returns the credentials and the settings of TLS. `default_user` is the user in `nats.conf`.
+    pub(crate) fn identity(&self, default_user: &str) -> Result<ConnectOptions> {
+        let mut options = ConnectOptions::new();
+        let addresses = self.addresses()?;
+        let in_url = addresses.iter().find(|address| address.has_user_pass());
+
+        let user = self.user.as_deref().or(in_url.and_then(ServerAddr::username));
+        match (user, self.password.as_deref().or(in_url.and_then(ServerAddr::password))) {
+            (user, Some(password)) => {
+                options =
+                    options.user_and_password(user.unwrap_or(default_user).to_owned(), password.to_owned());
+            }
+            // As in NATS's own tools.
+            (Some(token), None) => options = options.token(token.to_owned()),
+            (None, None) => {}
+        }
+
+        if let Some(file) = &self.credentials {
+            options = options
+                .credentials(&read(file)?)
+                .map_err(|error| invalid(format_args!("the credentials in {}: {error}", file.display())))?;
+        }
+        self.add_tls(options)
+    }
+
+    fn add_tls(&self, mut options: ConnectOptions) -> Result<ConnectOptions> {
+        // Otherwise a missing file would look like a server that is down.
+        for file in [&self.ca, &self.certificate, &self.key].into_iter().flatten() {
+            read(file)?;
+        }
+
+        if let Some(file) = &self.ca {
+            options = options.add_root_certificates(file.clone()).require_tls(true);
+        }
+        match (self.certificate.clone(), self.key.clone()) {
+            (Some(certificate), Some(key)) => {
+                Ok(options.add_client_certificate(certificate, key).require_tls(true))
+            }
+            (None, None) => Ok(options),
+            _ => Err(invalid("a client certificate needs both its file and the file of its key")),
+        }
+    }
+}
+
+/// Without what may be secret.
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options").field("service", &self.service).finish_non_exhaustive()
+    }
+}
+
+fn read(file: &PathBuf) -> Result<String> {
+    std::fs::read_to_string(file)
+        .map_err(|error| invalid(format_args!("reading {}: {error}", file.display())))
+}
+
+fn invalid(text: impl fmt::Display) -> Error {
+    Error::malformed_request(text)
+}

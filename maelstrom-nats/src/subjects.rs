@@ -1,0 +1,102 @@
+//! The subjects of a service. They alone decide who is a client, a peer or an operator, since the server can restrict them.
+//!
+//! | Subject | Payload | Sender |
+//! | --- | --- | --- |
+//! | `request.TYPE` | the fields of a request, for any node | a client |
+//! | `hosts` | none; each host answers with its [`Offer`](crate::report::Offer) | a client |
+//! | `direct.HOST.TYPE` | the fields of a request, for the node of one host | a client |
+//! | `node.ID` | a line of Maelstrom's protocol | a node |
+//! | `operator.status` | none; each host answers with its [`Report`](crate::report::Report) | an operator or a host |
+//! | `operator.OPERATION.ID` | the fields of the request `$replicated.OPERATION` | an operator |
+//!
+//! Those of a service with a name begin with `service.NAME.`.
+
+use maelstrom::{Error, Result};
+
+/// Clients receive replies on subjects that begin with this.
+pub(crate) const INBOX: &str = "_INBOX.";
+/// What the server replaces such a subject with if the client has another account.
+const FOREIGN_INBOX: &str = "_R_.";
+
+/// The type of a request that any one host answers with its offer. It is for a client that may publish only requests.
+pub(crate) const DISCOVERY: &str = "$service";
+
+#[derive(Clone, Debug)]
+pub(crate) struct Subjects {
+    name: Option<String>,
+    prefix: String,
+}
+
+impl Subjects {
+    pub(crate) fn of(service: Option<&str>) -> Result<Self> {
+        let Some(name) = service else { return Ok(Self { name: None, prefix: String::new() }) };
+
+        // The rule of NATS's service API.
+        let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
+        if name.is_empty() || !name.chars().all(is_allowed) {
+            return Err(Error::malformed_request(format_args!(
+                "{name:?} can't be the name of a service: use only ASCII letters, digits, `-` and `_`"
+            )));
+        }
+        Ok(Self { name: Some(name.to_owned()), prefix: format!("service.{name}.") })
+    }
+
+    /// Returns the name that people and NATS's tools see.
+    pub(crate) fn service(&self) -> &str {
+        self.name.as_deref().unwrap_or("maelstrom")
+    }
+
+    pub(crate) fn request(&self, kind: &str) -> String {
+        format!("{}request.{kind}", self.prefix)
+    }
+
+    pub(crate) fn hosts(&self) -> String {
+        format!("{}hosts", self.prefix)
+    }
+
+    pub(crate) fn direct(&self, host: &str, kind: &str) -> String {
+        format!("{}direct.{host}.{kind}", self.prefix)
+    }
+
+    pub(crate) fn node(&self, id: &str) -> String {
+        format!("{}node.{id}", self.prefix)
+    }
+
+    pub(crate) fn roll_call(&self) -> String {
+        format!("{}operator.status", self.prefix)
+    }
+
+    pub(crate) fn operation(&self, operation: &str, node: &str) -> String {
+        format!("{}operator.{operation}.{node}", self.prefix)
+    }
+
+    /// The inverse of [`request`](Self::request) and [`direct`](Self::direct).
+    pub(crate) fn type_of<'s>(&self, subject: &'s str) -> Option<&'s str> {
+        let subject = subject.strip_prefix(&self.prefix)?;
+        subject.strip_prefix("request.").or_else(|| Some(subject.strip_prefix("direct.")?.split_once('.')?.1))
+    }
+
+    /// The inverse of [`operation`](Self::operation).
+    pub(crate) fn operation_of<'s>(&self, subject: &'s str) -> Option<&'s str> {
+        subject.strip_prefix(&self.prefix)?.strip_prefix("operator.")?.split('.').next()
+    }
+}
+
+/// Returns whether a subject is one for replies. The runtime knows a client by such a name.
+pub(crate) fn is_inbox(subject: &str) -> bool {
+    subject.starts_with(INBOX) || subject.starts_with(FOREIGN_INBOX)
+}
+
+/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
+pub(crate) fn check_id(id: &str) -> Result<()> {
+    let is_special =
+        |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');
+
+    if id.contains(is_special) || id.split('.').any(str::is_empty) || is_inbox(id) {
+        return Err(Error::malformed_request(format_args!(
+            "{id:?} can't be the id of a node: an id has no blanks, `*` or `>`, no empty part between dots, and no \
+             `{INBOX}` or `{FOREIGN_INBOX}` at its beginning"
+        )));
+    }
+    Ok(())
+}

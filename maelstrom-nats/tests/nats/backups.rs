@@ -1,0 +1,157 @@
+//! Backups, and the clusters that are restored from them.
+
+use std::{cell::Cell, fmt::Write, fs};
+
+use serde_json::Value;
+
+use crate::{
+    service::{Service, THREE, increment},
+    support::{CONFIGURATION, Program, Server, until, until_logged},
+};
+
+trials![
+    a_backup_under_load_is_restored_whole_and_old_members_stop,
+    a_restoration_overwrites_nothing_and_takes_no_damaged_file,
+    an_interrupted_restoration_serves_nothing_until_it_is_repeated,
+    a_backup_of_version_1_is_restored,
+];
+
+async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
+    // The large record needs pieces: between members, in the backup, and in the restoration.
+    let server = Server::with_configuration("backup", &CONFIGURATION.replace("8MB", "100KB"));
+    let mut service = Service::founded(&server).await;
+    let client = service.client().await;
+
+    client.call(async |store| store.swap_wide(u128::MAX).await).await.unwrap();
+    client.call(async |store| store.fill(0, 700_000).await).await.unwrap();
+
+    // Any one moment has a register that is the total, or one behind.
+    let (acknowledged, is_over) = (Cell::new(0), Cell::new(false));
+    let load = async {
+        while !is_over.get() {
+            let total = increment(&client).await;
+            client.call(async move |store| store.write(0, total).await).await.unwrap();
+            acknowledged.set(total);
+        }
+    };
+    let backup = async {
+        let before =
+            until("the load runs", async || Some(acknowledged.get()).filter(|total| *total > 3)).await;
+
+        service.operate(&["backup", "shop.backup"]).await.unwrap();
+        is_over.set(true);
+        before
+    };
+    let ((), before) = tokio::join!(load, backup);
+
+    let text = fs::read_to_string(service.directory.join("shop.backup")).unwrap();
+    assert!(text.contains(&format!("\n[\"put\",\"wide\",{}]\n", u128::MAX)));
+    assert!(service.operate(&["backup", "shop.backup"]).await.unwrap_err().contains("replaces no file"));
+
+    for id in THREE {
+        service.kill(id);
+    }
+    for id in ["n1", "n4", "n5"] {
+        let host = Program::start(&mut service.host(id, "n1,n4,n5", &format!("new-{id}")));
+        service.hosts.insert(id.to_owned(), host);
+    }
+    assert!(
+        service
+            .operate(&["restore", "shop.backup"])
+            .await
+            .unwrap()
+            .ends_with("The members are n1, n4, n5.\n")
+    );
+    service.until_healthy().await;
+
+    // Two of them would be a majority of the old cluster.
+    for (id, reason) in
+        [("n1", "another host already runs n1"), ("n2", "was restored"), ("n3", "was restored")]
+    {
+        assert!(!Program::start(&mut service.host(id, "n1,n2,n3", id)).exit().await.success());
+        until_logged(&service.log(id), reason).await;
+    }
+
+    let total = increment(&client).await - 1;
+    let register = client.call(async |store| store.read(0).await).await.unwrap().unwrap();
+    assert!(register >= before && (register..=register + 1).contains(&total), "{before} {register} {total}");
+    assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), 700_000);
+    assert_eq!(client.call(async |store| store.swap_wide(0).await).await.unwrap(), u128::MAX);
+}
+
+async fn a_restoration_overwrites_nothing_and_takes_no_damaged_file() {
+    let server = Server::start("refusals");
+    let service = Service::unfounded(&server);
+    let backup = include_str!("version-1.backup");
+
+    for (text, reason) in [
+        (backup.replace("41", "42"), "is damaged"),
+        (backup[..backup.rfind('{').unwrap()].to_owned(), "is cut off"),
+        (String::new(), "is no backup"),
+    ] {
+        fs::write(service.directory.join("bad"), text).unwrap();
+        assert!(service.operate(&["restore", "bad"]).await.unwrap_err().contains(reason));
+    }
+
+    service.init().await;
+    let client = service.client().await;
+    increment(&client).await;
+
+    fs::write(service.directory.join("good"), backup).unwrap();
+    assert!(service.operate(&["restore", "good"]).await.unwrap_err().contains("nothing was changed"));
+    assert_eq!(increment(&client).await, 2);
+}
+
+async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
+    const RECORDS: usize = 60;
+
+    let server = Server::start("interrupted");
+    let service = Service::unfounded(&server);
+    let mut text = format!("{}\n", include_str!("version-1.backup").lines().next().unwrap());
+    for key in 0..RECORDS {
+        writeln!(text, r#"["put","$map/\"texts\"/{key}","{}"]"#, "x".repeat(100_000)).unwrap();
+    }
+    let checksum = format!("{:08x}", crc32fast::hash(text.as_bytes()));
+    writeln!(text, r#"{{"records":{RECORDS},"crc32":"{checksum}"}}"#).unwrap();
+    fs::write(service.directory.join("large"), &text).unwrap();
+
+    // The command reads its file twice. The second time it finds a pipe that ends in the middle.
+    let pipe = service.directory.join("pipe");
+    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let feeding = tokio::task::spawn_blocking({
+        let (pipe, half) = (pipe.clone(), service.directory.join("half"));
+        move || {
+            let mut writer = fs::File::options().write(true).open(&pipe).unwrap();
+            fs::write(&half, &text[..text.len() / 2]).unwrap();
+            fs::rename(half, &pipe).unwrap();
+            std::io::Write::write_all(&mut writer, text.as_bytes()).unwrap();
+        }
+    });
+    assert!(service.operate(&["restore", "pipe"]).await.unwrap_err().contains("repeat the command"));
+    feeding.await.unwrap();
+
+    let is_incomplete = |status: &Value| {
+        status["problems"][0].as_str().is_some_and(|problem| problem.contains("not complete"))
+    };
+    let status = service.until_status("it is incomplete", is_incomplete).await;
+    assert_eq!(status["is_healthy"], false);
+
+    let client = service.client().await;
+    let early = client
+        .call(async |store| store.filled().timeout(std::time::Duration::from_secs(60)).retries(0).await);
+    assert!(early.await.unwrap_err().text().contains("being restored"));
+
+    service.operate(&["restore", "large"]).await.unwrap();
+    assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), RECORDS * 100_000);
+}
+
+async fn a_backup_of_version_1_is_restored() {
+    let server = Server::start("version-1");
+    let service = Service::unfounded(&server);
+    fs::write(service.directory.join("backup"), include_str!("version-1.backup")).unwrap();
+
+    service.operate(&["restore", "backup"]).await.unwrap();
+    let client = service.client().await;
+    assert_eq!(increment(&client).await, 42);
+    assert_eq!(client.call(async |store| store.read(1).await).await.unwrap(), Some(7));
+}

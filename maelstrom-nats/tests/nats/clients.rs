@@ -1,0 +1,219 @@
+//! The typed client.
+
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join_all};
+use maelstrom::{CallError, ErrorCode};
+use maelstrom_nats::{Client, Options};
+
+use crate::{
+    nodes::{self, Counter, Differs, Store},
+    service::{Service, increment, other_than},
+    support::{CONFIGURATION, NODE_PASSWORD, Server, until},
+};
+
+trials![
+    it_has_the_methods_and_errors_of_a_node_or_a_protocol,
+    no_call_fails_or_runs_twice_while_leaders_are_killed,
+    a_retry_waits_for_a_slow_handler,
+    it_avoids_a_silent_host_that_the_server_has_not_noticed,
+    it_works_with_the_released_configuration,
+    without_a_majority_it_gets_a_definite_error,
+    it_repeats_nothing_at_nodes_that_are_not_replicated,
+    it_sends_nothing_later_that_it_has_given_up,
+    a_failure_to_connect_names_its_cause,
+];
+
+async fn it_has_the_methods_and_errors_of_a_node_or_a_protocol() {
+    let server = Server::start("typed");
+    let service = Service::founded(&server).await;
+    let client = service.client().await;
+
+    client.call(async |store| store.write(1, 7).await).await.unwrap();
+    let refused = client.call(async |store| store.cas(1, 8, 9).await).await;
+    assert!(matches!(refused, Err(CallError::Handler(Differs { actual: Some(7) }))));
+
+    let counter = Client::<dyn Counter>::connect(service.options()).await.unwrap();
+    let spawned = tokio::spawn(async move { counter.call(async |counter| counter.increment().await).await });
+    assert_eq!(spawned.await.unwrap().unwrap(), 1);
+
+    let panicked = client
+        .call(async |_| -> maelstrom::Result<()> { std::panic::resume_unwind(Box::new("on purpose")) })
+        .await;
+    assert_eq!(panicked.unwrap_err().code(), ErrorCode::Crash);
+
+    // The program may end right after a one-way message.
+    let send = client.call(async |store| -> maelstrom::Result<()> {
+        store.increment_silently();
+        Ok(())
+    });
+    send.await.unwrap();
+    drop(client);
+
+    let client = service.client().await;
+    until("it arrives", async || {
+        (client.call(async |store| store.total().await).await.unwrap() == 2).then_some(())
+    })
+    .await;
+}
+
+async fn no_call_fails_or_runs_twice_while_leaders_are_killed() {
+    let server = Server::start("failover");
+    let mut service = Service::founded(&server).await;
+    let client = service.client().await;
+    let is_over = std::cell::Cell::new(false);
+
+    let count = async || {
+        let mut totals = Vec::new();
+        while !is_over.get() {
+            totals.push(increment(&client).await);
+        }
+        totals
+    };
+    let faults = async {
+        for _ in 0..3 {
+            let leader = service.until_healthy().await;
+
+            service.kill(&leader);
+            service
+                .until_status("another leads", |status| {
+                    status["leader"].as_str().is_some_and(|new| new != leader)
+                })
+                .await;
+            service.start(&leader, "n1,n2,n3");
+        }
+        is_over.set(true);
+    };
+
+    let mut totals = tokio::join!(join_all((0..8).map(|_| count())), faults).0.concat();
+    totals.sort_unstable();
+    assert!(totals.len() > 8 && totals.iter().copied().eq(1..=totals.len() as u64));
+    assert_eq!(increment(&client).await, totals.len() as u64 + 1);
+}
+
+async fn a_retry_waits_for_a_slow_handler() {
+    let server = Server::start("slow");
+    let mut service = Service::new(&server.url, &server.directory);
+    // Alone, so that a busy machine causes no election.
+    service.start("n1", "n1");
+    service.operate(&["init"]).await.unwrap();
+    let client = service.client().await;
+
+    assert_eq!(client.call(async |store| store.increment_slowly(2_500).await).await.unwrap(), 1);
+    assert_eq!(increment(&client).await, 2);
+}
+
+async fn it_avoids_a_silent_host_that_the_server_has_not_noticed() {
+    let server = Server::with_configuration("silent", &CONFIGURATION.replace("\"1s\"", "\"1h\""));
+    let mut service = Service::new(&server.url, &server.directory);
+    service.variables.insert(nodes::VARIABLE, "bare".to_owned());
+    service.start_three();
+    service.until_healthy().await;
+
+    service.hosts["n1"].signal("STOP");
+    let client = service.client().await;
+
+    // A third of the calls to the queue group would fail. One may still go there, if a busy machine lets all offers expire.
+    let all_succeed = async || {
+        let calls = client.call(async |store| try_join_all((0..50).map(|_| store.total())).await);
+        calls.await.ok()
+    };
+    assert_eq!(until("50 calls succeed at once", all_succeed).await, [0; 50]);
+}
+
+async fn it_works_with_the_released_configuration() {
+    let server =
+        Server::with_configuration("released-client", include_str!("../../../examples/nats-host/nats.conf"));
+    let service = Service::unfounded(&server);
+    service.operate(&["init", "--user", "node", "--password", NODE_PASSWORD]).await.unwrap();
+
+    assert_eq!(increment(&service.client().await).await, 1);
+}
+
+async fn without_a_majority_it_gets_a_definite_error() {
+    let server = Server::start("minority");
+    let mut service = Service::founded(&server).await;
+    let client = service.client().await;
+
+    let leader = service.until_healthy().await;
+    service.kill(&leader);
+    service.kill(other_than(&leader));
+    service
+        .until_status("nobody leads", |status| status["problems"][0] == "no leader runs the service")
+        .await;
+
+    let patient =
+        client.call(async |store| store.increment().timeout(Duration::from_secs(60)).retries(1).await);
+    assert_eq!(patient.await.unwrap_err().code(), ErrorCode::TemporarilyUnavailable);
+
+    service.start(&leader, "n1,n2,n3");
+    assert_eq!(increment(&client).await, 1);
+}
+
+async fn it_repeats_nothing_at_nodes_that_are_not_replicated() {
+    let server = Server::start("bare");
+    let mut service = Service::new(&server.url, &server.directory);
+    service.variables.insert(nodes::VARIABLE, "bare".to_owned());
+    service.start("n1", "n1,n2");
+    let client = service.client().await;
+
+    let impatient =
+        client.call(async |store| store.increment_slowly(60_000).timeout(Duration::from_millis(100)).await);
+    assert!(!impatient.await.unwrap_err().is_definite());
+    assert_eq!(increment(&client).await, 2);
+
+    // Its retry could reach n2, which would not know the key.
+    let keyed = async || client.call(async |store| store.increment().idempotency_key("order").await).await;
+    assert_eq!(keyed().await.unwrap_err().code(), ErrorCode::NotSupported);
+
+    service.stop("n1").await;
+    service.start("n1", "n1");
+    service.until_healthy().await;
+    assert_eq!([keyed().await.unwrap(), keyed().await.unwrap()], [3, 3]);
+}
+
+async fn it_sends_nothing_later_that_it_has_given_up() {
+    let mut server = Server::start("outage");
+    let service = Service::founded(&server).await;
+    let client = service.client().await;
+
+    server.program = None;
+    until("it notices", async || {
+        client
+            .call(async |store| store.total().retries(0).await)
+            .await
+            .unwrap_err()
+            .is_definite()
+            .then_some(())
+    })
+    .await;
+
+    // This outlasts the attempts of a connection, so client and hosts have to open new ones.
+    let error = client.call(async |store| store.increment().await).await.unwrap_err();
+    assert_eq!(error.code(), ErrorCode::TemporarilyUnavailable);
+
+    server.restart();
+    service.until_healthy().await;
+    assert_eq!(increment(&client).await, 1);
+}
+
+async fn a_failure_to_connect_names_its_cause() {
+    let mut server = Server::start("connect");
+    let error = async |options| Client::<Store>::connect(options).await.unwrap_err().text().to_owned();
+
+    assert!(
+        error(Options::new(&server.url).user("client", "wrong")).await.contains("refuses the credentials")
+    );
+    assert!(error(server.client_options().service("a.b")).await.contains("can't be the name of a service"));
+    assert!(error(server.client_options().ca("/none")).await.contains("reading /none"));
+    assert!(
+        error(Options::new(format!("{},http://secret@", server.url)))
+            .await
+            .starts_with("the URL of NATS server 2")
+    );
+    assert!(error(server.client_options().service("shop")).await.contains("no host of the service `shop`"));
+
+    // Stopped, and not ended, so that the port stays ours.
+    server.program.as_mut().unwrap().signal("STOP");
+    assert!(error(server.client_options()).await.contains("can't connect to NATS"));
+}

@@ -1,0 +1,125 @@
+//! The nodes of the tests.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use maelstrom::{Context, Durable, DurableMap, Error, Handle, Result};
+use maelstrom_replicated::Replicated;
+use serde::{Deserialize, Serialize};
+
+pub(crate) const VARIABLE: &str = "TEST_NODE";
+
+pub(crate) fn run(name: &str) -> Result<()> {
+    match name {
+        "replicated" => maelstrom::run::<Replicated<Store>>(),
+        "upgraded" => maelstrom::run::<Replicated<Store<2>>>(),
+        "bare" => maelstrom::run::<Store>(),
+        "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
+        _ => panic!("there is no node `{name}`"),
+    }
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Differs {
+    pub(crate) actual: Option<u64>,
+}
+
+impl From<Differs> for Error {
+    fn from(_: Differs) -> Self {
+        Error::precondition_failed("it differs")
+    }
+}
+
+/// A part of `Store`'s messages, for a client that does not have the node.
+#[maelstrom::protocol]
+pub(crate) trait Counter {
+    #[rpc(reply(total))]
+    fn increment(&mut self) -> u64;
+}
+
+#[derive(Default)]
+pub(crate) struct Store<const VERSION: u8 = 1> {
+    registers: DurableMap<u64, u64>,
+    total: Durable<u64>,
+    texts: DurableMap<u64, String>,
+    wide: Durable<u128>,
+    /// A planted mistake: registers that a failover loses.
+    forgetful: BTreeMap<u64, u64>,
+}
+
+#[maelstrom::node(durable(registers, total, texts, wide), volatile(forgetful))]
+impl<const VERSION: u8> Store<VERSION> {
+    #[rpc(reply(value))]
+    fn read(&self, key: u64) -> Option<u64> {
+        self.registers.get(&key).or(self.forgetful.get(&key)).copied()
+    }
+
+    #[rpc]
+    fn write(&mut self, key: u64, value: u64) {
+        self.registers.insert(key, value);
+    }
+
+    #[rpc]
+    fn write_forgetfully(&mut self, key: u64, value: u64) {
+        self.registers.remove(&key);
+        self.forgetful.insert(key, value);
+    }
+
+    #[rpc(typed_error)]
+    fn cas(&mut self, key: u64, from: u64, to: u64) -> Result<(), Differs> {
+        let actual = self.read(key);
+        if actual != Some(from) {
+            return Err(Differs { actual });
+        }
+
+        self.write(key, to);
+        Ok(())
+    }
+
+    #[rpc(reply(total))]
+    fn increment(&mut self) -> u64 {
+        *self.total += 1;
+        *self.total
+    }
+
+    /// Replies only after the client's first attempt has timed out.
+    #[rpc(reply(total))]
+    async fn increment_slowly(node: &Handle<Self>, ctx: &Context<Self>, millis: u64) -> u64 {
+        let total = node.with(Self::increment);
+
+        ctx.sleep(Duration::from_millis(millis)).await;
+        total
+    }
+
+    #[message]
+    fn increment_silently(&mut self) {
+        self.increment();
+    }
+
+    #[rpc(reply(total))]
+    fn total(&self) -> u64 {
+        *self.total
+    }
+
+    #[rpc]
+    fn fill(&mut self, key: u64, bytes: usize) {
+        self.texts.insert(key, "x".repeat(bytes));
+    }
+
+    #[rpc(reply(bytes))]
+    fn filled(&self) -> usize {
+        self.texts.values().map(String::len).sum()
+    }
+
+    #[rpc(reply(former))]
+    fn swap_wide(&mut self, value: u128) -> u128 {
+        std::mem::replace(&mut self.wide, value)
+    }
+
+    #[rpc(reply(version))]
+    fn version() -> u8 {
+        VERSION
+    }
+
+    #[rpc(peers_only)]
+    fn audit() {}
+}

@@ -1,0 +1,194 @@
+//! A NATS server on loopback, and programs that connect to it.
+
+use std::{
+    env,
+    fs::{self, File},
+    net::{TcpListener, TcpStream},
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+    process::{Child, Command, ExitStatus},
+    thread,
+    time::{Duration, Instant},
+};
+
+use async_nats::ConnectOptions;
+use maelstrom_nats::Options;
+use tokio::time::sleep;
+
+pub(crate) const CONFIGURATION: &str = include_str!("../../nats.conf");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_maelstrom-nats");
+
+// Without quotes, the server would take these for numbers.
+pub(crate) const NODE_PASSWORD: &str = "1e5f00ab";
+pub(crate) const CLIENT_PASSWORD: &str = "123456";
+pub(crate) const OTHER_PASSWORD: &str = "654321";
+pub(crate) const OPERATOR_PASSWORD: &str = "7e7e7e";
+
+/// Only a test that fails waits this long.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Ends with the test.
+pub(crate) struct Program(pub(crate) Child);
+
+impl Program {
+    pub(crate) fn start(command: &mut Command) -> Self {
+        Self(command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}")))
+    }
+
+    pub(crate) fn signal(&self, signal: &str) {
+        signal_process(&self.0.id().to_string(), signal);
+    }
+
+    /// Returns the id of a host's node.
+    pub(crate) fn child(&self) -> String {
+        let children = Command::new("pgrep").args(["-P", &self.0.id().to_string()]).output().unwrap();
+        String::from_utf8(children.stdout).unwrap().trim().to_owned()
+    }
+
+    pub(crate) async fn exit(&mut self) -> ExitStatus {
+        until("the program ends", async || self.0.try_wait().unwrap()).await
+    }
+}
+
+impl Drop for Program {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// A server, by default with the configuration `nats.conf`.
+pub(crate) struct Server {
+    pub(crate) url: String,
+    /// An empty directory for the files of the test.
+    pub(crate) directory: PathBuf,
+    port: u16,
+    pub(crate) program: Option<Program>,
+}
+
+impl Server {
+    pub(crate) fn start(test: &str) -> Self {
+        Self::with_configuration(test, CONFIGURATION)
+    }
+
+    pub(crate) fn with_configuration(test: &str, configuration: &str) -> Self {
+        Self::in_directory(empty_directory(test), configuration)
+    }
+
+    pub(crate) fn in_directory(directory: PathBuf, configuration: &str) -> Self {
+        let port = free_port();
+        fs::write(directory.join(format!("nats-{port}.conf")), configuration).unwrap();
+
+        let mut server = Self { url: format!("nats://127.0.0.1:{port}"), directory, port, program: None };
+        server.restart();
+        server
+    }
+
+    /// Returns once it listens.
+    pub(crate) fn restart(&mut self) {
+        let file = |extension| self.directory.join(format!("nats-{}.{extension}", self.port));
+        let mut command = Command::new("nats-server");
+        command.args(["--addr", "127.0.0.1", "--port", &self.port.to_string(), "--config"]).arg(file("conf"));
+
+        self.program = None;
+        let mut program = Program::start(with_passwords(&mut command).stderr(append_to(&file("log"))));
+
+        while TcpStream::connect(("127.0.0.1", self.port)).is_err() {
+            assert_eq!(program.0.try_wait().unwrap(), None, "{}", fs::read_to_string(file("log")).unwrap());
+            thread::sleep(Duration::from_millis(10));
+        }
+        self.program = Some(program);
+    }
+
+    /// Returns the released command of a host, for one of the nodes `n1`, `n2` and `n3`.
+    pub(crate) fn host(&self, id: &str, program: &Path) -> Command {
+        self.host_among(id, "n1,n2,n3", program)
+    }
+
+    pub(crate) fn host_among(&self, id: &str, node_ids: &str, program: &Path) -> Command {
+        let mut command = command(env!("CARGO_BIN_EXE_nats-host"));
+
+        command.args([id, node_ids]).arg(self.directory.join(id)).arg(program);
+        command.env("NATS_URL", &self.url).env("NATS_PASSWORD", NODE_PASSWORD);
+        command
+    }
+
+    /// Writes a node that is a shell script.
+    pub(crate) fn script(&self, text: &str) -> PathBuf {
+        let path = self.directory.join("script");
+
+        fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
+        fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
+        path
+    }
+
+    pub(crate) fn client_options(&self) -> Options {
+        Options::new(&self.url).user("client", CLIENT_PASSWORD)
+    }
+}
+
+pub(crate) fn client_options() -> ConnectOptions {
+    ConnectOptions::with_user_and_password("client".to_owned(), CLIENT_PASSWORD.to_owned())
+}
+
+/// Returns a command that has none of the variables of whoever runs the tests.
+pub(crate) fn command(program: &str) -> Command {
+    let mut command = Command::new(program);
+
+    for (name, _) in
+        env::vars().filter(|(name, _)| name.starts_with("NATS_") || name.starts_with("MAELSTROM_"))
+    {
+        command.env_remove(name);
+    }
+    command
+}
+
+pub(crate) fn with_passwords(server: &mut Command) -> &mut Command {
+    let passwords = [
+        ("NODE_PASSWORD", NODE_PASSWORD),
+        ("CLIENT_PASSWORD", CLIENT_PASSWORD),
+        ("OTHER_PASSWORD", OTHER_PASSWORD),
+        ("OPERATOR_PASSWORD", OPERATOR_PASSWORD),
+    ];
+    server.envs(passwords.map(|(name, password)| (name, format!("\"{password}\""))))
+}
+
+pub(crate) fn signal_process(id: &str, signal: &str) {
+    assert!(Command::new("sh").args(["-c", &format!("kill -s {signal} {id}")]).status().unwrap().success());
+}
+
+pub(crate) fn free_port() -> u16 {
+    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+}
+
+pub(crate) fn empty_directory(test: &str) -> PathBuf {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
+
+    let _ = fs::remove_dir_all(&directory);
+    fs::create_dir_all(&directory).unwrap();
+    directory
+}
+
+pub(crate) fn append_to(path: &Path) -> File {
+    File::options().create(true).append(true).open(path).unwrap()
+}
+
+/// Repeats a check until it returns something.
+pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
+    let began = Instant::now();
+
+    loop {
+        if let Some(value) = check().await {
+            return value;
+        }
+
+        assert!(began.elapsed() < PATIENCE, "it never happens that {what}");
+        sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Returns the whole file, once it has this text.
+pub(crate) async fn until_logged(log: &Path, text: &str) -> String {
+    let what = format!("{} has {text:?}", log.display());
+    until(&what, async || fs::read_to_string(log).ok().filter(|log| log.contains(text))).await
+}

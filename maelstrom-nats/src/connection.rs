@@ -22,10 +22,10 @@ use crate::options::Options;
 /// The server counts as gone after three times this without a word.
 const PING_INTERVAL: Duration = Duration::from_millis(500);
 /// The time for the handshake with one server.
-const CONNECTION_TIMEOUT: Duration = Duration::from_secs(1);
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
 /// With the times above, these end well within the minute that a key leaves for the way to its node.
-const RECONNECTS: usize = 15;
+const RECONNECTS: usize = 10;
 /// How long a message waits for room in the queue.
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -135,7 +135,7 @@ impl Connection {
     }
 }
 
-/// Goes through the servers in turn. The library would choose by chance, and lose a second at the one that has just fallen silent.
+/// Goes through the servers in turn. The library would choose by chance, and lose time at the one that has just fallen silent.
 /// Before the first connection it returns `None`, which leaves the choice to the library.
 fn next_server(servers: &[Server], last: &Mutex<Option<usize>>) -> Option<ReconnectToServer> {
     let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);

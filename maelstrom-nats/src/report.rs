@@ -46,7 +46,7 @@ pub(crate) struct MemberStatus {
     pub(crate) lag: u64,
     pub(crate) data_bytes: u64,
     pub(crate) has_leader: bool,
-    pub(crate) is_unfit: bool,
+    pub(crate) is_fit: Option<bool>,
     pub(crate) cluster: Option<u64>,
     pub(crate) generation: u64,
     pub(crate) awaited_backup: Option<String>,

@@ -133,9 +133,9 @@ impl Node {
     }
 
     /// After an error, the node never gets the line.
-    pub(super) fn send(&self, line: impl Into<Bytes>) -> Result<()> {
+    pub(super) fn send(&self, message: impl Into<Bytes>) -> Result<()> {
         let life = self.life.as_ref().ok_or_else(|| Error::temporarily_unavailable("the node is down"))?;
-        life.process.send(line.into())
+        life.process.send(message.into())
     }
 
     /// Takes a message to the sender of `init`. Returns whether it is the reply.

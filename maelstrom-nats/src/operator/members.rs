@@ -68,7 +68,11 @@ impl Operator {
         persist(CHANGE_TIME, async || {
             let roll = self.call_the_roll().await?;
 
-            if roll.0.iter().all(|report| report.member.as_ref().is_some_and(|member| member.is_unfit)) {
+            if roll
+                .0
+                .iter()
+                .all(|report| report.member.as_ref().is_some_and(|member| member.is_fit == Some(false)))
+            {
                 return Err(Error::abort(
                     "the cluster is founded, but no member can start the service on its data: see their logs",
                 ));

@@ -151,8 +151,16 @@ fn problems_of_service(roll: &Roll) -> Vec<String> {
     if clusters.len() > 1 {
         problems.push("the hosts have the data of different clusters".to_owned());
     }
-    for (report, _) in members().filter(|(_, member)| member.is_unfit) {
-        problems.push(format!("{} can't start the service on the present data: see its log", report.node));
+    for (Report { node, .. }, member) in members() {
+        match member.is_fit {
+            Some(false) => {
+                problems.push(format!("{node} can't start the service on the present data: see its log"));
+            }
+            None if member.has_leader => {
+                problems.push(format!("{node} is still checking that it can read the data"));
+            }
+            _ => {}
+        }
     }
     for pair in roll.0.windows(2).filter(|pair| pair[0].node == pair[1].node) {
         problems.push(format!("two hosts have the id {}", pair[0].node));

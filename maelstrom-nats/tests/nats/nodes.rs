@@ -12,6 +12,7 @@ pub(crate) fn run(name: &str) -> Result<()> {
     match name {
         "replicated" => maelstrom::run::<Replicated<Store>>(),
         "upgraded" => maelstrom::run::<Replicated<Store<2>>>(),
+        "incompatible" => maelstrom::run::<Replicated<Incompatible>>(),
         "bare" => maelstrom::run::<Store>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
         _ => panic!("there is no node `{name}`"),
@@ -122,4 +123,16 @@ impl<const VERSION: u8> Store<VERSION> {
 
     #[rpc(peers_only)]
     fn audit() {}
+}
+
+/// A version of `Store` that can't read its data.
+#[derive(Default)]
+struct Incompatible {
+    total: Durable<String>,
+}
+
+#[maelstrom::node(durable(total))]
+impl Incompatible {
+    #[rpc]
+    fn increment() {}
 }

@@ -15,6 +15,7 @@ use crate::{
 trials![
     only_init_founds_a_cluster_and_only_once,
     status_names_who_lags_and_who_is_silent,
+    status_never_succeeds_with_a_version_that_cannot_read_the_data,
     a_member_is_replaced_by_another_name,
     a_copy_of_a_directory_is_refused_until_it_is_emptied,
     two_services_share_a_server_without_hearing_each_other,
@@ -82,6 +83,23 @@ async fn status_names_who_lags_and_who_is_silent() {
     assert!(table.contains(&format!("problem: {follower} does not answer")), "{table}");
 }
 
+async fn status_never_succeeds_with_a_version_that_cannot_read_the_data() {
+    let server = Server::start("unfit");
+    let mut service = Service::founded(&server).await;
+    let client = service.client().await;
+
+    service.stop("n1").await;
+    service.variables.insert(nodes::VARIABLE, "incompatible".to_owned());
+    service.start("n1", "n1,n2,n3");
+
+    let is_reported = |status: &Value| {
+        assert_eq!(status["is_healthy"], false);
+        status["problems"].to_string().contains("n1 can't start the service")
+    };
+    service.until_status("it is reported", is_reported).await;
+    assert_eq!(increment(&client).await, 1);
+}
+
 async fn a_member_is_replaced_by_another_name() {
     let server = Server::start("members");
     let mut service = Service::founded(&server).await;
@@ -120,7 +138,7 @@ async fn a_copy_of_a_directory_is_refused_until_it_is_emptied() {
                 .status()
                 .unwrap()
                 .success()
-        )
+        );
     };
 
     // Into a new directory, and over the files of the present one.

@@ -62,6 +62,8 @@ pub(crate) struct Member {
     known_commit: Cell<u64>,
     /// Whether its last attempt to start the service has failed.
     is_unfit: Cell<bool>,
+    /// Whether the trial of the service after this member's start has ended.
+    is_tried: Cell<bool>,
 }
 
 impl Member {
@@ -92,6 +94,7 @@ impl Member {
             backup: RefCell::default(),
             known_commit: Cell::default(),
             is_unfit: Cell::default(),
+            is_tried: Cell::default(),
         });
 
         member.spawn(async |member| member.enrol().await);

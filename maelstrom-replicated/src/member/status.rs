@@ -16,7 +16,8 @@ pub(super) struct Status {
     data_bytes: usize,
     /// Whether a request would go to a running instance now.
     has_leader: bool,
-    is_unfit: bool,
+    /// Whether it can start the service on the present data. `None` until it has tried.
+    is_fit: Option<bool>,
     cluster: Option<u64>,
     generation: u64,
     /// The checksum of the backup that the cluster still waits for.
@@ -39,7 +40,7 @@ impl Member {
             lag: self.lag(),
             data_bytes: self.replica.data_bytes(),
             has_leader: self.address().is_some(),
-            is_unfit: self.is_unfit.get(),
+            is_fit: self.is_tried.get().then(|| !self.is_unfit.get()),
             cluster: self.link.cluster().map(|cluster| cluster.id),
             generation: self.generation(),
             awaited_backup: self.founding_backup().filter(|_| self.is_restoring()).cloned(),

@@ -45,6 +45,7 @@ impl Member {
         {
             self.report_unfit(&error);
         }
+        self.is_tried.set(true);
     }
 
     /// It still votes and keeps its copy, so the others go on serving.

@@ -98,7 +98,10 @@ fn loads() -> impl Iterator<Item = (Operation, usize)> {
 }
 
 async fn measure_all(system: impl System, time: Duration) -> (String, Vec<Figures>) {
-    join_all((0..KEYS).map(|number| system.call(Operation::Write, key(number), value(number)))).await;
+    for first in (0..KEYS).step_by(50) {
+        join_all((first..first + 50).map(|number| system.call(Operation::Write, key(number), value(number))))
+            .await;
+    }
 
     let mut figures = Vec::new();
     for (operation, clients) in loads() {

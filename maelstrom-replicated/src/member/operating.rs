@@ -1,4 +1,4 @@
-//! An operator's requests. `docs/crate.md` lists them.
+//! An operator's requests. The crate's rustdoc lists them.
 //!
 //! A change of the members says what is wanted, and waits until the leader's [roster](super::roster) has got there.
 

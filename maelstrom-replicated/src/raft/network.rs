@@ -1,17 +1,18 @@
 //! Raft's messages on their way out.
 
-use std::{pin::pin, rc::Rc};
+use std::{pin::pin, rc::Rc, time::Duration};
 
+use futures_util::{Stream, StreamExt, stream};
 use maelstrom::{
     __private::wrapper,
     Error, ErrorCode, Result,
-    future::{Either, select},
+    future::{Either, LocalBoxFuture, select},
     storage::Batch,
 };
 use openraft::{
     BasicNode, RaftNetworkFactory, RaftNetworkV2,
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
-    network::RPCOption,
+    network::{RPCOption, stream_append_sequential},
     raft::{
         AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
         VoteRequest, VoteResponse,
@@ -33,6 +34,8 @@ use crate::{
 
 /// How often a chunk is sent again before its snapshot is given up.
 const CHUNK_RETRIES: usize = 8;
+/// How long the news of a commit waits for entries to travel with.
+const COMMIT_DELAY: Duration = Duration::from_millis(10);
 
 pub(super) struct Network {
     pub(super) link: Rc<Link>,
@@ -124,6 +127,21 @@ impl RaftNetworkV2<Types> for Connection {
         Ok(appended.into())
     }
 
+    fn stream_append<'s, S>(
+        &'s mut self,
+        requests: S,
+        option: RPCOption,
+    ) -> LocalBoxFuture<'s, Sent<stream::LocalBoxStream<'s, Sent<AppendResult<Types>>>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types>> + Unpin + 'static,
+    {
+        let requests =
+            stream::unfold((requests.fuse(), Rc::clone(&self.link)), async |(mut requests, link)| {
+                Some((next_request(&mut requests, &link).await?, (requests, link)))
+            });
+        stream_append_sequential(self, requests.boxed_local(), option)
+    }
+
     async fn vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {
         self.ask_for(VOTE, request).await
     }
@@ -154,6 +172,25 @@ impl RaftNetworkV2<Types> for Connection {
             Either::Right((sent, _)) => Ok(SnapshotResponse { vote: sent.map_err(lost)?.into() }),
         }
     }
+}
+
+/// Returns the next request that is worth sending.
+///
+/// After each commit, openraft has a request without entries, and the next entries would wait for its reply. A later request of the
+/// stream says all that such a request does, so it can take its place. A heartbeat does not wait, because its stream ends with it.
+async fn next_request(
+    requests: &mut (impl Stream<Item = AppendEntriesRequest<Types>> + Unpin),
+    link: &Link,
+) -> Option<AppendEntriesRequest<Types>> {
+    let mut request = requests.next().await?;
+    let mut delay = pin!(link.node.sleep(COMMIT_DELAY));
+
+    while request.entries.is_empty()
+        && let Either::Left((Some(later), _)) = select(requests.next(), delay.as_mut()).await
+    {
+        request = later;
+    }
+    Some(request)
 }
 
 fn lost(error: Error) -> Unreachable<Types> {

@@ -138,9 +138,38 @@ impl Connection {
 /// Goes through the servers in turn. The library would choose by chance, and lose time at the one that has just fallen silent.
 /// Before the first connection it returns `None`, which leaves the choice to the library.
 fn next_server(servers: &[Server], last: &Mutex<Option<usize>>) -> Option<ReconnectToServer> {
+    // Servers advertise addresses, which may be other names of the silent server, and which a certificate may not cover.
+    let given: Vec<&Server> = servers.iter().filter(|server| !server.is_discovered).collect();
+    let servers = if given.len() > 1 { given } else { servers.iter().collect() };
+
     let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
     let next = (last.or_else(|| servers.iter().position(|server| server.did_connect))? + 1) % servers.len();
 
     *last = Some(next);
     Some(ReconnectToServer { addr: servers[next].addr.clone(), delay: None })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn advertised_servers_are_tried_only_if_a_single_one_was_given() {
+        let attempts = |given: &[&str]| {
+            let server = |name: &&str| Server {
+                addr: name.parse().expect("it is an address"),
+                failed_attempts: 0,
+                did_connect: *name == "m3",
+                is_discovered: !given.contains(name),
+                last_error: None,
+            };
+            let servers: Vec<Server> = given.iter().chain(&["10.0.0.3"]).map(server).collect();
+            let last = Mutex::new(None);
+
+            [(); 3].map(|()| next_server(&servers, &last).expect("one has connected").addr.host().to_owned())
+        };
+
+        assert_eq!(attempts(&["m1", "m2", "m3"]), ["m1", "m2", "m3"]);
+        assert_eq!(attempts(&["m3"]), ["10.0.0.3", "m3", "10.0.0.3"]);
+    }
 }

@@ -49,6 +49,8 @@ pub(crate) struct MemberStatus {
     pub(crate) is_fit: Option<bool>,
     pub(crate) cluster: Option<u64>,
     pub(crate) generation: u64,
+    #[serde(default)]
+    pub(crate) is_restored: bool,
     pub(crate) awaited_backup: Option<String>,
     pub(crate) members: BTreeMap<NodeId, Seat>,
 }
@@ -81,6 +83,13 @@ pub(crate) struct Offer {
     pub(crate) takes_requests: bool,
     pub(crate) is_replicated: bool,
     pub(crate) leads: bool,
+}
+
+impl MemberStatus {
+    /// Whether an operator has restored its cluster in place of the other's. An empty cluster replaces none, since `init` may be a mistake.
+    pub(crate) fn replaces(&self, other: &Self) -> bool {
+        self.is_restored && self.generation > other.generation
+    }
 }
 
 impl Report {

@@ -38,7 +38,7 @@ pub(crate) struct Cluster {
 /// What an operator has founded a cluster with.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Charter {
-    /// Greater than that of each cluster that this one replaces. Hosts compare it.
+    /// Greater for a later cluster. Hosts compare it.
     pub(crate) generation: u64,
     /// The checksum of the backup that has to be loaded before the service runs.
     pub(crate) backup: Option<String>,

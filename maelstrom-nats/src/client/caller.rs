@@ -103,6 +103,10 @@ impl Caller {
                 () = sleep(pause) => {}
             }
 
+            if !jobs.is_empty() && self.engine.deadline().is_none() {
+                self.transport.renew_offers().await;
+            }
+
             for job in jobs.drain(..) {
                 job(&self.ctx, Rc::clone(&self.finished));
             }

@@ -10,7 +10,7 @@ use std::{
 };
 
 use async_nats::{Message, StatusCode, Subscriber};
-use futures_util::StreamExt;
+use futures_util::{FutureExt, StreamExt};
 use maelstrom::{Error, RawPayload, Result};
 use tokio::time::timeout;
 
@@ -42,6 +42,8 @@ pub(super) struct Transport {
     /// By host, with their times.
     offers: BTreeMap<String, (Offer, Instant)>,
     last_asked: Option<Instant>,
+    /// Hosts and configurations of earlier releases make no offers.
+    has_had_offers: bool,
     /// Spreads the attempts over equally good hosts.
     attempts: usize,
 }
@@ -77,6 +79,7 @@ impl Transport {
             replies,
             offers: BTreeMap::new(),
             last_asked: None,
+            has_had_offers: false,
             attempts: 0,
         })
     }
@@ -112,6 +115,20 @@ impl Transport {
         self.last_asked = Some(Instant::now());
         self.ask(self.subjects.hosts(), OF_OFFER).await;
         OFFER_INTERVAL
+    }
+
+    /// Waits briefly for an offer, if those of an idle client have expired. It drops replies, so no call may be waiting.
+    pub(super) async fn renew_offers(&mut self) {
+        if !self.has_had_offers || self.best_host().is_some() {
+            return;
+        }
+
+        // The answers to an earlier question may have waited here for long.
+        while self.replies.next().now_or_never().flatten().is_some() {}
+        self.last_asked = None;
+
+        self.look_for_hosts().await;
+        timeout(OFFER_INTERVAL, self.next_discovery()).await.ok();
     }
 
     /// A host wants a subject for the reply even of a one-way message, since that is the sender's name.
@@ -165,6 +182,7 @@ impl Transport {
             serde_json::from_slice(&message.payload).ok().filter(|_| purpose_of(message) == OF_OFFER)?;
         let host = offer.host.clone();
 
+        self.has_had_offers = true;
         self.offers.insert(host.clone(), (offer, Instant::now()));
         Some(&self.offers[&host].0)
     }

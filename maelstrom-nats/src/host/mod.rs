@@ -18,9 +18,11 @@ use std::{
     fs,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime},
 };
 
+use async_nats::Message;
+use bytes::Bytes;
 use futures_util::StreamExt;
 use maelstrom::{Error, NodeId, Result};
 use tokio::{
@@ -33,8 +35,8 @@ use tokio::{
 pub(crate) use self::log::log;
 use self::{
     log::Rare,
-    mailboxes::Mailboxes,
-    neighbours::{Neighbours, ROLL_CALL_INTERVAL},
+    mailboxes::{Mail, Mailboxes},
+    neighbours::{Conflict, Neighbours, ROLL_CALL_INTERVAL},
     node::{Kind, Node},
     requests::Requests,
 };
@@ -58,6 +60,8 @@ const ELECTION_TIME: Duration = Duration::from_secs(2);
 const NOTICE_TIME: Duration = Duration::from_millis(600);
 /// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
 const STOP_TIME: Duration = Duration::from_secs(2);
+/// After a stall of this length, the requests that the host or its member holds could outlast their idempotency keys.
+const STALL_TIME: Duration = Duration::from_secs(20);
 
 /// The node to run.
 pub(crate) struct Hosting {
@@ -84,6 +88,8 @@ struct Host {
     roll_calls: Option<(Instant, Instant)>,
     /// When the latest renewal of the stamp began. It syncs, so it has a thread.
     stamping: Option<(Instant, JoinHandle<()>)>,
+    /// By the wall clock, which goes on while a machine is suspended.
+    last_event: SystemTime,
     stopping: Option<Stopping>,
     complaints: Rare,
     connection_failures: Arc<Mutex<Rare>>,
@@ -92,6 +98,13 @@ struct Host {
 struct Stopping {
     since: Instant,
     outcome: Result<()>,
+}
+
+enum Event {
+    Mail(Option<(Mail, Message)>),
+    Line(Option<Bytes>),
+    Tick,
+    Signal,
 }
 
 /// Runs until SIGTERM or SIGINT. It fails if the program can't be started at all, or this host must not run.
@@ -105,19 +118,14 @@ pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
 
     let mut host = Host::new(hosting, options).await?;
     while !host.is_drained() {
-        select! {
-            mail = host.mailboxes.next() => match mail {
-                Some((mail, message)) => host.receive(mail, message).await,
-                None => host.reconnect().await?,
-            },
-            line = host.node.next_line() => match line {
-                Some(line) => host.send(line).await,
-                None => host.bury_node().await?,
-            },
-            _ = ticks.tick() => host.tick().await?,
-            _ = terminations.recv() => host.begin_stop(Ok(())),
-            _ = interrupts.recv() => host.begin_stop(Ok(())),
-        }
+        let event = select! {
+            mail = host.mailboxes.next() => Event::Mail(mail),
+            line = host.node.next_line() => Event::Line(line),
+            _ = ticks.tick() => Event::Tick,
+            _ = terminations.recv() => Event::Signal,
+            _ = interrupts.recv() => Event::Signal,
+        };
+        host.handle(event).await?;
     }
     host.finish_stop().await
 }
@@ -130,7 +138,20 @@ impl Hosting {
             let (id, node_ids) = (&self.id, &self.node_ids);
             return Err(Error::malformed_request(format_args!("the node {id:?} is not among {node_ids:?}")));
         }
+
+        if stamp::replacement_mark(&self.data).exists() {
+            return Err(self.replaced());
+        }
         Ok(())
+    }
+
+    fn replaced(&self) -> Error {
+        Error::precondition_failed(format_args!(
+            "the service was restored from a backup, and {} has data of the cluster before that: to join, start it with an \
+             empty directory; to go back to that cluster, stop the new one and remove {}",
+            self.id,
+            stamp::replacement_mark(&self.data).display()
+        ))
     }
 }
 
@@ -149,6 +170,7 @@ impl Host {
             joiner: Joiner::default(),
             roll_calls: None,
             stamping: None,
+            last_event: SystemTime::now(),
             stopping: None,
             complaints: Rare::default(),
             connection_failures: Arc::default(),
@@ -156,6 +178,43 @@ impl Host {
             options,
             mailboxes,
         })
+    }
+
+    async fn handle(&mut self, event: Event) -> Result<()> {
+        let has_stalled = self.notice_stall();
+        if has_stalled {
+            self.drop_stale_messages().await?;
+        }
+
+        match event {
+            Event::Signal => self.begin_stop(Ok(())),
+            _ if has_stalled => {}
+            Event::Mail(Some((mail, message))) => self.receive(mail, message).await,
+            Event::Mail(None) => self.reconnect().await?,
+            Event::Line(Some(line)) => self.send(line).await,
+            Event::Line(None) => self.bury_node().await?,
+            Event::Tick => self.tick().await?,
+        }
+        Ok(())
+    }
+
+    /// Returns whether a member has stood still, with or without its host. Other nodes get no retries that a late request could repeat.
+    fn notice_stall(&mut self) -> bool {
+        let now = SystemTime::now();
+        let gap = now.duration_since(std::mem::replace(&mut self.last_event, now)).unwrap_or_default();
+
+        self.node.kind() == Kind::Replicated && gap.max(self.node.silence()) > STALL_TIME
+    }
+
+    /// Ends the node and the connection, with all that waits in them. A client may have repeated those requests elsewhere.
+    async fn drop_stale_messages(&mut self) -> Result<()> {
+        log(format_args!(
+            "{} has stalled for over {STALL_TIME:?}, so its requests are dropped",
+            self.hosting.id
+        ));
+        self.node.kill();
+        self.bury_node().await?;
+        self.reconnect().await
     }
 
     async fn reconnect(&mut self) -> Result<()> {
@@ -182,8 +241,8 @@ impl Host {
         self.call_the_roll_if_due().await;
 
         let report = self.report();
-        if let Err(error) = self.neighbours.check(&report) {
-            self.begin_stop(Err(error));
+        if let Some(conflict) = self.neighbours.conflict(&report) {
+            self.give_way(conflict)?;
         }
 
         if self.stopping.is_none() {
@@ -193,6 +252,22 @@ impl Host {
         // It fails only if the connection has given up, and the next one begins without requests.
         let is_wanted = self.should_take_requests(&report);
         self.mailboxes.take_requests(is_wanted).await.ok();
+        Ok(())
+    }
+
+    fn give_way(&mut self, conflict: Conflict) -> Result<()> {
+        let error = match conflict {
+            Conflict::Replaced => {
+                stamp::mark_as_replaced(&self.hosting.data)?;
+                self.hosting.replaced()
+            }
+            Conflict::SameId => Error::precondition_failed(format_args!(
+                "another host already runs {}: stop it, or give this one its own id or `--service`",
+                self.hosting.id
+            )),
+        };
+
+        self.begin_stop(Err(error));
         Ok(())
     }
 

@@ -5,8 +5,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom::{Error, Result};
-
 use crate::report::{NodeState, Report};
 
 pub(super) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
@@ -15,6 +13,15 @@ const MEMORY: Duration = Duration::from_millis(2_500);
 
 /// An older report may speak of a leader that this host's node has rightly given up.
 const FRESHNESS: Duration = Duration::from_millis(1_500);
+
+/// Why a host must not run. The lasting reason comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Conflict {
+    /// A restored cluster replaces its own.
+    Replaced,
+    /// Another host runs its node.
+    SameId,
+}
 
 #[derive(Default)]
 pub(super) struct Neighbours {
@@ -31,9 +38,9 @@ impl Neighbours {
         self.reports.retain(|_, (_, time)| time.elapsed() < MEMORY);
     }
 
-    /// Fails if this host has to stop.
-    pub(super) fn check(&self, own: &Report) -> Result<()> {
-        self.all().try_for_each(|other| give_way(own, other))
+    /// Returns why this host has to stop, if it has to.
+    pub(super) fn conflict(&self, own: &Report) -> Option<Conflict> {
+        self.all().filter_map(|other| conflict(own, other)).min()
     }
 
     pub(super) fn is_any_replicated(&self) -> bool {
@@ -49,9 +56,9 @@ impl Neighbours {
         let own = own.in_cluster()?;
 
         self.all().find(|other| {
-            other.in_cluster().is_some_and(|other| {
-                other.has_leader && other.generation == own.generation && other.cluster != own.cluster
-            })
+            other
+                .in_cluster()
+                .is_some_and(|other| other.has_leader && other.cluster != own.cluster && !own.replaces(other))
         })
     }
 
@@ -60,30 +67,17 @@ impl Neighbours {
     }
 }
 
-/// Of two hosts that can't both run, it fails for exactly one.
-fn give_way(own: &Report, other: &Report) -> Result<()> {
-    if let (Some(mine), Some(theirs)) = (own.in_cluster(), other.in_cluster())
-        && mine.generation != theirs.generation
-    {
-        if mine.generation > theirs.generation {
-            return Ok(());
-        }
-        return Err(Error::precondition_failed(format_args!(
-            "the service was restored from a backup, as {} shows, and this member is of the cluster before that: to join, start it \
-             with an empty directory",
-            other.node
-        )));
+/// Of two hosts that can't both run, exactly one has a conflict.
+fn conflict(own: &Report, other: &Report) -> Option<Conflict> {
+    match (own.in_cluster(), other.in_cluster()) {
+        (Some(mine), Some(theirs)) if theirs.replaces(mine) => return Some(Conflict::Replaced),
+        (Some(mine), Some(theirs)) if mine.replaces(theirs) => return None,
+        _ => {}
     }
 
     // A host that has started its node goes first, whatever the clocks say.
     let rank = |report: &Report| (report.state == NodeState::Unstarted, report.started, report.host.clone());
-    if own.node == other.node && rank(own) > rank(other) {
-        return Err(Error::precondition_failed(format_args!(
-            "another host already runs {}: stop it, or give this one its own id or `--service`",
-            own.node
-        )));
-    }
-    Ok(())
+    (own.node == other.node && rank(own) > rank(other)).then_some(Conflict::SameId)
 }
 
 #[cfg(test)]
@@ -100,11 +94,14 @@ mod tests {
                 (NodeState::Running, None),
                 (NodeState::Running, Some(0)),
                 (NodeState::Running, Some(7)),
+                (NodeState::Running, Some(8)),
+                (NodeState::Running, Some(9)),
             ] {
                 for started in [1, 1, 2] {
                     let member = generation.map(|generation| MemberStatus {
                         cluster: Some(generation),
                         generation,
+                        is_restored: generation % 2 == 1,
                         ..MemberStatus::default()
                     });
 
@@ -125,10 +122,10 @@ mod tests {
 
         for (position, one) in reports.iter().enumerate() {
             for other in &reports[..position] {
-                let stops = [give_way(one, other).is_err(), give_way(other, one).is_err()];
+                let stops = [conflict(one, other).is_some(), conflict(other, one).is_some()];
 
                 match [one, other].map(|report| report.in_cluster().map(|member| member.generation)) {
-                    [Some(a), Some(b)] if a != b => assert_eq!(stops, [a < b, b < a]),
+                    [Some(a), Some(b)] if a != b && a.max(b) % 2 == 1 => assert_eq!(stops, [a < b, b < a]),
                     _ if one.node == other.node => assert_ne!(stops[0], stops[1]),
                     _ => assert_eq!(stops, [false; 2]),
                 }

@@ -119,6 +119,12 @@ impl Node {
         Ok(())
     }
 
+    pub(super) fn kill(&mut self) {
+        if let Some(life) = &mut self.life {
+            life.process.kill();
+        }
+    }
+
     /// Gives up the process, without a restart.
     pub(super) fn take_process(&mut self) -> Option<Process> {
         self.life.take().map(|life| life.process)
@@ -176,10 +182,15 @@ impl Node {
         match &self.life {
             None if self.starts == 0 => NodeState::Unstarted,
             None => NodeState::Down,
-            Some(life) if life.asked.is_some_and(|time| time.elapsed() > STUCK_TIME) => NodeState::Stuck,
+            Some(_) if self.silence() > STUCK_TIME => NodeState::Stuck,
             Some(life) if life.kind == Kind::Plain || life.status.is_some() => NodeState::Running,
             Some(_) => NodeState::Starting,
         }
+    }
+
+    /// Returns how long the host has been waiting for a member's status.
+    pub(super) fn silence(&self) -> Duration {
+        self.life.as_ref().and_then(|life| life.asked).map_or(Duration::ZERO, |asked| asked.elapsed())
     }
 
     pub(super) fn is_up(&self) -> bool {

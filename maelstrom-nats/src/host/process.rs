@@ -93,6 +93,11 @@ impl Process {
         self.input = None;
     }
 
+    pub(super) fn kill(&mut self) {
+        // It fails only if the program has ended.
+        self.child.start_kill().ok();
+    }
+
     /// Waits for the program's end, and kills it if that takes too long.
     pub(super) async fn end(mut self) -> Result<ExitStatus> {
         self.end_input();

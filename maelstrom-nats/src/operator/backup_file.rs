@@ -34,7 +34,7 @@ pub(super) struct Header {
     version: u64,
     service: String,
     time: String,
-    /// That of its cluster. A restored one gets a greater one.
+    /// The generation of its cluster, which a restored cluster exceeds.
     pub(super) generation: u64,
 }
 

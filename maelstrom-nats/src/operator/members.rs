@@ -7,13 +7,13 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{Operator, PATIENCE, Roll, persist};
-use crate::subjects::check_id;
+use crate::{report::unix_millis, subjects::check_id};
 
 /// A new member has to copy all data first.
 const CHANGE_TIME: Duration = Duration::from_secs(600);
 
 /// What a cluster is founded with. The rustdoc of `maelstrom-replicated` explains it.
-#[derive(Default, Serialize)]
+#[derive(Serialize)]
 pub(super) struct Charter {
     pub(super) generation: u64,
     pub(super) backup: Option<String>,
@@ -22,7 +22,7 @@ pub(super) struct Charter {
 impl Operator {
     /// Founds an empty cluster. Returns its members.
     pub(crate) async fn init(&self) -> Result<Vec<NodeId>> {
-        self.found(&Charter::default()).await?;
+        self.found(&Charter { generation: unix_millis(), backup: None }).await?;
         self.members_once_serving().await
     }
 
@@ -114,7 +114,7 @@ impl Roll {
             founders.iter().find(|name| self.of(name).is_none_or(|report| report.member.is_none()))
         {
             return Err(Error::temporarily_unavailable(format_args!(
-                "{name} is not running, and a new cluster needs all its members"
+                "{name} is not running, and a new cluster needs all the ids that its hosts list"
             )));
         }
         founders.into_iter().next().ok_or_else(|| Error::crash("the hosts list no nodes"))

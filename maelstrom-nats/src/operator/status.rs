@@ -8,6 +8,9 @@ use serde::Serialize;
 use super::Roll;
 use crate::report::{NodeState, Report, Role, Seat};
 
+/// A member that keeps up lacks only the few entries that are on their way.
+const USUAL_LAG: u64 = 100;
+
 #[derive(Serialize)]
 pub(crate) struct Status {
     /// Whether there is no problem, so that one member can be stopped.
@@ -109,6 +112,7 @@ impl Row {
             Standing::OfMember(Role::New | Role::Joining | Role::NotAMember) if seat.is_some() => {
                 "has yet to join"
             }
+            _ if self.lag > Some(USUAL_LAG) => "is still catching up",
             _ if !self.takes_requests => "takes no requests: see its log",
             _ => return None,
         };
@@ -191,5 +195,24 @@ impl fmt::Display for Status {
         f.write_str(&table.iter().map(line).collect::<Vec<_>>().join("\n"))?;
 
         self.problems.iter().try_for_each(|problem| write!(f, "\nproblem: {problem}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_follower_that_is_far_behind_is_a_problem() {
+        let problem = |lag| {
+            let seat = Seat { is_voter: true, lag: Some(lag) };
+            let silent = Row::silent(&"n2".into(), Some(&seat));
+
+            Row { role: Standing::OfMember(Role::Follower), takes_requests: true, ..silent }
+                .problem(Some(&seat))
+        };
+
+        assert_eq!(problem(3), None);
+        assert_eq!(problem(5_000).as_deref(), Some("n2 is still catching up"));
     }
 }

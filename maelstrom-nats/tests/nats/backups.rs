@@ -14,6 +14,7 @@ trials![
     a_restoration_overwrites_nothing_and_takes_no_damaged_file,
     an_interrupted_restoration_serves_nothing_until_it_is_repeated,
     a_backup_of_version_1_is_restored,
+    a_restored_cluster_does_not_replace_a_later_one,
 ];
 
 async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
@@ -77,6 +78,12 @@ async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
     assert!(register >= before && (register..=register + 1).contains(&total), "{before} {register} {total}");
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), 700_000);
     assert_eq!(client.call(async |store| store.swap_wide(0).await).await.unwrap(), u128::MAX);
+
+    // They also stay out while they can't hear of the new cluster.
+    service.hosts.clear();
+    for id in ["n2", "n3"] {
+        assert!(!Program::start(&mut service.host(id, "n1,n2,n3", id)).exit().await.success());
+    }
 }
 
 async fn a_restoration_overwrites_nothing_and_takes_no_damaged_file() {
@@ -154,4 +161,26 @@ async fn a_backup_of_version_1_is_restored() {
     let client = service.client().await;
     assert_eq!(increment(&client).await, 42);
     assert_eq!(client.call(async |store| store.read(1).await).await.unwrap(), Some(7));
+}
+
+async fn a_restored_cluster_does_not_replace_a_later_one() {
+    let server = Server::start("later");
+    let mut service = Service::new(&server.url, &server.directory);
+    fs::write(service.directory.join("backup"), include_str!("version-1.backup")).unwrap();
+
+    for (id, founding) in [("n1", &["restore", "backup"][..]), ("n2", &["init"])] {
+        service.start(id, id);
+        service.operate(founding).await.unwrap();
+        service.stop(id).await;
+    }
+
+    for id in ["n1", "n2"] {
+        service.start(id, id);
+    }
+    for id in ["n1", "n2"] {
+        until_logged(&service.log(id), "serves another cluster").await;
+    }
+
+    service.stop("n1").await;
+    assert_eq!(increment(&service.client().await).await, 1);
 }

@@ -2,20 +2,29 @@
 
 use std::time::Duration;
 
-use futures_util::future::{join_all, try_join_all};
+use futures_util::{
+    StreamExt,
+    future::{join_all, try_join_all},
+};
 use maelstrom::{CallError, ErrorCode};
 use maelstrom_nats::{Client, Options};
+use serde_json::Value;
+use tokio::time::sleep;
 
 use crate::{
     nodes::{self, Counter, Differs, Store},
     service::{Service, increment, other_than},
-    support::{CONFIGURATION, NODE_PASSWORD, Server, until},
+    support::{
+        CONFIGURATION, NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged,
+    },
 };
 
 trials![
     it_has_the_methods_and_errors_of_a_node_or_a_protocol,
     no_call_fails_or_runs_twice_while_leaders_are_killed,
     a_retry_waits_for_a_slow_handler,
+    a_request_that_a_stalled_member_has_held_never_runs,
+    a_request_that_a_stalled_host_has_held_never_runs,
     it_avoids_a_silent_host_that_the_server_has_not_noticed,
     it_works_with_the_released_configuration,
     without_a_majority_it_gets_a_definite_error,
@@ -103,6 +112,44 @@ async fn a_retry_waits_for_a_slow_handler() {
     assert_eq!(increment(&client).await, 2);
 }
 
+async fn a_request_that_a_stalled_member_has_held_never_runs() {
+    hold_a_request("stalled-member", Program::child).await;
+}
+
+async fn a_request_that_a_stalled_host_has_held_never_runs() {
+    hold_a_request("stalled-host", |host| host.0.id().to_string()).await;
+}
+
+/// Stops a process of the leader, with a request on its way through it. That stands for an attempt whose key has expired.
+async fn hold_a_request(test: &str, process: fn(&Program) -> String) {
+    let server = Server::with_configuration(test, &CONFIGURATION.replace("\"1s\"", "\"1h\""));
+    let service = Service::founded(&server).await;
+    let leader = service.until_healthy().await;
+
+    let nats = client_options().connect(&server.url).await.unwrap();
+    let inbox = nats.new_inbox();
+    let mut offers = nats.subscribe(inbox.clone()).await.unwrap();
+    let host = until("the leader makes an offer", async || {
+        nats.publish_with_reply("hosts", inbox.clone(), "{}".into()).await.unwrap();
+        let offer: Value = serde_json::from_slice(&offers.next().await?.payload).unwrap();
+        offer["host"].as_str().filter(|_| offer["leads"] == true).map(str::to_owned)
+    })
+    .await;
+
+    let process = process(&service.hosts[&leader]);
+    signal_process(&process, "STOP");
+    nats.publish_with_reply(format!("direct.{host}.increment"), inbox, "{}".into()).await.unwrap();
+    nats.flush().await.unwrap();
+
+    // A stalled node has been killed by now.
+    sleep(Duration::from_secs(21)).await;
+    service.hosts[&leader].signal("CONT");
+    until_logged(&service.log(&leader), "has stalled").await;
+
+    service.until_healthy().await;
+    assert_eq!(increment(&service.client().await).await, 1);
+}
+
 async fn it_avoids_a_silent_host_that_the_server_has_not_noticed() {
     let server = Server::with_configuration("silent", &CONFIGURATION.replace("\"1s\"", "\"1h\""));
     let mut service = Service::new(&server.url, &server.directory);
@@ -119,6 +166,12 @@ async fn it_avoids_a_silent_host_that_the_server_has_not_noticed() {
         calls.await.ok()
     };
     assert_eq!(until("50 calls succeed at once", all_succeed).await, [0; 50]);
+
+    let all_succeed_after_a_pause = async || {
+        sleep(Duration::from_secs(1)).await;
+        all_succeed().await
+    };
+    assert_eq!(until("an idle client avoids it too", all_succeed_after_a_pause).await, [0; 50]);
 }
 
 async fn it_works_with_the_released_configuration() {

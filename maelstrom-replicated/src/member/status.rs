@@ -20,6 +20,8 @@ pub(super) struct Status {
     is_fit: Option<bool>,
     cluster: Option<u64>,
     generation: u64,
+    /// Whether its cluster was founded from a backup.
+    is_restored: bool,
     /// The checksum of the backup that the cluster still waits for.
     awaited_backup: Option<String>,
     members: BTreeMap<String, Seat>,
@@ -43,6 +45,7 @@ impl Member {
             is_fit: self.is_tried.get().then(|| !self.is_unfit.get()),
             cluster: self.link.cluster().map(|cluster| cluster.id),
             generation: self.generation(),
+            is_restored: self.founding_backup().is_some(),
             awaited_backup: self.founding_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
         }

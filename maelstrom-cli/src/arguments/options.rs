@@ -204,7 +204,7 @@ pub(crate) struct Options {
     pub(crate) falls_silent: Option<String>,
 
     /// Seconds to spend on shrinking a failed simulation and finding its turning point; 0 skips both [default: 10 s of CPU
-    /// time]
+    /// time, or 40 s in an unoptimised build]
     #[arg(long, value_name = "S", help_heading = help::REPLAY)]
     pub(crate) diagnosis_time: Option<String>,
 

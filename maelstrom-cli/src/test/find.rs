@@ -44,8 +44,8 @@ pub(super) struct SearchOptions {
 
     /// Time limit of --find, --every-order, --seeds or --shrink.
     ///
-    /// By default, model checking gets 60 s of CPU time. Runs in real time get 300 s, or ten times --time-limit if that is
-    /// more.
+    /// By default, model checking gets 60 s of CPU time, or 240 s in an unoptimised build. Runs in real time get 300 s, or
+    /// ten times --time-limit if that is more.
     #[arg(long, value_name = "SECONDS", requires = "limited", help_heading = help::SEARCH)]
     #[arg(value_parser = crate::arguments::search_seconds)]
     pub(super) search_time: Option<u64>,

@@ -12,6 +12,17 @@ macro_rules! page {
 
 mod readme {
     page!("README.md");
+
+    #[test]
+    fn the_generated_enum_has_the_printed_variants() {
+        use BroadcastPayload::*;
+
+        let messages = &BTreeSet::from([7]);
+        let all = [Topology, TopologyOk, Broadcast { message: 7 }, BroadcastOk, Read, ReadOk { messages }];
+        let types = all.map(|payload| serde_json::to_value(payload).unwrap()["type"].clone());
+
+        assert_eq!(types, ["topology", "topology_ok", "broadcast", "broadcast_ok", "read", "read_ok"]);
+    }
 }
 
 mod tutorial {

@@ -13,8 +13,10 @@ use maelstrom::{Error, Result};
 /// The interval of heartbeats, and of all retries.
 pub(crate) const PAUSE: Duration = Duration::from_millis(50);
 /// A follower stands for election when it has not heard of its leader for the longest of these times, and then a random one.
-pub(crate) const ELECTION_MILLIS: std::ops::Range<u64> = 250..400;
-/// How long a member waits for the reply to a short message. Round trips have to be shorter.
+///
+/// The longest is also the leader's lease, which has to outlast two round trips: that of a heartbeat, and that of the next one.
+pub(crate) const ELECTION_MILLIS: std::ops::Range<u64> = 250..450;
+/// How long a member waits for the reply to a short message.
 pub(crate) const REPLY_TIME: Duration = Duration::from_millis(350);
 
 /// The limits that tests have set, by the type of the service.

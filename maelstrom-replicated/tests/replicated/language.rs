@@ -76,14 +76,19 @@ fn all_founders_are_replaced_by_joins_and_leaves() {
 fn links_of_100_ms_work() {
     let test = banks().latency(Duration::from_millis(100)).scenario(async |cluster| {
         cluster.sleep(3 * SECOND).await;
-        cluster.client("n1").pay(1).await?;
+
+        // A leader whose lease lapses now and then would fail one of these.
+        for _ in 0..10 {
+            cluster.client("n1").pay(1).await?;
+            cluster.sleep(SECOND).await;
+        }
         cluster.kill("n0").await;
 
-        assert_eq!(cluster.client("n1").pay(1).at_most_once().retries(5).await?, 2);
+        assert_eq!(cluster.client("n1").pay(1).at_most_once().retries(5).await?, 11);
         Ok(())
     });
 
-    test.time_limit(30 * SECOND).seeds(0..3).run().assert_valid();
+    test.time_limit(60 * SECOND).seeds(0..5).run().assert_valid();
 }
 
 struct Greeter(String);

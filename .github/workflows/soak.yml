@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, axum, nats, machines, limits, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, axum, nats, machines, benchmarks, limits, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -23,6 +23,8 @@ jobs:
           fetch-depth: 0
       # Otherwise Ubuntu lets no ordinary user make the network namespaces of `machines`.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - if: matrix.part == 'benchmarks'
+        run: sudo apt-get update && sudo apt-get install --yes etcd-server
       - run: .ci/soak ${{ matrix.part }}
 
   # `maelstrom-tokio` allows one minor release of tokio. This tells whether it could allow the newest.

@@ -130,14 +130,19 @@ fn measure(name: &str, expected: Verdict, history: &History) {
 }
 
 fn main() {
-    for operations in [10_000, 100_000, 1_000_000] {
+    for operations in full_or_tiny(vec![10_000, 100_000, 1_000_000], vec![1_000]) {
         let history = Logs::new(16, None).record(operations);
         measure(&format!("kafka: {operations} operations, 16 messages a log"), Verdict::Valid, &history);
     }
-    for operations in [10_000, 100_000] {
+    for operations in full_or_tiny(vec![10_000, 100_000], vec![1_000]) {
         let history = Logs::new(usize::MAX, None).record(operations);
         measure(&format!("kafka: {operations} operations on one log"), Verdict::Valid, &history);
         let history = Logs::new(usize::MAX, Some(7)).record(operations);
         measure(&format!("kafka: {operations} operations, every 7th lost"), Verdict::Invalid, &history);
     }
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

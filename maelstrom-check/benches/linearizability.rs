@@ -73,7 +73,7 @@ fn shapes() -> Vec<Shape> {
     let mut shapes = Vec::new();
 
     for clients in CLIENTS {
-        for operations in OPERATIONS {
+        for operations in full_or_tiny(OPERATIONS.to_vec(), vec![50]) {
             for timeouts in TIMEOUTS {
                 for values in VALUES {
                     for bug in BUGS {
@@ -103,4 +103,9 @@ fn cpu_time() -> Duration {
     let usage = getrusage(UsageWho::RUSAGE_SELF).expect("a process may ask for its own usage");
 
     Duration::from_micros((usage.user_time() + usage.system_time()).num_microseconds().unsigned_abs())
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -20,7 +20,7 @@ impl EchoNode {
 }
 
 fn main() {
-    let simulation = Simulation::<EchoNode>::new(Echo).rate(1_000.0);
+    let simulation = Simulation::<EchoNode>::new(Echo).rate(full_or_tiny(1_000.0, 10.0));
 
     let plain = time_per_step(&simulation);
     let intercepted = time_per_step(&simulation.intercept(ClocksAndEntropy));
@@ -36,4 +36,9 @@ fn time_per_step(simulation: &Simulation<EchoNode>) -> Duration {
 
     assert!(run.problems.is_empty(), "{:?}", run.problems);
     elapsed / u32::try_from(run.steps).expect("the run is short")
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

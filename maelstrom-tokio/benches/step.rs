@@ -63,7 +63,7 @@ fn main() {
 }
 
 fn time_per_step<N: Node>(seed: u64) -> Duration {
-    let simulation = Simulation::<N>::new(Echo).intercept(ClocksAndEntropy).rate(1_000.0);
+    let simulation = Simulation::<N>::new(Echo).intercept(ClocksAndEntropy).rate(full_or_tiny(1_000.0, 1.0));
 
     let start = Instant::now();
     let run = simulation.run_seed(seed);
@@ -71,4 +71,9 @@ fn time_per_step<N: Node>(seed: u64) -> Duration {
 
     assert!(run.problems.is_empty(), "{:?}", run.problems);
     elapsed / u32::try_from(run.steps).expect("the run is short")
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -3,10 +3,17 @@
 use test_support::fragile::{self, LENGTHS};
 
 fn main() {
+    let seeds: u16 = full_or_tiny(500, 2);
     println!("| Fault | The node | 5 s | 20 s |\n| --- | --- | ---: | ---: |");
 
     for test in fragile::all() {
-        let [short, long] = LENGTHS.map(|length| test.invalid_runs(length, 0..500) / 5);
+        let percentage = |length| test.invalid_runs(length, 0..seeds.into()) * 100 / usize::from(seeds);
+        let [short, long] = LENGTHS.map(percentage);
         println!("| `{}` | {} | {short} % | {long} % |", test.fault, test.mistake);
     }
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

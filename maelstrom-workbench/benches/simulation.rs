@@ -61,7 +61,7 @@ fn simulate<N: maelstrom::Node<Config = ()>>(nodes: usize, rate: f64) -> Run {
         .nodes(nodes)
         .clients_per_node(1000 / nodes)
         .latency(Duration::from_millis(10))
-        .rate(rate)
+        .rate(full_or_tiny(rate, 100.0))
         .time_limit(Duration::from_secs(3))
         .run_seed(0)
 }
@@ -75,4 +75,9 @@ fn row(nodes: usize, workload: &str, run: impl FnOnce() -> Run) {
     let rate = delivered as f64 / elapsed.as_secs_f64();
     println!("| {nodes:5} | {workload:8} | {delivered:18} | {rate:23.0} |");
     assert!(run.problems.is_empty(), "{:?}", run.problems);
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

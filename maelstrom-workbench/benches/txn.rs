@@ -123,13 +123,18 @@ fn measure(workload: &dyn Workload, models: &str, count: usize, stale: u64) {
 fn main() {
     let workloads: [&dyn Workload; 2] = [&TxnListAppend::default(), &TxnRwRegister::default()];
     for workload in workloads {
-        for count in [10_000, 100_000, 1_000_000] {
+        for count in full_or_tiny(vec![10_000, 100_000, 1_000_000], vec![1_000]) {
             measure(workload, "strict-serializable", count, 0);
         }
         for models in ["strict-serializable", "serializable", "snapshot-isolation"] {
-            for stale in [0, 10_000, 100] {
-                measure(workload, models, 100_000, stale);
+            for stale in full_or_tiny(vec![0, 10_000, 100], vec![0, 100]) {
+                measure(workload, models, full_or_tiny(100_000, 5_000), stale);
             }
         }
     }
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

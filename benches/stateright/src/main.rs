@@ -1,5 +1,5 @@
 //! Searches all states of the same protocols with `every_order` and with Stateright, and prints how they compare. Each search
-//! runs in a process of its own, on one thread.
+//! runs in a process of its own, on one thread. The argument `--tiny` leaves out the largest.
 
 mod actors;
 
@@ -28,6 +28,10 @@ fn main() {
     println!("| --- | --- | --- | --- | --- | --- | --- | --- |");
 
     for (index, (protocol, servers, clients, states)) in SEARCHES.into_iter().enumerate() {
+        if arguments == ["--tiny"] && states > 100_000 {
+            continue;
+        }
+
         let (time, _) = measure("every_order", index);
         let (unreduced, memory) = measure("unreduced", index);
         let (stateright, _) = measure("stateright", index);

@@ -47,7 +47,12 @@ fn main() {
 }
 
 fn row<N: Node>(what: &str, simulation: impl Fn() -> Simulation<N>) {
-    let big = simulation().nodes(25).latency(ms(100)).rate(100.0).time_limit(ms(20_000)).journal();
+    let big = simulation()
+        .nodes(25)
+        .latency(ms(100))
+        .rate(100.0)
+        .time_limit(ms(full_or_tiny(20_000, 1_000)))
+        .journal();
     let run = big.run_seed(0);
     let delays = delays(&run);
     let (median, maximum) = (delays[delays.len() / 2], delays[delays.len() - 1]);
@@ -70,7 +75,12 @@ fn faults() -> [Vec<Nemesis>; 4] {
 
 /// Returns the number of acknowledged values that are missing at the end, over all seeds.
 fn lost<N: Node>(simulation: Simulation<N>, faults: &[Nemesis]) -> u64 {
-    let simulation = simulation.nodes(5).latency(ms(100)).rate(20.0).time_limit(ms(20_000)).seeds(0..SEEDS);
+    let simulation = simulation
+        .nodes(5)
+        .latency(ms(100))
+        .rate(20.0)
+        .time_limit(ms(full_or_tiny(20_000, 1_000)))
+        .seeds(0..full_or_tiny(SEEDS, 1));
     let report = simulation.nemeses(faults.iter().copied()).run();
     let lost = |run: &Run| {
         let workload = run.check_results.iter().find(|(name, _)| name == "workload")?;
@@ -113,4 +123,9 @@ fn delays(run: &Run) -> Vec<Duration> {
         .collect();
     delays.sort_unstable();
     delays
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -78,7 +78,7 @@ fn writes() -> Simulation<Registers> {
         .nodes(1)
         .clients_per_node(100)
         .latency(Duration::from_millis(10))
-        .rate(5_000.0)
+        .rate(full_or_tiny(5_000.0, 50.0))
         .time_limit(Duration::from_secs(20))
 }
 
@@ -89,16 +89,16 @@ fn main() {
     println!("| --- | --- | --- | --- | --- | --- |");
     row("broadcast, 25 nodes, rate 100, one core", || simulation(25, 100.0).run());
     row("broadcast, 5 nodes, rate 50, partitions, all cores", || {
-        simulation(5, 50.0).nemesis(Nemesis::partitions()).seeds(0..1_000).run()
+        simulation(5, 50.0).nemesis(Nemesis::partitions()).seeds(0..full_or_tiny(1_000, 2)).run()
     });
     row("bank, a scenario with partitions, each run twice, all cores", || {
-        transfers().check_determinism().seeds(0..1_000).run()
+        transfers().check_determinism().seeds(0..full_or_tiny(1_000, 2)).run()
     });
     row("registers, 100,000 random operations held to a model, one core", || writes().run());
 }
 
 fn row(what: &str, run: impl Fn() -> Report) {
-    let measured = (0..ROUNDS).map(|_| {
+    let measured = (0..full_or_tiny(ROUNDS, 1)).map(|_| {
         let start = Instant::now();
         let report = run();
         let time = start.elapsed();
@@ -117,4 +117,9 @@ fn row(what: &str, run: impl Fn() -> Report) {
         time.as_secs_f64(),
         virtual_time.as_secs_f64() / time.as_secs_f64(),
     );
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

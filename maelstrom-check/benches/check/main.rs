@@ -96,7 +96,7 @@ fn write_and_read(history: &History) {
 }
 
 fn main() {
-    let million = 1_000_000;
+    let (million, many) = full_or_tiny((1_000_000, 300_000), (10_000, 3_000));
     let words = |number: usize| Value::from(format!("value-{number:09}"));
     measure(
         "set-full: 1,000,000 elements, 1 read",
@@ -112,14 +112,9 @@ fn main() {
         "set-full: 300,000 strings, 20 reads",
         "broadcast",
         Verdict::Valid,
-        &self::set(300_000, 20, 1000, words),
+        &self::set(many, 20, 1000, words),
     );
-    measure(
-        "set-full: 300,000 elements, 300,000 empty reads",
-        "broadcast",
-        Verdict::Invalid,
-        &unread(300_000),
-    );
+    measure("set-full: 300,000 elements, 300,000 empty reads", "broadcast", Verdict::Invalid, &unread(many));
     measure(
         "counters: 1,000,000 indeterminate adds of 0 to 4",
         "g-counter",
@@ -140,12 +135,17 @@ fn main() {
 }
 
 fn stores() {
-    for operations in [10_000, 100_000, 1_000_000] {
+    for operations in full_or_tiny(vec![10_000, 100_000, 1_000_000], vec![1_000]) {
         let one_key = linear::registers(1, 10, operations);
         measure("lin-kv: one key, 10 clients", "lin-kv", Verdict::Valid, &one_key);
         let wrong = linear::with_wrong_read(&one_key);
         measure("lin-kv: one key, 10 clients, a wrong read", "lin-kv", Verdict::Invalid, &wrong);
     }
-    let keys = linear::registers(64, 10, 64 * 10_000);
+    let keys = linear::registers(64, 10, 64 * full_or_tiny(10_000, 100));
     measure("lin-kv: 64 keys, 10 clients each", "lin-kv", Verdict::Valid, &keys);
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -1,6 +1,6 @@
 //! A replicated key-value store beside etcd, both with three members on loopback and with synced disks: `cargo bench`.
 //!
-//! It needs Linux, and `nats-server` and `etcd` in the `PATH`. With the argument `--tiny` it only shows that it runs.
+//! It needs Linux, and `nats-server` and `etcd` in the `PATH`. As a test, it only shows that it runs.
 
 #![allow(clippy::unwrap_used)]
 
@@ -51,7 +51,8 @@ fn main() -> maelstrom::Result<()> {
         return ours::run_node();
     }
 
-    let is_tiny = env::args().any(|argument| argument == "--tiny");
+    // Cargo passes `--bench` for a measurement.
+    let is_tiny = !env::args().any(|argument| argument == "--bench");
     let (rounds, time) = if is_tiny { (1, Duration::from_millis(100)) } else { (3, Duration::from_secs(4)) };
 
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(compare(rounds, time));

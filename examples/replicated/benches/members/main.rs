@@ -65,14 +65,14 @@ fn main() -> Result<()> {
 }
 
 fn compare_cpu() {
-    const WRITES: u16 = 30_000;
+    let writes: u16 = full_or_tiny(30_000, 300);
 
     for _ in 0..3 {
         let [ours, example] = ["replicated", "example"].map(|kind| {
             let mut cluster = Cluster::new(kind);
 
-            assert_eq!(cluster.write(WRITES.into(), 1_000), 0);
-            FOUNDERS.map(|name| cluster.cpu_seconds(name)).iter().sum::<f64>() * 1e6 / f64::from(WRITES)
+            assert_eq!(cluster.write(writes.into(), 1_000), 0);
+            FOUNDERS.map(|name| cluster.cpu_seconds(name)).iter().sum::<f64>() * 1e6 / f64::from(writes)
         });
         println!("CPU time per write: {ours:.0} µs, {:.2} times the example `lin-kv`", ours / example);
     }
@@ -82,14 +82,14 @@ fn compare_cpu() {
 fn measure_growth() {
     let mut cluster = Cluster::new("replicated");
 
-    for (skipped, total) in [(0, 100_000), (800_000, 1_000_000)] {
+    for (skipped, total) in full_or_tiny([(0, 100_000), (800_000, 1_000_000)], [(0, 200), (100, 500)]) {
         if skipped > 0 {
             cluster.write(skipped, 1_000);
         }
 
         let (mut disk, mut restart) = (0_f64, 0_f64);
-        for _ in 0..20 {
-            cluster.write(5_000, 1_000);
+        for _ in 0..full_or_tiny(20, 2) {
+            cluster.write(full_or_tiny(5_000, 100), 1_000);
             disk = disk.max(cluster.disk_megabytes("n2"));
 
             cluster.kill("n2");
@@ -108,9 +108,10 @@ fn move_large_data() {
     let members = json!({"type": "$replicated.members"});
     let mut cluster = Cluster::new("replicated");
 
-    let errors = cluster.write(1_000_000, 1_000_000);
+    let keys = full_or_tiny(1_000_000, 1_000);
+    let errors = cluster.write(keys, keys);
     let filled = cluster.insist("n0", &members);
-    println!("1,000,000 keys, with {errors} errors: term {}", filled["term"]);
+    println!("{keys} keys, with {errors} errors: term {}", filled["term"]);
     println!("peak memory in MB: {:.0?}", FOUNDERS.map(|name| cluster.peak_megabytes(name)));
 
     let began = Instant::now();
@@ -123,4 +124,9 @@ fn move_large_data() {
     cluster.start("n3");
     let joined = cluster.insist(other, &json!({"type": "$replicated.add_member", "node": "n3"}));
     println!("a member joins by a snapshot in {:.1?}: term {}", began.elapsed(), joined["term"]);
+}
+
+/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
+fn full_or_tiny<T>(full: T, tiny: T) -> T {
+    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -7,7 +7,7 @@ use maelstrom::Node;
 use maelstrom_replicated::Replicated;
 use maelstrom_workbench::{Simulation, checker::Verdict, workload::LinKv};
 
-use crate::Store;
+use crate::{Store, full_or_tiny};
 
 const NODES: usize = 3;
 const CLIENTS_PER_NODE: usize = 2;
@@ -49,7 +49,7 @@ fn micros_per_operation<N: Node<Config = ()>>(rate: f64) -> f64 {
     let began = cpu_ticks();
     let mut operations = 0;
 
-    for seed in (0..).take_while(|_| cpu_ticks() - began < MIN_TICKS) {
+    for seed in (0..).take_while(|_| cpu_ticks() - began < full_or_tiny(MIN_TICKS, 5)) {
         let run = simulation.run_seed(seed);
 
         assert_eq!(run.verdict(), Verdict::Valid);

@@ -54,15 +54,15 @@ pub(super) enum ClientPlacement {
     Remote,
 }
 
-/// Lets a search visit every state, so that its result can be compared with a reduced one.
+/// The same as [`Bounds::without_reductions`].
 pub fn without_reductions(bounds: Bounds) -> Bounds {
-    Bounds { has_reductions: false, ..bounds }
+    bounds.without_reductions()
 }
 
-/// Lets a search visit the same states as Stateright. That never delivers a message which its receiver ignores, and so misses
+/// Lets a search visit the same states as Stateright, which never delivers a message which its receiver ignores, and so misses
 /// a deadlock after a lost wake-up.
 pub fn like_stateright(bounds: Bounds) -> Bounds {
-    Bounds { seeks_deadlocks: false, ..without_reductions(bounds) }
+    Bounds { seeks_deadlocks: false, ..bounds.without_reductions() }
 }
 
 impl Default for Bounds {
@@ -285,6 +285,17 @@ impl Bounds {
     #[must_use]
     pub fn remote_clients(self) -> Self {
         Self { clients: ClientPlacement::Remote, ..self }
+    }
+
+    /// Turns off partial-order reduction, symmetry reduction and the abstractions of histories, time and liveness, to
+    /// cross-check a pass. The search visits more states, so it may need smaller bounds. If both searches are complete,
+    /// different verdicts are a bug in the model checker.
+    ///
+    /// Nodes with equal [fingerprints](crate::Simulation::fingerprint) still count as one state, and steps that change
+    /// nothing are still skipped.
+    #[must_use]
+    pub fn without_reductions(self) -> Self {
+        Self { has_reductions: false, ..self }
     }
 
     /// Sets how many states are searched at most. The default is 100 million.

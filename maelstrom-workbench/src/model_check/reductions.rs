@@ -1,31 +1,93 @@
-//! Which reductions a search uses. They leave out states that no check could tell from others.
+//! The reductions, which leave out states that no check could tell from others. A valid verdict rests on each of them.
 //!
-//! Some rest on an assumption that the search verifies as it goes. If one turns out wrong, it begins again without that.
+//! A search begins with all that its bounds allow, and checks their assumptions as it goes. After a [`Refutation`] it
+//! begins again without the refuted one. [`Bounds::without_reductions`] turns all five off, and replays, walks and the
+//! step debugger use none. So a wrong reduction can hide a counterexample, but can't invent one.
+//!
+//! Tests are named by their file in `tests/library`. Two deep tests cover the reductions together: `reductions.rs`
+//! compares searches with and without them, and `tests/differential` compares a search with a naive enumeration.
+//!
+//! # Partial-order reduction
+//! An *inert* message changes nothing, whenever it arrives. Its delivery commutes with every other step, so
+//! `StateSpace::settle` makes it at once and tries no other order.
+//!
+//! - **Assumes** that a reply which nobody awaits is ignored, and that any other inert message stays inert in all later
+//!   states of its receiver.
+//! - **Checked** by `Pruning::verify_inert`, after each level of the search. Replies are not checked.
+//! - **The runtime** must list every call that a reply can still complete in `awaited_replies`, and must deny
+//!   `is_step_self_contained` for a step that uses more than its input, the node's fields and its storage.
+//! - **Test:** `a_message_that_is_ignored_at_first_still_arrives_later` in `reductions.rs`.
+//!
+//! # Symmetry reduction
+//! Of the idle clients that enumerate operations at a node, one stands for all. They also use the ids of answered
+//! requests again.
+//!
+//! - **Assumes** that neither a node nor the model sees the name of a client, or the id of its request.
+//! - **Checked** by `Pruning::refutation`, which reads the runtime's flag `may_know_clients`.
+//! - **The runtime** must set that flag wherever user code can learn either, and nothing enforces that. `Context::sender`
+//!   sets it for a client, and `AnyEngine::new` for a node with a fallback, which sees whole messages. A node that can't
+//!   report the flag counts as knowing its clients.
+//! - **Test:** `a_node_that_tells_clients_apart_gets_a_second_one` in `reductions.rs`.
+//!
+//! # History abstraction
+//! Histories with the same summary are one: see `Histories::summary`.
+//!
+//! - **Assumes** that a completed operation matters only through the states that the model can be in.
+//! - **Checked** before the search: `StateSpace::load_scripts` and `Clients::summarise_histories` keep whole histories
+//!   for a property that sees the cluster, and for a workload's checker.
+//! - **Test:** `states_that_differ_only_in_a_memory_or_in_the_order_of_replies_are_not_merged` in `properties.rs`.
+//!
+//! # Time abstraction
+//! If the bounds let no timer fire, a node's fingerprint omits the order in which its sleeping tasks would wake.
+//!
+//! - **Assumes** that no time passes. A test whose every trace ends with a recovery never uses this reduction.
+//! - **Checked** wherever [`Refutation::TimeMatters`] is raised: a node starts slowly or reads its clock, a client waits
+//!   for a node's timer or ties with it, or the audit finds merged states that differ.
+//! - **The runtime** must report each reading of the clock in `step_uses`.
+//! - **Test:** `a_scenario_that_waits_for_a_timer_ends_in_the_recovery` in `clocks.rs`.
+//!
+//! # Lazy evaluation of liveness
+//! Liveness properties see only the end of a trace, unless other properties need every state anyway.
+//!
+//! - **Assumes** that a liveness property has no memory of earlier states.
+//! - **Checked** by `Properties::check_liveness`, after each evaluation.
+//! - **Test:** the cases with `Check::Memory` of the deep test in `reductions.rs`.
+//!
+//! # What stays on
+//! These savings are part of every search, so only `tests/differential` can compare a search with one that lacks them.
+//!
+//! | saving | argued in |
+//! | --- | --- |
+//! | state matching: nodes with equal fingerprints are in one state | `search/audit.rs`, `search::verify` |
+//! | steps that only read, and late replies, are executed once | `local_steps/views.rs`, `LocalSteps::new_step` |
+//! | stuttering steps, which change nothing, are skipped | `StateSpace::is_needless`, `is_needed_for_ends` |
+//! | one client that has sent nothing stands for all such clients | `Clients::senders` |
+//! | the messages of clients take no time | [`Bounds::remote_clients`] |
 
 use std::collections::BTreeSet;
 
 use super::{Bounds, messages::Message};
 
-/// Each type costs a new beginning of the search. A node with more of them is unlikely to gain anything.
+/// Each reviving type restarts the search. A node with more of them is unlikely to gain anything.
 const MAX_REVIVING_TYPES: usize = 4;
 
-/// The default has none.
+/// The reductions that a search uses. The default has none.
 #[derive(Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Reductions {
-    /// Whether histories with the same summary are one.
+    /// History abstraction.
     pub(super) summarises_histories: bool,
-    /// Whether nodes are taken not to tell clients apart, so that one stands for all that are idle.
+    /// Symmetry reduction, which applies only to summarised histories.
     pub(super) has_anonymous_clients: bool,
-    /// Whether no time is taken to pass, so that it makes no difference which call would time out first.
+    /// Time abstraction.
     pub(super) freezes_time: bool,
-    /// Whether a reply that nobody awaits arrives at once.
+    /// Partial-order reduction, of replies that nobody awaits.
     pub(super) settles_replies: bool,
-    /// Whether a message that is inert now is taken to stay so, and arrives at once.
+    /// Partial-order reduction, of other inert messages.
     settles_messages: bool,
-    /// The types for which that was wrong.
+    /// The types of messages that have not stayed inert.
     reviving_types: BTreeSet<String>,
-    /// Whether liveness properties are taken to have no memory, and so see only the ends of traces.
+    /// Lazy evaluation of liveness.
     pub(super) defers_liveness: bool,
 }
 

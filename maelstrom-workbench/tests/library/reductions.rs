@@ -9,7 +9,6 @@ use std::{
 
 use maelstrom::{Context, Error, Handle, NodeId, Result};
 use maelstrom_workbench::{
-    __private::without_reductions,
     Bounds, Exploration, Simulation,
     checker::Verdict,
     random::{Stream, Streams},
@@ -241,7 +240,7 @@ fn deep_reductions_change_no_verdict_no_seen_state_and_no_shortest_length() {
         check_on_all_cores(0..count, |seed, outcomes: &Mutex<BTreeSet<_>>| {
             let case = Case::draw(&mut Streams::new(seed).stream("register"));
             let (reduced, seen_reduced) = case.search(case.bounds);
-            let (whole, seen_whole) = case.search(without_reductions(case.bounds));
+            let (whole, seen_whole) = case.search(case.bounds.without_reductions());
 
             let about = format!("seed {seed}: {case:?}\n{reduced}\n{whole}");
             assert_eq!((reduced.verdict(), seen_reduced), (whole.verdict(), seen_whole), "{about}");

@@ -1,7 +1,7 @@
-//! Inert messages: those that change nothing, whenever they arrive. The search delivers them at once, and not in every order.
+//! Inert messages, which change nothing whenever they arrive: the partial-order [reduction](crate::model_check::reductions).
 //!
 //! A reply is inert once nobody awaits it. Any other message is inert if its handler changes nothing and sends nothing but
-//! such a reply. It has to be so in every later state of its receiver, which is verified as these states are found.
+//! such a reply. The message has to be inert in every later state of its receiver, which is verified as these states are found.
 //!
 //! These deliveries are real steps, so each state that the search visits can occur.
 

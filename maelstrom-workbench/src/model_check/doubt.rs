@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{StateSpace, participant::Failure, scripts::ScriptKind, state_space::ImpossibleStep};
+use super::scripts::ScriptKind;
 use crate::{
     Value,
     harness::workload::Op,
@@ -50,8 +50,8 @@ pub(crate) enum Doubt {
     NeverDecided,
     /// A trace can't be read, or has a line that no run of this cluster can have.
     Mistake(String),
-    /// A trace can't be followed to its end.
-    Diverged { at: ImpossibleStep, possible: Vec<TraceEvent> },
+    /// A trace can't be followed to its end. `at` describes the impossible step.
+    Diverged { at: String, possible: Vec<TraceEvent> },
 }
 
 /// A size at which the search gives up. It is never a witness, since a right node may exceed it.
@@ -72,21 +72,6 @@ pub(crate) enum SearchLimit {
 }
 
 impl Doubt {
-    /// Returns the evidence that a trace in this space has lacked, if one has.
-    pub(super) fn of_missing_evidence(space: &StateSpace, trace: Option<Trace>) -> Option<Self> {
-        let reason = space.verdicts.missing_evidence()?.to_owned();
-        Some(Self::MissingEvidence { reason, trace: trace.map(Box::new) })
-    }
-
-    /// Returns what the histories or the properties of this space have needed that a search does not have, or the
-    /// limit that it has reached.
-    pub(super) fn of_test(space: &StateSpace) -> Option<Self> {
-        let property = space.properties.monitor().lacking_time().map(str::to_owned);
-        let lack =
-            space.clients.histories().doubt().or(property.map(|property| Self::NoCommonTime { property }));
-        space.pruning.reached_limit().cloned().map(Self::Limit).or(lack)
-    }
-
     /// Whether the search may have skipped traces.
     pub(super) fn is_about_determinism(&self) -> bool {
         matches!(self, Self::Nondeterministic { .. } | Self::Unconfirmed { .. })
@@ -107,7 +92,7 @@ impl fmt::Display for Doubt {
                      and properties that keep state outside themselves"
                 )
             }
-            Self::BlockedScript(script) => Failure::ScriptBlocked(*script).fmt(out),
+            Self::BlockedScript(script) => out.write_str(script.why_blocked()),
             Self::NoCommonTime { property } => write!(
                 out,
                 "\"{property}\" was not checked: it calls `time()`, and here nodes have no common clock. Leave it \

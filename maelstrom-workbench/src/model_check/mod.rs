@@ -6,19 +6,24 @@
 //! to its next state and the messages it sends, is executed once and then looked up. Equal local states are
 //! recognised by a fingerprint. A state of the whole cluster is only a few ids.
 //!
-//! From the bottom up:
+//! From the bottom up. A module imports only from those that are named before it:
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`setup`], [`scripts`], [`domain`], [`prefix`] | what is checked: nodes, clients, properties and bounds |
+//! | [`ids`], [`hashing`], [`trace`] | ids, digests, and a trace as text |
+//! | [`bounds`], [`watch`] | the bounds, the deadline and the progress of a search |
+//! | [`messages`], [`prefix`] | the table of messages, and those that a timed run has left |
+//! | [`reductions`] | which states a search leaves out, and why that is sound |
+//! | [`scripts`], [`examples`], [`domain`] | the operations of clients |
+//! | [`doubt`] | why a search without a counterexample proves nothing |
+//! | [`specification`], [`setup`] | what is checked: the model, nodes, clients and properties |
 //! | [`participant`], [`sessions`] | nodes, services and clients as functions of their inputs |
-//! | [`messages`], [`local_steps`], [`histories`] | tables that give ids to messages, local states and histories |
-//! | [`state_space`] | the cluster's states, their transitions, and the checks in each |
+//! | [`violation`], [`state`], [`recording`] | what can be wrong, a state and its actions, and a path as a `Run` |
+//! | [`local_steps`], [`histories`] | tables that give ids to local states and histories |
+//! | [`state_space`] | the transitions between the cluster's states, and the checks in each |
+//! | [`coverage`], [`result`] | what a search has covered, and its verdict |
+//! | [`mod@replay`], [`debugger`] | follow a [`Trace`](crate::trace::Trace), or a person's steps |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
-//! | [`reductions`] | which states a search leaves out |
-//! | [`watch`] | the deadline and the progress of a search |
-//! | [`mod@replay`] | follows a [`Trace`](crate::trace::Trace) |
-//! | [`recording`], [`result`], [`coverage`] | a path as a `Run`, the verdict, and what it covers |
 //!
 //! This is a scheduler. The rules that it shares with timed runs are in [`harness`](crate::harness).
 
@@ -43,6 +48,8 @@ mod scripts;
 mod search;
 mod sessions;
 mod setup;
+mod specification;
+mod state;
 mod state_space;
 pub(crate) mod trace;
 mod violation;
@@ -54,12 +61,13 @@ pub use self::{
 };
 pub(crate) use self::{
     hashing::Digest,
-    histories::Specification,
     ids::{Address, NodeIndex},
     recording::Recording,
     replay::replay,
     scripts::{Script, Scripts},
     search::{Plan, check},
     setup::{HashState, Oracle, Setup, TestSpec},
-    state_space::{Action, Choice, ImpossibleStep, RequestError, State, StateSpace, Transition},
+    specification::Specification,
+    state::{Action, Choice, State, Transition},
+    state_space::{ImpossibleStep, RequestError, StateSpace},
 };

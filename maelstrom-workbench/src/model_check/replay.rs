@@ -69,7 +69,7 @@ impl Replay {
         space.rules.start_as(trace, version);
 
         let state = space.initial_state();
-        let recording = Recording::new(&mut space, &state);
+        let recording = space.begin_recording(&state);
         Self { space, state, recording, steps: Vec::new(), effects: Vec::new(), recovery: Vec::new() }
     }
 
@@ -83,17 +83,20 @@ impl Replay {
             Ok(()) if self.space.pruning.reached_limit().is_some() => {
                 self.space.pruning.reached_limit().cloned().map(Doubt::Limit)
             }
-            Ok(()) => Doubt::of_missing_evidence(&self.space, None),
+            Ok(()) => self.space.verdicts.doubt_about_evidence(None),
             Err(at) if at.is_mistake() => return self.refused(at),
-            Err(at) => Some(Doubt::Diverged { at, possible: self.space.possible_events(&self.state) }),
+            Err(at) => Some(Doubt::Diverged {
+                at: at.to_string(),
+                possible: self.space.possible_events(&self.state),
+            }),
         };
         result.depth = self.steps.len();
 
         let Self { mut space, state, recording, steps, effects, recovery } = self;
         let mut run = if result.doubt.is_none() {
-            recording.into_ended_run(&mut space, &state)
+            space.ended_run(recording, &state)
         } else {
-            recording.into_checked_run_at(&mut space, &state)
+            space.checked_run(recording, &state)
         };
         if run.verdict() == Verdict::Invalid {
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
@@ -135,7 +138,7 @@ impl Replay {
 
         space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
-            recording.add_violation(space, &violation);
+            recording.add_violation(space.setup(), &space.messages, &violation);
             return Ok(());
         }
 
@@ -148,7 +151,7 @@ impl Replay {
                 .check_request(&transition, &mut writes, &space.messages)
                 .map_err(|error| ImpossibleStep::invalid_request(trace, position, error))?;
 
-            recording.add_transition(space, &transition);
+            recording.add_transition(space.setup(), &space.messages, &transition);
             effects.push(space.describe_effects(&transition));
             steps.push(transition.step);
             if transition.violation.is_some() {
@@ -159,7 +162,7 @@ impl Replay {
         let mut log = RecoveryLog::default();
         if let Err(violation) = space.check_end_of_replay(state, &mut log) {
             *recovery = log.explain(&violation, &space.messages);
-            recording.add_violation(space, &violation);
+            recording.add_violation(space.setup(), &space.messages, &violation);
         }
         Ok(())
     }

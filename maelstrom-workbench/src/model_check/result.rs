@@ -6,7 +6,11 @@ use std::{
     time::Duration,
 };
 
-use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
+use super::{
+    Bounds,
+    coverage::{Audit, Coverage, ScriptCount},
+    doubt::Doubt,
+};
 use crate::{
     base::terminal::{harmless, warn_visibly},
     harness::{
@@ -86,15 +90,6 @@ pub struct FailingOrder {
 enum Mode {
     Search(Bounds),
     Replay,
-}
-
-/// The client scripts of a search.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct ScriptCount {
-    pub(super) samples: usize,
-    pub(super) begun_samples: usize,
-    pub(super) complete_samples: usize,
-    pub(super) is_enumerated: bool,
 }
 
 impl FailingOrder {

@@ -129,6 +129,20 @@ impl Script {
 }
 
 impl ScriptKind {
+    /// Explains to the user why a script that waits for time can't be checked.
+    pub(super) fn why_blocked(self) -> &'static str {
+        match self {
+            Self::Load => {
+                "a call of the load pauses before a retry after an error, so it can't be model checked: remove its \
+                 `retries`. The search tries further calls by itself, up to `Bounds::operations`"
+            }
+            Self::Scenario => {
+                "a scenario waits for something else than a reply, so it can't be model checked: remove `sleep`, \
+                 `retries` and faults. Time is up to the search, and `Bounds` allow timers, kills and losses"
+            }
+        }
+    }
+
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Scenario => "scenario",

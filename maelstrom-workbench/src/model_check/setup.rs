@@ -4,17 +4,22 @@ use std::{any::Any, collections::BTreeSet, error::Error, fmt, rc::Rc, sync::Arc}
 
 use super::{
     bounds::{Bounds, ClientPlacement},
-    domain::{Domains, LoadDomains},
-    histories::Specification,
+    domain::{Domains, Earlier, LoadDomains},
     ids::NodeIndex,
     scripts::Scripts,
+    specification::Specification,
 };
 use crate::{
     base::{
         input::listed,
         layout::{Roster, role_of},
     },
-    harness::{checker::Options, node::StartNode, properties::Property, workload::Workload},
+    harness::{
+        checker::Options,
+        node::StartNode,
+        properties::Property,
+        workload::{Domain, Workload},
+    },
     model_check::trace::{Origin, Sample, WarmUp},
     timed::{
         config::RunConfig,
@@ -102,6 +107,15 @@ impl TestSpec {
         (0..roster.len()).filter(|node| roster.has_clients(*node)).map(NodeIndex::new).collect()
     }
 
+    /// Returns the domain of the first operation, or `None` if operations can only be sampled.
+    pub(super) fn first_domain(&self, oracle: Oracle) -> Option<Rc<Domain>> {
+        let earlier =
+            if let Oracle::Calls { .. } = oracle { Earlier::Calls(0) } else { Earlier::Operations(&[]) };
+        let (_, domain) = Domains::default().after(&*self.workload, &self.load_domains, earlier);
+
+        (!domain.operations.is_empty()).then_some(domain)
+    }
+
     /// Returns where the operations of each search come from: samples of scripts, unless the enumeration
     /// covers all of them, and then the enumeration, if there is one.
     pub(crate) fn origins(&self, oracle: Oracle, bounds: Bounds) -> Result<Vec<Origin>, UnfitBounds> {
@@ -110,7 +124,7 @@ impl TestSpec {
             return Err(UnfitBounds::NoOperations { workload: self.workload.name() });
         }
 
-        let domain = Domains::default().first(self, oracle);
+        let domain = self.first_domain(oracle);
         let samples = if domain.as_ref().is_some_and(|domain| domain.is_whole) {
             Vec::new()
         } else if self.workload.session().is_some() {

@@ -13,7 +13,7 @@ const LAYERS: [&str; 9] =
     ["base", "harness", "timed", "report", "diagnosis", "model_check", "programs", "released", "simulation"];
 
 /// The layers that are one module, split into files. The others consist of modules.
-const SINGLE_MODULES: [&str; 4] = ["diagnosis", "model_check", "released", "simulation"];
+const SINGLE_MODULES: [&str; 3] = ["diagnosis", "released", "simulation"];
 
 /// What the root of the crate has from `maelstrom-check`.
 const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
@@ -100,13 +100,19 @@ fn no_part_imports_the_whole() {
 
 #[test]
 fn no_modules_of_a_layer_use_each_other_in_a_cycle() {
+    let sources = sources();
     let mut uses: BTreeMap<Vec<String>, BTreeSet<Vec<String>>> = BTreeMap::new();
 
+    // A re-export at the root of a layer would hide the module that it comes from.
+    let homes: BTreeMap<Vec<String>, Vec<String>> =
+        sources.iter().filter(|file| file.module.len() == 1).flat_map(Source::reexports).collect();
+
     for file in
-        sources().iter().filter(|file| file.module.len() > 1 && !SINGLE_MODULES.contains(&&*file.module[0]))
+        sources.iter().filter(|file| file.module.len() > 1 && !SINGLE_MODULES.contains(&&*file.module[0]))
     {
         let own = file.module[..2].to_vec();
         let others = file.imports().into_iter().filter_map(|path| Some(path.get(..2)?.to_vec()));
+        let others = others.map(|path| homes.get(&path).cloned().unwrap_or(path));
 
         uses.entry(own.clone()).or_default().extend(others.filter(|other| *other != own));
     }
@@ -209,6 +215,23 @@ impl Source {
         let mut paths = Vec::new();
         self.find_paths(&self.tokens, &mut paths);
         paths
+    }
+
+    /// Returns the path of each item that it re-exports with `use self::`, and that of the item's own module.
+    fn reexports(&self) -> Vec<(Vec<String>, Vec<String>)> {
+        let mut paths = Vec::new();
+        for (at, token) in self.tokens.iter().enumerate() {
+            if matches!(token, TokenTree::Ident(word) if word == "self")
+                && is_separator(&self.tokens[at + 1..])
+            {
+                follow(&self.tokens[at + 3..], self.module.clone(), &mut paths);
+            }
+        }
+
+        let depth = self.module.len();
+        let with_home =
+            |path: Vec<String>| ([&self.module, &path[path.len() - 1..]].concat(), path[..=depth].to_vec());
+        paths.into_iter().map(with_home).collect()
     }
 
     fn find_paths(&self, tokens: &[TokenTree], paths: &mut Vec<Vec<String>>) {

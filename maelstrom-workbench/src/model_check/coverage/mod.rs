@@ -7,10 +7,7 @@ pub(super) mod versions;
 use std::fmt;
 
 pub(super) use self::domain::EnumeratedOperations;
-use super::{
-    Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, histories::MAX_TIMEOUTS,
-    messages::Message, search::Audit,
-};
+use super::{Address, StateSpace, histories::MAX_TIMEOUTS, messages::Message};
 use crate::{harness::checker::format::count, model_check::trace::WarmUp};
 
 /// The services that choose among several legal answers.
@@ -24,8 +21,33 @@ pub(super) struct Coverage {
     domain: EnumeratedOperations,
 }
 
+/// The client scripts of a search.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct ScriptCount {
+    pub(super) samples: usize,
+    pub(super) begun_samples: usize,
+    pub(super) complete_samples: usize,
+    pub(super) is_enumerated: bool,
+}
+
+/// The evidence that merging has hidden nothing.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Audit {
+    /// The search was repeated without merging, and found this many states.
+    Unmerged { states: usize },
+    /// This many merges were probed: all, unless the fingerprints are exact or the search is incomplete.
+    Probed { merges: usize, is_exact: bool },
+}
+
 impl Coverage {
-    pub(super) fn of(space: &StateSpace, result: &Exploration, domain: EnumeratedOperations) -> Self {
+    /// Unless the search `is_exhaustive`, all that it has tried counts as sampled.
+    pub(super) fn new(
+        space: &StateSpace,
+        scripts: ScriptCount,
+        audit: Option<Audit>,
+        domain: EnumeratedOperations,
+        is_exhaustive: bool,
+    ) -> Self {
         let mut coverage = Self { domain, ..Self::default() };
 
         coverage.add_warm_up(space);
@@ -33,18 +55,18 @@ impl Coverage {
         coverage.add_roles(space);
         coverage.add_links(space);
         coverage.add_restarts(space);
-        coverage.add_scripts(space, result);
+        coverage.add_scripts(space, scripts);
         coverage.add_scenarios(space);
         coverage.add_choices(space);
         coverage.add_time(space);
         coverage.add_properties(space);
 
-        if let Some(Audit::Probed { is_exact: false, .. }) = result.audit {
+        if let Some(Audit::Probed { is_exact: false, .. }) = audit {
             coverage
                 .sampled
                 .push("whether `Debug` shows all state (an exact fingerprint settles that)".to_owned());
         }
-        if !result.is_complete || result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {
+        if !is_exhaustive {
             coverage.sampled.splice(..0, coverage.exhaustive.drain(..));
         }
         coverage
@@ -124,12 +146,12 @@ impl Coverage {
         }
     }
 
-    fn add_scripts(&mut self, space: &StateSpace, result: &Exploration) {
+    fn add_scripts(&mut self, space: &StateSpace, scripts: ScriptCount) {
         let setup = space.setup();
         let operations = count(setup.bounds.operations, "operation");
 
-        if result.scripts.is_enumerated {
-            let domain = Domains::default().first(&setup.test, setup.oracle);
+        if scripts.is_enumerated {
+            let domain = setup.test.first_domain(setup.oracle);
             let part = if domain.is_some_and(|domain| domain.is_whole) { "" } else { " from a small domain" };
             let concurrency = setup.bounds.concurrency.min(setup.bounds.operations);
             let clients = count(setup.clients_per_node().min(setup.bounds.operations), "client");
@@ -142,8 +164,8 @@ impl Coverage {
                 "the data of errors other than 20 to 22, in calls during which another call ends".to_owned(),
             );
         }
-        if result.scripts.samples > 0 {
-            let scripts = count(result.scripts.begun_samples, "random client script");
+        if scripts.samples > 0 {
+            let scripts = count(scripts.begun_samples, "random client script");
             self.sampled.push(format!("{scripts} of up to {operations}"));
         }
     }

@@ -194,16 +194,16 @@ impl ByHand {
             self.recorded.take().filter(|recorded| path.iter().any(|edge| edge.to == recorded.up_to));
         let Recorded { up_to, mut recording } = reusable.unwrap_or_else(|| Recorded {
             up_to: PointId::ROOT,
-            recording: Recording::new(&mut self.space, &self.tree[PointId::ROOT].state),
+            recording: self.space.begin_recording(&self.tree[PointId::ROOT].state),
         });
 
         for edge in &path[self.tree[up_to].depth..] {
-            recording.add_transition(&self.space, &edge.transition);
+            recording.add_transition(self.space.setup(), &self.space.messages, &edge.transition);
             recording.trim(SHOWN_EVENTS, SHOWN_STATES);
         }
 
         self.recorded = Some(Recorded { up_to: at, recording: recording.clone() });
-        recording.into_checked_run_at(&mut self.space, &self.tree[at].state)
+        self.space.checked_run(recording, &self.tree[at].state)
     }
 
     /// Goes back from a point to the last one at which the run is not invalid.

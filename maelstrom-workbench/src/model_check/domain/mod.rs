@@ -14,10 +14,7 @@ use std::{
 };
 
 use self::{load::Load, survey::Survey};
-use super::{
-    Oracle, TestSpec,
-    hashing::{Digest, FastMap},
-};
+use super::hashing::{Digest, FastMap};
 use crate::harness::workload::{Domain, Op, Workload};
 
 /// The domains that have been needed, by what they depend on.
@@ -43,19 +40,17 @@ pub(super) enum Earlier<'o> {
 }
 
 impl Domains {
-    /// Returns the domain of the first operation, or `None` if operations can only be sampled.
-    pub(super) fn first(&mut self, test: &TestSpec, oracle: Oracle) -> Option<Rc<Domain>> {
-        let earlier =
-            if let Oracle::Calls { .. } = oracle { Earlier::Calls(0) } else { Earlier::Operations(&[]) };
-        Some(self.after(test, earlier).1).filter(|domain| !domain.operations.is_empty())
-    }
-
     pub(super) fn iter(&self) -> impl Iterator<Item = &Domain> {
         self.0.values().map(|domain| &**domain)
     }
 
     /// Returns a domain, and a hash that stands for it.
-    pub(super) fn after(&mut self, test: &TestSpec, earlier: Earlier<'_>) -> (Digest, Rc<Domain>) {
+    pub(super) fn after(
+        &mut self,
+        workload: &dyn Workload,
+        of_load: &LoadDomains,
+        earlier: Earlier<'_>,
+    ) -> (Digest, Rc<Domain>) {
         let key = match earlier {
             Earlier::Calls(count) => Digest::of(count),
             Earlier::Operations(ops) => {
@@ -65,8 +60,8 @@ impl Domains {
 
         let domain = self.0.entry(key).or_insert_with(|| {
             Rc::new(match earlier {
-                Earlier::Calls(count) => test.load_domains.at(&*test.workload, count),
-                Earlier::Operations(ops) => of_workload(&*test.workload, ops),
+                Earlier::Calls(count) => of_load.at(workload, count),
+                Earlier::Operations(ops) => of_workload(workload, ops),
             })
         });
         (key, Rc::clone(domain))

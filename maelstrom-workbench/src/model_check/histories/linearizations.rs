@@ -6,15 +6,13 @@
 
 use std::rc::Rc;
 
-use super::{
-    History,
-    specification::{AnswerId, CallResult, ModelState, Specification},
-};
+use super::History;
 use crate::{
     harness::{attempts::Ending, reply::ErrorClass},
     model_check::{
         ids::MessageId,
         messages::{Messages, Role},
+        specification::{AnswerId, CallResult, ModelState, Specification},
     },
 };
 

@@ -6,13 +6,11 @@ mod attempts;
 mod evidence;
 mod linearizations;
 mod repeats;
-mod specification;
 mod summary;
 mod timeouts;
 
 use std::{collections::BTreeSet, rc::Rc};
 
-pub(crate) use self::specification::Specification;
 pub(super) use self::{
     evidence::{Evidence, Judgement},
     timeouts::{MAX_TIMEOUTS, OpenCall},
@@ -28,6 +26,7 @@ use super::{
     participant::Failure,
     scripts::ScriptKind,
     sessions::Sessions,
+    specification::Specification,
 };
 use crate::{base::journal::message_type, harness::attempts::Ending};
 

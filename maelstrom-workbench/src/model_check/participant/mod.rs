@@ -263,18 +263,13 @@ impl fmt::Display for Failure {
             Self::UnknownDestination { node, dest, message } => {
                 write!(f, "{node} sent a message to {dest}, which does not exist: `{message}`")
             }
-            Self::ScenarioFailed(error) | Self::ScenarioGaveUp(error) => write!(f, "the scenario failed {error}"),
+            Self::ScenarioFailed(error) | Self::ScenarioGaveUp(error) => {
+                write!(f, "the scenario failed {error}")
+            }
             Self::ScriptPanicked { script, location, message } => {
                 write!(f, "the {} panicked at {location}: {message}", script.name())
             }
-            Self::ScriptBlocked(ScriptKind::Load) => f.write_str(
-                "a call of the load pauses before a retry after an error, so it can't be model checked: remove its \
-                 `retries`. The search tries further calls by itself, up to `Bounds::operations`",
-            ),
-            Self::ScriptBlocked(ScriptKind::Scenario) => f.write_str(
-                "a scenario waits for something else than a reply, so it can't be model checked: remove `sleep`, \
-                 `retries` and faults. Time is up to the search, and `Bounds` allow timers, kills and losses",
-            ),
+            Self::ScriptBlocked(script) => f.write_str(script.why_blocked()),
         }
     }
 }

@@ -16,10 +16,10 @@ use super::{
     ids::{Address, ClientIndex, MessageId},
     messages::{Message, Messages, Role},
     participant::Shown,
-    prefix::{JournaledMessage, OpenOperation},
+    prefix::{JournaledMessage, OpenOperation, Unfinished},
     sessions::{Progress, Sessions},
     setup::{Oracle, Setup},
-    state_space::{Action, State, StateSpace, Transition},
+    state::{Action, State, Transition},
     violation::Violation,
 };
 use crate::{
@@ -29,7 +29,6 @@ use crate::{
     },
     harness::{
         attempts::KeyedOperations,
-        checker::Verdict,
         nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
         record::{NodeState, RunRecord, StatusChange, Warning},
@@ -79,34 +78,38 @@ struct Context<'s> {
     messages: &'s Messages,
 }
 
-impl<'s> Context<'s> {
-    fn new(space: &'s StateSpace) -> Self {
-        Self { setup: space.setup(), messages: &space.messages }
-    }
-}
-
 impl Recording {
     /// Records what happened before the first step: the start of all participants, or a timed prefix.
-    pub(crate) fn new(space: &mut StateSpace, initial: &State) -> Self {
-        let Some(prefix) = &space.setup().prefix else {
-            let mut recording = Self::empty(space.setup());
-            recording.add_states(space, initial);
-            recording.send_all(Context::new(space), &initial.in_flight, None);
+    ///
+    /// `nodes` shows all nodes in the initial state, also those that will make no step.
+    pub(super) fn new(
+        setup: &Rc<Setup>,
+        messages: &Messages,
+        initial: &State,
+        nodes: Vec<Shown>,
+        unfinished: &Unfinished,
+    ) -> Self {
+        let context = Context { setup, messages };
+        let Some(prefix) = &setup.prefix else {
+            let mut recording = Self::empty(setup);
+            recording.add_states(nodes);
+            recording.send_all(context, &initial.in_flight, None);
             return recording;
         };
 
         let mut recording = Self {
             run: prefix.run.clone(),
             next_journal_id: prefix.run.journal.len() as u64,
-            in_flight: space.network.unfinished().in_flight.clone(),
+            in_flight: unfinished.in_flight.clone(),
             ..Self::default()
         };
-        for &operation in &space.network.unfinished().operations {
-            recording.resume(&space.messages, operation);
+        for &operation in &unfinished.operations {
+            recording.resume(messages, operation);
         }
-        recording.add_states(space, initial);
-        for &message in &space.network.unfinished().unsent {
-            recording.send(Context::new(space), message, None);
+
+        recording.add_states(nodes);
+        for &message in &unfinished.unsent {
+            recording.send(context, message, None);
         }
         recording
     }
@@ -118,10 +121,10 @@ impl Recording {
         recording
     }
 
-    pub(crate) fn add_transition(&mut self, space: &StateSpace, transition: &Transition) {
+    pub(crate) fn add_transition(&mut self, setup: &Rc<Setup>, messages: &Messages, transition: &Transition) {
         self.run.duration += STEP_TIME;
 
-        let context = Context::new(space);
+        let context = Context { setup, messages };
         let cause = self.add_action(context, transition.choice.action);
         self.send_all(context, &transition.sent, cause);
 
@@ -130,26 +133,26 @@ impl Recording {
             self.journal(context, EventKind::ReceiverDown, sent, None);
         }
 
-        if let Some(Address::Node(node)) = transition.choice.action.actor(&space.messages) {
+        if let Some(Address::Node(node)) = transition.choice.action.actor(messages) {
             self.add_state(node.index(), cause.unwrap_or(Cause::Timer), transition.shown.clone());
         }
 
         if let Some(violation) = &transition.violation {
-            self.add_violation(space, violation);
+            self.add_violation(setup, messages, violation);
         }
     }
 
     /// Records what is wrong, or the operations from which the checker will tell it.
-    pub(super) fn add_violation(&mut self, space: &StateSpace, violation: &Violation) {
+    pub(super) fn add_violation(&mut self, setup: &Rc<Setup>, messages: &Messages, violation: &Violation) {
         match violation {
             Violation::History { later_events, has_stale_answers } => {
-                self.add_events(space.setup(), &space.messages, later_events);
+                self.add_events(setup, messages, later_events);
                 self.run.warnings.extend(has_stale_answers.then(|| Warning::remark(STALE_ANSWERS)));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
                 self.recorder().problem_of(defect.failed_node(), defect.kind(), defect.to_string());
             }
-            // It is likely a consequence of the first.
+            // A second defect is likely a consequence of the first.
             Violation::Defect(_) => {}
         }
     }
@@ -173,44 +176,7 @@ impl Recording {
         run
     }
 
-    /// Checks a trace that ends in this state, and whose operations a person may have chosen.
-    ///
-    /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. That
-    /// stands only if final reads after a recovery confirm a loss. Otherwise the read was merely stale.
-    pub(crate) fn into_checked_run_at(self, space: &mut StateSpace, state: &State) -> RunRecord {
-        if !matches!(space.setup().oracle, Oracle::WholeRun) {
-            return self.into_checked_run(space.setup());
-        }
-
-        let whole = self.clone().into_checked_run(space.setup());
-        if whole.verdict() != Verdict::Invalid {
-            return whole;
-        }
-
-        let interrupted = self.clone().into_interrupted_run(space.setup());
-        let is_excused = interrupted.verdict() != Verdict::Invalid
-            && self.into_recovered_run(space, state).is_some_and(|run| run.verdict() != Verdict::Invalid);
-        if is_excused { interrupted } else { whole }
-    }
-
-    /// Checks a trace that goes no further. If a person's operations decide nothing, final reads do.
-    pub(super) fn into_ended_run(self, space: &mut StateSpace, state: &State) -> RunRecord {
-        let run = self.clone().into_checked_run_at(space, state);
-
-        if matches!(space.setup().oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
-            return self.into_recovered_run(space, state).unwrap_or(run);
-        }
-        run
-    }
-
-    fn into_recovered_run(mut self, space: &mut StateSpace, state: &State) -> Option<RunRecord> {
-        let events = space.final_events(state)?;
-
-        self.add_events(space.setup(), &space.messages, &events);
-        Some(self.into_interrupted_run(space.setup()))
-    }
-
-    fn into_interrupted_run(self, setup: &Setup) -> RunRecord {
+    pub(super) fn into_interrupted_run(self, setup: &Setup) -> RunRecord {
         let mut run = self.into_run();
         verdict::check(setup, &mut run, true);
         run
@@ -249,10 +215,9 @@ impl Recording {
         self.attempts.push(request);
     }
 
-    /// Records the states of all nodes, also of those that will make no step.
-    fn add_states(&mut self, space: &mut StateSpace, state: &State) {
-        for node in space.servers.node_indices() {
-            self.add_state(node.index(), Cause::Timer, space.servers.show(state, node, &space.messages));
+    fn add_states(&mut self, nodes: Vec<Shown>) {
+        for (node, shown) in nodes.into_iter().enumerate() {
+            self.add_state(node, Cause::Timer, shown);
         }
     }
 

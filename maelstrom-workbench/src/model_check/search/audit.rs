@@ -17,7 +17,7 @@ use super::{
 };
 use crate::model_check::{
     FailingOrder, StateSpace,
-    doubt::Doubt,
+    coverage::Audit,
     local_steps::{Merging, Probes},
     state_space::Limits,
 };
@@ -26,15 +26,6 @@ use crate::model_check::{
 const STATES_PER_STEP: usize = 10;
 /// Exact fingerprints get this part of the probes, for what they can't cover, such as channels between tasks.
 const EXACT_DIVISOR: usize = 30;
-
-/// The evidence that merging has hidden nothing.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Audit {
-    /// The search was repeated without merging, and found this many states.
-    Unmerged { states: usize },
-    /// This many merges were probed: all, unless the fingerprints are exact or the search is incomplete.
-    Probed { merges: usize, is_exact: bool },
-}
 
 /// States that were merged behave differently.
 pub(super) struct HiddenState;
@@ -61,8 +52,8 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
         pass.result.doubt = pass
             .result
             .doubt
-            .or(Doubt::of_test(&pass.space))
-            .or(Doubt::of_missing_evidence(&pass.space, None));
+            .or(pass.space.doubt_about_test())
+            .or(pass.space.verdicts.doubt_about_evidence(None));
     }
 
     if pass.space.must_stop() {

@@ -8,7 +8,7 @@ use super::{Plan, shrink::follow};
 use crate::{
     harness::{checker::Verdict, record::Warning},
     model_check::{
-        Action, Choice, FailingOrder, Recording, State, StateSpace, replay,
+        Action, Choice, FailingOrder, State, StateSpace, replay,
         state_space::{Limits, RecoveryLog},
         trace::Trace,
     },
@@ -57,7 +57,7 @@ pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
 
 fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingOrder>) {
     space.live(|space, initial| {
-        let mut recording = Recording::new(space, &initial);
+        let mut recording = space.begin_recording(&initial);
         let mut trace = space.empty_trace();
         let mut effects = Vec::new();
 
@@ -65,14 +65,14 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
         let result =
             space.walk_from(initial, Some(&mut log), follow(choices), |space, state: &mut State, choice| {
                 let transition = space.take(state, choice);
-                recording.add_transition(space, &transition);
+                recording.add_transition(space.setup(), &space.messages, &transition);
                 effects.push(space.describe_effects(&transition));
                 trace.steps.push(transition.step);
             });
 
         let failure = result.err().and_then(|violation| {
             let recovery = log.explain(&violation, &space.messages);
-            recording.add_violation(space, &violation);
+            recording.add_violation(space.setup(), &space.messages, &violation);
 
             let mut run = recording.into_checked_run(space.setup());
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));

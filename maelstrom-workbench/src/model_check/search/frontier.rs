@@ -3,7 +3,7 @@
 use crate::model_check::{
     State,
     ids::{HistoryId, LocalStateId, MessageId, PastId, RosterId, StrandedId},
-    state_space::Budget,
+    state::Budget,
 };
 
 /// A queue of states. It can hold many millions, so they share three allocations.

@@ -57,7 +57,7 @@ impl Job<'_> {
 
         // The warm-up may not have reached its end.
         if space.rules.warm_up().is_some() && space.must_stop() {
-            return Findings { doubt: Doubt::of_test(space), ..Findings::default() };
+            return Findings { doubt: space.doubt_about_test(), ..Findings::default() };
         }
 
         let mut bfs = Bfs::new(space, initial);
@@ -113,7 +113,7 @@ impl Findings {
         self.is_complete = bfs.is_complete;
 
         let trace = bfs.lacks_evidence.take().map(|choices| trace_of(space, &choices));
-        let doubt = Doubt::of_test(space).or_else(|| Doubt::of_missing_evidence(space, trace));
+        let doubt = space.doubt_about_test().or_else(|| space.verdicts.doubt_about_evidence(trace));
         self.doubt = self.doubt.take().or(doubt);
     }
 

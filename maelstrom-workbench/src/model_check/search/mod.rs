@@ -18,7 +18,6 @@ mod walker;
 
 use std::collections::BTreeSet;
 
-pub(super) use self::audit::Audit;
 use self::{
     audit::{HiddenState, audit},
     confirm::fails_in_replay,

@@ -68,7 +68,10 @@ impl<'p> Pass<'p> {
         result.warnings.extend(space.verdicts.unanswered().warnings());
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(space.setup());
-        result.coverage = Some(Coverage::of(&space, &result, domain));
+
+        let may_have_skipped = result.doubt.as_ref().is_some_and(Doubt::is_about_determinism);
+        let is_exhaustive = result.is_complete && !may_have_skipped;
+        result.coverage = Some(Coverage::new(&space, result.scripts, result.audit, domain, is_exhaustive));
         result
     }
 

@@ -84,7 +84,7 @@ fn walk_rounds(
         let unconfirmed =
             counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed { reason: None });
         let doubt =
-            Doubt::of_test(&space).or_else(|| Doubt::of_missing_evidence(&space, None)).or(unconfirmed);
+            space.doubt_about_test().or_else(|| space.verdicts.doubt_about_evidence(None)).or(unconfirmed);
 
         let round = Round { walked: walks.made, failure, doubt };
         rounds.send((round, WorkTime::now())).expect("the search waits for every round");

@@ -8,10 +8,12 @@ use super::{
     properties::Liveness,
 };
 use crate::{
-    harness::checker::Verdict,
+    harness::{checker::Verdict, record::RunRecord},
     model_check::{
+        Oracle, Recording,
+        doubt::Doubt,
         histories::OpenCall,
-        ids::{HistoryId, MessageId},
+        ids::HistoryId,
         reductions::Refutation,
         violation::{Defect, Violation},
     },
@@ -81,11 +83,44 @@ impl StateSpace {
         self.recover_and_check(state, ReportedBy::ThisTrace, Some(log))
     }
 
-    /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
-    /// workload has none, or if the cluster does not recover.
-    pub(crate) fn final_events(&mut self, state: &State) -> Option<Vec<MessageId>> {
-        self.recovery.final_phase()?;
-        FairRun::new(self, state.clone()).into_final_events()
+    /// Returns the limit that the search has reached, or else what the histories or the properties have needed that a
+    /// search does not have.
+    pub(crate) fn doubt_about_test(&self) -> Option<Doubt> {
+        let limit = self.pruning.reached_limit().cloned().map(Doubt::Limit);
+        let untimed = self.properties.monitor().lacking_time();
+        let untimed = untimed.map(|name| Doubt::NoCommonTime { property: name.to_owned() });
+
+        limit.or(self.clients.histories().doubt()).or(untimed)
+    }
+
+    /// Checks a recorded trace that ends in this state, and whose operations a person may have chosen.
+    ///
+    /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. The loss
+    /// stands only if final reads after a recovery confirm it. Otherwise the read was merely stale.
+    pub(crate) fn checked_run(&mut self, recording: Recording, state: &State) -> RunRecord {
+        if !matches!(self.setup().oracle, Oracle::WholeRun) {
+            return recording.into_checked_run(self.setup());
+        }
+
+        let whole = recording.clone().into_checked_run(self.setup());
+        if whole.verdict() != Verdict::Invalid {
+            return whole;
+        }
+
+        let interrupted = recording.clone().into_interrupted_run(self.setup());
+        let is_excused = interrupted.verdict() != Verdict::Invalid
+            && self.recovered_run(recording, state).is_some_and(|run| run.verdict() != Verdict::Invalid);
+        if is_excused { interrupted } else { whole }
+    }
+
+    /// Checks a recorded trace that goes no further. If a person's operations decide nothing, final reads do.
+    pub(crate) fn ended_run(&mut self, recording: Recording, state: &State) -> RunRecord {
+        let run = self.checked_run(recording.clone(), state);
+
+        if matches!(self.setup().oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
+            return self.recovered_run(recording, state).unwrap_or(run);
+        }
+        run
     }
 
     /// Like [`check`](Self::check), except that a workload's checker waits for the end of the final phase.
@@ -104,6 +139,16 @@ impl StateSpace {
 
     pub(super) fn history_verdict(&mut self, history: HistoryId) -> Verdict {
         self.verdicts.judge_history(history, self.clients.histories(), self.rules.setup(), &self.messages)
+    }
+
+    /// Adds a recovery and the final operations to a recorded trace, and checks it. `None` if the workload has no final
+    /// operations, or if the cluster does not recover.
+    fn recovered_run(&mut self, mut recording: Recording, state: &State) -> Option<RunRecord> {
+        self.recovery.final_phase()?;
+        let events = FairRun::new(self, state.clone()).into_final_events()?;
+
+        recording.add_events(self.setup(), &self.messages, &events);
+        Some(recording.into_interrupted_run(self.setup()))
     }
 
     fn recover_and_check(

@@ -31,7 +31,6 @@ pub(super) mod pruning;
 mod recovery;
 mod rules;
 mod servers;
-mod state;
 mod steps;
 mod transitions;
 mod unanswered;
@@ -50,12 +49,8 @@ use self::{
     servers::Servers,
     verdicts::Verdicts,
 };
-pub(crate) use self::{
-    clients::RequestError,
-    state::{Action, Choice, State},
-    steps::{ImpossibleStep, Transition},
-};
-pub(super) use self::{fair_run::RecoveryLog, pruning::Limits, state::Budget};
+pub(crate) use self::{clients::RequestError, steps::ImpossibleStep};
+pub(super) use self::{fair_run::RecoveryLog, pruning::Limits};
 use super::{
     ids::{Address, ClientIndex, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
     local_steps::{Cause, Input, Merging},
@@ -63,6 +58,7 @@ use super::{
     reductions::{Reductions, Refutation},
     scripts::Scripts,
     setup::Setup,
+    state::{Action, Choice, State},
     violation::Violation,
 };
 use crate::harness::services::Services;

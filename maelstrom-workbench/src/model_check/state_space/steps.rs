@@ -13,29 +13,16 @@ use crate::{
     },
     harness::checker::format,
     model_check::{
-        Address,
+        Address, Recording,
         bounds::ClientPlacement,
         hashing::Digest,
         ids::MessageId,
         messages::Body,
         participant::Shown,
+        state::Transition,
         trace::{Fate, Label, Outcome, Trace, TraceEvent, TraceStep},
-        violation::Violation,
     },
 };
-
-/// A choice that was made, with all that a trace and a report say about it.
-pub(crate) struct Transition {
-    pub(crate) choice: Choice,
-    pub(crate) step: TraceStep,
-    pub(crate) sent: Vec<MessageId>,
-    /// The messages that were lost because their receiver had stopped.
-    pub(crate) dropped: Vec<MessageId>,
-    /// The node that made the step, after it.
-    pub(crate) shown: Shown,
-    /// What is wrong after it.
-    pub(crate) violation: Option<Violation>,
-}
 
 /// The line at which a trace can't be followed.
 #[derive(Clone, Debug)]
@@ -56,6 +43,14 @@ enum Obstacle {
 }
 
 impl StateSpace {
+    /// Returns the recording of a trace that has no steps yet.
+    pub(crate) fn begin_recording(&mut self, initial: &State) -> Recording {
+        let nodes = self.servers.node_indices().map(|node| self.servers.show(initial, node, &self.messages));
+        let nodes = nodes.collect();
+
+        Recording::new(self.setup(), &self.messages, initial, nodes, self.network.unfinished())
+    }
+
     /// Applies a choice, checks the state after it, and describes both.
     pub(crate) fn take(&mut self, state: &mut State, choice: Choice) -> Transition {
         let actions = self.actions(state);

@@ -7,6 +7,7 @@ use crate::{
     harness::checker::Verdict,
     model_check::{
         Oracle, Recording, Setup,
+        doubt::Doubt,
         histories::{Evidence, Histories, Judgement},
         ids::{HistoryId, MessageId},
         messages::{Message, Messages},
@@ -32,6 +33,12 @@ impl Verdicts {
     /// Returns why the first trace that lacked evidence is not valid.
     pub(crate) fn missing_evidence(&self) -> Option<&str> {
         self.missing_evidence.as_deref()
+    }
+
+    /// Returns the evidence that a trace has lacked, if one has.
+    pub(crate) fn doubt_about_evidence(&self, trace: Option<Trace>) -> Option<Doubt> {
+        let reason = self.missing_evidence.as_deref()?.to_owned();
+        Some(Doubt::MissingEvidence { reason, trace: trace.map(Box::new) })
     }
 
     /// Returns the defect that has ended the last warm-up early.

@@ -138,7 +138,7 @@ impl Clients {
             Some(Origin::Sample(sample)) => {
                 (Digest::of(count), Domain::part(sample.operation(workload, count)).into())
             }
-            _ => self.enumeration.domains.after(&self.setup.test, earlier),
+            _ => self.enumeration.domains.after(workload, &self.setup.test.load_domains, earlier),
         })
     }
 

@@ -19,7 +19,8 @@ use crate::{
         Address, Oracle,
         examples::Examples,
         messages::{Body, Message, Messages, Role},
-        state_space::{Action, Servers, State, Transition},
+        state::{Action, State, Transition},
+        state_space::Servers,
         trace::Label,
     },
 };

@@ -9,7 +9,7 @@ use crate::{
         bounds::CHANGES,
         hashing::FastMap,
         ids::{NodeIndex, RosterId},
-        state_space::state::Allowance,
+        state::Allowance,
     },
 };
 

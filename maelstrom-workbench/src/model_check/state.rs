@@ -8,7 +8,9 @@ use crate::{
         Bounds,
         ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId, StrandedId},
         messages::Messages,
-        trace::{Label, Outcome},
+        participant::Shown,
+        trace::{Label, Outcome, TraceStep},
+        violation::Violation,
     },
 };
 
@@ -21,7 +23,7 @@ pub(crate) struct State {
     pub(crate) services: LocalStateId,
     pub(crate) past: PastId,
     pub(crate) nodes: Vec<LocalStateId>,
-    /// In the order of their sending, unless the state was [normalized](super::Network::normalize).
+    /// In the order of their sending, unless the state was normalized by the network.
     pub(crate) in_flight: Vec<MessageId>,
 }
 
@@ -68,6 +70,19 @@ pub(crate) enum Action {
     DeliverAndKill(MessageId),
     /// The same for the timers of a node.
     TimerAndKill(NodeIndex),
+}
+
+/// A choice that was made, with all that a trace and a report say about it.
+pub(crate) struct Transition {
+    pub(crate) choice: Choice,
+    pub(crate) step: TraceStep,
+    pub(crate) sent: Vec<MessageId>,
+    /// The messages that were lost because their receiver had stopped.
+    pub(crate) dropped: Vec<MessageId>,
+    /// The node that made the step, after it.
+    pub(crate) shown: Shown,
+    /// What is wrong after it.
+    pub(crate) violation: Option<Violation>,
 }
 
 impl State {

@@ -74,14 +74,14 @@ impl Replay {
     }
 
     fn run(mut self, trace: &Trace) -> Replayed {
-        let mut result = Exploration::of_replay(self.space.setup().name());
+        let mut result = Exploration::of_replay(self.space.setup.name());
 
         result.doubt = match self.follow(trace) {
-            Ok(()) if self.space.clients.histories().blocked_script.is_some() => {
-                self.space.clients.histories().blocked_script.map(Doubt::BlockedScript)
+            Ok(()) if self.space.clients.histories.blocked_script.is_some() => {
+                self.space.clients.histories.blocked_script.map(Doubt::BlockedScript)
             }
-            Ok(()) if self.space.pruning.reached_limit().is_some() => {
-                self.space.pruning.reached_limit().cloned().map(Doubt::Limit)
+            Ok(()) if self.space.pruning.reached_limit.is_some() => {
+                self.space.pruning.reached_limit.clone().map(Doubt::Limit)
             }
             Ok(()) => self.space.verdicts.doubt_about_evidence(None),
             Err(at) if at.is_mistake() => return self.refused(at),
@@ -103,10 +103,10 @@ impl Replay {
             result.failure =
                 Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, effects, recovery, run));
         } else if result.doubt.is_none() {
-            let reason = missing_in_replay(space.setup(), &run, result.depth);
+            let reason = missing_in_replay(&space.setup, &run, result.depth);
             let untimed = space
                 .properties
-                .monitor()
+                .monitor
                 .lacking_time()
                 .map(|name| Doubt::NoCommonTime { property: name.into() });
             result.doubt = untimed.or(reason.map(|reason| Doubt::MissingEvidence { reason, trace: None }));
@@ -114,23 +114,23 @@ impl Replay {
 
         result.warnings = space.servers.take_warnings(false);
         if result.failure.is_none() {
-            result.warnings.extend(space.verdicts.unanswered().warnings());
+            result.warnings.extend(space.verdicts.unanswered.warnings());
             result.warnings.extend(space.properties.hollow_warnings(&space.messages));
-            result.warnings.extend(space.clients.histories().uncompared_errors());
+            result.warnings.extend(space.clients.histories.uncompared_errors());
         }
 
-        let has_choices = space.rules.version() == Version::Released
+        let has_choices = space.rules.version == Version::Released
             || space.servers.has_observed(|node| node.has_drawn)
             || space.messages.iter().any(|message| message.dest == Address::Services);
-        Replayed { result, bounds: space.setup().bounds, version: space.rules.version(), has_choices }
+        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, has_choices }
     }
 
     fn refused(self, at: ImpossibleStep) -> Replayed {
         let Self { space, steps, .. } = self;
-        let mut result = Exploration::unsupported(space.setup().name(), at);
+        let mut result = Exploration::unsupported(space.setup.name(), at);
         result.depth = steps.len();
 
-        Replayed { result, bounds: space.setup().bounds, version: space.rules.version(), has_choices: true }
+        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, has_choices: true }
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
@@ -138,7 +138,7 @@ impl Replay {
 
         space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
-            recording.add_violation(space.setup(), &space.messages, &violation);
+            recording.add_violation(&space.setup, &space.messages, &violation);
             return Ok(());
         }
 
@@ -151,7 +151,7 @@ impl Replay {
                 .check_request(&transition, &mut writes, &space.messages)
                 .map_err(|error| ImpossibleStep::invalid_request(trace, position, error))?;
 
-            recording.add_transition(space.setup(), &space.messages, &transition);
+            recording.add_transition(&space.setup, &space.messages, &transition);
             effects.push(space.describe_effects(&transition));
             steps.push(transition.step);
             if transition.violation.is_some() {
@@ -162,7 +162,7 @@ impl Replay {
         let mut log = RecoveryLog::default();
         if let Err(violation) = space.check_end_of_replay(state, &mut log) {
             *recovery = log.explain(&violation, &space.messages);
-            recording.add_violation(space.setup(), &space.messages, &violation);
+            recording.add_violation(&space.setup, &space.messages, &violation);
         }
         Ok(())
     }

@@ -25,9 +25,9 @@ pub(crate) fn bounds(setup: &Setup) -> String {
 
 /// Returns a warning for each change that the bounds ask for, and that no state of a complete search has allowed.
 pub(crate) fn impossible(space: &StateSpace) -> impl Iterator<Item = String> {
-    let asked = NodeChange::ALL.iter().copied().filter(|change| space.setup().bounds.asks_for(*change));
+    let asked = NodeChange::ALL.iter().copied().filter(|change| space.setup.bounds.asks_for(*change));
 
-    asked.filter(|change| !space.servers.rosters().was_possible(*change)).map(|change| {
+    asked.filter(|change| !space.servers.rosters.was_possible(*change)).map(|change| {
         let need = match change {
             NodeChange::Upgrade => "a second version of the node",
             NodeChange::Downgrade => "an upgrade before it",
@@ -46,10 +46,10 @@ impl Coverage {
     pub(super) fn add_changes(&mut self, space: &StateSpace) -> Vec<String> {
         let mut excluded = Vec::new();
 
-        for change in relevant(space.setup()) {
-            match space.setup().bounds.of_change(change) {
+        for change in relevant(&space.setup) {
+            match space.setup.bounds.of_change(change) {
                 0 => excluded.push(plural(change).to_owned()),
-                _ if !space.servers.rosters().was_possible(change) => {}
+                _ if !space.servers.rosters.was_possible(change) => {}
                 1 => self.exhaustive.push(format!("up to 1 {}", change.name().replace('-', " "))),
                 bound => self.exhaustive.push(format!("up to {bound} {}", plural(change))),
             }
@@ -59,7 +59,7 @@ impl Coverage {
 
     /// Adds the roles that faults have spared, and the versions that no node has run.
     pub(super) fn add_roles(&mut self, space: &StateSpace) {
-        let setup = space.setup();
+        let setup = &space.setup;
         if let Some(role) = setup.bounds.faults_at {
             self.not_checked.push(format!("faults of nodes of other roles than `{role}`"));
         }
@@ -67,7 +67,7 @@ impl Coverage {
         for (role, names) in &setup.test.config.layout.versions {
             let nodes = setup.nodes().iter().enumerate().filter(|(_, name)| role_of(name) == *role);
             let run: BTreeSet<usize> =
-                nodes.flat_map(|(node, _)| space.servers.rosters().versions_run_by(node)).collect();
+                nodes.flat_map(|(node, _)| space.servers.rosters.versions_run_by(node)).collect();
 
             let missed: Vec<String> = (0..names.len())
                 .filter(|version| !run.contains(version))

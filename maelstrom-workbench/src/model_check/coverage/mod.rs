@@ -78,7 +78,7 @@ impl Coverage {
     }
 
     fn add_warm_up(&mut self, space: &StateSpace) {
-        if let Some(WarmUp { time, seed }) = space.rules.warm_up() {
+        if let Some(WarmUp { time, seed }) = space.rules.warm_up {
             let millis = time.as_millis();
             self.sampled.push(format!("one warm-up of {millis} ms, with seed {seed}"));
             self.not_checked.push("operations, faults and other orders during the warm-up".to_owned());
@@ -86,9 +86,9 @@ impl Coverage {
     }
 
     fn add_interleavings(&mut self, space: &StateSpace) {
-        let bounds = space.setup().bounds;
+        let bounds = space.setup.bounds;
         let mut excluded = Vec::new();
-        let links = if space.network.has_ordered_links() { " across ordered links" } else { "" };
+        let links = if space.network.has_ordered_links { " across ordered links" } else { "" };
         self.exhaustive.push(format!("the order of message deliveries{links}"));
 
         for (bound, noun) in [
@@ -111,7 +111,7 @@ impl Coverage {
     }
 
     fn add_links(&mut self, space: &StateSpace) {
-        if space.network.has_ordered_links() {
+        if space.network.has_ordered_links {
             self.not_checked.push("messages that overtake each other on a link".to_owned());
         }
     }
@@ -123,7 +123,7 @@ impl Coverage {
         self.sampled.push("one downtime of each restart".to_owned());
 
         if space.servers.has_observed(|node| node.has_stored_and_sent) {
-            let gap = if space.setup().bounds.kills > 0 {
+            let gap = if space.setup.bounds.kills > 0 {
                 "a kill between the writes and the messages of several steps at once"
             } else {
                 "a restart between a write and the messages that wait for it (bound `kills`)"
@@ -133,21 +133,21 @@ impl Coverage {
     }
 
     fn add_scenarios(&mut self, space: &StateSpace) {
-        if !space.clients.histories().has_scenarios() {
+        if !space.clients.histories.has_scenarios() {
             return;
         }
 
         self.not_checked.push(format!(
             "a scenario's timeouts while a reply can still come, beyond {MAX_TIMEOUTS} in a trace, or that `?` passes on"
         ));
-        if let Some(error) = &space.verdicts.evidence().scenario_error {
+        if let Some(error) = &space.verdicts.evidence.scenario_error {
             self.not_checked
                 .push(format!("the rest of a scenario in the traces in which an error stops it {error}"));
         }
     }
 
     fn add_scripts(&mut self, space: &StateSpace, scripts: ScriptCount) {
-        let setup = space.setup();
+        let setup = &space.setup;
         let operations = count(setup.bounds.operations, "operation");
 
         if scripts.is_enumerated {
@@ -159,7 +159,7 @@ impl Coverage {
             self.exhaustive
                 .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time, by up to {clients} per node"));
         }
-        if space.clients.histories().has_skipped_error_data() {
+        if space.clients.histories.has_skipped_error_data() {
             self.not_checked.push(
                 "the data of errors other than 20 to 22, in calls during which another call ends".to_owned(),
             );
@@ -179,7 +179,7 @@ impl Coverage {
             }
         }
 
-        let bounds = space.setup().bounds;
+        let bounds = space.setup.bounds;
         let has_services = space.messages.iter().any(|message| message.dest == Address::Services);
         if has_services && (bounds.losses > 0 || bounds.duplicates > 0) {
             self.not_checked.push("lost and duplicated messages of services".to_owned());
@@ -188,7 +188,7 @@ impl Coverage {
         if space.servers.has_observed(|node| node.may_have_jitter || node.is_unobservable) {
             self.sampled.push("1 value of each jitter of a timer or a backoff".to_owned());
         }
-        if space.verdicts.evidence().has_drawing_scenario {
+        if space.verdicts.evidence.has_drawing_scenario {
             self.sampled.push("1 outcome of each cluster.rng() draw in a scenario".to_owned());
         }
         if space.servers.has_observed(|node| node.is_unobservable) {
@@ -202,7 +202,7 @@ impl Coverage {
     }
 
     fn add_properties(&mut self, space: &StateSpace) {
-        let setup = space.setup();
+        let setup = &space.setup;
 
         if !setup.properties.is_empty() && setup.bounds.kills > 0 {
             self.not_checked.push("properties while a killed node stays down".to_owned());
@@ -212,7 +212,7 @@ impl Coverage {
             self.not_checked
                 .push(format!("traffic later than {until:?} after a trace, or to nodes that are no members"));
         }
-        if space.properties.monitor().sees_cluster() {
+        if space.properties.monitor.sees_cluster() {
             self.not_checked.push("properties while writes wait for their sync".to_owned());
         }
     }
@@ -221,7 +221,7 @@ impl Coverage {
         if space.has_recoveries() {
             self.sampled.push("one schedule per recovery".to_owned());
 
-            if !space.recovery.has_earlier_reply() && space.messages.iter().any(Message::is_call) {
+            if !space.recovery.has_earlier_reply && space.messages.iter().any(Message::is_call) {
                 self.not_checked.push(
                     "other orders of any reply, since none came before a recovery (bounds `timers` and `after`)".to_owned(),
                 );
@@ -231,13 +231,13 @@ impl Coverage {
             self.not_checked
                 .push("messages that arrive before an event or a task without a delay".to_owned());
         }
-        if space.setup().bounds.timers > 0
-            || space.verdicts.evidence().has_timing_scenario
+        if space.setup.bounds.timers > 0
+            || space.verdicts.evidence.has_timing_scenario
             || space.servers.has_observed(|node| node.has_read_clock || node.is_unobservable)
         {
             self.not_checked.push("time that passes while no timer fires".to_owned());
         }
-        if space.rules.has_synchronized_clocks() {
+        if space.rules.has_synchronized_clocks {
             self.not_checked.push("clock drift".to_owned());
         }
     }

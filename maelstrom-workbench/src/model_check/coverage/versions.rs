@@ -20,13 +20,13 @@ struct Group {
 
 /// Returns why a complete search is not valid for some kind of node, or else warnings about it.
 pub(crate) fn assess(space: &StateSpace) -> Result<Vec<String>, Doubt> {
-    let layout = &space.setup().test.config.layout;
+    let layout = &space.setup.test.config.layout;
     if layout.versions.len() <= 1 && !layout.has_upgrades() && layout.spare_nodes.is_empty() {
         return Ok(Vec::new());
     }
 
     // A scenario may be about refusals, and a node that joins may have to be added first.
-    let has_load = !matches!(space.setup().oracle, Oracle::Calls { has_load: false, .. });
+    let has_load = !matches!(space.setup.oracle, Oracle::Calls { has_load: false, .. });
     let tally = tally_requests(space);
     let answers = tally.by(|asked| Some((Group::new(space, asked)?, &asked.f)));
     let (served, unserved): (Vec<_>, Vec<_>) = answers.iter().partition(|(_, outcomes)| outcomes.is_served());
@@ -59,14 +59,14 @@ fn tally_requests(space: &StateSpace) -> Tally {
 
     // A node can pass a request on to another, which then replies.
     let mut passed_on = BTreeSet::new();
-    for (reply, received) in space.servers.nodes().iter().flat_map(|table| table.replies(messages)) {
+    for (reply, received) in space.servers.nodes.iter().flat_map(|table| table.replies(messages)) {
         match received {
             Some(received) => exchanges.insert((received, Some(reply))),
             None => passed_on.insert((&messages.get(reply).label().dest, messages.get(reply).in_reply_to)),
         };
     }
 
-    for received in space.servers.nodes().iter().flat_map(|table| table.requests(messages)) {
+    for received in space.servers.nodes.iter().flat_map(|table| table.requests(messages)) {
         let request = messages.get(received.request);
         if !passed_on.contains(&(&request.label().src, request.msg_id)) {
             exchanges.insert((received, None));
@@ -86,14 +86,14 @@ fn tally_requests(space: &StateSpace) -> Tally {
 impl Group {
     fn new(space: &StateSpace, asked: &Asked) -> Option<Self> {
         let name = asked.node.as_deref()?;
-        let node = space.setup().nodes().iter().position(|node| node == name)?;
-        let has_joined = !space.servers.rosters().get(RosterId::INITIAL).is_founder(node);
+        let node = space.setup.nodes().iter().position(|node| node == name)?;
+        let has_joined = !space.servers.rosters.get(RosterId::INITIAL).is_founder(node);
 
         Some(Self { role: role_of(name), version: asked.version, has_joined })
     }
 
     fn name(&self, space: &StateSpace) -> String {
-        let version = version_name(&space.setup().test.config.layout, &self.role, self.version);
+        let version = version_name(&space.setup.test.config.layout, &self.role, self.version);
         let name = if version.is_empty() { &self.role } else { version.as_str() };
         let joined = if self.has_joined { ", at a node that has joined," } else { "" };
 

@@ -31,7 +31,7 @@ impl ByHand {
     /// failed.
     pub(super) fn page(&mut self, place: &Place, file: &Path, problem: Option<String>) -> String {
         let run = self.run(place.at);
-        let data = run.report_data(RunInfo::new(self.space.setup().name()));
+        let data = run.report_data(RunInfo::new(self.space.setup.name()));
         let menu = self.menu(place);
 
         run.page(data).with_controls(self.controls(place, file, problem), menu).html()
@@ -80,7 +80,7 @@ impl ByHand {
     }
 
     fn add_choices(&self, menu: &mut Menu, place: &Place, choices: &[Choice]) {
-        let roster = self.space.servers.rosters().get(self.tree[place.at].state.roster);
+        let roster = self.space.servers.rosters.get(self.tree[place.at].state.roster);
         let names = self.node_names(roster);
         let of_node = |node: NodeIndex| MenuEntry::named(&names[node.index()]);
         let of_message = |message| self.message_entry(self.space.messages.get(message).label());
@@ -152,7 +152,7 @@ impl ByHand {
     /// the page gives them no second name.
     fn brief(&self, label: &Label) -> Label {
         let name = |name: &String| {
-            let is_node = self.space.setup().nodes().contains(name);
+            let is_node = self.space.setup.nodes().contains(name);
             if is_client(name) && !is_node { "client".to_owned() } else { name.clone() }
         };
 
@@ -161,7 +161,7 @@ impl ByHand {
 
     /// Returns the name of each node, with its version if there are any: `n1 (New)`.
     fn node_names(&self, roster: &Roster) -> Vec<String> {
-        let layout = &self.space.setup().test.config.layout;
+        let layout = &self.space.setup.test.config.layout;
         let with_version = |(node, name): (usize, &String)| {
             if layout.has_upgrades() {
                 format!("{name} ({})", version_name(layout, name, roster.version(node)))
@@ -169,7 +169,7 @@ impl ByHand {
                 name.clone()
             }
         };
-        self.space.setup().nodes().iter().enumerate().map(with_version).collect()
+        self.space.setup.nodes().iter().enumerate().map(with_version).collect()
     }
 
     fn shortcuts(&self, place: &Place) -> Vec<(String, String)> {

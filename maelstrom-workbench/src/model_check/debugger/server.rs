@@ -92,7 +92,7 @@ impl ByHand {
 
         let folder = match folder {
             Some(folder) => folder.to_owned(),
-            None => Store::folder_for_steps(self.space.setup().name())?,
+            None => Store::folder_for_steps(self.space.setup.name())?,
         };
         self.serve_at(at, &folder.join("steps.txt"), 0, |address| {
             write_to_terminal(&format!("go on at {address}\nsteps are saved in {}", folder.display()));

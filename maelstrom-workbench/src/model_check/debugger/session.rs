@@ -198,7 +198,7 @@ impl ByHand {
         });
 
         for edge in &path[self.tree[up_to].depth..] {
-            recording.add_transition(self.space.setup(), &self.space.messages, &edge.transition);
+            recording.add_transition(&self.space.setup, &self.space.messages, &edge.transition);
             recording.trim(SHOWN_EVENTS, SHOWN_STATES);
         }
 
@@ -219,8 +219,8 @@ impl ByHand {
     /// Returns the nodes that a partition separated from all others at the end of the timed prefix.
     pub(super) fn isolated_by_prefix(&self) -> BTreeSet<NodeIndex> {
         let mut isolated = BTreeSet::new();
-        let Some(prefix) = &self.space.setup().prefix else { return isolated };
-        let names = self.space.setup().nodes();
+        let Some(prefix) = &self.space.setup.prefix else { return isolated };
+        let names = self.space.setup.nodes();
 
         for FaultWindows { effect, windows } in prefix.run.fault_windows() {
             let is_active = windows.iter().any(|(_, end)| end.is_none());
@@ -242,7 +242,7 @@ impl ByHand {
 impl fmt::Debug for ByHand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ByHand")
-            .field("nodes", &self.space.setup().nodes())
+            .field("nodes", &self.space.setup.nodes())
             .field("points", &self.tree.len())
             .finish_non_exhaustive()
     }

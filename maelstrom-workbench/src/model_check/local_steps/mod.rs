@@ -18,7 +18,7 @@ use maelstrom::engine::Output;
 
 pub(super) use self::{
     input::{Cause, Input},
-    probes::{Mismatch, Probes},
+    probes::Probes,
     views::Verified,
 };
 use self::{pool::Pool, views::Views};

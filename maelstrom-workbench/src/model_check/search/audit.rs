@@ -32,7 +32,7 @@ pub(super) struct HiddenState;
 
 /// Audits the merges of a pass. Returns it with the evidence, or the one that replaces it.
 pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
-    if pass.space.servers.nodes().iter().all(|table| table.merges() == 0) {
+    if pass.space.servers.nodes.iter().all(|table| table.merges() == 0) {
         return Ok(pass);
     }
 
@@ -44,7 +44,7 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
         return Ok(unmerged);
     }
 
-    let steps = pass.space.setup().audit_steps / if is_exact { EXACT_DIVISOR } else { 1 };
+    let steps = pass.space.setup.audit_steps / if is_exact { EXACT_DIVISOR } else { 1 };
     let merges = probe(&mut pass.space, steps, is_thorough)?;
 
     if is_thorough && pass.result.failure.is_none() {
@@ -67,14 +67,14 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
 
 /// Returns the same search without merging, if that is decided soon.
 fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
-    let steps = merged.space.setup().audit_steps;
+    let steps = merged.space.setup.audit_steps;
     let plan = Plan { bounds: merged.plan.bounds.states(steps * STATES_PER_STEP), ..merged.plan };
-    let reductions = merged.space.pruning.reductions().clone();
+    let reductions = merged.space.pruning.reductions.clone();
     let mut unmerged = Pass::run(
         plan,
         Merging::Never,
         reductions,
-        Limits { steps: Some(steps), ..merged.space.pruning.limits().clone() },
+        Limits { steps: Some(steps), ..merged.space.pruning.limits.clone() },
     );
 
     let is_refuted = unmerged.space.refutation().is_some();
@@ -94,23 +94,23 @@ fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
 
 /// Probes merges for some steps, and if `is_thorough` until all were taken. Returns how many were.
 fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usize, HiddenState> {
-    let steps_per_node = steps / space.servers.nodes().len();
+    let steps_per_node = steps / space.servers.nodes.len();
     let mut taken = 0;
 
-    for node in 0..space.servers.nodes().len() {
-        if space.servers.nodes()[node].merges() == 0 || space.must_stop() {
+    for node in 0..space.servers.nodes.len() {
+        if space.servers.nodes[node].merges() == 0 || space.must_stop() {
             continue;
         }
 
-        let mut probes = Probes::of(&space.servers.nodes()[node]);
-        let enough = space.servers.nodes()[node].observed.steps + steps_per_node;
+        let mut probes = Probes::of(&space.servers.nodes[node]);
+        let enough = space.servers.nodes[node].observed.steps + steps_per_node;
 
-        while (space.servers.nodes()[node].observed.steps < enough || is_thorough && probes.untaken() > 0)
+        while (space.servers.nodes[node].observed.steps < enough || is_thorough && probes.untaken() > 0)
             && !space.must_stop()
         {
-            space.servers.probe(node, &mut probes, &mut space.messages).map_err(|_| HiddenState)?;
+            probes.make(&mut space.servers.nodes[node], &mut space.messages).map_err(|_| HiddenState)?;
         }
-        taken += space.servers.nodes()[node].merges() - probes.untaken();
+        taken += space.servers.nodes[node].merges() - probes.untaken();
     }
 
     if space.servers.has_observed(|node| node.has_diverged) { Err(HiddenState) } else { Ok(taken) }
@@ -120,7 +120,7 @@ fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usiz
 fn walk(space: &mut StateSpace, steps: usize) -> Option<FailingOrder> {
     const WALKS_PER_TURN: u64 = 10;
 
-    let setup = Rc::clone(space.setup());
+    let setup = Rc::clone(&space.setup);
     let enough = space.servers.executed_steps() + steps;
     let mut walks = RandomWalks::new(setup.test.config.seed);
 

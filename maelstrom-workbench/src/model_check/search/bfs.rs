@@ -153,7 +153,7 @@ impl Bfs {
     }
 
     fn report_states(&mut self, space: &StateSpace) {
-        if let Some(watch) = &space.pruning.limits().watch {
+        if let Some(watch) = &space.pruning.limits.watch {
             watch.add_states(self.states() - self.reported);
         }
         self.reported = self.states();
@@ -299,20 +299,20 @@ impl Bfs {
         id: StateId,
         last: &[Choice],
     ) -> Result<(), Counterexample> {
-        let had_evidence = space.verdicts.missing_evidence().is_none();
+        let had_evidence = space.verdicts.missing_evidence.is_none();
         if let Err(violation) = space.check_end(state, None) {
             let path = self.path(space, id, last);
             return Err(self.counterexample(space, path, violation));
         }
 
-        if had_evidence && space.verdicts.missing_evidence().is_some() {
+        if had_evidence && space.verdicts.missing_evidence.is_some() {
             self.lacks_evidence = Some(self.path(space, id, last).all);
         }
 
-        if space.verdicts.unanswered().lacks_trace() {
+        if space.verdicts.unanswered.lacks_trace() {
             let choices = self.path(space, id, last).all;
             let trace = trace_of(space, &choices);
-            space.verdicts.set_trace_of_unanswered(&trace);
+            space.verdicts.unanswered.set_trace(&trace);
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! The confirmation of a counterexample, by runs in which no states are merged.
 
-use std::time::Duration;
+use std::{mem, time::Duration};
 
 use maelstrom_check::__private::Cause;
 
@@ -8,9 +8,7 @@ use super::{Plan, shrink::follow};
 use crate::{
     harness::{checker::Verdict, record::Warning},
     model_check::{
-        Action, Choice, FailingOrder, State, StateSpace, replay,
-        state_space::{Limits, RecoveryLog},
-        trace::Trace,
+        Action, Choice, FailingOrder, State, StateSpace, replay, state_space::RecoveryLog, trace::Trace,
     },
 };
 
@@ -65,23 +63,23 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
         let result =
             space.walk_from(initial, Some(&mut log), follow(choices), |space, state: &mut State, choice| {
                 let transition = space.take(state, choice);
-                recording.add_transition(space.setup(), &space.messages, &transition);
+                recording.add_transition(&space.setup, &space.messages, &transition);
                 effects.push(space.describe_effects(&transition));
                 trace.steps.push(transition.step);
             });
 
         let failure = result.err().and_then(|violation| {
             let recovery = log.explain(&violation, &space.messages);
-            recording.add_violation(space.setup(), &space.messages, &violation);
+            recording.add_violation(&space.setup, &space.messages, &violation);
 
-            let mut run = recording.into_checked_run(space.setup());
+            let mut run = recording.into_checked_run(&space.setup);
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
 
             let mut results = run.check_results.iter().map(|(_, result)| result);
             if let Some(reason) =
                 results.find(|it| Cause::CheckerFailed.explains(it)).and_then(|it| it.explanation())
             {
-                space.clients.doubt_model(reason);
+                space.clients.histories.doubt_model(reason);
             }
 
             // The search has its own test of histories, but only the checker's finding is a witness.
@@ -94,7 +92,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
 /// Whether the trace passes however it is read with one clock. Then a timer fires those of other nodes that are due
 /// before it, so their own steps may be too many. Those for the same time may fire with it, or after it.
 fn passes_with_one_clock(space: &mut StateSpace, choices: &[Choice]) -> bool {
-    if space.rules.has_synchronized_clocks() || space.servers.nodes().len() == 1 {
+    if space.rules.has_synchronized_clocks || space.servers.nodes.len() == 1 {
         return false;
     }
 
@@ -126,8 +124,8 @@ fn with_fewer_timers(choices: &[Choice]) -> impl Iterator<Item = Vec<Choice>> {
 }
 
 fn without_limits<T>(space: &mut StateSpace, work: impl FnOnce(&mut StateSpace) -> T) -> T {
-    let limits = space.pruning.replace_limits(Limits::default());
+    let limits = mem::take(&mut space.pruning.limits);
     let result = work(space);
-    space.pruning.replace_limits(limits);
+    space.pruning.limits = limits;
     result
 }

@@ -45,7 +45,7 @@ pub(super) struct Findings {
 impl Job<'_> {
     /// Searches in a space that has its scripts.
     pub(super) fn run(&self, space: &mut StateSpace) -> Findings {
-        space.rules.set_start_outcomes(&self.start_outcomes);
+        space.rules.start_outcomes.clone_from(&self.start_outcomes);
         thread::scope(|scope| self.run_rounds(space, scope))
     }
 
@@ -56,7 +56,7 @@ impl Job<'_> {
         let initial = space.initial_state();
 
         // The warm-up may not have reached its end.
-        if space.rules.warm_up().is_some() && space.must_stop() {
+        if space.rules.warm_up.is_some() && space.must_stop() {
             return Findings { doubt: space.doubt_about_test(), ..Findings::default() };
         }
 
@@ -98,7 +98,7 @@ impl Job<'_> {
                 let steps = space.servers.executed_steps() - steps_before;
                 let walks = if is_last_round { min_walks } else { 0 };
                 walker
-                    .get_or_insert_with(|| Walker::spawn(scope, self, space.pruning.limits().clone()))
+                    .get_or_insert_with(|| Walker::spawn(scope, self, space.pruning.limits.clone()))
                     .begin_round(WalkCount { walks, steps });
             }
             states = states.saturating_mul(2);
@@ -134,11 +134,7 @@ impl Findings {
 
         let is_of_model =
             |doubt: &Doubt| matches!(doubt, Doubt::UnfitModel(_) | Doubt::UnhandledByModel { .. });
-        self.doubt = space
-            .clients
-            .histories()
-            .doubt()
-            .filter(is_of_model)
-            .or(Some(Doubt::Unconfirmed { reason: None }));
+        self.doubt =
+            space.clients.histories.doubt().filter(is_of_model).or(Some(Doubt::Unconfirmed { reason: None }));
     }
 }

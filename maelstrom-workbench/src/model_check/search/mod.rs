@@ -78,7 +78,7 @@ fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
     let mut pass = panics::without_messages(|| {
         loop {
             let pass = Pass::run(plan, merging, reductions.clone(), limits.clone());
-            let was_time_frozen = pass.space.pruning.reductions().freezes_time;
+            let was_time_frozen = pass.space.pruning.reductions.freezes_time;
             witness = witness_despite_refutation(&pass).or(witness.take());
 
             match verify(pass) {
@@ -127,7 +127,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     if relies_on_merging && let Some(refutation) = pass.space.refutation() {
         return Err(Difference::Reduction(refutation));
     }
-    if relies_on_merging && pass.space.servers.merging() != Merging::Never {
+    if relies_on_merging && pass.space.servers.merging != Merging::Never {
         if pass.space.servers.needs_clocks() {
             return Err(Difference::Clocks);
         }
@@ -153,10 +153,10 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     let space = &mut pass.space;
     space.servers.repeat_last_paths(&space.messages);
 
-    match space.servers.nodes().iter().position(|table| table.observed.has_diverged) {
-        Some(_) if space.servers.merging() != Merging::Never => return Err(Difference::HiddenState),
+    match space.servers.nodes.iter().position(|table| table.observed.has_diverged) {
+        Some(_) if space.servers.merging != Merging::Never => return Err(Difference::HiddenState),
         Some(node) => {
-            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup().nodes()[node].clone() });
+            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup.nodes()[node].clone() });
         }
         None => {}
     }
@@ -165,7 +165,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
 
 /// Says why states were kept apart, if any were, and how to have fewer.
 fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
-    let setup = pass.space.setup();
+    let setup = &pass.space.setup;
     let all_types = setup.node_types();
     let has_one_type = all_types.len() <= 1;
 
@@ -173,7 +173,7 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
         let quoted: Vec<String> = types.iter().map(|name| format!("`{name}`")).collect();
         if has_one_type { setup.node_type.clone() } else { quoted.join(" or ") }
     };
-    let hidden_types = pass.space.servers.nodes().iter().zip(setup.nodes()).filter_map(|(table, node)| {
+    let hidden_types = pass.space.servers.nodes.iter().zip(setup.nodes()).filter_map(|(table, node)| {
         setup.test.config.layout.version_name(node, table.observed.hidden_version?)
     });
 

@@ -47,9 +47,9 @@ impl<'p> Pass<'p> {
         }
 
         if result.is_complete {
-            result.unreached = space.properties.monitor().unreached().next().map(str::to_owned);
+            result.unreached = space.properties.monitor.unreached().next().map(str::to_owned);
 
-            match space.verdicts.evidence().assess(space.setup()) {
+            match space.verdicts.evidence.assess(&space.setup) {
                 Ok(warnings) => result.warnings = warnings,
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
@@ -65,9 +65,9 @@ impl<'p> Pass<'p> {
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
         result.warnings.extend(space.servers.take_warnings(is_unknown));
-        result.warnings.extend(space.verdicts.unanswered().warnings());
+        result.warnings.extend(space.verdicts.unanswered.warnings());
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
-        result.bounds_of_changes = changes::bounds(space.setup());
+        result.bounds_of_changes = changes::bounds(&space.setup);
 
         let may_have_skipped = result.doubt.as_ref().is_some_and(Doubt::is_about_determinism);
         let is_exhaustive = result.is_complete && !may_have_skipped;
@@ -76,13 +76,13 @@ impl<'p> Pass<'p> {
     }
 
     fn search_all_scripts(&mut self) {
-        let setup = Rc::clone(self.space.setup());
+        let setup = Rc::clone(&self.space.setup);
         let is_sample = |origin| matches!(origin, Some(Origin::Sample(_)));
 
         let starts = self.space.start_outcome_counts();
         let starts_per_script = starts.iter().fold(1_usize, |all, count| all.saturating_mul((*count).into()));
         let jobs = setup.scripts.len().saturating_mul(starts_per_script);
-        let has_walks = self.space.pruning.limits().steps.is_none();
+        let has_walks = self.space.pruning.limits.steps.is_none();
         let mut complete = 0;
         let mut begun = 0;
 
@@ -145,23 +145,23 @@ impl<'p> Pass<'p> {
     /// Notes what the histories of the current scripts have shown.
     fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
         let space = &mut self.space;
-        space.verdicts.add_scripts(space.clients.histories());
+        space.verdicts.add_scripts(&space.clients.histories);
         space.clients.domains().for_each(|domain| self.domain.add(domain));
 
         // Otherwise the result needs no evidence, and the time may be over.
         if is_complete {
-            space.verdicts.add_exchanges(space.clients.histories(), &space.messages);
+            space.verdicts.evidence.add_exchanges(&space.clients.histories, &space.messages);
         }
 
         self.result.scripts.begun_samples += usize::from(is_sample);
         self.result.scripts.complete_samples += usize::from(is_sample && is_complete);
 
         // A sampled script may ask for what can't be served. One trace in which a scenario ends is enough.
-        if matches!(space.setup().oracle, Oracle::Calls { .. }) && !is_sample {
+        if matches!(space.setup.oracle, Oracle::Calls { .. }) && !is_sample {
             self.unfinished_client =
-                space.clients.histories().unfinished_client().map(|client| Doubt::UnfinishedClient {
+                space.clients.histories.unfinished_client().map(|client| Doubt::UnfinishedClient {
                     client: space.messages.name(Address::Client(client)).to_owned(),
-                    error: space.clients.histories().error_of(client),
+                    error: space.clients.histories.error_of(client),
                 });
         }
     }

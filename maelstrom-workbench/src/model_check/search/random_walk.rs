@@ -63,7 +63,7 @@ impl RandomWalks {
             && !space.must_stop()
         {
             self.made.walks += 1;
-            if let Some(watch) = &space.pruning.limits().watch {
+            if let Some(watch) = &space.pruning.limits.watch {
                 watch.add_walk();
             }
 
@@ -80,7 +80,7 @@ impl RandomWalks {
 
         space.walk(|space, actions| {
             if self.random.below(MEAN_STARVATION_STEPS) == 0 {
-                starved = Starved::draw(space.servers.nodes().len(), &mut self.random);
+                starved = Starved::draw(space.servers.nodes.len(), &mut self.random);
             }
 
             let action = self.choose(space, starved, actions);
@@ -124,7 +124,7 @@ impl RandomWalks {
     fn outcome_of(&mut self, space: &StateSpace, action: Action) -> Outcome {
         let outcomes = match action.actor(&space.messages) {
             Some(Address::Services) => Outcome::MAX_COUNT,
-            Some(Address::Node(_)) if space.setup().bounds.outcomes > 1 => space.setup().bounds.outcomes,
+            Some(Address::Node(_)) if space.setup.bounds.outcomes > 1 => space.setup.bounds.outcomes,
             _ => return Outcome::FIRST,
         };
 

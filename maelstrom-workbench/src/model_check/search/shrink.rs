@@ -184,7 +184,7 @@ impl Attempt {
         plan: &mut impl Iterator<Item = Planned>,
         random: &mut Stream,
     ) -> Option<Choice> {
-        self.note_sent(space.network.last_sent());
+        self.note_sent(&space.network.last_sent);
 
         plan.find_map(|planned| {
             let choice = match planned {

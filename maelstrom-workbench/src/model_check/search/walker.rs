@@ -72,7 +72,7 @@ fn walk_rounds(
     let mut walks = RandomWalks::new(setup.test.config.seed);
     let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, Reductions::default(), limits);
     space.load_scripts(&setup.scripts[job.scripts]);
-    space.rules.set_start_outcomes(&job.start_outcomes);
+    space.rules.start_outcomes.clone_from(&job.start_outcomes);
 
     for (goal, began_at) in goals {
         began_at.catch_up();

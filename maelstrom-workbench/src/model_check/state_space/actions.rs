@@ -39,7 +39,7 @@ impl StateSpace {
             }
         }
 
-        if self.clients.are_choosing() {
+        if self.clients.are_choosing {
             let requests = self.clients.possible_requests(state, &self.servers, &mut self.messages);
             actions.extend(requests.iter().copied().map(Action::Request));
         }
@@ -52,9 +52,9 @@ impl StateSpace {
             actions.extend(self.nodes_with_timers(state).map(Action::Timer));
         }
         if budget.kills.is_left() {
-            actions.extend(self.servers.rosters().targets(state.roster).iter().copied().map(Action::Kill));
+            actions.extend(self.servers.rosters.targets(state.roster).iter().copied().map(Action::Kill));
         }
-        for &(change, node) in self.servers.rosters().possible_changes(state.roster) {
+        for &(change, node) in self.servers.rosters.possible_changes(state.roster) {
             actions.push(Action::Change(change, node));
         }
         if budget.timers.is_left() {
@@ -66,7 +66,7 @@ impl StateSpace {
     }
 
     fn list_timeouts(&mut self, state: &State, actions: &mut Vec<Action>) {
-        for call in self.clients.histories().open_calls(state.history, &self.messages) {
+        for call in self.clients.histories.open_calls(state.history, &self.messages) {
             let is_in_vain = self.network.is_stranded(state, call.request)
                 || state.in_flight.is_empty() && self.ends_before_timers(state, call);
 
@@ -83,7 +83,7 @@ impl StateSpace {
 
         let is_tie =
             patience.zip(next_timer).is_some_and(|(one, other)| one.as_millis() == other.as_millis());
-        if is_tie && self.pruning.reductions().freezes_time {
+        if is_tie && self.pruning.reductions.freezes_time {
             self.pruning.refute(Refutation::TimeMatters);
         }
 
@@ -93,7 +93,7 @@ impl StateSpace {
 
     /// Adds a variant with a kill for each of these actions in which a node makes a step.
     fn list_kills_in_steps(&self, state: &State, actions: &mut Vec<Action>) {
-        let targets = self.servers.rosters().targets(state.roster);
+        let targets = self.servers.rosters.targets(state.roster);
 
         for position in 0..actions.len() {
             let variant = match actions[position] {
@@ -128,7 +128,7 @@ impl StateSpace {
     #[inline]
     pub(crate) fn is_needless(&mut self, state: &State, action: Action) -> bool {
         match action {
-            Action::Deliver(message) if !self.network.has_ordered_links() => {
+            Action::Deliver(message) if !self.network.has_ordered_links => {
                 let Address::Node(node) = self.messages.get(message).dest else { return false };
 
                 self.servers.is_known_no_op(state, node, message)
@@ -140,7 +140,7 @@ impl StateSpace {
             }
             // A stranded message is as good as lost while it stays in flight. The end of a trace is tried without it.
             Action::Lose(message) => {
-                !self.network.has_ordered_links()
+                !self.network.has_ordered_links
                     && (!state.budget.losses.is_left() || self.network.may_all_be_lost(state, message))
             }
             Action::TimeOut(request) => self.clients.is_needless_timeout(state, request, &self.messages),
@@ -170,7 +170,7 @@ impl StateSpace {
 
     /// Whether a timeout would lead somewhere new if nothing were in flight.
     pub(crate) fn awaits_timeout(&mut self, state: &State) -> bool {
-        let calls = self.clients.histories().open_calls(state.history, &self.messages);
+        let calls = self.clients.histories.open_calls(state.history, &self.messages);
 
         calls.into_iter().any(|call| {
             self.ends_before_timers(state, call)
@@ -202,7 +202,7 @@ impl StateSpace {
     /// Whether an ignored message has an effect after an action.
     fn revives(&mut self, state: &State, action: Action, message: MessageId) -> bool {
         let is_at_receiver = action.actor(&self.messages) == Some(self.messages.get(message).dest);
-        if !is_at_receiver && !self.rules.has_synchronized_clocks() || self.is_needless(state, action) {
+        if !is_at_receiver && !self.rules.has_synchronized_clocks || self.is_needless(state, action) {
             return false;
         }
 

@@ -22,7 +22,7 @@ use crate::{
 impl StateSpace {
     /// Checks the history, that no participant has failed, and the invariants.
     pub(crate) fn check(&mut self, state: &State) -> Result<(), Violation> {
-        if let Some(defect) = self.verdicts.warm_up_defect() {
+        if let Some(defect) = &self.verdicts.warm_up_defect {
             return Err(defect.clone().into());
         }
         if self.history_verdict(state.history) == Verdict::Invalid {
@@ -40,21 +40,20 @@ impl StateSpace {
     #[inline]
     pub(crate) fn may_check_later_end(&self, state: &State) -> bool {
         self.has_end_checks_at_nodes(state)
-            || self.setup().bounds.seeks_deadlocks
-                && self.clients.may_still_call(state.history, &self.messages)
+            || self.setup.bounds.seeks_deadlocks && self.clients.may_still_call(state.history, &self.messages)
     }
 
     /// Returns the calls whose nodes still owe a reply. A node that has stopped since the call owes none.
     pub(super) fn waiting_calls(&self, state: &State) -> Vec<OpenCall> {
-        let mut calls = self.clients.histories().open_calls(state.history, &self.messages);
+        let mut calls = self.clients.histories.open_calls(state.history, &self.messages);
         calls.retain(|call| !self.network.is_stranded(state, call.request));
         calls
     }
 
     /// Whether any trace had a recovery, or could have had one.
     pub(crate) fn has_recoveries(&self) -> bool {
-        self.recovery.has_end_checks()
-            || self.recovery.has_run_for_client()
+        self.recovery.has_end_checks
+            || self.recovery.has_run_for_client
             || self.servers.has_observed(|node| node.has_started_slowly)
     }
 
@@ -86,11 +85,11 @@ impl StateSpace {
     /// Returns the limit that the search has reached, or else what the histories or the properties have needed that a
     /// search does not have.
     pub(crate) fn doubt_about_test(&self) -> Option<Doubt> {
-        let limit = self.pruning.reached_limit().cloned().map(Doubt::Limit);
-        let untimed = self.properties.monitor().lacking_time();
+        let limit = self.pruning.reached_limit.clone().map(Doubt::Limit);
+        let untimed = self.properties.monitor.lacking_time();
         let untimed = untimed.map(|name| Doubt::NoCommonTime { property: name.to_owned() });
 
-        limit.or(self.clients.histories().doubt()).or(untimed)
+        limit.or(self.clients.histories.doubt()).or(untimed)
     }
 
     /// Checks a recorded trace that ends in this state, and whose operations a person may have chosen.
@@ -98,16 +97,16 @@ impl StateSpace {
     /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. The loss
     /// stands only if final reads after a recovery confirm it. Otherwise the read was merely stale.
     pub(crate) fn checked_run(&mut self, recording: Recording, state: &State) -> RunRecord {
-        if !matches!(self.setup().oracle, Oracle::WholeRun) {
-            return recording.into_checked_run(self.setup());
+        if !matches!(self.setup.oracle, Oracle::WholeRun) {
+            return recording.into_checked_run(&self.setup);
         }
 
-        let whole = recording.clone().into_checked_run(self.setup());
+        let whole = recording.clone().into_checked_run(&self.setup);
         if whole.verdict() != Verdict::Invalid {
             return whole;
         }
 
-        let interrupted = recording.clone().into_interrupted_run(self.setup());
+        let interrupted = recording.clone().into_interrupted_run(&self.setup);
         let is_excused = interrupted.verdict() != Verdict::Invalid
             && self.recovered_run(recording, state).is_some_and(|run| run.verdict() != Verdict::Invalid);
         if is_excused { interrupted } else { whole }
@@ -117,7 +116,7 @@ impl StateSpace {
     pub(crate) fn ended_run(&mut self, recording: Recording, state: &State) -> RunRecord {
         let run = self.checked_run(recording.clone(), state);
 
-        if matches!(self.setup().oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
+        if matches!(self.setup.oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
             return self.recovered_run(recording, state).unwrap_or(run);
         }
         run
@@ -125,7 +124,7 @@ impl StateSpace {
 
     /// Like [`check`](Self::check), except that a workload's checker waits for the end of the final phase.
     pub(super) fn check_in_recovery(&mut self, state: &State) -> Result<(), Violation> {
-        if self.recovery.final_phase().is_some() { self.check_participants(state) } else { self.check(state) }
+        if self.recovery.final_phase.is_some() { self.check_participants(state) } else { self.check(state) }
     }
 
     pub(super) fn check_liveness(&mut self, state: &State) -> Result<(), Defect> {
@@ -138,17 +137,17 @@ impl StateSpace {
     }
 
     pub(super) fn history_verdict(&mut self, history: HistoryId) -> Verdict {
-        self.verdicts.judge_history(history, self.clients.histories(), self.rules.setup(), &self.messages)
+        self.verdicts.judge_history(history, &self.clients.histories, &self.setup, &self.messages)
     }
 
     /// Adds a recovery and the final operations to a recorded trace, and checks it. `None` if the workload has no final
     /// operations, or if the cluster does not recover.
     fn recovered_run(&mut self, mut recording: Recording, state: &State) -> Option<RunRecord> {
-        self.recovery.final_phase()?;
+        self.recovery.final_phase.as_ref()?;
         let events = FairRun::new(self, state.clone()).into_final_events()?;
 
-        recording.add_events(self.setup(), &self.messages, &events);
-        Some(recording.into_interrupted_run(self.setup()))
+        recording.add_events(&self.setup, &self.messages, &events);
+        Some(recording.into_interrupted_run(&self.setup))
     }
 
     fn recover_and_check(
@@ -165,12 +164,12 @@ impl StateSpace {
 
     #[inline]
     fn has_end_checks_at_nodes(&self, state: &State) -> bool {
-        self.recovery.has_end_checks() || self.servers.starting_node(state).is_some()
+        self.recovery.has_end_checks || self.servers.starting_node(state).is_some()
     }
 
     fn check_participants(&mut self, state: &State) -> Result<(), Violation> {
         self.servers.check_nodes(state)?;
-        if let Some(failure) = self.clients.histories().failure(state.history)
+        if let Some(failure) = self.clients.histories.failure(state.history)
             && failure.is_witness(state.budget.is_disturbed)
         {
             return Err(Defect::Participant(Rc::clone(failure), None).into());

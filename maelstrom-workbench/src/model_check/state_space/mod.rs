@@ -2,7 +2,7 @@
 //!
 //! | part | owns |
 //! | --- | --- |
-//! | [`Rules`] | the test, how the nodes start, and how their clocks relate |
+//! | [`Rules`] | how the nodes start, and how their clocks relate |
 //! | [`Messages`] | the table of all messages |
 //! | [`Servers`] | the states and steps of nodes and services, and which nodes are members |
 //! | [`Network`] | the order of messages in flight, the stranded ones, and the traffic of the last transition |
@@ -12,8 +12,9 @@
 //! | [`Recovery`] | what follows the last step of a trace, and the results of earlier recoveries |
 //! | [`Pruning`] | the reductions and the limits, and whether one of them has ended the search |
 //!
-//! A part's fields are private, and no part knows [`StateSpace`]. Each method takes the other parts that it needs as
-//! parameters. They share only the [`Setup`], which never changes.
+//! No part knows [`StateSpace`], so a method's parameters show which other parts it needs. Plain data is read and
+//! written directly, and a field is private if its part keeps an invariant for it. The parts share only the [`Setup`],
+//! which never changes.
 //!
 //! [`StateSpace`] coordinates them. This file has its initial state and its walks, [`actions`] what is possible in a
 //! state, [`transitions`] the state after each action, and [`checks`] what has to hold there. [`steps`] turns choices
@@ -69,6 +70,7 @@ const UNSCRIPTED_CLIENTS: usize = 20;
 
 /// The tables to which the ids in a [`State`] refer. They grow as transitions are taken.
 pub(crate) struct StateSpace {
+    pub(super) setup: Rc<Setup>,
     pub(super) rules: Rules,
     pub(super) messages: Messages,
     pub(super) servers: Servers,
@@ -123,10 +125,10 @@ impl StateSpace {
         min_spare_clients: usize,
     ) -> Self {
         let properties = Properties::new(Rc::clone(&setup), reductions.defers_liveness);
-        let recovery = Recovery::new(&setup, properties.monitor().has_liveness());
+        let recovery = Recovery::new(&setup, properties.monitor.has_liveness());
 
         // Time passes in a recovery.
-        reductions.freezes_time &= !recovery.has_end_checks();
+        reductions.freezes_time &= !recovery.has_end_checks;
 
         let clients = Clients::new(Rc::clone(&setup), min_spare_clients);
         let mut messages = Messages::new(endpoints(&setup, clients.max_count()));
@@ -134,7 +136,8 @@ impl StateSpace {
         let servers = Servers::new(Rc::clone(&setup), merging, reductions.freezes_time);
 
         Self {
-            rules: Rules::new(setup),
+            rules: Rules::new(&setup),
+            setup,
             messages,
             servers,
             network,
@@ -147,19 +150,16 @@ impl StateSpace {
         }
     }
 
-    #[inline]
-    pub(super) fn setup(&self) -> &Rc<Setup> {
-        self.rules.setup()
-    }
-
     /// Replaces the clients, which invalidates all states. What is known about the nodes stays.
     pub(super) fn load_scripts(&mut self, scripts: &Scripts) {
-        self.clients.load_scripts(scripts, self.recovery.final_phase().is_some());
-        self.recovery.forget_histories();
+        self.clients.load_scripts(scripts, self.recovery.final_phase.is_some());
+
+        // The ends refer to the old histories. The shortcuts do not, so they stay.
+        self.recovery.passed_ends.clear();
 
         // Properties of the whole cluster can see each operation.
-        let reductions = self.pruning.reductions();
-        if reductions.summarises_histories && !self.properties.monitor().sees_cluster() {
+        let reductions = &self.pruning.reductions;
+        if reductions.summarises_histories && !self.properties.monitor.sees_cluster() {
             let may_be_anonymous =
                 reductions.has_anonymous_clients && !self.servers.has_observed(|node| node.may_know_clients);
             self.clients.summarise_histories(may_be_anonymous);
@@ -168,21 +168,21 @@ impl StateSpace {
 
     /// Returns the state in which all participants have started: the clients after the warm-up, if there is one.
     pub(crate) fn initial_state(&mut self) -> State {
-        let first_step = self.clients.start(&mut self.messages);
+        let first_step = self.clients.histories.start(&mut self.messages);
         let mut started = self.start_servers(first_step.history);
         self.properties.observe_start(&mut started, &mut self.servers, &self.messages);
 
         let mut state = self.warm_up(started);
         self.network.start(&mut state, &first_step.requests);
-        remove_undeliverable(&mut state, self.servers.rosters().get(RosterId::INITIAL), &self.messages);
+        remove_undeliverable(&mut state, self.servers.rosters.get(RosterId::INITIAL), &self.messages);
 
-        self.clients.resume(&mut state, &self.network.unfinished().operations, &self.messages);
+        self.clients.resume(&mut state, &self.network.unfinished.operations, &self.messages);
         state
     }
 
     /// Returns the number of outcomes of each node's first start, unless the seed of a warm-up chooses them.
     pub(crate) fn start_outcome_counts(&mut self) -> Vec<u16> {
-        if self.rules.warm_up().is_some() {
+        if self.rules.warm_up.is_some() {
             return Vec::new();
         }
         self.servers.start_outcome_counts(&mut self.messages)
@@ -192,11 +192,11 @@ impl StateSpace {
     pub(super) fn live<T>(&mut self, run: impl FnOnce(&mut Self, State) -> T) -> T {
         self.servers.begin_live_run();
 
-        let pasts = self.properties.count_pasts();
+        let pasts = self.properties.pasts.len();
         let initial = self.initial_state();
         let result = run(self, initial);
 
-        self.properties.truncate_pasts(pasts);
+        self.properties.pasts.truncate(pasts);
         self.servers.end_live_run();
         result
     }
@@ -259,12 +259,12 @@ impl StateSpace {
     fn start_servers(&mut self, history: HistoryId) -> State {
         let mut state = State {
             history,
-            budget: self.setup().bounds.into(),
+            budget: self.setup.bounds.into(),
             roster: RosterId::INITIAL,
             stranded: StrandedId::NONE,
             services: LocalStateId::NOT_STARTED,
             past: PastId::default(),
-            nodes: vec![LocalStateId::NOT_STARTED; self.servers.nodes().len()],
+            nodes: vec![LocalStateId::NOT_STARTED; self.servers.nodes.len()],
             in_flight: Vec::new(),
         };
 
@@ -275,20 +275,20 @@ impl StateSpace {
         }
         self.servers.step(&mut state, Address::Services, Input::of(Cause::Start), &mut self.messages);
 
-        remove_undeliverable(&mut state, self.servers.rosters().get(RosterId::INITIAL), &self.messages);
+        remove_undeliverable(&mut state, self.servers.rosters.get(RosterId::INITIAL), &self.messages);
         state
     }
 
     /// Returns the state after the warm-up, if there is one. All later checks report a defect in it.
     fn warm_up(&mut self, state: State) -> State {
-        self.verdicts.set_warm_up_defect(None);
+        self.verdicts.warm_up_defect = None;
 
         // A scenario that fails at its start has nothing to do with the nodes.
-        let has_failed_script = self.clients.histories().failure(state.history).is_some();
-        let Some(warm_up) = self.rules.warm_up().filter(|_| !has_failed_script) else { return state };
+        let has_failed_script = self.clients.histories.failure(state.history).is_some();
+        let Some(warm_up) = self.rules.warm_up.filter(|_| !has_failed_script) else { return state };
 
         let (state, defect) = FairRun::new(self, state).warm_up(warm_up);
-        self.verdicts.set_warm_up_defect(defect);
+        self.verdicts.warm_up_defect = defect;
         state
     }
 }

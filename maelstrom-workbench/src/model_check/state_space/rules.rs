@@ -1,6 +1,6 @@
-//! The rules by which traces run: the test, how the nodes start, and how their clocks relate.
+//! The rules by which traces run: how the nodes start, and how their clocks relate.
 
-use std::{rc::Rc, time::Duration};
+use std::time::Duration;
 
 use crate::model_check::{
     NodeIndex, Setup,
@@ -11,43 +11,25 @@ use crate::model_check::{
 
 /// The settings of a state space. No transition changes them.
 pub(in crate::model_check) struct Rules {
-    setup: Rc<Setup>,
-    version: Version,
+    pub(crate) version: Version,
     /// The outcome of each node's first start, or fewer if the others have the first.
-    start_outcomes: Vec<Outcome>,
-    warm_up: Option<WarmUp>,
-    has_synchronized_clocks: bool,
+    pub(crate) start_outcomes: Vec<Outcome>,
+    pub(crate) warm_up: Option<WarmUp>,
+    pub(crate) has_synchronized_clocks: bool,
     clock_lag: Duration,
+    has_remote_clients: bool,
 }
 
 impl Rules {
-    pub(super) fn new(setup: Rc<Setup>) -> Self {
+    pub(super) fn new(setup: &Setup) -> Self {
         Self {
             version: Version::Current,
             start_outcomes: Vec::new(),
             warm_up: setup.warm_up(),
             has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
             clock_lag: Duration::ZERO,
-            setup,
+            has_remote_clients: setup.bounds.clients == ClientPlacement::Remote,
         }
-    }
-
-    #[inline]
-    pub(super) fn setup(&self) -> &Rc<Setup> {
-        &self.setup
-    }
-
-    pub(crate) fn version(&self) -> Version {
-        self.version
-    }
-
-    pub(crate) fn warm_up(&self) -> Option<WarmUp> {
-        self.warm_up
-    }
-
-    #[inline]
-    pub(crate) fn has_synchronized_clocks(&self) -> bool {
-        self.has_synchronized_clocks
     }
 
     /// Makes the initial state that of a trace, which is taken to have this version.
@@ -55,10 +37,6 @@ impl Rules {
         self.version = version;
         self.start_outcomes.clone_from(&trace.settings.start_outcomes);
         self.warm_up = trace.settings.warm_up;
-    }
-
-    pub(crate) fn set_start_outcomes(&mut self, outcomes: &[Outcome]) {
-        outcomes.clone_into(&mut self.start_outcomes);
     }
 
     /// Lets the time of each step pass at the other nodes too, less a lag. With any lag, their timers for the same
@@ -96,7 +74,7 @@ impl Rules {
     pub(super) fn empty_trace(&self, origin: Option<Origin>) -> Trace {
         let is_varied = self.start_outcomes.iter().any(|outcome| *outcome != Outcome::FIRST);
         let settings = Settings {
-            has_remote_clients: self.setup.bounds.clients == ClientPlacement::Remote,
+            has_remote_clients: self.has_remote_clients,
             has_synchronized_clocks: self.has_synchronized_clocks,
             start_outcomes: if is_varied { self.start_outcomes.clone() } else { Vec::new() },
             warm_up: self.warm_up,

@@ -48,7 +48,7 @@ impl StateSpace {
         let nodes = self.servers.node_indices().map(|node| self.servers.show(initial, node, &self.messages));
         let nodes = nodes.collect();
 
-        Recording::new(self.setup(), &self.messages, initial, nodes, self.network.unfinished())
+        Recording::new(&self.setup, &self.messages, initial, nodes, &self.network.unfinished)
     }
 
     /// Applies a choice, checks the state after it, and describes both.
@@ -67,8 +67,8 @@ impl StateSpace {
         Transition {
             choice,
             step,
-            sent: self.network.last_sent().to_vec(),
-            dropped: self.network.last_dropped().to_vec(),
+            sent: self.network.last_sent.clone(),
+            dropped: self.network.last_dropped.clone(),
             shown,
             violation: self.check(state).err(),
         }
@@ -89,7 +89,7 @@ impl StateSpace {
 
     /// Returns those of a step's messages that reach a client within it.
     pub(super) fn local_replies(&self, sent: &[MessageId]) -> impl Iterator<Item = MessageId> {
-        let is_local = self.setup().bounds.clients == ClientPlacement::Local;
+        let is_local = self.setup.bounds.clients == ClientPlacement::Local;
         sent.iter().copied().filter(move |message| is_local && self.messages.get(*message).dest.is_client())
     }
 
@@ -105,7 +105,7 @@ impl StateSpace {
 
     /// Returns a trace without steps that begins in the initial state.
     pub(crate) fn empty_trace(&self) -> Trace {
-        self.rules.empty_trace(self.clients.origin())
+        self.rules.empty_trace(self.clients.origin)
     }
 
     /// Returns the outcomes of an action that lead to different states.
@@ -133,12 +133,12 @@ impl StateSpace {
 
     /// Checks that a trace can begin in the initial state, and names only participants that exist.
     pub(crate) fn check_start(&self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        if let Some(origin) = trace.origin.filter(|_| trace.origin != self.clients.origin()) {
+        if let Some(origin) = trace.origin.filter(|_| trace.origin != self.clients.origin) {
             let text = origin.to_string();
             return Err(ImpossibleStep { line: trace.lines.origin, text, obstacle: Obstacle::NotEnabled });
         }
 
-        let nodes = self.setup().nodes();
+        let nodes = self.setup.nodes();
         let outcomes = trace.settings.start_outcomes.len();
         if outcomes > nodes.len() {
             let text = format!("{outcomes} nodes start");
@@ -210,9 +210,9 @@ impl StateSpace {
     /// Returns why an event is not among the possible ones.
     fn obstacle(&self, state: &State, event: &TraceEvent) -> Obstacle {
         let TraceEvent::Change { node, change } = event else { return Obstacle::NotEnabled };
-        let index = self.setup().nodes().iter().position(|name| name == node);
+        let index = self.setup.nodes().iter().position(|name| name == node);
 
-        match index.and_then(|index| self.servers.rosters().get(state.roster).obstacle(*change, index)) {
+        match index.and_then(|index| self.servers.rosters.get(state.roster).obstacle(*change, index)) {
             Some(obstacle) => Obstacle::Mistake(format!("{node} {obstacle}")),
             None => Obstacle::NotEnabled,
         }

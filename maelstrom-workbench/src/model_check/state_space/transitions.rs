@@ -33,10 +33,10 @@ impl StateSpace {
     /// Changes a state into the one after a choice.
     #[inline]
     pub(crate) fn apply(&mut self, state: &mut State, choice: Choice) -> Applied {
-        self.are_clocks_advancing = self.rules.has_synchronized_clocks();
+        self.are_clocks_advancing = self.rules.has_synchronized_clocks;
         let mut applied = self.apply_alone(state, choice.action, self.rules.in_version(choice.outcome));
 
-        if self.rules.has_synchronized_clocks() && !applied.elapsed.is_zero() {
+        if self.rules.has_synchronized_clocks && !applied.elapsed.is_zero() {
             let actor = choice.action.actor(&self.messages);
             let wait = Input::wait(self.rules.elapsed_at_others(applied.elapsed));
 
@@ -49,7 +49,7 @@ impl StateSpace {
             }
         }
 
-        self.recovery.note_earlier_step(self.network.last_sent(), &self.messages);
+        self.recovery.note_earlier_step(&self.network.last_sent, &self.messages);
         self.are_clocks_advancing = false;
         applied
     }
@@ -60,7 +60,7 @@ impl StateSpace {
 
         let applied = self.perform(state, action, outcome);
         if state.stranded != StrandedId::NONE {
-            self.network.forget_settled(state, self.clients.histories(), &self.messages);
+            self.network.forget_settled(state, &self.clients.histories, &self.messages);
         }
         applied
     }
@@ -73,7 +73,7 @@ impl StateSpace {
         actor: Option<Address>,
         mut delivered: impl FnMut(MessageId),
     ) {
-        let Some(actor) = actor.filter(|_| self.pruning.reductions().settles_replies) else { return };
+        let Some(actor) = actor.filter(|_| self.pruning.reductions.settles_replies) else { return };
 
         let mut position = 0;
         while position < state.in_flight.len() {
@@ -106,7 +106,7 @@ impl StateSpace {
                 let applied = self.deliver(state, message, outcome);
 
                 // On an ordered link it has at least made way for the next one.
-                Applied { is_ignored: applied.is_ignored && !self.network.has_ordered_links(), ..applied }
+                Applied { is_ignored: applied.is_ignored && !self.network.has_ordered_links, ..applied }
             }
             Action::Duplicate(message) => {
                 state.budget.spend(|budget| &mut budget.duplicates);
@@ -165,7 +165,7 @@ impl StateSpace {
 
         for &message in sent {
             match self.messages.get(message).dest {
-                Address::Client(client) if self.setup().bounds.clients == ClientPlacement::Local => {
+                Address::Client(client) if self.setup.bounds.clients == ClientPlacement::Local => {
                     self.network.send_locally(message);
                     if let Some(requests) =
                         self.clients.reply_arrived(state, client, message, &mut self.messages)
@@ -256,7 +256,7 @@ impl StateSpace {
         node: NodeIndex,
         outcome: Outcome,
     ) -> Applied {
-        self.servers.change_roster(state, change, node);
+        state.roster = self.servers.rosters.after(state.roster, change, node);
         state.budget.is_disturbed = true;
         self.properties.observe_restart(state, node, Some(change), &mut self.servers, &self.messages);
 
@@ -297,7 +297,7 @@ impl StateSpace {
 
     /// Messages to a node are lost with its connections, as in a timed run. Without an order they may also arrive late.
     fn restart(&mut self, state: &mut State, node: NodeIndex, input: Input) -> Applied {
-        if self.network.has_ordered_links() || !self.servers.is_member(state, node) {
+        if self.network.has_ordered_links || !self.servers.is_member(state, node) {
             self.network.disconnect(state, node, &self.messages);
         }
         self.strand(state, node);

@@ -15,6 +15,7 @@ struct UnansweredCall {
 }
 
 impl UnansweredCalls {
+    /// Notes a request that got no reply, or only this indefinite error.
     pub(super) fn add(&mut self, request: &Message, error: Option<&Message>) {
         let label = request.label();
         if self.0.contains_key(&label.kind) {
@@ -33,7 +34,8 @@ impl UnansweredCalls {
         self.0.values().any(|call| call.trace.is_none())
     }
 
-    pub(super) fn set_trace(&mut self, trace: &Trace) {
+    /// Gives a trace to the calls that have none yet.
+    pub(crate) fn set_trace(&mut self, trace: &Trace) {
         for call in self.0.values_mut() {
             call.trace.get_or_insert_with(|| trace.clone());
         }

@@ -10,7 +10,7 @@ use crate::{
         doubt::Doubt,
         histories::{Evidence, Histories, Judgement},
         ids::{HistoryId, MessageId},
-        messages::{Message, Messages},
+        messages::Messages,
         trace::Trace,
         violation::Defect,
     },
@@ -19,50 +19,19 @@ use crate::{
 /// The findings that belong to no single state. They outlast the scripts of clients.
 #[derive(Default)]
 pub(in crate::model_check) struct Verdicts {
-    evidence: Evidence,
-    missing_evidence: Option<Rc<str>>,
-    warm_up_defect: Option<Defect>,
-    unanswered: UnansweredCalls,
+    pub(crate) evidence: Evidence,
+    /// Why the first trace that lacked evidence is not valid.
+    pub(crate) missing_evidence: Option<Rc<str>>,
+    /// The defect that has ended the last warm-up early.
+    pub(super) warm_up_defect: Option<Defect>,
+    pub(crate) unanswered: UnansweredCalls,
 }
 
 impl Verdicts {
-    pub(crate) fn evidence(&self) -> &Evidence {
-        &self.evidence
-    }
-
-    /// Returns why the first trace that lacked evidence is not valid.
-    pub(crate) fn missing_evidence(&self) -> Option<&str> {
-        self.missing_evidence.as_deref()
-    }
-
     /// Returns the evidence that a trace has lacked, if one has.
     pub(crate) fn doubt_about_evidence(&self, trace: Option<Trace>) -> Option<Doubt> {
         let reason = self.missing_evidence.as_deref()?.to_owned();
         Some(Doubt::MissingEvidence { reason, trace: trace.map(Box::new) })
-    }
-
-    /// Returns the defect that has ended the last warm-up early.
-    #[inline]
-    pub(super) fn warm_up_defect(&self) -> Option<&Defect> {
-        self.warm_up_defect.as_ref()
-    }
-
-    pub(super) fn set_warm_up_defect(&mut self, defect: Option<Defect>) {
-        self.warm_up_defect = defect;
-    }
-
-    pub(crate) fn unanswered(&self) -> &UnansweredCalls {
-        &self.unanswered
-    }
-
-    /// Notes a request that got no reply, or only this indefinite error.
-    pub(super) fn add_unanswered(&mut self, request: &Message, error: Option<&Message>) {
-        self.unanswered.add(request, error);
-    }
-
-    /// Gives a trace to the unanswered calls that were just noted.
-    pub(crate) fn set_trace_of_unanswered(&mut self, trace: &Trace) {
-        self.unanswered.set_trace(trace);
     }
 
     /// Notes what the scripts of these histories have done besides their calls.
@@ -71,11 +40,6 @@ impl Verdicts {
         evidence.has_drawing_scenario |= histories.has_drawing_script();
         evidence.has_timing_scenario |= histories.has_timing_script();
         evidence.scenario_error = evidence.scenario_error.take().or_else(|| histories.any_error());
-    }
-
-    /// Notes which requests were answered in any of these histories.
-    pub(crate) fn add_exchanges(&mut self, histories: &Histories, messages: &Messages) {
-        self.evidence.add_exchanges(histories, messages);
     }
 
     /// Notes a liveness property that does not hold after a scenario was cut short.

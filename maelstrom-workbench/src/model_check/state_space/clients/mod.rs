@@ -13,7 +13,7 @@ use super::State;
 use crate::{
     model_check::{
         examples::Examples,
-        histories::{ClientStep, Histories, Tracking},
+        histories::{Histories, Tracking},
         ids::{ClientIndex, MessageId},
         local_steps::{LocalSteps, Merging},
         messages::Messages,
@@ -27,14 +27,16 @@ use crate::{
     timed::host::CALL_TIMEOUT,
 };
 
-/// The clients of the current scripts. Only this part adds to their histories.
+/// The clients of the current scripts.
 pub(in crate::model_check) struct Clients {
     setup: Rc<Setup>,
     /// The least number of clients without a script.
     min_spare: usize,
-    origin: Option<Origin>,
-    are_choosing: bool,
-    histories: Histories,
+    /// The origin of the current scripts.
+    pub(super) origin: Option<Origin>,
+    /// Whether the clients' operations are [actions](enumeration).
+    pub(super) are_choosing: bool,
+    pub(crate) histories: Histories,
     enumeration: Enumeration,
     examples: OnceCell<Examples>,
 }
@@ -83,27 +85,6 @@ impl Clients {
         self.setup.scripts.iter().map(|scripts| self.count(scripts)).max().unwrap_or_default()
     }
 
-    /// Returns the origin of the current scripts.
-    pub(super) fn origin(&self) -> Option<Origin> {
-        self.origin
-    }
-
-    /// Whether their operations are [actions](enumeration).
-    #[inline]
-    pub(super) fn are_choosing(&self) -> bool {
-        self.are_choosing
-    }
-
-    #[inline]
-    pub(crate) fn histories(&self) -> &Histories {
-        &self.histories
-    }
-
-    /// Starts the scripts. Returns the first history, and their first requests.
-    pub(super) fn start(&mut self, messages: &mut Messages) -> ClientStep {
-        self.histories.start(messages)
-    }
-
     /// Adds the open operations that a timed prefix has left.
     pub(super) fn resume(&mut self, state: &mut State, operations: &[OpenOperation], messages: &Messages) {
         for operation in operations {
@@ -143,11 +124,6 @@ impl Clients {
     #[inline]
     pub(super) fn invokes_operation(&self, message: MessageId, messages: &Messages) -> bool {
         matches!(self.setup.oracle, Oracle::EveryHistory) && messages.get(message).src.is_client()
-    }
-
-    /// Notes why the model could not check a history.
-    pub(crate) fn doubt_model(&mut self, reason: &str) {
-        self.histories.doubt_model(reason);
     }
 
     fn count(&self, scripts: &Scripts) -> usize {

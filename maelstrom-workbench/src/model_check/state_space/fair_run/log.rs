@@ -127,7 +127,7 @@ impl FairRun<'_> {
             fired = shown.fired;
         }
 
-        let sent = space.network.last_sent();
+        let sent = &space.network.last_sent;
         let replies = space.local_replies(sent).collect();
         let cause = action.message().and_then(|message| log.senders.get(&message).copied());
 

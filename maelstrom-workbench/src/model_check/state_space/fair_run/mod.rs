@@ -167,7 +167,7 @@ impl<'s> FairRun<'s> {
 
     /// Lets the time to recover pass, and watches the traffic in it if nodes have to fall silent.
     fn run_for_time_to_recover(&mut self) -> Result<(), Stop> {
-        let config = &self.space.setup().test.config;
+        let config = &self.space.setup.test.config;
         let time = config.time_to_recover();
         self.traffic_watch = config.quiet_time().map(|quiet| TrafficWatch::new(quiet, self.progress.now));
 
@@ -203,7 +203,7 @@ impl<'s> FairRun<'s> {
             if round.is_power_of_two() && !self.space.servers.is_live() {
                 let place = Digest::of((self.server_digest(), end));
 
-                if let Some(known) = self.space.recovery.shortcut(place) {
+                if let Some(known) = self.space.recovery.shortcuts.get(&place) {
                     let Checkpoint { state, progress } = known.clone();
                     let State { history, budget, stranded, .. } = self.state;
                     self.state = State { history, budget, stranded, ..state };
@@ -221,7 +221,7 @@ impl<'s> FairRun<'s> {
 
         if noted == self.noted() {
             let result = Checkpoint { state: self.state.clone(), progress: self.progress.clone() };
-            self.space.recovery.add_shortcuts(places, &result);
+            self.space.recovery.shortcuts.extend(places.into_iter().map(|place| (place, result.clone())));
         }
         Ok(())
     }
@@ -249,7 +249,7 @@ impl<'s> FairRun<'s> {
 
         loop {
             self.deliver_round()?;
-            if self.space.clients.histories().is_idle(self.state.history, client) {
+            if self.space.clients.histories.is_idle(self.state.history, client) {
                 return Ok(());
             }
             if !self.fire_next_timer(end)? {
@@ -373,7 +373,7 @@ impl<'s> FairRun<'s> {
     fn watch_traffic(&mut self, message: MessageId) {
         let Some(watch) = &mut self.traffic_watch else { return };
         let message = self.space.messages.get(message);
-        let roster = self.space.servers.rosters().get(self.state.roster);
+        let roster = self.space.servers.rosters.get(self.state.roster);
 
         let [src, dest] = self.space.messages.ends(message);
         let is_for_outsider = matches!(message.dest, Address::Node(node) if !roster.is_member(node.index()));
@@ -428,7 +428,7 @@ impl<'s> FairRun<'s> {
         node_times[node.index()] += elapsed;
 
         // The others have to see even the ticks between readings of the clock.
-        if self.space.rules.has_synchronized_clocks() {
+        if self.space.rules.has_synchronized_clocks {
             *now = node_times[node.index()].max(*now);
         }
     }
@@ -438,7 +438,7 @@ impl<'s> FairRun<'s> {
         self.log_step(step);
 
         let space = &mut *self.space;
-        self.events.extend(space.local_replies(space.network.last_sent()));
+        self.events.extend(space.local_replies(&space.network.last_sent));
 
         match space.check_in_recovery(&self.state) {
             Err(Violation::History { .. }) => return Err(Stop::Violation(self.invalid_history())),

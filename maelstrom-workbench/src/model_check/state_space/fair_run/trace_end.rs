@@ -53,13 +53,13 @@ impl FairRun<'_> {
     pub(crate) fn check_end(&mut self, in_flight: ReportedBy) -> Result<(), Stop> {
         self.log_states();
         self.await_starts()?;
-        if !self.space.recovery.has_end_checks() {
+        if !self.space.recovery.has_end_checks {
             return self.recover_for_clients(in_flight);
         }
         self.recover()?;
 
         // The rest of that scenario may be what the checks wait for. The result says that it could not run.
-        if self.space.clients.histories().is_blocked(self.state.history) {
+        if self.space.clients.histories.is_blocked(self.state.history) {
             return Ok(());
         }
 
@@ -69,12 +69,12 @@ impl FairRun<'_> {
 
         // Many ends differ only in their budgets, or in what the recovery has made up for.
         let end = self.digest();
-        if !self.space.servers.is_live() && self.space.recovery.has_passed(end) {
+        if !self.space.servers.is_live() && self.space.recovery.passed_ends.contains(&end) {
             return Ok(());
         }
 
         self.space.check_liveness(&self.state).map_err(|defect| self.fail(defect.into()))?;
-        if self.space.recovery.checks_final_operations() {
+        if self.space.recovery.checks_final_operations {
             self.perform_final_phase()?;
 
             if self.space.history_verdict(self.state.history) == Verdict::Invalid {
@@ -83,7 +83,7 @@ impl FairRun<'_> {
         }
 
         if !self.space.servers.is_live() {
-            self.space.recovery.add_passed(end);
+            self.space.recovery.passed_ends.insert(end);
         }
         Ok(())
     }
@@ -101,7 +101,7 @@ impl FairRun<'_> {
                 since = (Some(stage), self.now());
             }
 
-            let name = &self.space.setup().nodes()[node.index()];
+            let name = &self.space.setup.nodes()[node.index()];
             if self.now() >= since.1 + stage.timeout()
                 && let Err(error) = stage.check(name, None)
             {
@@ -126,12 +126,12 @@ impl FairRun<'_> {
 
         let Self { space, state, .. } = self;
         let has_timer = space.servers.node_indices().any(|node| space.servers.timer(state, node).is_some());
-        if has_timer && space.pruning.reductions().freezes_time && !space.servers.is_live() {
+        if has_timer && space.pruning.reductions.freezes_time && !space.servers.is_live() {
             space.pruning.refute(Refutation::TimeMatters);
             return Err(Stop::Interrupted);
         }
 
-        space.recovery.note_run_for_client();
+        space.recovery.has_run_for_client = true;
         self.recover()
     }
 
@@ -152,15 +152,15 @@ impl FairRun<'_> {
         let Self { space, state, events, waits, .. } = self;
 
         for call in space.waiting_calls(state) {
-            space.verdicts.add_unanswered(space.messages.get(call.request), None);
+            space.verdicts.unanswered.add(space.messages.get(call.request), None);
         }
 
         // After a fault, a node may well time out.
-        if state.budget.is_disturbed || space.setup().prefix.as_ref().is_some_and(Prefix::has_faults) {
+        if state.budget.is_disturbed || space.setup.prefix.as_ref().is_some_and(Prefix::has_faults) {
             return;
         }
 
-        let histories = space.clients.histories();
+        let histories = &space.clients.histories;
         let has_handled_errors = !histories.is_scenario_cut_short(state.history, false);
 
         for &Wait { call, earlier_events } in &*waits {
@@ -174,7 +174,7 @@ impl FairRun<'_> {
             if let Some(reply) = later.find(|event| event.is_reply_to(request))
                 && Completion::of_call(reply.body()).kind() == Kind::Info
             {
-                space.verdicts.add_unanswered(request, Some(reply));
+                space.verdicts.unanswered.add(request, Some(reply));
             }
         }
     }
@@ -223,7 +223,7 @@ impl FairRun<'_> {
         // The history shows these operations.
         self.log = None;
 
-        match self.space.recovery.final_phase().cloned().as_deref() {
+        match self.space.recovery.final_phase.clone().as_deref() {
             Some(FinalPhase::Fixed(op)) => {
                 self.space.servers.node_indices().try_for_each(|node| self.perform_final(node, op.clone()))
             }
@@ -234,14 +234,14 @@ impl FairRun<'_> {
 
     /// Performs the operations of the workload's final generator, with one worker at each node.
     fn perform_generated(&mut self) -> Result<(), Stop> {
-        let events = self.space.clients.histories().events(self.state.history);
-        let mut recording = Recording::from_events(self.space.setup(), &self.space.messages, events);
-        let workers = self.space.servers.nodes().len();
+        let events = self.space.clients.histories.events(self.state.history);
+        let mut recording = Recording::from_events(&self.space.setup, &self.space.messages, events);
+        let workers = self.space.servers.nodes.len();
 
         // Not the test's seed, which a trace does not record.
         let streams = Streams::new(0);
         let operations = FinalOperations::begin(
-            self.space.setup().workload(),
+            self.space.setup.workload(),
             recording.history(),
             workers,
             streams,
@@ -263,11 +263,11 @@ impl FairRun<'_> {
                 self.run_for(due.saturating_sub(self.now()))?;
             }
 
-            let known = self.space.clients.histories().events(self.state.history).len();
+            let known = self.space.clients.histories.events(self.state.history).len();
             self.perform_final(NodeIndex::new(worker), op)?;
 
-            let events = self.space.clients.histories().events(self.state.history);
-            recording.add_events(self.space.setup(), &self.space.messages, &events[known..]);
+            let events = self.space.clients.histories.events(self.state.history);
+            recording.add_events(&self.space.setup, &self.space.messages, &events[known..]);
 
             let last = recording.history().operations().iter().rfind(|entry| entry.is_final);
             if let Some(completion) = last.filter(|entry| entry.kind != Kind::Invoke) {

@@ -17,11 +17,14 @@ use crate::{
 
 /// The rules for messages in flight, and the traffic of the last transition.
 pub(in crate::model_check) struct Network {
-    has_ordered_links: bool,
+    pub(crate) has_ordered_links: bool,
     stranded: StrandedSets,
-    unfinished: Unfinished,
-    last_sent: Vec<MessageId>,
-    last_dropped: Vec<MessageId>,
+    /// The messages and the open requests that a timed prefix has left.
+    pub(crate) unfinished: Unfinished,
+    /// The messages that were sent in the last transition, or at the start.
+    pub(crate) last_sent: Vec<MessageId>,
+    /// The messages that were lost in the last transition because their receiver had stopped.
+    pub(super) last_dropped: Vec<MessageId>,
 }
 
 impl Network {
@@ -36,27 +39,6 @@ impl Network {
             last_sent: Vec::new(),
             last_dropped: Vec::new(),
         }
-    }
-
-    #[inline]
-    pub(crate) fn has_ordered_links(&self) -> bool {
-        self.has_ordered_links
-    }
-
-    /// Returns the messages and the open requests that a timed prefix has left.
-    pub(crate) fn unfinished(&self) -> &Unfinished {
-        &self.unfinished
-    }
-
-    /// Returns the messages that were sent in the last transition, or at the start.
-    #[inline]
-    pub(crate) fn last_sent(&self) -> &[MessageId] {
-        &self.last_sent
-    }
-
-    /// Returns the messages that were lost in the last transition because their receiver had stopped.
-    pub(super) fn last_dropped(&self) -> &[MessageId] {
-        &self.last_dropped
     }
 
     /// Adds the first requests of clients to the initial state, and the messages that a timed prefix has left.

@@ -30,11 +30,11 @@ use crate::{
 /// The properties of a test, with what they remember and the results of their evaluations.
 pub(in crate::model_check) struct Properties {
     setup: Rc<Setup>,
-    monitor: Monitor,
+    pub(crate) monitor: Monitor,
     sees_cluster: bool,
     /// Whether liveness properties see only the ends of traces.
     defers_liveness: bool,
-    pasts: Pasts,
+    pub(super) pasts: Pasts,
     /// The past after an evaluation, by all that the properties saw in it.
     after_evaluation: FastMap<Digest, PastId>,
     /// The result of the properties, by the states of all nodes.
@@ -78,19 +78,6 @@ impl Properties {
         }
     }
 
-    pub(crate) fn monitor(&self) -> &Monitor {
-        &self.monitor
-    }
-
-    pub(super) fn count_pasts(&self) -> usize {
-        self.pasts.len()
-    }
-
-    /// Forgets all but this many pasts, at the end of the live run that has added the others.
-    pub(super) fn truncate_pasts(&mut self, count: usize) {
-        self.pasts.truncate(count);
-    }
-
     pub(super) fn observe_start(&mut self, state: &mut State, servers: &mut Servers, messages: &Messages) {
         if self.sees_cluster || self.monitor.needs_every_state() {
             self.observe(state, &Occasion::Start, None, servers, messages);
@@ -126,7 +113,7 @@ impl Properties {
         }
 
         let known = &self.pasts.get(state.past).events;
-        if let Some(events) = clients.histories().events_after(state.history, known) {
+        if let Some(events) = clients.histories.events_after(state.history, known) {
             self.observe(state, &Occasion::Step, Some(events), servers, messages);
         }
     }
@@ -182,8 +169,7 @@ impl Properties {
             return Ok(Liveness::Holds);
         }
 
-        let is_cut_short =
-            clients.histories().is_scenario_cut_short(state.history, state.budget.is_disturbed);
+        let is_cut_short = clients.histories.is_scenario_cut_short(state.history, state.budget.is_disturbed);
         let mut past = self.pasts.get(state.past).clone();
         let unjudged =
             self.evaluate(state, &mut past, None, servers, messages, |monitor, scene, memories| {

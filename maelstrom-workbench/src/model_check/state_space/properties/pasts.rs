@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// All known pasts. Unless a property sees the whole cluster, only violations add to them.
-pub(super) struct Pasts {
+pub(crate) struct Pasts {
     /// The past of the initial state comes first.
     all: Vec<Past>,
     ids: FastMap<Digest, PastId>,
@@ -39,12 +39,12 @@ impl Pasts {
         &self.all[id.index()]
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.all.len()
     }
 
     /// Forgets the pasts that a live run has added.
-    pub(super) fn truncate(&mut self, len: usize) {
+    pub(crate) fn truncate(&mut self, len: usize) {
         for past in self.all.drain(len..) {
             self.ids.remove(&past.digest());
         }

@@ -56,7 +56,7 @@ impl Pruning {
 
         for node in servers.node_indices() {
             while !self.must_stop(servers, clients)
-                && let Some(verified) = servers.verify_next(node, messages)
+                && let Some(verified) = servers.nodes[node.index()].verify_next(messages)
             {
                 self.verification_steps = servers.executed_steps() - search_steps;
 

@@ -2,8 +2,6 @@
 
 pub(in crate::model_check) mod inert;
 
-use std::mem;
-
 use super::{Clients, Servers};
 use crate::model_check::{
     doubt::SearchLimit,
@@ -13,12 +11,13 @@ use crate::model_check::{
 
 /// The reductions and the limits of a search, and whether one of them has ended it.
 pub(in crate::model_check) struct Pruning {
-    reductions: Reductions,
+    pub(crate) reductions: Reductions,
     refutation: Option<Refutation>,
     /// The number of executed steps that only served to [verify](Self::verify_inert) the reductions.
     verification_steps: usize,
-    limits: Limits,
-    reached_limit: Option<SearchLimit>,
+    pub(crate) limits: Limits,
+    /// The first limit that was [reached](Self::reach).
+    pub(crate) reached_limit: Option<SearchLimit>,
 }
 
 /// When walks and recoveries are abandoned. Then they report no violation.
@@ -35,28 +34,9 @@ impl Pruning {
         Self { reductions, refutation: None, verification_steps: 0, limits, reached_limit: None }
     }
 
-    #[inline]
-    pub(crate) fn reductions(&self) -> &Reductions {
-        &self.reductions
-    }
-
-    pub(crate) fn limits(&self) -> &Limits {
-        &self.limits
-    }
-
-    /// Sets other limits, and returns the old ones.
-    pub(crate) fn replace_limits(&mut self, limits: Limits) -> Limits {
-        mem::replace(&mut self.limits, limits)
-    }
-
     /// Notes a limit that has kept a trace from being checked. That ends the search.
     pub(crate) fn reach(&mut self, limit: SearchLimit) {
         self.reached_limit.get_or_insert(limit);
-    }
-
-    /// Returns the first limit that was [reached](Self::reach).
-    pub(crate) fn reached_limit(&self) -> Option<&SearchLimit> {
-        self.reached_limit.as_ref()
     }
 
     /// Notes why a reduction does not apply. That ends the search.
@@ -65,7 +45,7 @@ impl Pruning {
     }
 
     pub(super) fn refutation(&self, servers: &Servers, clients: &Clients) -> Option<Refutation> {
-        let histories = clients.histories();
+        let histories = &clients.histories;
         if histories.has_anonymous_clients()
             && (servers.has_observed(|node| node.may_know_clients) || histories.may_model_know_clients())
         {

@@ -14,9 +14,7 @@ use crate::{
     model_check::{
         hashing::Digest,
         ids::{Address, LocalStateId, MessageId, NodeIndex},
-        local_steps::{
-            Cause, Input, LocalState, LocalStep, LocalSteps, Merging, Mismatch, Observed, Probes, Verified,
-        },
+        local_steps::{Cause, Input, LocalState, LocalStep, LocalSteps, Merging, Observed},
         messages::Messages,
         participant::{NodePlan, RunningNode, RunningServices, Shown, init_of},
         setup::{MAX_RUNNING, Setup},
@@ -24,13 +22,13 @@ use crate::{
     },
 };
 
-/// The tables of nodes and services. Only this part executes their code.
+/// The tables of nodes and services, which execute their code.
 pub(in crate::model_check) struct Servers {
     setup: Rc<Setup>,
-    merging: Merging,
-    nodes: Vec<LocalSteps>,
+    pub(crate) merging: Merging,
+    pub(crate) nodes: Vec<LocalSteps>,
     services: LocalSteps,
-    rosters: Rosters,
+    pub(crate) rosters: Rosters,
 }
 
 impl Servers {
@@ -48,22 +46,9 @@ impl Servers {
         Self { setup, merging, nodes, services, rosters }
     }
 
-    pub(crate) fn merging(&self) -> Merging {
-        self.merging
-    }
-
-    pub(crate) fn nodes(&self) -> &[LocalSteps] {
-        &self.nodes
-    }
-
     #[inline]
     pub(crate) fn node_indices(&self) -> impl Iterator<Item = NodeIndex> + use<> {
         (0..self.nodes.len()).map(NodeIndex::new)
-    }
-
-    #[inline]
-    pub(crate) fn rosters(&self) -> &Rosters {
-        &self.rosters
     }
 
     /// Moves a server on by one step. Returns the step, and whether it has changed the server's state.
@@ -114,11 +99,6 @@ impl Servers {
         let start = Input::of(Cause::Start);
         let tables = self.nodes.iter_mut();
         tables.map(|table| table.step(LocalStateId::NOT_STARTED, start, messages).outcomes).collect()
-    }
-
-    /// Gives a state its roster after a change.
-    pub(super) fn change_roster(&mut self, state: &mut State, change: NodeChange, node: NodeIndex) {
-        state.roster = self.rosters.after(state.roster, change, node);
     }
 
     /// Returns the cause of the step in which a node follows a change of the roster.
@@ -288,21 +268,6 @@ impl Servers {
             warnings.extend(unseen.warnings().map(|warning| warning.text));
         }
         warnings
-    }
-
-    /// Tries one inert message in a later state of a node. Returns `None` when all have been tried.
-    pub(super) fn verify_next(&mut self, node: NodeIndex, messages: &mut Messages) -> Option<Verified> {
-        self.nodes[node.index()].verify_next(messages)
-    }
-
-    /// Makes the next probe of a node's merged states.
-    pub(crate) fn probe(
-        &mut self,
-        node: usize,
-        probes: &mut Probes,
-        messages: &mut Messages,
-    ) -> Result<(), Mismatch> {
-        probes.make(&mut self.nodes[node], messages)
     }
 
     /// Repeats the inputs of each node's newest state, to see whether it diverges.

@@ -61,7 +61,7 @@ impl Rosters {
     }
 
     /// Returns the roster after a possible change.
-    pub(super) fn after(&mut self, id: RosterId, change: NodeChange, node: NodeIndex) -> RosterId {
+    pub(crate) fn after(&mut self, id: RosterId, change: NodeChange, node: NodeIndex) -> RosterId {
         if let Some(known) = self.after_change.get(&(id, change, node)) {
             return *known;
         }

@@ -62,7 +62,7 @@ pub use self::{
 pub(crate) use self::{
     hashing::Digest,
     ids::{Address, NodeIndex},
-    recording::Recording,
+    recording::TraceRecording,
     replay::replay,
     scripts::{Script, Scripts},
     search::{Plan, check},

@@ -1,7 +1,7 @@
 //! Replaying a trace.
 
 use super::{
-    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Recording, Setup, State, StateSpace,
+    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Setup, State, StateSpace, TraceRecording,
     doubt::Doubt, recording::missing_in_replay, state_space::RecoveryLog,
 };
 use crate::{
@@ -54,10 +54,10 @@ pub(crate) fn replay(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) -> Replayed
 struct Replay {
     space: StateSpace,
     state: State,
-    recording: Recording,
+    recording: TraceRecording,
     /// The steps that were made.
     steps: Vec<TraceStep>,
-    /// Those of each step.
+    /// The replies and the handlers of timers in each step.
     effects: Vec<Vec<String>>,
     /// The steps that matter in a recovery that has failed.
     recovery: Vec<String>,

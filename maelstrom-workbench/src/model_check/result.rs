@@ -43,7 +43,7 @@ pub struct Exploration {
     /// A property that held in no state, although it has to hold [sometimes](crate::Simulation::sometimes).
     pub unreached: Option<String>,
     mode: Mode,
-    /// Those that apply to the cluster, as the verdict lists them after the other bounds.
+    /// The bounds of the changes that apply to the cluster, as the verdict lists them after the other bounds.
     pub(super) bounds_of_changes: String,
     pub(super) scripts: ScriptCount,
     /// `None` if the audit of merged states has not passed, or was not needed.

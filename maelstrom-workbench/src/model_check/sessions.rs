@@ -23,7 +23,7 @@ use crate::{
 pub(super) struct Sessions(Rc<Setup>);
 
 /// What the last request or reply of a client adds to the history.
-pub(super) struct Progress {
+pub(super) struct SessionStep {
     pub(super) op: Op,
     pub(super) invoked: Option<Further>,
     pub(super) completed: Option<(Completion, Further)>,
@@ -33,7 +33,7 @@ pub(super) struct Progress {
 struct Replayed {
     session: Box<dyn Session>,
     /// `None` before the first.
-    last: Option<Progress>,
+    last: Option<SessionStep>,
     /// What it sends after the last.
     request: Option<RequestBody>,
 }
@@ -72,7 +72,7 @@ impl Sessions {
     }
 
     /// Returns the meaning of the last of one client's events.
-    pub(super) fn progress(&self, events: &[MessageId], messages: &Messages) -> Progress {
+    pub(super) fn last_step(&self, events: &[MessageId], messages: &Messages) -> SessionStep {
         let replayed = self.replay(events.iter().map(|event| messages.get(*event)));
         replayed.last.expect("the first event begins an operation")
     }
@@ -104,8 +104,8 @@ impl Replayed {
         // A request that a person wrote is no part of the session, and neither is its reply.
         let op = if event.src.is_client() { event.op.as_deref().cloned() } else { current };
         let Some(op) = op else { return };
-        let mut progress = Progress { op, invoked: None, completed: None };
-        let op = &progress.op;
+        let mut last_step = SessionStep { op, invoked: None, completed: None };
+        let op = &last_step.op;
 
         let next = if !event.src.is_client() {
             Some(reader.read(op, event.body(), |body| self.session.reply(op, body)))
@@ -113,7 +113,7 @@ impl Replayed {
             None
         } else {
             let next = self.session.begin(op);
-            progress.invoked = Some(self.session.further(op, Kind::Invoke));
+            last_step.invoked = Some(self.session.further(op, Kind::Invoke));
             Some(Ok(next))
         };
 
@@ -131,11 +131,11 @@ impl Replayed {
             }
         };
 
-        progress.completed = completion.map(|completion| {
+        last_step.completed = completion.map(|completion| {
             let further = self.session.further(op, completion.kind());
             (completion, further)
         });
-        self.last = Some(progress);
+        self.last = Some(last_step);
     }
 }
 

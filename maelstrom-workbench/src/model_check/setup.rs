@@ -233,7 +233,7 @@ impl Setup {
 
         let names = waiting.chain((first_unused..).map(|number| format!("c{number}")));
 
-        // These come last, so that no request is sent in their names before all others are busy.
+        // The senders of `init` come last, so that no request is sent in their names before all others are busy.
         let starting: Vec<String> = self.prefix.iter().flat_map(Prefix::senders_of_inits).collect();
         names.take(count.saturating_sub(starting.len())).chain(starting).take(count).collect()
     }

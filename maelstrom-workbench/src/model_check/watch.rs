@@ -27,10 +27,10 @@ pub(super) struct Watch {
     end_of_limit: Option<Deadline>,
     /// Before this time no line is due, so no lock is needed.
     quiet_until: Cell<AwakeInstant>,
-    progress: Arc<Progress>,
+    counters: Arc<SearchCounters>,
 }
 
-struct Progress {
+struct SearchCounters {
     lines: Mutex<ProgressLines>,
     /// In all passes together.
     states: AtomicUsize,
@@ -45,9 +45,9 @@ impl Watch {
         let deadline = own_part.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
 
         let lines = Mutex::new(ProgressLines::new(start));
-        let progress = Arc::new(Progress { lines, states: 0.into(), walks: 0.into() });
+        let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
 
-        Self { deadline, end_of_limit, quiet_until: Cell::new(start), progress }
+        Self { deadline, end_of_limit, quiet_until: Cell::new(start), counters }
     }
 
     /// Returns the watch for what follows a search that could not finish.
@@ -57,11 +57,11 @@ impl Watch {
     }
 
     pub(super) fn add_states(&self, states: usize) {
-        self.progress.states.fetch_add(states, Relaxed);
+        self.counters.states.fetch_add(states, Relaxed);
     }
 
     pub(super) fn add_walk(&self) {
-        self.progress.walks.fetch_add(1, Relaxed);
+        self.counters.walks.fetch_add(1, Relaxed);
     }
 
     /// Whether the deadline has passed or a signal has come. Shows the progress, if that is due.
@@ -76,7 +76,7 @@ impl Watch {
 
     #[cold]
     fn show_progress(&self) {
-        let Progress { lines, states, walks } = &*self.progress;
+        let SearchCounters { lines, states, walks } = &*self.counters;
         let describe = || {
             let (states, walks) = (states.load(Relaxed), walks.load(Relaxed));
             format!("{} and {} so far", count(states, "state"), count(walks, "random walk"))

@@ -11,7 +11,7 @@ use crate::{
         record::RunRecord,
     },
     model_check::{
-        Action, Address, Choice, ImpossibleStep, NodeIndex, Recording, Setup, StateSpace,
+        Action, Address, Choice, ImpossibleStep, NodeIndex, Setup, StateSpace, TraceRecording,
         trace::{Caption, Trace, Version},
     },
 };
@@ -50,7 +50,7 @@ pub(super) struct Followed {
 
 struct Recorded {
     up_to: PointId,
-    recording: Recording,
+    recording: TraceRecording,
 }
 
 impl ByHand {

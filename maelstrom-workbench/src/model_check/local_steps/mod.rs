@@ -39,11 +39,11 @@ type Factory = Box<dyn Fn() -> Box<dyn Participant>>;
 /// Which states are one state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Merging {
-    /// Those with the same fingerprint, whatever the time. That holds until a clock is read.
+    /// States with the same fingerprint, whatever the time. This is sound until a clock is read.
     IgnoringClocks,
-    /// Those with the same fingerprint, at the same time.
+    /// States with the same fingerprint, at the same time.
     WithClocks,
-    /// Those that were reached by the same inputs.
+    /// States that were reached by the same inputs.
     Never,
 }
 
@@ -62,12 +62,12 @@ pub(super) struct LocalSteps {
     /// The steps with a reply that nobody awaits, by the id of its request. Its content makes no difference.
     late_replies: FastMap<(LocalStateId, u64), LocalStep>,
     pool: Pool,
-    live: Option<LiveRun>,
+    uncached: Option<UncachedRun>,
     output: Output,
     pub(super) observed: Observed,
     /// What a node could not read without that being a bug, by its cause.
     pub(super) findings: BTreeMap<String, Finding>,
-    /// Its errors in steps without findings.
+    /// The errors of a node in steps without findings.
     pub(super) unseen: UnseenErrors,
 }
 
@@ -108,7 +108,7 @@ pub(super) struct LocalState {
     identity: Option<Digest>,
     /// Covers what a task can read in the next step.
     readable: Digest,
-    /// The states of a live run have none.
+    /// The states of an uncached run have none.
     view: ViewId,
     /// Whether the view is certain to cover all fields.
     is_exact: bool,
@@ -147,7 +147,7 @@ pub(super) struct LocalStep {
 }
 
 /// A participant that executes every step of a single run, past the table.
-struct LiveRun {
+struct UncachedRun {
     participant: Box<dyn Participant>,
     states_before: usize,
     sent_before: usize,
@@ -179,7 +179,7 @@ impl LocalSteps {
             views,
             late_replies: FastMap::default(),
             pool: Pool::new(max_running),
-            live: None,
+            uncached: None,
             output: Output::default(),
             observed: Observed::default(),
             findings: BTreeMap::new(),
@@ -213,8 +213,8 @@ impl LocalSteps {
     pub(super) fn step(&mut self, from: LocalStateId, input: Input, messages: &mut Messages) -> LocalStep {
         let edge = Edge { from, input };
 
-        if self.is_live() {
-            self.live_step(edge, messages)
+        if self.is_uncached() {
+            self.uncached_step(edge, messages)
         } else if let Some(known) = self.steps.get(&edge) {
             *known
         } else {
@@ -231,34 +231,34 @@ impl LocalSteps {
 
     /// Returns the participant in a state.
     pub(super) fn participant(&mut self, state: LocalStateId, messages: &Messages) -> &mut dyn Participant {
-        if !self.is_live() && self.pool.get(state).is_none() {
+        if !self.is_uncached() && self.pool.get(state).is_none() {
             let participant = self.obtain(state, messages);
             self.pool.insert(state, participant);
         }
 
-        match &mut self.live {
-            Some(live) => &mut *live.participant,
+        match &mut self.uncached {
+            Some(uncached) => &mut *uncached.participant,
             None => self.pool.get(state).expect("it was just inserted"),
         }
     }
 
-    /// Begins a single run that never goes back. It is faster than the table, and relies on no merging.
-    pub(super) fn begin_live_run(&mut self) {
+    /// Begins a single run that never goes back. Such a run is faster than the table, and relies on no merging.
+    pub(super) fn begin_uncached_run(&mut self) {
         let participant = (self.factory)();
-        self.live =
-            Some(LiveRun { participant, states_before: self.states.len(), sent_before: self.sent.len() });
+        self.uncached =
+            Some(UncachedRun { participant, states_before: self.states.len(), sent_before: self.sent.len() });
     }
 
     #[inline]
-    pub(super) fn is_live(&self) -> bool {
-        self.live.is_some()
+    pub(super) fn is_uncached(&self) -> bool {
+        self.uncached.is_some()
     }
 
     /// Ends the run, and forgets its states.
-    pub(super) fn end_live_run(&mut self) {
-        if let Some(live) = self.live.take() {
-            self.states.truncate(live.states_before);
-            self.sent.truncate(live.sent_before);
+    pub(super) fn end_uncached_run(&mut self) {
+        if let Some(uncached) = self.uncached.take() {
+            self.states.truncate(uncached.states_before);
+            self.sent.truncate(uncached.sent_before);
         }
     }
 
@@ -267,11 +267,11 @@ impl LocalSteps {
         self.rebuild(LocalStateId::new(self.states.len() - 1), messages);
     }
 
-    fn live_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
-        let mut live = self.live.take().expect("a live run has begun");
+    fn uncached_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
+        let mut uncached = self.uncached.take().expect("an uncached run has begun");
         let Executed { state, sent, waits_for_disk, report, .. } =
-            self.execute(&mut *live.participant, edge, Merging::Never, messages);
-        self.live = Some(live);
+            self.execute(&mut *uncached.participant, edge, Merging::Never, messages);
+        self.uncached = Some(uncached);
 
         let to = self.add_state(state);
         self.add_step(to, &sent, waits_for_disk, report)
@@ -321,7 +321,7 @@ impl LocalSteps {
         };
         self.views.connect(self.state(edge.from).view, self.state(to).view);
 
-        // After a merge it stands for the one that came first, which saves rebuilding that.
+        // After a merge this participant stands for the one that came first, which saves rebuilding that one.
         if self.pool.get(to).is_none() {
             self.pool.insert(to, participant);
         }

@@ -19,7 +19,7 @@ pub(super) struct Views {
     /// The steps that have only read their view.
     reads: FastMap<Delivery, LocalStep>,
     is_inert: FastMap<Delivery, bool>,
-    /// These have to be inert, since they are in a view before.
+    /// The deliveries that have to be inert, since they are inert in an earlier view.
     unverified: Vec<Delivery>,
 }
 

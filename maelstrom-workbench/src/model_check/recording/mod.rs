@@ -17,7 +17,7 @@ use super::{
     messages::{Message, Messages, Role},
     participant::Shown,
     prefix::{JournaledMessage, OpenOperation, Unfinished},
-    sessions::{Progress, Sessions},
+    sessions::{SessionStep, Sessions},
     setup::{Oracle, Setup},
     state::{Action, State, Transition},
     violation::Violation,
@@ -44,7 +44,7 @@ const STALE_ANSWERS: &str = "a service gave the final operations its most stale 
 
 /// A run that grows step by step.
 #[derive(Clone, Default)]
-pub(crate) struct Recording {
+pub(crate) struct TraceRecording {
     run: RunRecord,
     next_journal_id: u64,
     in_flight: Vec<JournaledMessage>,
@@ -67,7 +67,7 @@ struct SessionSoFar {
     process: u64,
     /// The index of its last invocation in the history.
     invocation: usize,
-    /// Its requests and replies.
+    /// The client's requests and replies.
     events: Vec<MessageId>,
 }
 
@@ -78,7 +78,7 @@ struct Context<'s> {
     messages: &'s Messages,
 }
 
-impl Recording {
+impl TraceRecording {
     /// Records what happened before the first step: the start of all participants, or a timed prefix.
     ///
     /// `nodes` shows all nodes in the initial state, also those that will make no step.
@@ -397,7 +397,7 @@ impl Recording {
 
         let process = session.process;
         let sessions = Sessions::new(Rc::clone(context.setup));
-        let Progress { op, invoked, completed } = sessions.progress(&session.events, context.messages);
+        let SessionStep { op, invoked, completed } = sessions.last_step(&session.events, context.messages);
 
         if let Some(further) = invoked {
             self.sessions[position].invocation = self.recorder().invoke(process, &op, further);

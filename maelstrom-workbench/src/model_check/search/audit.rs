@@ -36,6 +36,7 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
         return Ok(pass);
     }
 
+    // The costly audit is for a verdict that rests on `Debug`. An undecided search claims nothing that it could refute.
     let is_exact = !pass.space.servers.has_observed(|node| node.has_inexact_merges);
     let is_decided = pass.result.is_complete || pass.result.failure.is_some();
     let is_thorough = is_decided && !is_exact;

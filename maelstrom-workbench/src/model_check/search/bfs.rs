@@ -52,7 +52,7 @@ struct Parent {
 struct Path {
     /// One for each depth.
     chosen: Vec<Choice>,
-    /// Those, and the deliveries of inert messages.
+    /// The chosen steps, and the deliveries of inert messages.
     all: Vec<Choice>,
 }
 

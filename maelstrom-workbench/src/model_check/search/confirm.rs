@@ -20,7 +20,7 @@ const MAX_OPTIONAL_TIMERS: usize = 5;
 /// drifting clocks at most once in 4¹⁰ times.
 const REPETITIONS: usize = 10;
 
-/// Makes these choices in a live run. Returns its trace, history and journal if it fails.
+/// Makes these choices in an uncached run. Returns its trace, history and journal if it fails.
 pub(super) fn confirm(space: &mut StateSpace, choices: &[Choice]) -> Option<FailingOrder> {
     // The warnings of other traces explain nothing about this one.
     space.servers.take_warnings(false);
@@ -54,7 +54,7 @@ pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
 }
 
 fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingOrder>) {
-    space.live(|space, initial| {
+    space.run_uncached(|space, initial| {
         let mut recording = space.begin_recording(&initial);
         let mut trace = space.empty_trace();
         let mut effects = Vec::new();

@@ -117,7 +117,7 @@ impl Findings {
         self.doubt = self.doubt.take().or(doubt);
     }
 
-    /// Repeats the search's counterexample in a live run. It passes only if states were merged that differ.
+    /// Repeats the search's counterexample in an uncached run. It passes only if states were merged that differ.
     fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample, is_shortest: bool) {
         // Without the key of a call, the model's replies mean nothing.
         let is_about_history = matches!(counterexample.violation, Violation::History { .. });

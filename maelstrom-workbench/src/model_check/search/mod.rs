@@ -71,6 +71,8 @@ pub(crate) fn check(plan: Plan<'_>) -> Exploration {
 /// Makes passes until one has assumed nothing wrong.
 fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
     let limits = Limits { watch: Some(watch.clone()), steps: None };
+
+    // Each further pass gives up one assumption for good, so there are only a few.
     let mut merging = Merging::IgnoringClocks;
     let mut reductions = Reductions::within(plan.bounds);
 
@@ -119,7 +121,7 @@ impl Plan<'_> {
     }
 }
 
-/// Checks what a pass has assumed. Returns it, or a better one, unless the search has to begin again.
+/// Checks what a pass has assumed. Returns the pass, or a better one, unless the search has to begin again.
 fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     // Nothing that was merged bears on a counterexample, except for the claim that none is shorter.
     let relies_on_merging = pass.result.failure.as_ref().is_none_or(|failure| failure.is_shortest);
@@ -139,6 +141,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
 
     if let Some(failure) = &pass.result.failure {
         if !fails_in_replay(pass.plan, failure) {
+            // A replay never uses an id again, so the node may have failed only because the search did.
             if !pass.plan.bounds.has_unique_ids() {
                 return Err(Difference::RequestIds);
             }
@@ -153,6 +156,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     let space = &mut pass.space;
     space.servers.repeat_last_paths(&space.messages);
 
+    // A node that diverges is called nondeterministic only once merged states are ruled out as the cause.
     match space.servers.nodes.iter().position(|table| table.observed.has_diverged) {
         Some(_) if space.servers.merging != Merging::Never => return Err(Difference::HiddenState),
         Some(node) => {

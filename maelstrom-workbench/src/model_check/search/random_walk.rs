@@ -22,7 +22,7 @@ const MEAN_STARVATION_STEPS: u64 = 12;
 // How likely choices are, relative to each other.
 const DELIVERY_WEIGHT: u64 = 1_000;
 const REQUEST_WEIGHT: u64 = 200;
-/// That of all enumerated requests together.
+/// The weight of all enumerated requests together.
 const ENUMERATED_WEIGHT: u64 = 2 * REQUEST_WEIGHT;
 const TIMER_WEIGHT: u64 = 150;
 const FAULT_WEIGHT: u64 = 20;

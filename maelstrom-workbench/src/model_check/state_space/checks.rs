@@ -10,7 +10,7 @@ use super::{
 use crate::{
     harness::{checker::Verdict, record::RunRecord},
     model_check::{
-        Oracle, Recording,
+        Oracle, TraceRecording,
         doubt::Doubt,
         histories::OpenCall,
         ids::HistoryId,
@@ -96,7 +96,7 @@ impl StateSpace {
     ///
     /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. The loss
     /// stands only if final reads after a recovery confirm it. Otherwise the read was merely stale.
-    pub(crate) fn checked_run(&mut self, recording: Recording, state: &State) -> RunRecord {
+    pub(crate) fn checked_run(&mut self, recording: TraceRecording, state: &State) -> RunRecord {
         if !matches!(self.setup.oracle, Oracle::WholeRun) {
             return recording.into_checked_run(&self.setup);
         }
@@ -113,7 +113,7 @@ impl StateSpace {
     }
 
     /// Checks a recorded trace that goes no further. If a person's operations decide nothing, final reads do.
-    pub(crate) fn ended_run(&mut self, recording: Recording, state: &State) -> RunRecord {
+    pub(crate) fn ended_run(&mut self, recording: TraceRecording, state: &State) -> RunRecord {
         let run = self.checked_run(recording.clone(), state);
 
         if matches!(self.setup.oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
@@ -142,7 +142,7 @@ impl StateSpace {
 
     /// Adds a recovery and the final operations to a recorded trace, and checks it. `None` if the workload has no final
     /// operations, or if the cluster does not recover.
-    fn recovered_run(&mut self, mut recording: Recording, state: &State) -> Option<RunRecord> {
+    fn recovered_run(&mut self, mut recording: TraceRecording, state: &State) -> Option<RunRecord> {
         self.recovery.final_phase.as_ref()?;
         let events = FairRun::new(self, state.clone()).into_final_events()?;
 

@@ -127,7 +127,7 @@ impl StateSpace {
         let properties = Properties::new(Rc::clone(&setup), reductions.defers_liveness);
         let recovery = Recovery::new(&setup, properties.monitor.has_liveness());
 
-        // Time passes in a recovery.
+        // Time passes in a recovery, so it can't be frozen if every trace ends with one.
         reductions.freezes_time &= !recovery.has_end_checks;
 
         let clients = Clients::new(Rc::clone(&setup), min_spare_clients);
@@ -157,7 +157,7 @@ impl StateSpace {
         // The ends refer to the old histories. The shortcuts do not, so they stay.
         self.recovery.passed_ends.clear();
 
-        // Properties of the whole cluster can see each operation.
+        // A summary forgets completed operations, which properties of the whole cluster can see.
         let reductions = &self.pruning.reductions;
         if reductions.summarises_histories && !self.properties.monitor.sees_cluster() {
             let may_be_anonymous =
@@ -189,26 +189,26 @@ impl StateSpace {
     }
 
     /// Makes a single run from the initial state, in which the nodes execute every step.
-    pub(super) fn live<T>(&mut self, run: impl FnOnce(&mut Self, State) -> T) -> T {
-        self.servers.begin_live_run();
+    pub(super) fn run_uncached<T>(&mut self, run: impl FnOnce(&mut Self, State) -> T) -> T {
+        self.servers.begin_uncached_run();
 
         let pasts = self.properties.pasts.len();
         let initial = self.initial_state();
         let result = run(self, initial);
 
         self.properties.pasts.truncate(pasts);
-        self.servers.end_live_run();
+        self.servers.end_uncached_run();
         result
     }
 
-    /// Makes a [live](Self::live) run until a check fails, nothing is possible, or `choose` returns `None`.
+    /// Makes an [uncached](Self::run_uncached) run until a check fails, nothing is possible, or `choose` returns `None`.
     pub(super) fn walk(
         &mut self,
         choose: impl FnMut(&Self, &[Action]) -> Option<Choice>,
     ) -> Option<Counterexample> {
         let mut choices = Vec::new();
 
-        let result = self.live(|space, initial| {
+        let result = self.run_uncached(|space, initial| {
             space.walk_from(initial, None, choose, |space, state, choice| {
                 space.apply(state, choice);
                 choices.push(choice);
@@ -217,7 +217,7 @@ impl StateSpace {
         result.err().map(|violation| Counterexample { choices, violation })
     }
 
-    /// Continues a live run like [`walk`](Self::walk), and leaves each step to `apply`.
+    /// Continues an uncached run like [`walk`](Self::walk), and leaves each step to `apply`.
     pub(super) fn walk_from(
         &mut self,
         mut state: State,

@@ -13,7 +13,7 @@ use crate::{
     },
     harness::checker::format,
     model_check::{
-        Address, Recording,
+        Address, TraceRecording,
         bounds::ClientPlacement,
         hashing::Digest,
         ids::MessageId,
@@ -44,11 +44,11 @@ enum Obstacle {
 
 impl StateSpace {
     /// Returns the recording of a trace that has no steps yet.
-    pub(crate) fn begin_recording(&mut self, initial: &State) -> Recording {
+    pub(crate) fn begin_recording(&mut self, initial: &State) -> TraceRecording {
         let nodes = self.servers.node_indices().map(|node| self.servers.show(initial, node, &self.messages));
         let nodes = nodes.collect();
 
-        Recording::new(&self.setup, &self.messages, initial, nodes, &self.network.unfinished)
+        TraceRecording::new(&self.setup, &self.messages, initial, nodes, &self.network.unfinished)
     }
 
     /// Applies a choice, checks the state after it, and describes both.

@@ -80,6 +80,7 @@ impl StateSpace {
             let id = state.in_flight[position];
             let message = self.messages.get(id);
 
+            // Whether a message is inert depends only on the states of its sender and its receiver.
             let may_have_changed = message.src == actor || message.dest == actor;
             if may_have_changed
                 && self.pruning.is_inert(state, id, &mut self.servers, &mut self.messages)
@@ -118,7 +119,7 @@ impl StateSpace {
                 }
                 state.remove(message);
 
-                // Its client can't tell that it was lost, so the operation has begun.
+                // The client can't tell that its request was lost, so the operation has begun.
                 if self.messages.get(message).src.is_client() {
                     self.clients.request_arrived(state, message);
                 }
@@ -230,7 +231,7 @@ impl StateSpace {
             unreachable!("clients time out")
         };
 
-        // Its client can't tell that it was lost, so the operation has begun.
+        // The client can't tell that its request was lost, so the operation has begun.
         if state.in_flight.contains(&request) {
             self.network.drop_request(state, request);
             self.clients.request_arrived(state, request);

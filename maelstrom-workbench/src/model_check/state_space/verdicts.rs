@@ -6,7 +6,7 @@ use super::unanswered::UnansweredCalls;
 use crate::{
     harness::checker::Verdict,
     model_check::{
-        Oracle, Recording, Setup,
+        Oracle, Setup, TraceRecording,
         doubt::Doubt,
         histories::{Evidence, Histories, Judgement},
         ids::{HistoryId, MessageId},
@@ -73,7 +73,7 @@ impl Verdicts {
         let Judgement { verdict, missing_evidence } = if let Some(known) = self.evidence.get(events) {
             known.clone()
         } else {
-            let run = Recording::from_events(setup, messages, events).into_checked_run(setup);
+            let run = TraceRecording::from_events(setup, messages, events).into_checked_run(setup);
             self.evidence.insert(setup, events, &run)
         };
 

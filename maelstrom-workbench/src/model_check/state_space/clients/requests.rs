@@ -33,7 +33,7 @@ const MAX_SCANNED_REQUESTS: usize = 100;
 pub(crate) enum RequestError {
     NotAnObject,
     UnknownNode(String),
-    /// It has not joined, or has left.
+    /// The node has not joined, or has left.
     AbsentNode(String),
     NoIdleClient,
     /// The workload has requests of this type, such as the example, but not with these fields.
@@ -41,7 +41,7 @@ pub(crate) enum RequestError {
         workload: &'static str,
         example: String,
     },
-    /// It is none of the workload's, for this reason.
+    /// The request is none of the workload's, for this reason.
     Foreign(String),
 }
 

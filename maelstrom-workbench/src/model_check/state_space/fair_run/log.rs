@@ -30,7 +30,7 @@ pub(crate) struct RecoveryLog {
     states: FastMap<NodeIndex, Digest>,
 }
 
-/// It has no text yet, since most recoveries pass, and few steps of the others are listed.
+/// A step without its text, since most recoveries pass, and few steps of the others are listed.
 struct LoggedStep {
     /// Since the beginning of the recovery.
     time: Duration,
@@ -115,7 +115,7 @@ impl FairRun<'_> {
 
     /// Records the step that was just made.
     pub(super) fn log_step(&mut self, action: Action) {
-        let Self { space, state, progress, log: Some(log), .. } = self else { return };
+        let Self { space, state, scheduler, log: Some(log), .. } = self else { return };
         let Some(actor) = action.actor(&space.messages) else { return };
 
         let mut has_changed_state = false;
@@ -133,7 +133,7 @@ impl FairRun<'_> {
 
         let position = log.steps.len();
         log.steps.push(LoggedStep {
-            time: progress.now,
+            time: scheduler.now,
             action,
             actor,
             fired,

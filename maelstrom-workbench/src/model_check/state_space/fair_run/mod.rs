@@ -31,7 +31,7 @@ use crate::{
 
 /// The number of deliveries between two timers after which messages may turn out to circulate.
 const USUAL_DELIVERIES: usize = 1_000;
-/// They go on for at most [`MAX_LAPS`] laps of this many. A cycle of up to eight ends each lap where it began.
+/// Deliveries then go on for at most [`MAX_LAPS`] laps of this many. A cycle of up to eight ends each lap where it began.
 const DELIVERIES_PER_LAP: usize = 840;
 const MAX_LAPS: usize = 24;
 const MAX_IN_FLIGHT: usize = 50_000;
@@ -64,7 +64,7 @@ pub(super) struct FairRun<'s> {
     ends_when_served: bool,
     /// Only a trace that may be printed has one.
     log: Option<&'s mut RecoveryLog>,
-    progress: Progress,
+    scheduler: SchedulerState,
 }
 
 struct Wait {
@@ -75,7 +75,7 @@ struct Wait {
 
 /// All besides the state that decides how the schedule goes on.
 #[derive(Clone, Hash)]
-struct Progress {
+struct SchedulerState {
     now: Duration,
     /// The time up to which each node's clock has advanced.
     node_times: Vec<Duration>,
@@ -97,7 +97,7 @@ struct Progress {
 #[derive(Clone)]
 pub(super) struct Checkpoint {
     state: State,
-    progress: Progress,
+    scheduler: SchedulerState,
 }
 
 impl<'s> FairRun<'s> {
@@ -105,7 +105,7 @@ impl<'s> FairRun<'s> {
         space.network.sort_for_delivery(&mut state, &space.messages);
 
         let node_times = vec![Duration::ZERO; state.nodes.len()];
-        let progress = Progress {
+        let scheduler = SchedulerState {
             now: Duration::ZERO,
             node_times,
             service_choices: 0,
@@ -126,7 +126,7 @@ impl<'s> FairRun<'s> {
             traffic_watch: None,
             ends_when_served: false,
             log: None,
-            progress,
+            scheduler,
         }
     }
 
@@ -135,7 +135,7 @@ impl<'s> FairRun<'s> {
     }
 
     fn now(&self) -> Duration {
-        self.progress.now
+        self.scheduler.now
     }
 
     fn is_served(&self) -> bool {
@@ -149,12 +149,12 @@ impl<'s> FairRun<'s> {
 
     fn server_digest(&self) -> Digest {
         let State { nodes, services, roster, past, in_flight, .. } = &self.state;
-        Digest::of((nodes, services, roster, past, in_flight, &self.progress))
+        Digest::of((nodes, services, roster, past, in_flight, &self.scheduler))
     }
 
     /// Returns what a check at the end has found, unless a limit of this schedule may be the cause.
     fn fail(&mut self, violation: Violation) -> Stop {
-        if self.progress.is_cut_short {
+        if self.scheduler.is_cut_short {
             return self.reach(SearchLimit::Deliveries(USUAL_DELIVERIES + MAX_LAPS * DELIVERIES_PER_LAP));
         }
         Stop::Violation(violation)
@@ -169,11 +169,11 @@ impl<'s> FairRun<'s> {
     fn run_for_time_to_recover(&mut self) -> Result<(), Stop> {
         let config = &self.space.setup.test.config;
         let time = config.time_to_recover();
-        self.traffic_watch = config.quiet_time().map(|quiet| TrafficWatch::new(quiet, self.progress.now));
+        self.traffic_watch = config.quiet_time().map(|quiet| TrafficWatch::new(quiet, self.scheduler.now));
 
-        self.progress.is_watched = self.traffic_watch.is_some();
+        self.scheduler.is_watched = self.traffic_watch.is_some();
         let result = self.run_for(time);
-        self.progress.is_watched = false;
+        self.scheduler.is_watched = false;
         result
     }
 
@@ -182,7 +182,7 @@ impl<'s> FairRun<'s> {
     /// Most ends of traces soon reach the same states. So if nothing is noted in the rest, its result is
     /// remembered for some places on the way.
     fn run_for(&mut self, time: Duration) -> Result<(), Stop> {
-        let end = self.progress.now + time;
+        let end = self.scheduler.now + time;
         let mut places = Vec::new();
         let mut noted = self.noted();
 
@@ -200,14 +200,14 @@ impl<'s> FairRun<'s> {
                 places.clear();
             }
 
-            if round.is_power_of_two() && !self.space.servers.is_live() {
+            if round.is_power_of_two() && !self.space.servers.is_uncached() {
                 let place = Digest::of((self.server_digest(), end));
 
                 if let Some(known) = self.space.recovery.shortcuts.get(&place) {
-                    let Checkpoint { state, progress } = known.clone();
+                    let Checkpoint { state, scheduler } = known.clone();
                     let State { history, budget, stranded, .. } = self.state;
                     self.state = State { history, budget, stranded, ..state };
-                    self.progress = progress;
+                    self.scheduler = scheduler;
                     break;
                 }
                 places.push(place);
@@ -220,7 +220,7 @@ impl<'s> FairRun<'s> {
         }
 
         if noted == self.noted() {
-            let result = Checkpoint { state: self.state.clone(), progress: self.progress.clone() };
+            let result = Checkpoint { state: self.state.clone(), scheduler: self.scheduler.clone() };
             self.space.recovery.shortcuts.extend(places.into_iter().map(|place| (place, result.clone())));
         }
         Ok(())
@@ -244,7 +244,7 @@ impl<'s> FairRun<'s> {
     /// Sends a request, and goes on until its client is idle again, for at most this time.
     fn perform(&mut self, request: MessageId, timeout: Duration) -> Result<(), Stop> {
         let Address::Client(client) = self.space.messages.get(request).src else { return Ok(()) };
-        let end = self.progress.now + timeout;
+        let end = self.scheduler.now + timeout;
         self.deliver(Action::Request(request), request)?;
 
         loop {
@@ -268,13 +268,13 @@ impl<'s> FairRun<'s> {
     /// Delivers what is in flight. If nodes never stop answering each other, each message gets one hop further
     /// between two timers.
     fn deliver_round(&mut self) -> Result<(), Stop> {
-        if self.progress.is_busy {
+        if self.scheduler.is_busy {
             return self.deliver_oldest(self.state.in_flight.len());
         }
         self.deliver_oldest(USUAL_DELIVERIES)?;
 
         // Nothing is checked at the end of a warm-up, and saved traces rely on its schedule.
-        if self.progress.is_busy && self.progress.seed.is_none() { self.deliver_laps() } else { Ok(()) }
+        if self.scheduler.is_busy && self.scheduler.seed.is_none() { self.deliver_laps() } else { Ok(()) }
     }
 
     /// Goes on with a long exchange until it ends, or is seen to circulate.
@@ -287,12 +287,12 @@ impl<'s> FairRun<'s> {
 
             // A burst takes one lap, however large it is.
             self.deliver_oldest(self.state.in_flight.len().next_multiple_of(DELIVERIES_PER_LAP))?;
-            if !self.progress.is_busy || self.server_digest() == before {
+            if !self.scheduler.is_busy || self.server_digest() == before {
                 return Ok(());
             }
         }
 
-        self.progress.is_cut_short |= !earlier.contains(&self.appearance());
+        self.scheduler.is_cut_short |= !earlier.contains(&self.appearance());
         Ok(())
     }
 
@@ -312,31 +312,31 @@ impl<'s> FairRun<'s> {
             self.deliver(Action::Deliver(oldest), oldest)?;
         }
 
-        self.progress.is_busy = !self.state.in_flight.is_empty();
+        self.scheduler.is_busy = !self.state.in_flight.is_empty();
         Ok(())
     }
 
     /// Returns whether a timer was due before the end.
     fn fire_next_timer(&mut self, end: Duration) -> Result<bool, Stop> {
-        let is_stuck = self.progress.short_waits >= MAX_SHORT_WAITS;
+        let is_stuck = self.scheduler.short_waits >= MAX_SHORT_WAITS;
         let min_wait = if is_stuck { SHORT_WAIT } else { Duration::from_nanos(1) };
 
         let timers = self.space.servers.node_indices().filter_map(|node| {
             let wait = self.space.servers.timer(&self.state, node)?.max(min_wait);
-            Some((self.progress.node_times[node.index()].saturating_add(wait), node))
+            Some((self.scheduler.node_times[node.index()].saturating_add(wait), node))
         });
         let Some((due, node)) = timers.min().filter(|(due, _)| *due < end) else { return Ok(false) };
 
         let is_short = self.space.servers.timer(&self.state, node) < Some(SHORT_WAIT);
-        self.progress.short_waits = if is_short { self.progress.short_waits + 1 } else { 0 };
+        self.scheduler.short_waits = if is_short { self.scheduler.short_waits + 1 } else { 0 };
 
-        self.progress.now = self.progress.now.max(due);
+        self.scheduler.now = self.scheduler.now.max(due);
         self.catch_up(node)?;
         Ok(true)
     }
 
     fn finish_at(&mut self, end: Duration) -> Result<(), Stop> {
-        self.progress.now = self.progress.now.max(end);
+        self.scheduler.now = self.scheduler.now.max(end);
         self.space.servers.node_indices().try_for_each(|node| self.catch_up(node))?;
 
         // Messages that circulate would have done so all the time, so none is as old as the last timer.
@@ -350,7 +350,7 @@ impl<'s> FairRun<'s> {
         }
         if src.is_client() || dest.is_client() {
             self.events.push(message);
-        } else if self.progress.is_watched && src != Address::Services {
+        } else if self.scheduler.is_watched && src != Address::Services {
             self.watch_traffic(message);
         }
 
@@ -378,7 +378,7 @@ impl<'s> FairRun<'s> {
         let [src, dest] = self.space.messages.ends(message);
         let is_for_outsider = matches!(message.dest, Address::Node(node) if !roster.is_member(node.index()));
         watch.observe(&SentMessage {
-            time: self.progress.now,
+            time: self.scheduler.now,
             src,
             dest,
             is_for_outsider,
@@ -387,7 +387,7 @@ impl<'s> FairRun<'s> {
     }
 
     fn outcome_at(&self, node: NodeIndex) -> Outcome {
-        self.progress.seed.map_or(Outcome::FIRST, |seed| seeded_outcome(seed, node))
+        self.scheduler.seed.map_or(Outcome::FIRST, |seed| seeded_outcome(seed, node))
     }
 
     /// Services answer at random, as in a timed run. So a node that keeps asking gets the newest value.
@@ -396,20 +396,20 @@ impl<'s> FairRun<'s> {
             return Outcome::STALEST;
         }
 
-        let Progress { service_choices, seed, .. } = self.progress;
+        let SchedulerState { service_choices, seed, .. } = self.scheduler;
         Outcome::drawn(PinnedHash(service_choices).and(PinnedHash(seed.unwrap_or_default())).0)
     }
 
     /// Notes that a service has chosen among several answers.
     fn count_answer(&mut self) {
-        self.progress.service_choices += 1;
+        self.scheduler.service_choices += 1;
         self.has_stale_answers |= self.stale_answers > 0;
         self.stale_answers = self.stale_answers.saturating_sub(1);
     }
 
     /// Advances a node's clock to the shared one.
     fn catch_up(&mut self, node: NodeIndex) -> Result<(), Stop> {
-        let lag = self.progress.now.saturating_sub(self.progress.node_times[node.index()]);
+        let lag = self.scheduler.now.saturating_sub(self.scheduler.node_times[node.index()]);
         if lag.is_zero() {
             return Ok(());
         }
@@ -424,7 +424,7 @@ impl<'s> FairRun<'s> {
     }
 
     fn advance(&mut self, node: NodeIndex, elapsed: Duration) {
-        let Progress { now, node_times, .. } = &mut self.progress;
+        let SchedulerState { now, node_times, .. } = &mut self.scheduler;
         node_times[node.index()] += elapsed;
 
         // The others have to see even the ticks between readings of the clock.

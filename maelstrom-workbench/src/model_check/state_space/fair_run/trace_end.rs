@@ -15,7 +15,7 @@ use crate::{
         workload::Op,
     },
     model_check::{
-        NodeIndex, Recording, doubt::SearchLimit, ids::MessageId, participant::Failure,
+        NodeIndex, TraceRecording, doubt::SearchLimit, ids::MessageId, participant::Failure,
         reductions::Refutation, state_space::recovery::FinalPhase, violation::Defect,
     },
     timed::host::Prefix,
@@ -69,7 +69,7 @@ impl FairRun<'_> {
 
         // Many ends differ only in their budgets, or in what the recovery has made up for.
         let end = self.digest();
-        if !self.space.servers.is_live() && self.space.recovery.passed_ends.contains(&end) {
+        if !self.space.servers.is_uncached() && self.space.recovery.passed_ends.contains(&end) {
             return Ok(());
         }
 
@@ -82,7 +82,7 @@ impl FairRun<'_> {
             }
         }
 
-        if !self.space.servers.is_live() {
+        if !self.space.servers.is_uncached() {
             self.space.recovery.passed_ends.insert(end);
         }
         Ok(())
@@ -124,9 +124,10 @@ impl FairRun<'_> {
             return Ok(());
         }
 
+        // Only a timer can serve the client now, and with frozen time the merged states may differ in their timers.
         let Self { space, state, .. } = self;
         let has_timer = space.servers.node_indices().any(|node| space.servers.timer(state, node).is_some());
-        if has_timer && space.pruning.reductions.freezes_time && !space.servers.is_live() {
+        if has_timer && space.pruning.reductions.freezes_time && !space.servers.is_uncached() {
             space.pruning.refute(Refutation::TimeMatters);
             return Err(Stop::Interrupted);
         }
@@ -235,7 +236,7 @@ impl FairRun<'_> {
     /// Performs the operations of the workload's final generator, with one worker at each node.
     fn perform_generated(&mut self) -> Result<(), Stop> {
         let events = self.space.clients.histories.events(self.state.history);
-        let mut recording = Recording::from_events(&self.space.setup, &self.space.messages, events);
+        let mut recording = TraceRecording::from_events(&self.space.setup, &self.space.messages, events);
         let workers = self.space.servers.nodes.len();
 
         // Not the test's seed, which a trace does not record.

@@ -1,6 +1,6 @@
 //! The warm-up: time that passes before the first step, such as that of an election.
 //!
-//! It follows the schedule of a recovery, with the nodes and the tables of the search. So its states have
+//! A warm-up follows the schedule of a recovery, with the nodes and the tables of the search. So its states have
 //! fingerprints like all others, and it ends with as few messages in flight as possible.
 //!
 //! Because the warm-up is not a timed run, programs need no extra support for it. In return, the options `latency` and
@@ -15,9 +15,9 @@ use crate::model_check::{
 
 impl FairRun<'_> {
     /// Lets the nodes run without clients. Returns the state after that, and the defect if one has ended it early.
-    /// It also ends early if the search must stop.
+    /// The warm-up also ends early if the search must stop.
     pub(crate) fn warm_up(mut self, WarmUp { time, seed }: WarmUp) -> (State, Option<Defect>) {
-        self.progress.seed = Some(seed);
+        self.scheduler.seed = Some(seed);
 
         let defect = match self.run_for(time) {
             Err(Stop::Violation(Violation::Defect(Defect::DuringRecovery(defect)))) => {

@@ -19,7 +19,7 @@ use crate::{
         record::RunRecord,
     },
     model_check::{
-        Recording, Setup,
+        Setup, TraceRecording,
         hashing::{Digest, FastMap},
         ids::{MessageId, NodeIndex, PastId},
         messages::Messages,
@@ -176,7 +176,7 @@ impl Properties {
                 monitor.check_liveness(scene, memories, is_cut_short)
             });
 
-        if self.defers_liveness && !servers.is_live() && self.monitor.has_liveness_with_memory() {
+        if self.defers_liveness && !servers.is_uncached() && self.monitor.has_liveness_with_memory() {
             return Ok(Liveness::NeedsEveryState);
         }
         Ok(unjudged?.map_or(Liveness::Holds, Liveness::Unjudged))
@@ -202,8 +202,8 @@ impl Properties {
         messages: &Messages,
     ) -> Result<(), Defect> {
         let key = servers.nodes_as_seen(state);
-        // The ids of a live run are used again by the next one.
-        let is_kept = !servers.is_live();
+        // The ids of an uncached run are used again by the next one.
+        let is_kept = !servers.is_uncached();
         if is_kept && let Some(known) = self.evaluated.get(&key) {
             return known.clone();
         }
@@ -222,7 +222,7 @@ impl Properties {
     /// its memory.
     fn waits_for_end(&self, past: PastId, servers: &Servers) -> bool {
         self.defers_liveness
-            && !servers.is_live()
+            && !servers.is_uncached()
             && !self.monitor.needs_every_state()
             && !self.pasts.get(past).memories.iter().any(Memory::is_used)
     }
@@ -243,7 +243,7 @@ impl Properties {
 
         let nodes = (!waits_for_end).then(|| servers.nodes_as_seen(state));
         let key = Digest::of((state.past, nodes, state.roster, occasion, &events));
-        let is_kept = !servers.is_live();
+        let is_kept = !servers.is_uncached();
         if is_kept && let Some(known) = self.after_evaluation.get(&key) {
             state.past = *known;
             return;
@@ -251,7 +251,7 @@ impl Properties {
 
         let mut past = self.pasts.get(state.past).clone();
         if let Some(events) = events {
-            let run = Recording::from_events(&self.setup, messages, &events).into_run();
+            let run = TraceRecording::from_events(&self.setup, messages, &events).into_run();
             past.run = Rc::new(RunRecord { journal: Vec::new(), ..run });
             past.events = events.into();
         }

@@ -43,7 +43,7 @@ impl Pasts {
         self.all.len()
     }
 
-    /// Forgets the pasts that a live run has added.
+    /// Forgets the pasts that an uncached run has added.
     pub(crate) fn truncate(&mut self, len: usize) {
         for past in self.all.drain(len..) {
             self.ids.remove(&past.digest());

@@ -35,6 +35,7 @@ impl Pruning {
             return !message.src.is_client() && servers.local(state, dest).ignores_reply_to(request);
         }
 
+        // Delivering a request early also sends its reply early, so the sender must have stopped waiting for that.
         let Address::Node(src) = message.src else { return false };
         message.msg_id.is_none_or(|request| servers.local(state, src).ignores_reply_to(request))
             && servers.local(state, dest).is_compared()

@@ -60,8 +60,8 @@ impl Pruning {
     }
 
     pub(super) fn must_stop(&self, servers: &Servers, clients: &Clients) -> bool {
-        // A live run does not rely on the tables.
-        let is_search = self.limits.watch.is_some() && !servers.is_live();
+        // An uncached run does not rely on the tables, so it goes on when they turn out to be wrong.
+        let is_search = self.limits.watch.is_some() && !servers.is_uncached();
         if is_search
             && (servers.needs_clocks()
                 || servers.is_nondeterministic()

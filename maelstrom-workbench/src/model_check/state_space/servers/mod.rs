@@ -117,19 +117,19 @@ impl Servers {
         Cause::Join(messages.intern_init(&init))
     }
 
-    pub(super) fn begin_live_run(&mut self) {
-        self.nodes.iter_mut().for_each(LocalSteps::begin_live_run);
-        self.services.begin_live_run();
+    pub(super) fn begin_uncached_run(&mut self) {
+        self.nodes.iter_mut().for_each(LocalSteps::begin_uncached_run);
+        self.services.begin_uncached_run();
     }
 
-    pub(super) fn end_live_run(&mut self) {
-        self.nodes.iter_mut().for_each(LocalSteps::end_live_run);
-        self.services.end_live_run();
+    pub(super) fn end_uncached_run(&mut self) {
+        self.nodes.iter_mut().for_each(LocalSteps::end_uncached_run);
+        self.services.end_uncached_run();
     }
 
     #[inline]
-    pub(super) fn is_live(&self) -> bool {
-        self.services.is_live()
+    pub(super) fn is_uncached(&self) -> bool {
+        self.services.is_uncached()
     }
 }
 

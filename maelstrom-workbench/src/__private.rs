@@ -42,7 +42,7 @@ pub use crate::{
     report::{html, results},
     simulation::single_strategy::SingleStrategy,
     timed::{
-        config::{RunConfig, clients},
+        config::{Experiment, FormerRules, Recorded, RunConfig, Variation, clients},
         search::{Found, Search, check_strategy, find},
         strategy::Steering,
         transcript::{Finding, Transcriber, Transcript},

@@ -77,7 +77,8 @@ impl Plan {
     /// Returns the plan of the run that a randomized search has found.
     pub(crate) fn of_found(&self, found: &Found, survives: Option<&str>) -> Self {
         // The run is checked in full, as it is by the command that reproduces it.
-        let cluster = RunConfig { quick_checks: false, ..found.config.clone() };
+        let mut cluster = found.config.clone();
+        cluster.experiment.quick_checks = false;
 
         let source = if cluster.needs_search() {
             let (given, survives) = (Box::new(self.cluster.clone()), survives.unwrap_or_default().to_owned());

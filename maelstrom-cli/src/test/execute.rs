@@ -220,7 +220,7 @@ fn host(
         Err(error) => (None, Err(error)),
     };
     let watcher = Arc::new(Watcher::new(recorder, &test.options, progress));
-    cluster.observer = Some(Arc::clone(&watcher) as _);
+    cluster.recorded.observer = Some(Arc::clone(&watcher) as _);
 
     let outcome = watcher.with_progress(|| -> io::Result<ProcessRecord> {
         let Some(interrupt) = interrupt else { return processes(plan, cluster, store)?.run() };

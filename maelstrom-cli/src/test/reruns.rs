@@ -42,7 +42,8 @@ impl Transcribed {
         mut transcriber: Transcriber,
     ) -> io::Result<Self> {
         let journal = Arc::new(SpareJournal::default());
-        let observed = RunConfig { observer: Some(Arc::clone(&journal) as _), ..config.clone() };
+        let mut observed = config.clone();
+        observed.recorded.observer = Some(Arc::clone(&journal) as _);
 
         let mut run = simulate(plan, stderr, observed, &mut transcriber)?;
         let (transcript, _) = run.transcribe_end(transcriber);
@@ -53,7 +54,7 @@ impl Transcribed {
 
     /// Describes how a rerun with full checks differs from this run, unless it is only by their verdict.
     pub(super) fn divergence(&self, plan: &Plan, difference: Finding) -> Option<Divergence> {
-        let is_expected = self.config.quick_checks && difference.is_end_of(&self.transcript);
+        let is_expected = self.config.experiment.quick_checks && difference.is_end_of(&self.transcript);
         (!is_expected).then(|| self.first_run(plan).explain(difference))
     }
 

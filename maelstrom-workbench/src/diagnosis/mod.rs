@@ -181,7 +181,7 @@ impl FirstRun<'_> {
         };
 
         // Of hundreds of attempts, only the last is worth a journal.
-        let config = RunConfig { journal: false, ..self.config.clone() };
+        let config = self.config.clone().with_journal(false);
         let shrunk =
             shrink::shrink(self.run, &config, self.simulator.workload(), effort, progress, &mut rerun);
         let Some((mut shrunk, transcript)) = shrunk else { return Ok(None) };
@@ -210,7 +210,10 @@ impl FirstRun<'_> {
 
     fn recording(&self, journal: Journal) -> RunConfig {
         let journal = journal == Journal::Missing;
-        RunConfig { journal, states: Some(self.run.failure_window()), ..self.config.clone() }
+
+        let mut config = self.config.clone().with_journal(journal);
+        config.recorded.states = Some(self.run.failure_window());
+        config
     }
 
     /// `rerun` has made the same steps.

@@ -1,7 +1,7 @@
 //! The turning point of a failing run: the event at which the chance of failure rose most.
 //!
 //! To estimate the chance of failure at a time, the run is repeated up to then, and everything after is [drawn from another
-//! seed](RunConfig::redraw), several times. Bisection over the events of the run finds where the chance rises.
+//! seed](crate::timed::config::Experiment::redraw), several times. Bisection over the events of the run finds where the chance rises.
 //!
 //! This method needs no knowledge of the protocol. A rerun keeps the latencies and timers that are already chosen, but
 //! draws pending faults and operations again. Otherwise each of them would be decided by the event before it, and that
@@ -49,7 +49,7 @@ pub(crate) fn turning_point(
         return None;
     }
 
-    let run = rerun(RunConfig { journal: true, ..config.clone() })?;
+    let run = rerun(config.clone().with_journal(true))?;
     let mut times: Vec<Duration> = run.journal.iter().map(|event| event.time).collect();
     times.extend(
         run.history.outline().operations().iter().map(|it| run.history_start + Duration::from_nanos(it.time)),
@@ -130,9 +130,12 @@ impl Search<'_> {
                 break;
             }
             self.runs += 1;
-            let redraw = Some((at, self.runs as u64));
+
+            let mut config = self.config.clone().with_journal(false);
+            config.experiment.redraw = Some((at, self.runs as u64));
             // One history with many indeterminate operations could take longer to check than all runs together.
-            let config = RunConfig { redraw, journal: false, quick_checks: true, ..self.config.clone() };
+            config.experiment.quick_checks = true;
+
             chance.runs += 1;
             chance.failed +=
                 u32::from((self.rerun)(config).is_some_and(|run| self.failure.is_likely_in(&run)));

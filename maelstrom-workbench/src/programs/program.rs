@@ -17,7 +17,11 @@ use crate::{
     },
     programs::process::Programs,
     report::findings::TurningPoint,
-    timed::{config::RunConfig, host::Host, transcript::Transcriber},
+    timed::{
+        config::{RunConfig, Variation},
+        host::Host,
+        transcript::Transcriber,
+    },
 };
 
 /// The maximum number of processes that are kept running for each node, each in another state.
@@ -48,7 +52,11 @@ impl Program {
         checks: Options,
     ) -> io::Result<Self> {
         // A search has the faults of its bounds.
-        programs.check(&RunConfig { nemeses: Vec::new(), steering: None, ..config.clone() })?;
+        programs.check(&RunConfig {
+            nemeses: Vec::new(),
+            variation: Variation::default(),
+            ..config.clone()
+        })?;
         try_each(&programs, stderr, &config, Mode::Timed(Timed::default()))?;
 
         let config = RunConfig { layout: programs.layout(), ..config };
@@ -137,7 +145,7 @@ impl Program {
         }
 
         let setup = self.setup(Mode::Timed(Timed::default()), Stdio::null, &[]);
-        let config = RunConfig { journal: true, ..self.test.config.clone() };
+        let config = self.test.config.clone().with_journal(true);
         let host = Host::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
 
         let time = last_good_time(run, turning_point);

@@ -11,7 +11,7 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        config::{self, RunConfig, RunLimits},
+        config::{self, Experiment, Recorded, RunConfig, RunLimits, Variation},
         strategy::{self, Steering},
     },
 };
@@ -107,6 +107,9 @@ impl From<ClusterOptions> for RunConfig {
             fault.steered_by = None;
         }
 
+        let steering = strategy.map(|strategy| Steering { strategy, faults: steered });
+        let ClusterOptions { redraw, quick_checks, journal, states, observer, .. } = options;
+
         Self {
             nodes: options.nodes,
             concurrency: options.concurrency,
@@ -115,19 +118,15 @@ impl From<ClusterOptions> for RunConfig {
             latency: options.latency,
             topology: options.topology,
             seed: options.seed,
-            redraw: options.redraw,
-            journal: options.journal,
-            states: options.states,
             scenario: options.scenario,
             recovers: options.recovers,
-            quick_checks: options.quick_checks,
-            only_properties: None,
             limits: options.limits,
             compat: options.compat,
-            observer: options.observer,
             nemeses,
-            steering: strategy.map(|strategy| Steering { strategy, faults: steered }),
             schedule: options.schedule.map(|schedule| Arc::new(Arc::unwrap_or_clone(schedule).into())),
+            variation: Variation { steering, ..Variation::default() },
+            experiment: Experiment { redraw, quick_checks, ..Experiment::default() },
+            recorded: Recorded { journal, states, observer },
             ..Self::new([""; 0])
         }
     }
@@ -137,7 +136,7 @@ impl From<RunConfig> for ClusterOptions {
     fn from(config: RunConfig) -> Self {
         let mut nemeses = config.nemeses;
 
-        if let Some(Steering { strategy, faults }) = config.steering {
+        if let Some(Steering { strategy, faults }) = config.variation.steering {
             for mut fault in faults {
                 fault.steered_by = Some(strategy.name);
                 nemeses.push(fault);
@@ -152,15 +151,15 @@ impl From<RunConfig> for ClusterOptions {
             latency: config.latency,
             topology: config.topology,
             seed: config.seed,
-            redraw: config.redraw,
-            journal: config.journal,
-            states: config.states,
+            redraw: config.experiment.redraw,
+            journal: config.recorded.journal,
+            states: config.recorded.states,
             scenario: config.scenario,
             recovers: config.recovers,
-            quick_checks: config.quick_checks,
+            quick_checks: config.experiment.quick_checks,
             limits: config.limits,
             compat: config.compat,
-            observer: config.observer,
+            observer: config.recorded.observer,
             nemeses,
             schedule: config.schedule.map(|schedule| Arc::new(Arc::unwrap_or_clone(schedule).into())),
         }

@@ -59,7 +59,7 @@ impl TestDefinition {
     /// Makes a run, and searches if it is not valid.
     fn diagnose_seed<T>(&self, seed: u64, search: fn(&FirstRun<'_>) -> Option<T>) -> Option<T> {
         self.check_setup();
-        let (run, transcript) = self.run_checked(self.config_of(seed, self.config.journal));
+        let (run, transcript) = self.run_checked(self.config_of(seed, self.config.recorded.journal));
         if run.verdict() == Verdict::Valid {
             return None;
         }
@@ -75,7 +75,7 @@ pub(super) fn shrink(first: &FirstRun<'_>) -> Option<Shrunk> {
             return Ok(None);
         };
 
-        if first.config.journal {
+        if first.config.recorded.journal {
             shrunk.run = match first.of_shrunk(&shrunk, &transcript).with_details(Journal::Missing) {
                 Ok(run) => run,
                 Err(RerunError::Differs(divergence)) => return Err(divergence.of_shrunk_run()),

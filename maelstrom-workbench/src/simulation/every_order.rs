@@ -263,15 +263,16 @@ impl TestDefinition {
         };
 
         let mut test = Self { strategy, ..self.clone() };
-        test.config.layout.has_former_rules = !has_own_clients;
-        let config = RunConfig { fits_faults, ..test.config_of(seed, true) };
+        test.config.former.clients = !has_own_clients;
+        let mut config = test.config_of(seed, true);
+        config.former.faults = !fits_faults;
 
         // A schedule has its own nodes.
         let names = config.nodes.clone();
         test.config.nodes.clone_from(&names);
         let setup = setup_of(&test);
 
-        let holds = config.has_maelstroms_habits();
+        let holds = config.rules().delays_first_messages;
         let prefix = self.host(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.

@@ -397,7 +397,7 @@ println!(\"{gossip}\");
 ```")]
     #[must_use]
     pub fn journal(mut self) -> Self {
-        self.test.config.journal = true;
+        self.test.config.recorded.journal = true;
         self
     }
 

@@ -126,7 +126,7 @@ impl TestDefinition {
         let ended = Mutex::new(EndedRuns::default());
 
         let ControlFlow::<Infallible>::Continue(()) = for_each(self.seeds.clone(), |seed| {
-            let (mut run, transcript) = self.run_checked(self.config_of(seed, self.config.journal));
+            let (mut run, transcript) = self.run_checked(self.config_of(seed, self.config.recorded.journal));
             run.warnings.extend(self.unused_options_of_search());
 
             // The other cores have work meanwhile.
@@ -149,7 +149,7 @@ impl TestDefinition {
     fn find(&self, runs: u64) -> Report {
         self.check_setup();
         let search = Search { runs, ..self.search.clone() };
-        let config = self.config_of(self.seeds.start, self.config.journal);
+        let config = self.config_of(self.seeds.start, self.config.recorded.journal);
         if let Err(mistake) = search::check_strategy(&search, &config) {
             panic!("{mistake}");
         }
@@ -161,7 +161,7 @@ impl TestDefinition {
             found.expect("no run returns an error");
 
         let mut simulation = Self { strategy, ..self.clone() };
-        simulation.config.shrinks_from = config.shrinks_from;
+        simulation.config.variation.shrinks_from = config.variation.shrinks_from;
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());
@@ -171,7 +171,7 @@ impl TestDefinition {
     #[track_caller]
     pub(super) fn run_seed(&self, seed: u64) -> RunRecord {
         self.check_setup();
-        self.run_checked(self.config_of(seed, self.config.journal)).0
+        self.run_checked(self.config_of(seed, self.config.recorded.journal)).0
     }
 
     pub(super) fn sometimes_properties(&self) -> Vec<String> {
@@ -309,9 +309,8 @@ impl TestDefinition {
         let is_only_workload = matches!(self.operations, Operations::Workload(_))
             && self.properties.is_empty()
             && self.scripts.is_empty();
-        let ends_early = is_only_workload || self.config.compat || self.config.layout.has_former_rules;
 
-        self.config.recovers || !ends_early
+        self.config.recovers || !is_only_workload && self.config.rules().recovers_by_default
     }
 
     pub(super) fn config_of(&self, seed: u64, journal: bool) -> RunConfig {
@@ -327,11 +326,10 @@ impl TestDefinition {
             concurrency,
             rate,
             seed,
-            journal,
             scenario,
             recovers: self.recovers(),
             layout: self.layout(),
-            ..self.config.clone()
+            ..self.config.clone().with_journal(journal)
         };
         if self.strategy == PLAIN {
             return config;
@@ -346,7 +344,7 @@ impl TestDefinition {
         unrun: Option<NodeHandlers>,
     ) -> Host<'_> {
         let (seed, names, stopwatch) = (config.seed, config.nodes.clone(), stopwatch.clone());
-        let holds = config.has_maelstroms_habits();
+        let holds = config.rules().delays_first_messages;
 
         let (step_handlers, has_properties) = (Rc::<StepHandlers>::default(), !self.properties.is_empty());
         let handled = Rc::clone(&step_handlers);
@@ -377,7 +375,7 @@ impl TestDefinition {
         if has_properties {
             let roster = host.cluster.roster().clone();
             let mut properties = self.checked_properties();
-            if let Some(names) = &host.cluster.config().only_properties {
+            if let Some(names) = &host.cluster.config().experiment.only_properties {
                 properties.retain(|property| names.iter().any(|name| **name == *property.name));
             }
             host.properties = Some(PropertyChecks::new(&properties, roster, step_handlers));
@@ -462,7 +460,12 @@ impl TestDefinition {
 
     /// Prepares one of its runs for reruns.
     pub(super) fn first_run<'a>(&'a self, run: &'a RunRecord, transcript: &'a Transcript) -> FirstRun<'a> {
-        FirstRun { run, transcript, config: self.config_of(run.seed, self.config.journal), simulator: self }
+        FirstRun {
+            run,
+            transcript,
+            config: self.config_of(run.seed, self.config.recorded.journal),
+            simulator: self,
+        }
     }
 }
 

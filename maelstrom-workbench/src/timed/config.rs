@@ -17,13 +17,12 @@ use crate::{
     },
 };
 
-/// All that decides a run, besides its nodes and its workload.
+/// All that decides a run, besides its nodes and its workload: what the test declares, and then four groups for how it is run.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct RunConfig {
     /// The nodes' names, in order.
     pub nodes: Vec<String>,
-    /// Their roles and versions, the spare ones, and the kind of their links.
+    /// The nodes' roles and versions, the spare ones, and the kind of their links.
     pub layout: Layout,
     /// The number of clients.
     pub concurrency: usize,
@@ -41,47 +40,93 @@ pub struct RunConfig {
     pub silent_within: Option<Duration>,
     /// The faults that recur at random times.
     pub nemeses: Vec<Nemesis>,
-    /// Whether their first steps are fitted to a short run. They are not in the runs of strategies and of earlier releases.
-    pub fits_faults: bool,
-    /// The strategy of a search that causes further faults in reaction to the run.
-    pub steering: Option<Steering>,
-    /// The faults of the run whose schedule this one replays. They do not recur, but their limits still hold.
-    pub replayed_faults: Vec<Nemesis>,
     /// The longest time by which a search may delay a message, if that is bounded.
     pub max_delay: Option<Duration>,
     /// The name of the strategy of all runs of a search, if they are not to take turns.
     pub only_strategy: Option<String>,
-    /// Whether a search has chosen the mean latency, so that the run's schedule has to bring it along.
-    pub has_varied_latency: bool,
     /// The topology that workloads such as broadcast propose to the nodes.
     pub topology: Topology,
     /// The random seed. In simulations the same seed reproduces the run.
     pub seed: u64,
     /// The operations and faults of the main phase, if they are not to be drawn from the seed.
     pub schedule: Option<Arc<Schedule>>,
-    /// A part of the run's schedule that fails too, with a load that the test could have made. Shrinking begins there, since it might
-    /// otherwise end with a mere overload.
-    pub shrinks_from: Option<Arc<Schedule>>,
-    /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
-    pub redraw: Option<(Duration, u64)>,
-    /// Whether to record a journal of all messages.
-    pub journal: bool,
-    /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
-    pub states: Option<RangeInclusive<Duration>>,
     /// Whether the host runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
     pub scenario: bool,
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,
-    /// Whether checks are [quick](crate::checker::Options::quick).
-    pub quick_checks: bool,
-    /// The names of the properties that are checked, if not all. No other may end a control run before its question is answered.
-    pub only_properties: Option<Vec<String>>,
     /// The limits at which a run ends as invalid.
     pub limits: RunLimits,
     /// Whether to do exactly what Maelstrom does, including its quirks.
     pub compat: bool,
+
+    /// What a search has added.
+    pub variation: Variation,
+    /// What a control run or a diagnosis has changed.
+    pub experiment: Experiment,
+    /// What is recorded besides the history.
+    pub recorded: Recorded,
+    /// The rules of earlier releases that still hold. Only `RunConfig::rules` reads them.
+    pub former: FormerRules,
+}
+
+/// What a search adds to a run, besides choosing its seed, load, latency and faults.
+#[derive(Clone, Debug, Default)]
+pub struct Variation {
+    /// The strategy that causes further faults in reaction to the run.
+    pub steering: Option<Steering>,
+    /// Whether the search has chosen the mean latency, so that the run's schedule has to bring it along.
+    pub has_varied_latency: bool,
+    /// A part of the run's schedule that fails too, with a load that the test could have made. Shrinking begins there, since it might
+    /// otherwise end with a mere overload.
+    pub shrinks_from: Option<Arc<Schedule>>,
+}
+
+/// How a run differs that is one of many, made to answer a question about the test.
+#[derive(Clone, Debug, Default)]
+pub struct Experiment {
+    /// The faults of the run whose schedule this one replays. They do not recur, but their limits still hold.
+    pub replayed_faults: Vec<Nemesis>,
+    /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
+    pub redraw: Option<(Duration, u64)>,
+    /// Whether checks are [quick](crate::checker::Options::quick).
+    pub quick_checks: bool,
+    /// The names of the properties that are checked, if not all. No other may end a control run before its question is answered.
+    pub only_properties: Option<Vec<String>>,
+}
+
+/// What a run records besides its history.
+#[derive(Clone, Debug, Default)]
+pub struct Recorded {
+    /// Whether to record a journal of all messages.
+    pub journal: bool,
+    /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
+    pub states: Option<RangeInclusive<Duration>>,
     /// An observer of operations and messages.
     pub observer: Option<Arc<dyn RunObserver>>,
+}
+
+/// The rules of earlier releases that a run keeps, so that saved steps and seeds still mean the same run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct FormerRules {
+    /// Tests of calls had Maelstrom's start-up and clients, all scenarios were one client, and a run could end without a recovery.
+    pub clients: bool,
+    /// Faults were not fitted to a short run. The strategies of a search keep this rule too.
+    pub faults: bool,
+}
+
+/// The behaviours in which runs differ between releases. [`RunConfig::rules`] decides them all.
+#[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a behaviour of its own")]
+pub(crate) struct RunRules {
+    /// Whether nodes hold back their first messages until their peers have started.
+    pub(crate) delays_first_messages: bool,
+    /// Whether a client is replaced after an operation of unknown outcome.
+    pub(crate) replaces_client_after_info: bool,
+    pub(crate) scenarios_share_client: bool,
+    /// Whether a test of calls, properties or scenarios ends with a recovery without asking for one.
+    pub(crate) recovers_by_default: bool,
+    /// Whether the first steps of faults are fitted to a short run.
+    pub(crate) fits_faults: bool,
 }
 
 /// The limits at which a run ends as invalid, since its nodes send messages without end.
@@ -121,41 +166,53 @@ impl RunConfig {
             recovery_time: None,
             silent_within: None,
             nemeses: Vec::new(),
-            fits_faults: true,
-            steering: None,
-            replayed_faults: Vec::new(),
             max_delay: None,
             only_strategy: None,
-            has_varied_latency: false,
             topology: Topology::default(),
             seed: 0,
             schedule: None,
-            shrinks_from: None,
-            redraw: None,
-            journal: false,
-            states: None,
             scenario: false,
             recovers: false,
-            quick_checks: false,
-            only_properties: None,
             limits: RunLimits::default(),
             compat: false,
-            observer: None,
+            variation: Variation::default(),
+            experiment: Experiment::default(),
+            recorded: Recorded::default(),
+            former: FormerRules::default(),
         }
+    }
+
+    /// Returns the rules of the run. They are derived and not stored, since hosts fill in the layout later.
+    pub(crate) fn rules(&self) -> RunRules {
+        // Maelstrom has no tests of calls, so these need not begin and replace clients as it does.
+        let is_like_maelstrom = self.compat || !self.layout.has_calls || self.former.clients;
+
+        RunRules {
+            delays_first_messages: is_like_maelstrom,
+            replaces_client_after_info: is_like_maelstrom,
+            scenarios_share_client: self.former.clients,
+            recovers_by_default: !self.compat && !self.former.clients,
+            fits_faults: !self.compat && !self.former.faults,
+        }
+    }
+
+    /// Returns the same configuration, with or without a journal.
+    pub(crate) fn with_journal(mut self, journal: bool) -> Self {
+        self.recorded.journal = journal;
+        self
     }
 
     /// Returns the recurring faults, and those that a strategy may cause.
     pub fn all_faults(&self) -> impl Iterator<Item = &Nemesis> {
-        self.nemeses.iter().chain(self.steering.iter().flat_map(|steering| &steering.faults))
+        self.nemeses.iter().chain(self.variation.steering.iter().flat_map(|steering| &steering.faults))
     }
 
     /// Returns the opening of one of its faults.
     pub(crate) fn opening(&self, nemesis: &Nemesis) -> Opening {
         // Without a load, a scenario ends the run at a time that is not known.
         let has_length = !self.scenario || self.rate > 0.0;
-        let is_fitted = self.fits_faults && has_length && !self.compat;
 
-        if is_fitted { nemesis.opening(self.time_limit) } else { Opening::new() }
+        if has_length && self.rules().fits_faults { nemesis.opening(self.time_limit) } else { Opening::new() }
     }
 
     /// Whether any of its faults is fitted to its length.
@@ -163,26 +220,29 @@ impl RunConfig {
         self.nemeses.iter().any(|nemesis| !self.opening(nemesis).is_empty())
     }
 
-    /// Returns what it allows.
+    /// Returns the faults and the load that the test allows.
     pub(crate) fn tolerance(&self) -> Tolerance {
-        let faults = self.all_faults().chain(&self.replayed_faults);
+        let faults = self.all_faults().chain(&self.experiment.replayed_faults);
         Tolerance::new(faults.copied().collect(), self.rate, self.time_limit)
     }
 
     /// Whether it has faults that only a search can ask for.
     pub fn needs_search(&self) -> bool {
-        let lacks_opening = !self.fits_faults && Self { fits_faults: true, ..self.clone() }.has_opening();
-        lacks_opening || self.steering.is_some() || self.tolerance().calm_recovery().is_some()
+        let lacks_opening = !self.rules().fits_faults
+            && Self { former: FormerRules::default(), ..self.clone() }.has_opening();
+        lacks_opening || self.variation.steering.is_some() || self.tolerance().calm_recovery().is_some()
     }
 
     /// Returns the configuration that replays a schedule, with the nodes and the clients of that.
     pub(crate) fn replaying(&self, schedule: Schedule) -> Self {
+        let replayed_faults = self.tolerance().faults().to_vec();
+
         Self {
             nodes: schedule.nodes.clone(),
             concurrency: schedule.concurrency,
             nemeses: Vec::new(),
-            steering: None,
-            replayed_faults: self.tolerance().faults().to_vec(),
+            variation: Variation { steering: None, ..self.variation.clone() },
+            experiment: Experiment { replayed_faults, ..self.experiment.clone() },
             schedule: Some(Arc::new(schedule)),
             ..self.clone()
         }
@@ -191,11 +251,6 @@ impl RunConfig {
     /// How long a client of a workload waits for a reply.
     pub(crate) fn timeout_of(&self, workload: &dyn Workload) -> Duration {
         self.client_timeout.unwrap_or_else(|| workload.timeout(&self.latency))
-    }
-
-    /// Whether nodes hold back their first messages, and a client is replaced after an operation of unknown outcome.
-    pub(crate) fn has_maelstroms_habits(&self) -> bool {
-        self.compat || !self.layout.has_calls || self.layout.has_former_rules
     }
 
     /// The time that the cluster has to recover.
@@ -216,7 +271,8 @@ impl RunConfig {
 
     /// Whether the run records what only a report shows.
     pub(crate) fn is_for_report(&self) -> bool {
-        self.journal || self.states.is_some() || self.observer.as_ref().is_some_and(|it| it.makes_report())
+        let Recorded { journal, states, observer } = &self.recorded;
+        *journal || states.is_some() || observer.as_ref().is_some_and(|it| it.makes_report())
     }
 
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).

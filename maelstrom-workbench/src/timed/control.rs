@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use super::config::{RunConfig, RunLimits};
+use super::config::RunConfig;
 use crate::harness::{
     nemesis::{FaultStep, NodeChange},
     record::{Problem, ProblemKind, RunRecord},
@@ -120,16 +120,16 @@ impl<'r> ControlRuns<'r> {
     fn time_of_failure(&mut self, kind: &ProblemKind, schedule: Schedule) -> Option<Duration> {
         let Schedule { seed, concurrency, ref nodes, .. } = self.run.schedule;
         let schedule = Schedule { seed, concurrency, nodes: nodes.clone(), ..schedule };
-        let only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
-
         let time_limit = self.config.time_limit.max(schedule.length());
 
-        // It has up to two loads and two recoveries.
-        let limits =
-            RunLimits { messages: self.config.limits.messages.saturating_mul(3), ..self.config.limits };
-        let replay = RunConfig { time_limit, limits, ..self.config.replaying(schedule) };
-        let control =
-            (self.rerun)(RunConfig { seed, only_properties, journal: false, quick_checks: true, ..replay })?;
+        let mut config =
+            RunConfig { seed, time_limit, ..self.config.replaying(schedule).with_journal(false) };
+        config.experiment.only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
+        config.experiment.quick_checks = true;
+        // A control run has up to two loads and two recoveries.
+        config.limits.messages = config.limits.messages.saturating_mul(3);
+
+        let control = (self.rerun)(config)?;
         control.problems.iter().find(|problem| problem.kind == *kind).map(|problem| problem.time)
     }
 }

@@ -49,7 +49,8 @@ impl Draft {
         let header = config.header(&run_info(plan), &*plan.workload);
         let recorder = draft.store.record(header).map(Arc::new);
         let observer = recorder.as_ref().ok().map(|recorder| Arc::clone(recorder) as _);
-        let config = RunConfig { observer, ..config.clone() };
+        let mut config = config.clone();
+        config.recorded.observer = observer;
 
         let mut processes = processes(plan, config, &draft.store)?;
         processes.stop = supervisor.stop_flag();

@@ -15,7 +15,6 @@ pub(crate) use self::roster::Roster;
 /// It refers to nodes and roles by name, so that it still applies when shrinking has removed nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct Layout {
     /// The roles whose nodes get the operations of clients. If there are none, all nodes do.
     pub client_roles: BTreeSet<String>,
@@ -27,10 +26,8 @@ pub struct Layout {
     pub ordered_links: bool,
     /// Whether the calls of the scenario are administration, and not operations of the history.
     pub(crate) has_administration: bool,
-    /// Whether operations are calls in the node's own types. Maelstrom has no such tests, so its habits do not apply.
+    /// Whether operations are calls in the node's own types. The released `ClusterOptions` can't carry this fact, so the layout does.
     pub(crate) has_calls: bool,
-    /// For the steps that earlier releases have saved. There those habits applied to calls too, and all scenarios were one client.
-    pub(crate) has_former_rules: bool,
 }
 
 impl Layout {

@@ -79,7 +79,7 @@ impl FirstRun<'_> {
         (0..times).find_map(|_| self.repeat_until(usize::MAX))
     }
 
-    /// Makes a rerun that has to be the same: with options that record more, or that [draw anew](RunConfig::redraw) from
+    /// Makes a rerun that has to be the same: with options that record more, or that [draw anew](crate::timed::config::Experiment::redraw) from
     /// some time on.
     pub(crate) fn rerun(&self, config: RunConfig) -> Result<RunRecord, RerunError> {
         match self.compared_rerun(config).map_err(RerunError::NotMade)? {
@@ -90,8 +90,8 @@ impl FirstRun<'_> {
 
     /// Makes such a rerun to its end, and also returns the first step that differs.
     pub(crate) fn compared_rerun(&self, config: RunConfig) -> io::Result<(RunRecord, Option<Finding>)> {
-        let has_other_limit = config.journal != self.config.journal;
-        let has_other_checks = config.quick_checks != self.config.quick_checks;
+        let has_other_limit = config.recorded.journal != self.config.recorded.journal;
+        let has_other_checks = config.experiment.quick_checks != self.config.experiment.quick_checks;
 
         let mut transcriber = Transcriber::comparing(self.transcript);
         let run = self.simulator.rerun(config, &mut transcriber)?;

@@ -122,7 +122,7 @@ pub(crate) fn shrink(
     let named = smaller_schedules::named_operations(original);
     let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
     let is_long = original.steps > effort.steps || original.schedule.steps.len() > LONG_SCHEDULE;
-    let is_enough = match config.shrinks_from.as_deref() {
+    let is_enough = match config.variation.shrinks_from.as_deref() {
         Some(thinned) => search.try_schedule(thinned.clone()),
         None => !named.is_empty() && search.try_schedule(only_named) || is_long && search.cut_off(original),
     };
@@ -242,7 +242,7 @@ impl Search<'_> {
             return false;
         }
 
-        let config = RunConfig { journal: true, ..self.config_of(&self.best, self.time_limit) };
+        let config = self.config_of(&self.best, self.time_limit).with_journal(true);
         let run = self.make(config).map(|(run, _)| run);
         let Some(schedule) = run.and_then(|run| single_messages::with_single_messages(&run, fixes_latencies))
         else {

@@ -45,7 +45,7 @@ impl RunRecord {
         } = cluster;
 
         let mut checks = checks.interrupted(is_interrupted);
-        checks.quick = config.quick_checks;
+        checks.quick = config.experiment.quick_checks;
         let mut check_results = judge(workload, &recording.run().history, &checks);
 
         if was_undisturbed && !checks.compat {

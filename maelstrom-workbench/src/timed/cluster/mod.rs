@@ -97,7 +97,7 @@ impl<'w> Cluster<'w> {
         config.concurrency = config.clients(workload);
         if let Some(latency) = config.schedule.as_ref().and_then(|schedule| schedule.latency) {
             config.latency.mean = latency;
-            config.has_varied_latency = true;
+            config.variation.has_varied_latency = true;
         }
 
         let streams = Streams::new(config.seed);

@@ -122,7 +122,7 @@ impl Cluster<'_> {
             return self.give_up(ProblemKind::RefusedByMaelstrom, message.refusal(&self.config.nodes));
         }
 
-        if self.config.has_maelstroms_habits() {
+        if self.config.rules().delays_first_messages {
             self.warn_of_early_message(message.src, &message.deed(&self.config.nodes));
         }
         self.nodes.keep_early_message(message);

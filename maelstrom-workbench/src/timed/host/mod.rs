@@ -99,7 +99,7 @@ impl<'h> Host<'h> {
         let (names, streams) = (config.nodes.clone(), Streams::new(config.seed));
         let mut host = Self {
             nodes: names.iter().map(|name| HostedNode::new(name, streams)).collect(),
-            redraw: config.redraw,
+            redraw: config.experiment.redraw,
             other_seed: None,
             until: Duration::MAX,
             states: Recent::new(MAX_STATES, |state| &mut state.text),
@@ -441,7 +441,7 @@ impl<'h> Host<'h> {
         let hosted = &mut self.nodes[node];
         let Some(stepped) = &mut hosted.node else { return };
         self.cluster.run_mut().steps += 1;
-        let recording = &self.cluster.config().states;
+        let recording = &self.cluster.config().recorded.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);
         let done = stepped.give(now, &input);

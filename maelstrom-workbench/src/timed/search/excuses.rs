@@ -65,7 +65,7 @@ impl Excuse {
             Blame::Nodes(Some(thinned)) => {
                 // The others may be due to the overload.
                 run.problems.truncate(1);
-                varied.shrinks_from = Some(Arc::new(thinned));
+                varied.variation.shrinks_from = Some(Arc::new(thinned));
                 None
             }
             Blame::Unknown(variation) => {

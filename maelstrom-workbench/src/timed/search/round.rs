@@ -7,7 +7,7 @@
 use super::released_round::{MAX_SHORT_SEARCH, RELEASED_ROUND};
 use crate::{
     base::random::Streams,
-    harness::{nemesis::Nemesis, network::Latency, tolerance::Tolerance},
+    harness::{nemesis::Nemesis, tolerance::Tolerance},
     timed::{
         config::RunConfig,
         strategy::{
@@ -65,7 +65,7 @@ impl<'o> Rounds<'o> {
         let test = Test {
             given: Conditions {
                 nemeses: given.nemeses.clone(),
-                steering: given.steering.clone(),
+                steering: given.variation.steering.clone(),
                 rate: given.rate,
                 time_limit: given.time_limit,
                 latency: given.latency.mean,
@@ -153,19 +153,15 @@ impl<'o> Rounds<'o> {
         let Conditions { nemeses, steering, rate, time_limit, latency } =
             strategy.conditions(&self.test, &mut random);
 
-        RunConfig {
-            seed,
-            nemeses,
-            fits_faults: strategy == PLAIN,
-            steering,
-            rate,
-            time_limit,
-            latency: Latency { mean: latency, ..self.given.latency },
-            has_varied_latency: latency != self.given.latency.mean,
-            // One history with many indeterminate operations could take as long as a thousand runs.
-            quick_checks: self.given.quick_checks || strategy != PLAIN,
-            ..self.given.clone()
-        }
+        let mut config = RunConfig { seed, nemeses, rate, time_limit, ..self.given.clone() };
+        config.latency.mean = latency;
+        config.variation.steering = steering;
+        config.variation.has_varied_latency = latency != self.given.latency.mean;
+
+        config.former.faults = strategy != PLAIN;
+        // One history with many indeterminate operations could take as long as a thousand runs.
+        config.experiment.quick_checks |= strategy != PLAIN;
+        config
     }
 
     fn place_of(&self, number: u64) -> usize {

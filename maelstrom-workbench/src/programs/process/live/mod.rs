@@ -102,7 +102,9 @@ impl LiveRun {
         let info = RunInfo { workload: Self::WORKLOAD.to_owned(), options, ..RunInfo::default() };
         let recording = Arc::new(Recording::new(store.record(processes.config.header(&info, &workload))?));
 
-        let config = RunConfig { observer: Some(Arc::clone(&recording) as _), ..processes.config.clone() };
+        let mut config = processes.config.clone();
+        config.recorded.observer = Some(Arc::clone(&recording) as _);
+
         let mut cluster = Cluster::new(config, &workload);
         let entries = self.data.as_ref().map(DataFolder::entries).transpose()?.unwrap_or_default();
         let first_msg_id = self.data.as_ref().map_or(1, DataFolder::unused_msg_id);

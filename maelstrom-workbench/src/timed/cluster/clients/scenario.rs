@@ -90,7 +90,7 @@ impl ScenarioClients {
         config: &RunConfig,
         transport: &mut Transport,
     ) -> Vec<Arc<str>> {
-        if !config.layout.has_former_rules {
+        if !config.rules().scenarios_share_client {
             self.addresses.resize_with(count, || transport.open_client());
         }
 

@@ -173,7 +173,7 @@ impl<'w> Worker<'w> {
 
         if kind == Kind::Info {
             self.retire_process(config);
-            if config.has_maelstroms_habits()
+            if config.rules().replaces_client_after_info
                 && !self.workload.has_reusable_clients()
                 && let Some(client) = self.client.take()
             {

@@ -110,7 +110,7 @@ impl Faults {
     /// Returns a warning for each fault that the test asked for, and that had no effect.
     pub(crate) fn unused(&self, config: &RunConfig, roster: &Roster, network: &Network) -> Vec<Warning> {
         // A strategy is free to leave faults out.
-        if config.steering.is_some() {
+        if config.variation.steering.is_some() {
             return Vec::new();
         }
         self.effects.unused(config, roster, network)

@@ -106,7 +106,7 @@ impl MainPhase {
         };
         // A schedule has its own faults.
         let recurring = config.nemeses.iter().filter(|_| config.schedule.is_none());
-        let steering = config.steering.as_ref().filter(|_| config.schedule.is_none());
+        let steering = config.variation.steering.as_ref().filter(|_| config.schedule.is_none());
 
         let generators = recurring
             .map(|nemesis| {

@@ -51,7 +51,7 @@ impl Recording {
             seed: config.seed,
             nodes: config.nodes.clone(),
             concurrency: config.concurrency,
-            latency: config.has_varied_latency.then_some(config.latency.mean),
+            latency: config.variation.has_varied_latency.then_some(config.latency.mean),
             ..Schedule::default()
         };
 
@@ -62,8 +62,8 @@ impl Recording {
         Self {
             run,
             now: Duration::ZERO,
-            observer: config.observer.clone(),
-            keeps_journal: config.journal,
+            observer: config.recorded.observer.clone(),
+            keeps_journal: config.recorded.journal,
             keeps_senders: config.layout.has_calls,
             journal_bytes: 0,
             observations: Observations::default(),

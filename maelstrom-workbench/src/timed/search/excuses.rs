@@ -21,15 +21,17 @@ pub(super) struct Excuse {
 
 /// What a problem of a varied run is due to. Of several problems, the one with the first of these counts.
 enum Blame {
-    /// With the part of an overloaded run that shows it.
+    /// The search reports the failure. An overloaded run comes with the part of its schedule that fails too.
     Nodes(Option<Schedule>),
-    Unknown(Variation),
-    Load(Variation),
+    /// The search goes on, but can no longer be valid.
+    Unknown(LoadChange),
+    /// The search goes on, and only warns.
+    Load(LoadChange),
 }
 
 /// How a run's load differs from the test's.
 #[derive(Clone, Copy)]
-enum Variation {
+enum LoadChange {
     TooLittle,
     TooMuch,
 }
@@ -63,17 +65,15 @@ impl Excuse {
         Ok(match blame {
             Blame::Nodes(None) => None,
             Blame::Nodes(Some(thinned)) => {
-                // The others may be due to the overload.
+                // The other problems may be due to the overload.
                 run.problems.truncate(1);
                 varied.variation.shrinks_from = Some(Arc::new(thinned));
                 None
             }
-            Blame::Unknown(variation) => {
-                Some(Self { expectation: make_unknown(run, variation), is_doubtful: true })
+            Blame::Unknown(change) => {
+                Some(Self { expectation: make_unknown(run, change), is_doubtful: true })
             }
-            Blame::Load(variation) => {
-                Some(Self { expectation: make_unknown(run, variation), is_doubtful: false })
-            }
+            Blame::Load(change) => Some(Self { expectation: make_unknown(run, change), is_doubtful: false }),
         })
     }
 }
@@ -88,12 +88,14 @@ impl Blame {
     }
 }
 
+/// Decides what a problem is due to. The load is blamed only with evidence, since a search that blames it can still pass.
 fn blame(
     kind: &ProblemKind,
     controls: &mut ControlRuns<'_>,
     varied: &RunConfig,
     own_load: &Schedule,
 ) -> Blame {
+    // No load excuses a crash or a breach of the protocol. Only the test's own expectations are written for its load.
     if !kind.is_of_test() {
         return Blame::Nodes(None);
     }
@@ -101,39 +103,44 @@ fn blame(
     let schedule = &controls.run.schedule;
     let is_limit = matches!(kind, ProblemKind::Limit(_));
     if controls.lacks_load(kind, schedule, own_load) {
-        let is_explained = is_limit || kind.is_lack_of_progress();
-        return if is_explained {
-            Blame::Load(Variation::TooLittle)
+        return if is_limit || kind.is_lack_of_progress() {
+            // Correct nodes may wait, or keep trying, for operations that never come.
+            Blame::Load(LoadChange::TooLittle)
         } else {
-            Blame::Unknown(Variation::TooLittle)
+            // Requests may rightly uphold an invariant, as they renew a lease, or they may only hide a bug.
+            Blame::Unknown(LoadChange::TooLittle)
         };
     }
 
     let limit = controls.config.tolerance().load;
     let load = varied.tolerance().load;
 
-    // Limits are sums over a run, and a run that reaches one is too slow to repeat often.
+    // Limits are sums over a run, so more operations explain them. A run that reaches one is too slow to thin out.
     if is_limit && limit.is_outnumbered(load, schedule) {
-        return Blame::Load(Variation::TooMuch);
+        return Blame::Load(LoadChange::TooMuch);
     }
+    // The test could have made as many operations, or this very load.
     if is_limit || !limit.is_exceeded(load, schedule) {
         return Blame::Nodes(None);
     }
 
     match thin_out(schedule, limit, &mut |fewer| controls.still_fails(kind, fewer, own_load)) {
+        // A load within the test's own fails too.
         Some(thinned) => Blame::Nodes(Some(thinned)),
-        None if controls.is_backlog(kind) => Blame::Load(Variation::TooMuch),
-        None => Blame::Unknown(Variation::TooMuch),
+        // The nodes catch up if they get the time.
+        None if controls.is_backlog(kind) => Blame::Load(LoadChange::TooMuch),
+        // Thinning may have lost a race that a smaller load can have too.
+        None => Blame::Unknown(LoadChange::TooMuch),
     }
 }
 
 /// Turns the first problem of a run into the reason why it is unknown. Returns what has failed.
-fn make_unknown(run: &mut RunRecord, variation: Variation) -> String {
-    let advice = match variation {
-        Variation::TooMuch => {
+fn make_unknown(run: &mut RunRecord, change: LoadChange) -> String {
+    let advice = match change {
+        LoadChange::TooMuch => {
             "that took more operations or a higher rate than the test's own. If that is no excuse, raise the test's rate"
         }
-        Variation::TooLittle => {
+        LoadChange::TooLittle => {
             "that also happens in an idle cluster, and the search has varied the load. If that is no excuse, lower the test's rate"
         }
     };

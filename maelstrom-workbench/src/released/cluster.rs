@@ -118,7 +118,8 @@ impl<'w> Cluster<'w> {
                 )]
                 newer => {
                     self.inner
-                        .warn(format!("this host can't perform {newer:?}, so that fault had no effect"));
+                        .recording
+                        .remark(format!("this host can't perform {newer:?}, so that fault had no effect"));
                     continue;
                 }
             });
@@ -139,7 +140,7 @@ impl<'w> Cluster<'w> {
 
     /// What the cluster is made of.
     pub fn layout(&self) -> &Layout {
-        &self.inner.config().layout
+        &self.inner.config.layout
     }
 
     /// Whether a node is to run from the beginning. A host starts the others at their first [`Action::Start`].
@@ -174,7 +175,7 @@ impl<'w> Cluster<'w> {
 
     /// Whether the run was aborted before the first operation, since a node did not start.
     pub fn set_up_failed(&self) -> bool {
-        self.inner.set_up_failed()
+        self.inner.run().set_up_failed
     }
 
     /// Reports a problem that the run can't continue after, and aborts it.
@@ -185,13 +186,13 @@ impl<'w> Cluster<'w> {
 
     /// Reports a problem, which makes the run invalid.
     pub fn problem(&mut self, text: String) {
-        self.inner.problem(ProblemKind::read_back(&text), text);
+        self.inner.recording.problem(ProblemKind::read_back(&text), text);
         self.copy_problems();
     }
 
     /// Reports a warning, which does not change the verdict.
     pub fn warn(&mut self, text: String) {
-        self.inner.warn(text);
+        self.inner.recording.remark(text);
     }
 
     /// The history so far.

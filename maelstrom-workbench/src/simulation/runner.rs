@@ -370,12 +370,12 @@ impl TestDefinition {
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
         if let Some(clients) = host.cluster.connect_scenarios(self.scripts.len()) {
-            host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, host.cluster.config()));
+            host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
         }
         if has_properties {
             let roster = host.cluster.roster().clone();
             let mut properties = self.checked_properties();
-            if let Some(names) = &host.cluster.config().experiment.only_properties {
+            if let Some(names) = &host.cluster.config.experiment.only_properties {
                 properties.retain(|property| names.iter().any(|name| **name == *property.name));
             }
             host.properties = Some(PropertyChecks::new(&properties, roster, step_handlers));

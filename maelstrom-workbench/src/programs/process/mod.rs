@@ -151,7 +151,7 @@ impl<'w> ProcessRun<'w> {
         let mut checks = self.checks;
         if is_test_without_load(&cluster) {
             checks.may_fail = true;
-            cluster.warn_of(WarningKind::WithoutLoad, Warning::WITHOUT_LOAD.to_owned());
+            cluster.recording.warn(WarningKind::WithoutLoad, Warning::WITHOUT_LOAD.to_owned());
         }
 
         let mut run = RunRecord::judge(cluster, &checks);
@@ -200,7 +200,7 @@ impl<'w> ProcessRun<'w> {
 /// Whether a run has tested what nodes do by themselves, such as an election. If they did nothing, it has tested nothing.
 fn is_test_without_load(cluster: &Cluster<'_>) -> bool {
     let has_operations = cluster.run().history.outline().invocations().next().is_some();
-    cluster.config().rate <= 0.0
+    cluster.config.rate <= 0.0
         && !has_operations
         && cluster.run().servers.received > 0
         && !cluster.is_interrupted()

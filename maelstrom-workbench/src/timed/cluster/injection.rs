@@ -6,6 +6,7 @@ use crate::{
     harness::{
         handshake::INIT_MSG_ID,
         nemesis::{Fault, FaultKind, FaultStep},
+        network::Address,
         properties::NodeFault,
     },
 };
@@ -15,7 +16,7 @@ impl Cluster<'_> {
     pub(crate) fn inject(&mut self, step: &FaultStep, actions: &mut Vec<HostAction>) {
         let elapsed = self.main_elapsed();
         let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
-        self.faults.note(step, self.nodes.roster(), &self.transport, self.recording.run(), has_idled);
+        self.faults.note(step, &self.nodes.roster, &self.transport, &self.recording.run, has_idled);
         self.main_phase.follow(step, elapsed);
 
         match step {
@@ -51,7 +52,9 @@ impl Cluster<'_> {
                 nodes.retain(|node| self.transport.is_connected(*node));
                 self.nodes.pause(nodes, actions);
             }
-            Fault::Links(fault) => self.transport.begin_link_fault(*fault),
+            Fault::Links(fault) => {
+                self.transport.network.faults.insert(fault.kind, *fault);
+            }
             Fault::Clocks(clocks) => self.nodes.skew_clocks(clocks, actions),
         }
 
@@ -63,11 +66,13 @@ impl Cluster<'_> {
 
         match kind {
             FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold => {
-                self.transport.heal(self.now(), kind);
+                self.transport.network.heal(self.now(), kind);
             }
             FaultKind::Kill => revived = Some(self.restart_killed(actions)),
             FaultKind::Pause => revived = Some(self.nodes.resume_all(actions)),
-            FaultKind::Messages(kind) => self.transport.end_link_fault(kind),
+            FaultKind::Messages(kind) => {
+                self.transport.network.faults.remove(&kind);
+            }
             FaultKind::Clock => self.nodes.reset_clocks(actions),
             FaultKind::Node(_) => {}
         }
@@ -96,7 +101,7 @@ impl Cluster<'_> {
         }
 
         actions.push(HostAction::Completed(NodeFault::Change(change, node)));
-        self.main_phase.follow_roster(self.nodes.roster());
+        self.main_phase.workers.follow(&self.nodes.roster);
         self.recording.recorder().node_changed(change, Some(node));
     }
 
@@ -128,7 +133,7 @@ impl Cluster<'_> {
         self.nodes.kill(node, actions);
         self.transport.disconnect_node(node);
         self.main_phase.set_all_up_since(None);
-        if let Some(client) = self.clients.cancel_init(node) {
+        if let Some(client) = self.clients.requests.cancel_init(node) {
             self.mistakes.replies.abandon(client, INIT_MSG_ID);
         }
     }
@@ -154,7 +159,7 @@ impl Cluster<'_> {
     /// Starts a node after the first handshakes.
     fn start_node(&mut self, node: usize, actions: &mut Vec<HostAction>) {
         self.nodes.start(node, actions);
-        self.transport.connect_node(node);
+        self.transport.network.reopen(Address(node));
         self.send_init(node);
     }
 

@@ -46,11 +46,11 @@ impl RunRecord {
 
         let mut checks = checks.interrupted(is_interrupted);
         checks.quick = config.experiment.quick_checks;
-        let mut check_results = judge(workload, &recording.run().history, &checks);
+        let mut check_results = judge(workload, &recording.run.history, &checks);
 
         if was_undisturbed && !checks.compat {
             mistakes.report_silence(&config, &mut recording);
-            if let Some(text) = symptoms::only_crashes(recording.run()) {
+            if let Some(text) = symptoms::only_crashes(&recording.run) {
                 recording.problem(ProblemKind::Silence, text);
             }
         }
@@ -58,7 +58,7 @@ impl RunRecord {
 
         // Liveness is judged only at the end of a whole run.
         if !recording.has_problems() && !is_interrupted {
-            let run = recording.run_mut();
+            let run = &mut recording.run;
             let clock = run.clock();
             for violation in unmet {
                 run.problems.push(Problem::new(run.duration, violation.kind(), violation.describe(clock)));
@@ -70,8 +70,8 @@ impl RunRecord {
         let has_passed = is_valid && !recording.has_problems();
         let mut warnings = collect_warnings(&mistakes, !has_passed, &mut recording);
 
-        let run = recording.run();
-        if let Some(scenario) = clients.scenario() {
+        let run = &recording.run;
+        if let Some(scenario) = &clients.scenario {
             warnings.extend(scenario.unrecorded_operations(&run.history).map(Warning::remark));
         }
         if !checks.compat {
@@ -81,15 +81,15 @@ impl RunRecord {
             warnings.extend(missed_message_fault(&config, run).map(Warning::remark));
         }
         if has_passed && !is_interrupted {
-            warnings.extend(faults.unused(&config, nodes.roster(), transport.network()));
+            warnings.extend(faults.unused(&config, &nodes.roster, &transport.network));
         }
         if !recording.has_problems() {
             warnings.extend(phases.traffic_warnings(&config, run));
         }
 
-        let possible_causes = recording.possible_causes(&check_results, nodes.up());
-        let maelstrom_would = recording.differences();
-        Self { check_results, possible_causes, maelstrom_would, warnings, ..recording.into_run() }
+        let possible_causes = recording.possible_causes(&check_results, &nodes.up);
+        let maelstrom_would = recording.maelstrom_would.into_iter().collect();
+        Self { check_results, possible_causes, maelstrom_would, warnings, ..recording.run }
     }
 
     /// Collects the problems and warnings of a live cluster. No checker sees its history.
@@ -104,7 +104,7 @@ impl RunRecord {
         let explanation = "the replies were not checked; `run` only records them".to_owned();
         let unknown = CheckResult::new(Verdict::Unknown, [("model", Value::Null)]).explain(Some(explanation));
         let check_results = vec![("workload".to_owned(), unknown)];
-        Self { check_results, is_unchecked: true, warnings, ..recording.into_run() }
+        Self { check_results, is_unchecked: true, warnings, ..recording.run }
     }
 }
 
@@ -112,7 +112,7 @@ fn collect_warnings(mistakes: &Mistakes, has_failed: bool, recording: &mut Recor
     mistakes.unreadable.report(has_failed, recording);
 
     let further = mistakes.invalid_lines.further().map(Warning::remark);
-    recording.warnings().cloned().chain(further).collect()
+    recording.warnings.iter().cloned().chain(further).collect()
 }
 
 /// Makes warnings of the run of those that checkers have about requests, since only a run's warnings have a kind. An error that

@@ -29,7 +29,7 @@ impl Cluster<'_> {
     /// Makes it live before it starts, with what its services had in earlier runs, and an id that those have not used.
     pub(crate) fn make_live(&mut self, entries: Vec<Entry>, first_msg_id: u64, timeout: Duration) {
         self.transport.restore_services(entries);
-        self.clients.make_live(Callers::new(first_msg_id, timeout));
+        self.clients.callers = Some(Callers::new(first_msg_id, timeout));
     }
 
     pub(crate) fn callers(&self) -> &Callers {
@@ -79,7 +79,7 @@ impl Cluster<'_> {
     pub(crate) fn remove_crashed(&mut self, node: usize, actions: &mut Vec<HostAction>) {
         // A crash excuses a repeated reply as a kill does.
         let kill = FaultStep::Begin(Fault::Kill(vec![node]));
-        self.faults.note(&kill, self.nodes.roster(), &self.transport, self.recording.run(), true);
+        self.faults.note(&kill, &self.nodes.roster, &self.transport, &self.recording.run, true);
 
         self.kill(node, actions);
         self.recording.recorder().node_crashed(node);
@@ -115,8 +115,8 @@ impl Cluster<'_> {
 
     /// Returns the warnings so far that a person wants to see before the end. Their number is bounded.
     pub(crate) fn urgent_warnings(&self) -> impl Iterator<Item = String> {
-        let remarks = self.recording.warnings().filter(|warning| warning.kind == WarningKind::Remark);
-        let mistakes = self.mistakes.found().iter().map(|mistake| mistake.text(&self.config.nodes));
+        let remarks = self.recording.warnings.iter().filter(|warning| warning.kind == WarningKind::Remark);
+        let mistakes = self.mistakes.found.iter().map(|mistake| mistake.text(&self.config.nodes));
 
         remarks
             .map(|warning| warning.text.clone())

@@ -3,8 +3,8 @@
 //! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
 //! and what nodes have sent. It gets back [`HostAction`]s for its nodes, and the time of the next call.
 //!
-//! It consists of parts, one in each folder. A part has private fields and does not know the cluster, so the parameters of
-//! a method show what else it reads or changes.
+//! The cluster consists of parts, one in each folder. A part does not know the cluster, so the parameters of a method show
+//! what else it reads or changes. Plain data is reached directly; a field is private if a method has to keep it consistent.
 //!
 //! | part | what it owns |
 //! | --- | --- |
@@ -68,7 +68,7 @@ use crate::{
     base::{layout::Roster, random::Streams},
     harness::{
         network::Network,
-        record::{ProblemKind, RunRecord, Warning, WarningKind},
+        record::{ProblemKind, RunRecord},
         workload::Workload,
     },
     timed::config::RunConfig,
@@ -76,16 +76,16 @@ use crate::{
 
 /// A run in progress.
 pub(crate) struct Cluster<'w> {
-    config: RunConfig,
+    pub(crate) config: RunConfig,
     workload: &'w dyn Workload,
     phases: Phases,
     main_phase: MainPhase,
-    nodes: Nodes,
+    pub(crate) nodes: Nodes,
     clients: Clients<'w>,
     transport: Transport,
     faults: Faults,
     mistakes: Mistakes,
-    recording: Recording,
+    pub(crate) recording: Recording,
 }
 
 /// How a host drives the run.
@@ -142,7 +142,7 @@ impl<'w> Cluster<'w> {
 
     /// Advances the run to the time `now`. Actions for nodes are appended to `actions`, to be performed in this order.
     pub(crate) fn advance(&mut self, now: Duration, actions: &mut Vec<HostAction>) {
-        self.recording.set_time(now);
+        self.recording.now = now;
         while !self.is_done() {
             let has_arrivals = self.handle_arrivals(actions);
             let has_timeouts = self.handle_timeouts();
@@ -150,11 +150,6 @@ impl<'w> Cluster<'w> {
                 break;
             }
         }
-    }
-
-    /// Sets the time of what the host reports next, such as the failure of a timer. What is due waits for `advance`.
-    pub(crate) fn pass_time(&mut self, now: Duration) {
-        self.recording.set_time(now);
     }
 
     /// Draws everything after the time `now` from another seed.
@@ -167,13 +162,13 @@ impl<'w> Cluster<'w> {
     /// Reports a problem that the run can't continue after, and aborts it.
     pub(crate) fn give_up(&mut self, kind: ProblemKind, text: String) {
         self.clients.close_keyed_operations(&mut self.recording);
-        self.problem(kind, text);
+        self.recording.problem(kind, text);
         self.abort();
     }
 
     /// Ends the run after a problem.
     pub(crate) fn abort(&mut self) {
-        self.recording.record_abort(self.has_begun());
+        self.recording.run.set_up_failed = !self.has_begun();
         self.stop(Phase::Aborted);
     }
 
@@ -182,11 +177,6 @@ impl<'w> Cluster<'w> {
         if !self.is_done() {
             self.stop(Phase::Aborted);
         }
-    }
-
-    /// Returns the run so far, without a verdict.
-    pub(crate) fn into_run(self) -> RunRecord {
-        self.recording.into_run()
     }
 
     fn stop(&mut self, end: Phase) {
@@ -199,61 +189,41 @@ impl Cluster<'_> {
     /// Returns the run so far. Its schedule lacks the steps of a scenario.
     #[inline]
     pub(crate) fn run(&self) -> &RunRecord {
-        self.recording.run()
-    }
-
-    #[inline]
-    pub(crate) fn config(&self) -> &RunConfig {
-        &self.config
+        &self.recording.run
     }
 
     #[inline]
     pub(crate) fn roster(&self) -> &Roster {
-        self.nodes.roster()
+        &self.nodes.roster
     }
 
     #[inline]
     pub(crate) fn network(&self) -> &Network {
-        self.transport.network()
+        &self.transport.network
     }
 
     /// Returns the size of the messages that were sent, but have not arrived.
     pub(crate) fn bytes_in_flight(&self) -> u64 {
-        self.network().bytes_in_flight + self.nodes.early_bytes()
+        self.network().bytes_in_flight + self.nodes.early_bytes
     }
 
     /// Whether the run is over.
     pub(crate) fn is_done(&self) -> bool {
-        matches!(self.phases.current(), Phase::Done | Phase::Aborted)
+        matches!(self.phases.current, Phase::Done | Phase::Aborted)
     }
 
     /// Whether the run was aborted, or is not over yet.
     pub(crate) fn is_interrupted(&self) -> bool {
-        !matches!(self.phases.current(), Phase::Done)
+        !matches!(self.phases.current, Phase::Done)
     }
 
     pub(crate) fn is_recovering(&self) -> bool {
-        matches!(self.phases.current(), Phase::Recovering { .. })
+        matches!(self.phases.current, Phase::Recovering { .. })
     }
 
     /// Whether all nodes have completed their handshakes and the workload's set-up.
     pub(crate) fn has_begun(&self) -> bool {
-        !self.set_up_failed() && !matches!(self.phases.current(), Phase::Handshake | Phase::SetUp { .. })
-    }
-
-    /// Whether the run was aborted before the first operation, since a node did not start.
-    pub(crate) fn set_up_failed(&self) -> bool {
-        self.run().set_up_failed
-    }
-
-    /// Whether a node has answered its last `init`.
-    pub(crate) fn is_up(&self, node: usize) -> bool {
-        self.nodes.up().contains(&node)
-    }
-
-    /// Returns what a node that is down would find of its storage, if it started now.
-    pub(crate) fn disk_at_start(&self, node: usize) -> Disk {
-        self.nodes.disk_at_start(node)
+        !self.run().set_up_failed && !matches!(self.phases.current, Phase::Handshake | Phase::SetUp { .. })
     }
 
     /// Returns the first node that seems not to answer, though it was neither killed nor paused.
@@ -268,7 +238,7 @@ impl Cluster<'_> {
 
     #[inline]
     fn now(&self) -> Duration {
-        self.recording.now()
+        self.recording.now
     }
 
     #[inline]
@@ -279,32 +249,6 @@ impl Cluster<'_> {
 
 /// What a host adds to the record of the run.
 impl Cluster<'_> {
-    /// Returns the run, for what only a host knows: its duration, steps, logs and states.
-    #[inline]
-    pub(crate) fn run_mut(&mut self) -> &mut RunRecord {
-        self.recording.run_mut()
-    }
-
-    /// Reports a problem, which makes the run invalid.
-    pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
-        self.recording.problem(kind, text);
-    }
-
-    /// Reports the problem that a node has crashed, failed or stopped answering.
-    pub(crate) fn node_failure(&mut self, node: usize, kind: ProblemKind, text: String) {
-        self.recording.node_failure(node, kind, text);
-    }
-
-    /// Reports a warning that is only shown.
-    pub(crate) fn warn(&mut self, text: String) {
-        self.recording.remark(text);
-    }
-
-    /// Reports a warning, which does not change the verdict.
-    pub(crate) fn warn_of(&mut self, kind: WarningKind, text: String) {
-        self.recording.warn(Warning { text, kind });
-    }
-
     /// Records a mistake, unless one of its kind is known.
     pub(crate) fn mistake(&mut self, mistake: Mistake) {
         self.mistakes.add(self.now(), mistake);
@@ -325,7 +269,7 @@ impl Cluster<'_> {
     /// Warns if nodes have sent each other far more messages than any protocol needs for the operations.
     pub(crate) fn check_for_flood(&mut self) {
         if let Some(text) = symptoms::flood(self.run()) {
-            self.warn(text);
+            self.recording.remark(text);
         }
     }
 }

@@ -28,7 +28,7 @@ impl Cluster<'_> {
     }
 
     pub(super) fn handle_reply(&mut self, message: &InFlight) {
-        let network = self.transport.network();
+        let network = &self.transport.network;
         let reply = ClientMessage {
             time: self.now(),
             node: message.src.0,
@@ -52,7 +52,7 @@ impl Cluster<'_> {
 
     /// Ends the main phase early if the history has become too large.
     fn count_reply(&mut self, message: &InFlight) {
-        let is_within_limit = self.transport.count_reply(message);
+        let is_within_limit = self.transport.volume.add_reply(message.line.len());
         if is_within_limit || !self.phases.is_main() {
             return;
         }
@@ -60,7 +60,7 @@ impl Cluster<'_> {
         let elapsed = self.main_elapsed();
         self.main_phase.end(elapsed);
         self.phases.begin_draining(&self.main_phase, &self.config, &mut self.recording);
-        self.warn(format!(
+        self.recording.remark(format!(
             "the load ended after {:.1} s, since the replies had reached the limit of {} MiB",
             elapsed.as_secs_f64(),
             MAX_KEPT_BYTES >> 20
@@ -75,7 +75,7 @@ impl Cluster<'_> {
             self.attempt(worker, call.op().clone(), Some(call));
             any = true;
         }
-        while let Some(request) = self.clients.take_timed_out(self.now()) {
+        while let Some(request) = self.clients.requests.remove_timed_out(self.now()) {
             self.handle_timeout(request);
             any = true;
         }
@@ -93,7 +93,7 @@ impl Cluster<'_> {
         self.mistakes.explain_timeout(
             request,
             &self.config,
-            self.transport.network(),
+            &self.transport.network,
             &self.clients,
             &self.faults,
             &self.recording,
@@ -105,7 +105,7 @@ impl Cluster<'_> {
     fn complete_request(&mut self, client: Address, requester: Requester, reply: Option<Value>) {
         match requester {
             Requester::Init(node) => {
-                self.transport.close_client(client);
+                self.transport.network.close(client);
                 self.handle_init_reply(node, reply);
             }
             Requester::SetUp(node, stage) => self.handle_set_up_reply(node, stage, reply),
@@ -115,22 +115,23 @@ impl Cluster<'_> {
 
     /// Sends a node its `init`, from a new client.
     pub(super) fn send_init(&mut self, node: usize) {
-        let header = RequestHeader { client: self.transport.open_client(), node, msg_id: INIT_MSG_ID };
+        let header =
+            RequestHeader { client: self.transport.network.open_client(), node, msg_id: INIT_MSG_ID };
         let body = init_request_of(node, &self.config.nodes, self.roster());
         self.send_request(Requester::Init(node), header, &body);
     }
 
     fn handle_init_reply(&mut self, node: usize, reply: Option<Value>) {
-        let is_restart = !matches!(self.phases.current(), Phase::Handshake);
+        let is_restart = !matches!(self.phases.current, Phase::Handshake);
 
         match Stage::Init.check(&self.config.nodes[node], reply) {
             // The other nodes can go on without it.
             Err(error) if is_restart && (error.is_timeout() || self.clients.is_live()) => {
-                self.node_failure(node, (&error).into(), error.to_string());
+                self.recording.node_failure(node, (&error).into(), error.to_string());
             }
             Err(error) => self.fail_handshake(node, &error),
             Ok(()) => {
-                self.nodes.mark_up(node);
+                self.nodes.up.insert(node);
                 if self.config.silent_within.is_some() {
                     // The node is not to blame for the time in which its messages can't leave yet.
                     let until = self.nodes.begin_startup_delay(node, self.now());
@@ -157,9 +158,9 @@ impl Cluster<'_> {
         }
 
         if error.is_timeout() {
-            self.mistakes.note_handshake_timeout(node);
+            self.mistakes.timed_out_in_handshake = Some(node);
         }
-        self.node_failure(node, error.into(), error.to_string());
+        self.recording.node_failure(node, error.into(), error.to_string());
         self.abort();
     }
 
@@ -176,7 +177,7 @@ impl Cluster<'_> {
 
     /// Sends a message that has no reply, so its worker stays free.
     fn send_one_way(&mut self, worker: usize, op: &Op) {
-        let client = self.clients.worker_mut(worker);
+        let client = &mut self.clients.workers[worker];
         let message = client.invoke_one_way(op, &self.config, &mut self.transport, &mut self.recording);
         self.send(message);
     }
@@ -185,7 +186,7 @@ impl Cluster<'_> {
     fn attempt(&mut self, worker: usize, op: Op, call: Option<PatientCall>) {
         self.main_phase.occupy(worker);
 
-        let next = self.clients.worker_mut(worker).invoke(
+        let next = self.clients.workers[worker].invoke(
             op,
             call,
             &self.config,
@@ -196,7 +197,7 @@ impl Cluster<'_> {
     }
 
     fn continue_operation(&mut self, worker: usize, reply: Option<Value>) {
-        if let Some(next) = self.clients.worker_mut(worker).resume(reply, &self.config, &mut self.recording) {
+        if let Some(next) = self.clients.workers[worker].resume(reply, &self.config, &mut self.recording) {
             self.perform(worker, next);
         }
     }
@@ -204,12 +205,12 @@ impl Cluster<'_> {
     fn perform(&mut self, worker: usize, next: NextMove) {
         match next {
             NextMove::Request(body) => {
-                let client = self.clients.worker_mut(worker);
-                let header = client.next_header(&self.recording.run().schedule);
+                let client = &mut self.clients.workers[worker];
+                let header = client.next_header(&self.recording.run.schedule);
 
                 // After a fault, silence proves nothing.
                 if self.faults.is_empty() {
-                    self.mistakes.note_request(self.recording.now(), header, client.request_type(&body));
+                    self.mistakes.note_request(self.recording.now, header, client.request_type(&body));
                 }
                 self.send_request(Requester::Worker(worker), header, &body);
             }
@@ -226,26 +227,26 @@ impl Cluster<'_> {
     }
 
     fn complete_operation(&mut self, worker: usize, completion: Completion) {
-        let client = self.clients.worker_mut(worker);
+        let client = &mut self.clients.workers[worker];
         client.complete(completion, &self.config, &mut self.transport, &mut self.recording);
 
         if !client.has_call() {
             self.main_phase.release(worker);
         }
 
-        let operation = self.recording.run().history.last().expect("it was recorded");
+        let operation = self.recording.run.history.last().expect("it was recorded");
         self.main_phase.completed(operation);
         self.phases.completed(worker, operation, self.now());
     }
 
     /// Gives each of so many scenarios a client. Returns their names, if the run has scenarios.
     pub(crate) fn connect_scenarios(&mut self, count: usize) -> Option<Vec<Arc<str>>> {
-        Some(self.clients.scenario_mut()?.connect(count, &self.config, &mut self.transport))
+        Some(self.clients.scenario.as_mut()?.connect(count, &self.config, &mut self.transport))
     }
 
     /// Sends a message of a scenario to a node. It is recorded as an operation, unless it is administration.
     pub(crate) fn send_scenario_message(&mut self, client: usize, dest: &str, line: &str) {
-        let scenario = self.clients.scenario_mut().expect("there is a scenario");
+        let scenario = self.clients.scenario.as_mut().expect("there is a scenario");
         let prepared =
             scenario.prepare(client, dest, line, &self.config, &mut self.transport, &mut self.recording);
 
@@ -257,14 +258,14 @@ impl Cluster<'_> {
 
     /// Records a time-out for each call whose scenario no longer `waits` for the reply to its `msg_id`.
     pub(crate) fn time_out_calls(&mut self, waits: impl Fn(usize, u64) -> bool) {
-        if let Some(scenario) = self.clients.scenario_mut() {
+        if let Some(scenario) = &mut self.clients.scenario {
             scenario.time_out_calls(waits, &mut self.recording);
         }
     }
 
     /// Removes the messages that have arrived for scenarios, each with its scenario.
     pub(crate) fn take_scenario_replies(&mut self) -> Vec<(usize, Arc<str>)> {
-        let Some(scenario) = self.clients.scenario_mut() else { return Vec::new() };
+        let Some(scenario) = &mut self.clients.scenario else { return Vec::new() };
         scenario.take_replies()
     }
 }

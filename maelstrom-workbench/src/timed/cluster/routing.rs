@@ -40,7 +40,7 @@ impl Cluster<'_> {
         line: &str,
         trigger: Option<Trigger>,
     ) {
-        self.recording.set_time(now);
+        self.recording.now = now;
         // A host may have read this message before it advanced the cluster.
         self.start_due_nodes();
 
@@ -54,7 +54,7 @@ impl Cluster<'_> {
         let runtime = if trigger.is_some() { Runtime::Ours } else { Runtime::Unknown };
         self.mistakes.unreadable.watch_message(node, line, runtime, &mut self.recording);
 
-        let network = self.transport.network();
+        let network = &self.transport.network;
         if network.is_client(dest) {
             let reply = ClientMessage { time: now, node, client: dest, line };
             if self.has_begun() {
@@ -81,7 +81,7 @@ impl Cluster<'_> {
     /// Reports a line of a node's standard output that is not a valid message: the first ones as problems. `line` may be
     /// shortened.
     pub(crate) fn invalid_line(&mut self, now: Duration, node: usize, reason: &InvalidLine, line: &str) {
-        self.recording.set_time(now);
+        self.recording.now = now;
         self.mistakes.invalid_lines.add(&self.config.nodes[node], reason, line, &mut self.recording);
     }
 
@@ -92,7 +92,7 @@ impl Cluster<'_> {
         // There can be any number of clients.
         let src = if self.network().is_client(address) { "a client" } else { src };
         let name = &self.config.nodes[node];
-        self.warn(format!(
+        self.recording.remark(format!(
             "{name} sent a message with {src} as its `src`, and not with the `node_id` of its `init`"
         ));
         true
@@ -131,14 +131,14 @@ impl Cluster<'_> {
     /// Handles a message to a client that is closed.
     fn handle_late_reply(&mut self, reply: ClientMessage<'_>) {
         // A paused node can't avoid this, and Maelstrom does not pause nodes.
-        if !self.nodes.was_ever_paused(reply.node) {
+        if !self.nodes.ever_paused.contains(&reply.node) {
             let name = &self.config.nodes[reply.node];
             let text = format!("stop listening to {name} when it replies to a client that has timed out");
             self.recording.note_differences([Difference { quirk: Quirk::LateReply, text }]);
         }
 
         let body = body_of(reply.line);
-        let network = self.transport.network();
+        let network = &self.transport.network;
         self.mistakes.check_stray(reply, body.as_ref(), network, &self.clients, &self.faults);
     }
 
@@ -151,10 +151,10 @@ impl Cluster<'_> {
     /// Sends a message. Every message of a run passes here.
     pub(super) fn send(&mut self, message: Outgoing) {
         let now = self.now();
-        self.phases.watch_traffic(now, &message, &self.transport, self.nodes.roster());
+        self.phases.watch_traffic(now, &message, &self.transport, &self.nodes.roster);
         self.transport.announce(&message, &mut self.recording);
 
-        let fate = self.faults.take_fate(&message, self.transport.network(), &mut self.recording);
+        let fate = self.faults.take_fate(&message, &self.transport.network, &mut self.recording);
         match fate {
             Some(Fate::Delay(latency)) => self.phases.disturb_until(now + latency),
             Some(_) => self.phases.disturb_until(now),
@@ -169,7 +169,7 @@ impl Cluster<'_> {
         }
 
         let limit = self.config.limits.bytes;
-        if self.network().bytes_in_flight + self.recording.journal_bytes() > limit {
+        if self.network().bytes_in_flight + self.recording.journal_bytes > limit {
             self.end_at_limit(
                 Limit::Memory,
                 &format!("{}: messages take more than {limit} bytes", Limit::MEMORY),
@@ -200,9 +200,9 @@ impl Cluster<'_> {
     pub(super) fn deliver(&mut self, message: InFlight, actions: &mut Vec<HostAction>) {
         self.recording.count_delivered(self.transport.has_client([message.src, message.dest]));
 
-        let network = self.transport.network();
+        let network = &self.transport.network;
         if network.is_node(message.dest) {
-            self.mistakes.watch_delivery(&message, &self.config, self.nodes.roster(), network);
+            self.mistakes.watch_delivery(&message, &self.config, &self.nodes.roster, network);
 
             let InFlight { id, dest, line, .. } = message;
             self.nodes.end_startup_delay(dest.0);
@@ -221,7 +221,7 @@ impl Cluster<'_> {
 
     fn serve(&mut self, message: &InFlight) {
         let Some(body) = body_of(&message.line) else { return };
-        self.mistakes.check_service_request(self.now(), message, &body, self.transport.network());
+        self.mistakes.check_service_request(self.now(), message, &body, &self.transport.network);
 
         let is_within_limit = self.transport.count_stored(message, &body);
         if !is_within_limit {
@@ -249,7 +249,8 @@ impl Cluster<'_> {
             return;
         }
 
-        self.problem(ProblemKind::Limit(limit), format!("{reason}, {}", self.transport.describe_in_flight()));
+        self.recording
+            .problem(ProblemKind::Limit(limit), format!("{reason}, {}", self.transport.describe_in_flight()));
         self.stop(Phase::Done);
     }
 }

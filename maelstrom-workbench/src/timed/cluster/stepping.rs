@@ -25,7 +25,7 @@ use crate::{
 impl Cluster<'_> {
     /// Returns the time of the phase's next step, unless that waits for messages.
     pub(super) fn phase_deadline(&self) -> Option<Duration> {
-        match self.phases.current() {
+        match &self.phases.current {
             Phase::Handshake => self.nodes.next_start(),
             // A live cluster has no load, and no end.
             Phase::Main if self.clients.is_live() => None,
@@ -39,13 +39,13 @@ impl Cluster<'_> {
                 };
                 earlier(self.main_phase.deadline(elapsed), end).map(|due| self.main_phase.run_time(due))
             }
-            Phase::Draining => self.phases.next_late_end().map(|due| self.main_phase.run_time(due)),
+            Phase::Draining => self.phases.late_ends.deadline().map(|due| self.main_phase.run_time(due)),
             Phase::Settling { until } => {
                 Some(if self.network().deadline().is_some() { *until } else { self.now() })
             }
             Phase::Recovering { since } => {
                 Some(self.now().max(self.phases.recovery_end(*since, &self.config)))
-                    .filter(|_| !self.clients.has_pending_init())
+                    .filter(|_| !self.clients.requests.has_init())
             }
             Phase::Final(phase) => phase.deadline(),
             _ => None,
@@ -56,18 +56,18 @@ impl Cluster<'_> {
     pub(super) fn step_phase(&mut self, actions: &mut Vec<HostAction>) -> bool {
         let now = self.now();
 
-        match *self.phases.current() {
+        match self.phases.current {
             Phase::Handshake if self.nodes.are_all_up() => self.begin_set_up(),
             Phase::Handshake => return self.start_due_nodes(),
             Phase::SetUp { missing: 0 } => {
-                self.main_phase.begin(now);
-                self.phases.begin_main();
+                self.main_phase.start = now;
+                self.phases.current = Phase::Main;
             }
             Phase::Main if self.clients.is_live() => return false,
             Phase::Main => return self.step_main(actions),
-            Phase::Draining if self.main_phase.workers().are_all_free() => self.end_draining(actions),
+            Phase::Draining if self.main_phase.workers.are_all_free() => self.end_draining(actions),
             Phase::Draining => {
-                let Some(kind) = self.phases.take_late_end(self.main_elapsed()) else { return false };
+                let Some(kind) = self.phases.late_ends.take_due(self.main_elapsed()) else { return false };
                 self.inject_and_schedule(FaultStep::End(kind), actions);
             }
             Phase::Settling { until } => {
@@ -75,10 +75,10 @@ impl Cluster<'_> {
                 if is_busy && now < until {
                     return false;
                 }
-                self.phases.finish();
+                self.phases.current = Phase::Done;
             }
             Phase::Recovering { since } => {
-                if now < self.phases.recovery_end(since, &self.config) || self.clients.has_pending_init() {
+                if now < self.phases.recovery_end(since, &self.config) || self.clients.requests.has_init() {
                     return false;
                 }
                 self.phases.begin_final(self.workload, &self.config, &self.recording);
@@ -110,10 +110,11 @@ impl Cluster<'_> {
             self.roster().members().filter(|node| self.roster().has_clients(*node)).collect();
         let names: Vec<String> = nodes.iter().map(|node| self.config.nodes[*node].clone()).collect();
         let set_up = SetUp::of(self.workload, &names, self.config.topology);
-        self.phases.begin_set_up(if set_up.is_some() { nodes.len() } else { 0 });
+        let missing = if set_up.is_some() { nodes.len() } else { 0 };
+        self.phases.current = Phase::SetUp { missing };
 
         for node in nodes {
-            let client = self.transport.open_client();
+            let client = self.transport.network.open_client();
             if let Some(SetUp { request, stage }) = &set_up {
                 let header = RequestHeader { client, node, msg_id: 1 };
                 self.send_request(Requester::SetUp(node, *stage), header, request);
@@ -124,13 +125,13 @@ impl Cluster<'_> {
     fn step_main(&mut self, actions: &mut Vec<HostAction>) -> bool {
         let time = self.main_elapsed();
         if let Some(fault) =
-            self.main_phase.take_fault(time, self.nodes.roster()).or_else(|| self.take_reaction())
+            self.main_phase.take_fault(time, &self.nodes.roster).or_else(|| self.take_reaction())
         {
             self.inject_and_schedule(fault, actions);
             return true;
         }
 
-        let roster = self.nodes.roster();
+        let roster = &self.nodes.roster;
         let due = self
             .main_phase
             .take_op(time, |worker| self.clients.generator_context(worker, &self.config, roster));
@@ -169,7 +170,12 @@ impl Cluster<'_> {
         if !self.phases.is_main() {
             return None;
         }
-        self.main_phase.strategy(self.now(), &self.config, self.nodes.roster(), self.transport.inboxes())
+        self.main_phase.strategy(
+            self.now(),
+            &self.config,
+            &self.nodes.roster,
+            self.transport.inboxes.as_ref(),
+        )
     }
 
     /// Removes the strategy's next fault, if it is due.
@@ -193,13 +199,13 @@ impl Cluster<'_> {
 
     /// Whether a scenario has to be started or continued.
     pub(crate) fn is_scenario_running(&self) -> bool {
-        self.phases.is_main() && self.clients.scenario().is_some_and(|scenario| !scenario.has_ended())
+        self.phases.is_main() && self.clients.scenario.as_ref().is_some_and(|scenario| !scenario.has_ended)
     }
 
     /// Ends the scenario, and with it the main phase if there are no other operations.
     pub(crate) fn end_scenario(&mut self) {
         self.clients.close_keyed_operations(&mut self.recording);
-        if let Some(scenario) = self.clients.scenario_mut() {
+        if let Some(scenario) = &mut self.clients.scenario {
             scenario.end();
         }
         if self.config.rate <= 0.0 {
@@ -212,7 +218,7 @@ impl Cluster<'_> {
         let is_running = self.is_scenario_running();
         if is_running && elapsed >= self.config.time_limit {
             let limit = self.config.time_limit;
-            self.problem(
+            self.recording.problem(
                 ProblemKind::Limit(Limit::ScenarioTime),
                 format!("the scenario did not end within the time limit of {limit:?}"),
             );
@@ -225,7 +231,7 @@ impl Cluster<'_> {
     /// Ends all faults and begins the recovery, if the run needs one.
     fn end_draining(&mut self, actions: &mut Vec<HostAction>) {
         // Only a recovery shows whether a restarted node ever starts.
-        let is_starting = self.clients.has_pending_init() && !self.config.compat;
+        let is_starting = self.clients.requests.has_init() && !self.config.compat;
         let recovers = self.config.recovers || self.config.silent_within.is_some() || is_starting;
 
         if !recovers && !has_final_operations(self.workload, &self.run().history) {
@@ -235,11 +241,11 @@ impl Cluster<'_> {
         for kind in self.faults.possibly_active(&self.config) {
             self.inject(&FaultStep::End(kind), actions);
         }
-        self.phases.begin_recovery(self.now(), &self.config, &self.nodes, self.transport.network());
+        self.phases.begin_recovery(self.now(), &self.config, &self.nodes, &self.transport.network);
     }
 
     fn step_final(&mut self) -> bool {
-        let workers = self.main_phase.workers();
+        let workers = &self.main_phase.workers;
 
         if let Some(FinalOperation { worker, op, .. }) = self.phases.take_final_operation(self.now()) {
             // If no node is left, their time-outs show that nothing was read.
@@ -251,7 +257,7 @@ impl Cluster<'_> {
 
         let is_over = self.phases.are_final_operations_over() && workers.are_all_free();
         if is_over {
-            self.phases.finish();
+            self.phases.current = Phase::Done;
         }
         is_over
     }

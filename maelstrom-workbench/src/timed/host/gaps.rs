@@ -14,7 +14,7 @@ impl Host<'_> {
                 let text = format!("livelock: {} {gap}", self.names[node]);
                 self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), text);
             } else {
-                self.cluster.warn_of(WarningKind::Gap, format!("a node {gap}"));
+                self.cluster.recording.warn(WarningKind::Gap, format!("a node {gap}"));
             }
         }
     }

@@ -130,10 +130,10 @@ impl<'h> Host<'h> {
         let Self { mut cluster, now, logs, states, statuses, properties, holds, .. } =
             self.run_to_end(transcriber);
         if transcriber.is_stopped() {
-            return cluster.into_run();
+            return cluster.recording.run;
         }
 
-        let run = cluster.run_mut();
+        let run = &mut cluster.recording.run;
         run.duration = now;
         run.logs = logs.into_vec();
         run.states = states.into_vec();
@@ -164,7 +164,7 @@ impl<'h> Host<'h> {
 
         // A node that has lost its disk while it was down has nothing left of its past.
         for (node, hosted) in
-            nodes.iter_mut().enumerate().filter(|(node, _)| cluster.disk_at_start(*node) == Disk::Lost)
+            nodes.iter_mut().enumerate().filter(|(node, _)| cluster.nodes.disk_at_start(*node) == Disk::Lost)
         {
             hosted.disk.erase();
             hosted.past = Some(NodePast::new(hosted.start(node)));
@@ -174,7 +174,7 @@ impl<'h> Host<'h> {
         let in_flight = cluster.network().lines_in_flight().filter_map(NumberedLine::parse).collect();
         let clients = cluster.network().clients();
 
-        let RunRecord { history_start, history, schedule, faults, journal, .. } = cluster.into_run();
+        let RunRecord { history_start, history, schedule, faults, journal, .. } = cluster.recording.run;
         let statuses = statuses.map(Statuses::into_changes).unwrap_or_default();
         let mut prefix = Prefix {
             run: RunRecord {
@@ -232,7 +232,7 @@ impl<'h> Host<'h> {
             steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
             if next > self.now {
                 self.now = next;
-                self.cluster.pass_time(next);
+                self.cluster.recording.now = next;
                 self.observe_time();
             }
             if steps_at_once > MAX_STEPS_AT_ONCE {
@@ -440,8 +440,8 @@ impl<'h> Host<'h> {
     fn step(&mut self, node: usize, cause: Cause, input: NodeInput) {
         let hosted = &mut self.nodes[node];
         let Some(stepped) = &mut hosted.node else { return };
-        self.cluster.run_mut().steps += 1;
-        let recording = &self.cluster.config().recorded.states;
+        self.cluster.recording.run.steps += 1;
+        let recording = &self.cluster.config.recorded.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);
         let done = stepped.give(now, &input);
@@ -512,7 +512,7 @@ impl<'h> Host<'h> {
         for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
             let text = format!("{} {failure}", self.names[node]);
             let text = shortened_with_size(&text, MAX_FAILURE_CHARS).into_owned();
-            self.cluster.node_failure(node, ProblemKind::NodeFailure(Gist::of(&text)), text);
+            self.cluster.recording.node_failure(node, ProblemKind::NodeFailure(Gist::of(&text)), text);
 
             self.failures += 1;
             if self.failures == MAX_FAILURES {
@@ -551,7 +551,7 @@ impl<'h> Host<'h> {
             _ => ProblemKind::NodeFailure(Gist::of(&text)),
         };
 
-        self.cluster.node_failure(node, kind, text);
+        self.cluster.recording.node_failure(node, kind, text);
         self.cluster.abort();
     }
 }

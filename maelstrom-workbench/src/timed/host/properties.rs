@@ -201,7 +201,7 @@ impl Host<'_> {
             && !is_prefix
         {
             if self.cluster.is_recovering() {
-                self.cluster.warn(IN_RECOVERY.to_owned());
+                self.cluster.recording.remark(IN_RECOVERY.to_owned());
             }
             self.cluster.give_up(violation.kind(), violation.to_string());
         }

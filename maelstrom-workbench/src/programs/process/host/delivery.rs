@@ -46,7 +46,7 @@ impl Host<'_, '_> {
 
     pub(super) fn release_if_due(&mut self, node: usize) {
         if let Some(waiting) = &self.nodes[node].waiting
-            && (self.cluster.is_up(node) || waiting.is_overdue(self.start.elapsed()))
+            && (self.cluster.nodes.up.contains(&node) || waiting.is_overdue(self.start.elapsed()))
         {
             self.release(node);
         }
@@ -68,7 +68,7 @@ impl Host<'_, '_> {
         hosted.dropped += 1;
         if hosted.dropped == 1 {
             let name = &hosted.process.name;
-            self.cluster.node_failure(
+            self.cluster.recording.node_failure(
                 node,
                 ProblemKind::Silence,
                 format!(

@@ -43,7 +43,7 @@ impl Host<'_, '_> {
         let process = &mut self.nodes[node].process;
         process.signal(Signal::KILL);
         if let Err(error) = process.reap() {
-            self.cluster.problem(ProblemKind::Machine, error.to_string());
+            self.cluster.recording.problem(ProblemKind::Machine, error.to_string());
         }
 
         // Behind a wrapper script the node is a child, and holds the lock of its data until it has ended, too.
@@ -88,7 +88,7 @@ impl Host<'_, '_> {
             process.note("restarts without its data");
         }
 
-        let waiting = Waiting::unless_compat(self.cluster.config(), self.start.elapsed());
+        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
         self.nodes[node] = HostedNode { dropped: old.dropped, ..HostedNode::new(process, waiting) };
     }
 }

@@ -58,7 +58,7 @@ impl Host<'_, '_> {
         let commands = self.live.as_ref().map(|live| live.inbox.take());
 
         for command in commands.unwrap_or_default() {
-            self.cluster.pass_time(self.start.elapsed());
+            self.cluster.recording.now = self.start.elapsed();
             self.obey(command);
         }
     }

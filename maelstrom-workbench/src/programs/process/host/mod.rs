@@ -102,14 +102,14 @@ impl<'w, 'h> Host<'w, 'h> {
     ) -> io::Result<Self> {
         let hosted = |node: usize| {
             if !cluster.roster().is_founder(node) {
-                return Ok(HostedNode::spare(&cluster.config().nodes[node]));
+                return Ok(HostedNode::spare(&cluster.config.nodes[node]));
             }
 
-            let waiting = Waiting::unless_compat(cluster.config(), Duration::ZERO);
+            let waiting = Waiting::unless_compat(&cluster.config, Duration::ZERO);
             start_node(Launch::first(node)).map(|process| HostedNode::new(process, waiting))
         };
         Ok(Self {
-            nodes: (0..cluster.config().nodes.len()).map(hosted).collect::<io::Result<_>>()?,
+            nodes: (0..cluster.config.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
             cluster,
             start_node,
             interrupt,
@@ -157,7 +157,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
             }
         };
-        self.cluster.run_mut().duration = self.start.elapsed();
+        self.cluster.recording.run.duration = self.start.elapsed();
         // Notices nodes that have crashed just before the end.
         self.check_exits();
         self.report_lag();
@@ -189,7 +189,7 @@ impl<'w, 'h> Host<'w, 'h> {
             let text = format!(
                 "the run was suspended for {seconds:.1} s; that time is left out, but nodes saw it as a delay of all messages"
             );
-            self.cluster.warn_of(WarningKind::Remark, text);
+            self.cluster.recording.remark(text);
         }
     }
 
@@ -200,7 +200,7 @@ impl<'w, 'h> Host<'w, 'h> {
         }
 
         if let Some(warning) = self.lag.warning(self.cluster.run().duration) {
-            self.cluster.warn_of(WarningKind::FellBehind, warning);
+            self.cluster.recording.warn(WarningKind::FellBehind, warning);
         }
     }
 
@@ -263,7 +263,7 @@ impl<'w, 'h> Host<'w, 'h> {
             HostAction::Completed(_) => {}
             // Only a schedule can have this fault.
             HostAction::Clock { .. } => {
-                self.cluster.warn(
+                self.cluster.recording.remark(
                     "faults of clocks had no effect, since processes use the machine's clock".to_owned(),
                 );
             }
@@ -276,7 +276,7 @@ impl<'w, 'h> Host<'w, 'h> {
             && self.cluster.bytes_in_flight() < MAX_BYTES_IN_FLIGHT;
         if !read_output {
             let mib = MAX_BYTES_IN_FLIGHT >> 20;
-            self.cluster.warn(format!(
+            self.cluster.recording.remark(format!(
                 "nodes had to wait while {MAX_IN_FLIGHT} messages or {mib} MiB were in flight"
             ));
         }
@@ -330,13 +330,13 @@ impl<'w, 'h> Host<'w, 'h> {
         let text = if is_known && !is_serving {
             // In a test or at the start, nodes mostly crash for the same reason, so only its first problem has the node's output.
             crash.headline(program, &process.stack_trace)
-        } else if self.cluster.config().compat {
+        } else if self.cluster.config.compat {
             crash.to_string()
         } else {
             crash.describe(program, &process.stack_trace, process.defect())
         };
         self.crashes.push(crash);
-        self.cluster.node_failure(node, ProblemKind::Crash, text);
+        self.cluster.recording.node_failure(node, ProblemKind::Crash, text);
         if is_serving {
             return self.await_restart(node);
         }
@@ -363,7 +363,7 @@ impl<'w, 'h> Host<'w, 'h> {
         for node in 0..self.nodes.len() {
             let process = &mut self.nodes[node].process;
             if let Err(error) = process.reap() {
-                self.cluster.problem(ProblemKind::Machine, error.to_string());
+                self.cluster.recording.problem(ProblemKind::Machine, error.to_string());
             }
             for _ in 0..MAX_FINAL_READS {
                 if !matches!(self.read_errors(node), Fill::Bytes(_)) {
@@ -374,13 +374,16 @@ impl<'w, 'h> Host<'w, 'h> {
             let alive = *state == State::Alive;
             if alive && process.stdin.is_none() {
                 self.cluster
-                    .warn(format!("{} had closed its standard input, and missed messages", process.name));
+                    .recording
+                    .remark(format!("{} had closed its standard input, and missed messages", process.name));
             }
             if alive && process.stdout.is_none() {
-                self.cluster.warn(format!("{} had closed its standard output", process.name));
+                self.cluster.recording.remark(format!("{} had closed its standard output", process.name));
             }
             if *dropped > 0 {
-                self.cluster.warn(format!("{dropped} messages for {} were dropped", process.name));
+                self.cluster
+                    .recording
+                    .remark(format!("{dropped} messages for {} were dropped", process.name));
             }
         }
     }

@@ -61,7 +61,8 @@ impl Host<'_, '_> {
         process.read_errors_with(watch).unwrap_or_else(|error| {
             let name = &process.name;
             self.cluster
-                .warn(format!("the log of {name} is incomplete, since it could not be written: {error}"));
+                .recording
+                .remark(format!("the log of {name} is incomplete, since it could not be written: {error}"));
             Fill::Nothing
         })
     }
@@ -85,7 +86,7 @@ fn receiving_node(cluster: &Cluster<'_>, message: &NodeMessage<'_>) -> Option<us
 /// Sends the message in a line of a node, unless its `src` does not exist.
 fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &NodeMessage<'_>, line: &[u8]) {
     let src = &*message.src;
-    if src != cluster.config().nodes[node] {
+    if src != cluster.config.nodes[node] {
         if !cluster.spoofed_source(node, src) {
             return cluster.invalid_line(
                 now,

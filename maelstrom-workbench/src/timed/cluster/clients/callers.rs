@@ -133,8 +133,9 @@ impl Callers {
         }
 
         let idle = self.idle.entry(node).or_default().pop();
-        let mut caller = idle.unwrap_or_else(|| Caller { address: transport.open_client(), process: None });
-        let name = transport.network().name(caller.address);
+        let mut caller =
+            idle.unwrap_or_else(|| Caller { address: transport.network.open_client(), process: None });
+        let name = transport.network.name(caller.address);
 
         let keyed = call.keyed();
         let earlier = keyed.as_ref().and_then(|keyed| self.keyed.join(keyed));
@@ -154,7 +155,7 @@ impl Callers {
             self.idle.entry(node).or_default().push(caller);
             self.ended.push((waiter, CallOutcome::Sent));
         } else {
-            let sent_at = recording.now();
+            let sent_at = recording.now;
             self.ids.entry(caller.address).or_default().last = self.next_msg_id;
             self.pending.insert(self.next_msg_id, Pending { node, caller, op, keyed, sent_at, waiter });
             self.next_msg_id += 1;
@@ -267,7 +268,7 @@ impl Caller {
     /// Records the beginning of an operation, and returns its index.
     fn invoke(&mut self, recording: &mut Recording, name: &str, call: &Call, op: &Op) -> usize {
         // The number of a process tells its node.
-        let run = recording.run();
+        let run = &recording.run;
         let unused = client_names(&run.history).len() * run.schedule.concurrency + call.node;
         let process = self.process.take().unwrap_or(unused as u64);
         recording.recorder().name_client(process, name);

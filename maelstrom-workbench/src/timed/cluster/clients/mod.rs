@@ -45,13 +45,13 @@ use crate::{
 /// The clients of a run. They prepare messages, which the cluster sends.
 pub(crate) struct Clients<'w> {
     workload: &'w dyn Workload,
-    workers: Vec<Worker<'w>>,
-    requests: PendingRequests,
+    pub(super) workers: Vec<Worker<'w>>,
+    pub(super) requests: PendingRequests,
     /// The workers that pause before a retry, by the end of the pause.
     retries: BTreeSet<(Duration, usize)>,
-    scenario: Option<ScenarioClients>,
+    pub(super) scenario: Option<ScenarioClients>,
     /// Only a live cluster has them.
-    callers: Option<Callers>,
+    pub(super) callers: Option<Callers>,
 }
 
 /// The ends and the id of a request.
@@ -81,28 +81,9 @@ impl<'w> Clients<'w> {
             workers: (0..config.concurrency as u64).map(|process| Worker::new(process, workload)).collect(),
             requests: PendingRequests::default(),
             retries: BTreeSet::new(),
-            scenario: config.scenario.then(|| ScenarioClients::new(transport.open_client())),
+            scenario: config.scenario.then(|| ScenarioClients::new(transport.network.open_client())),
             callers: None,
         }
-    }
-
-    #[inline]
-    pub(crate) fn worker_mut(&mut self, worker: usize) -> &mut Worker<'w> {
-        &mut self.workers[worker]
-    }
-
-    #[inline]
-    pub(crate) fn scenario(&self) -> Option<&ScenarioClients> {
-        self.scenario.as_ref()
-    }
-
-    pub(crate) fn scenario_mut(&mut self) -> Option<&mut ScenarioClients> {
-        self.scenario.as_mut()
-    }
-
-    /// Lets requests come from outside.
-    pub(crate) fn make_live(&mut self, callers: Callers) {
-        self.callers = Some(callers);
     }
 
     #[inline]
@@ -171,25 +152,9 @@ impl<'w> Clients<'w> {
         }
     }
 
-    #[inline]
-    pub(crate) fn take_timed_out(&mut self, now: Duration) -> Option<TimedOut> {
-        self.requests.remove_timed_out(now)
-    }
-
     /// Makes a request that has timed out pending again.
     pub(crate) fn extend(&mut self, request: TimedOut, timeout_at: Duration) {
         self.requests.insert(request.client, request.msg_id, request.requester, timeout_at);
-    }
-
-    /// Removes the `init` of a node that was killed before it answered. Returns its client.
-    pub(crate) fn cancel_init(&mut self, node: usize) -> Option<Address> {
-        self.requests.cancel_init(node)
-    }
-
-    /// Whether a node has not answered its `init` yet.
-    #[inline]
-    pub(crate) fn has_pending_init(&self) -> bool {
-        self.requests.has_init()
     }
 
     /// Ends a worker's attempt, and plans another if its call wants one. Returns the completion of its operation, unless that goes on.
@@ -204,7 +169,7 @@ impl<'w> Clients<'w> {
         let end = self.workers[worker].end_attempt(completion, elapsed, config, recording);
 
         if let Some(pause) = end.pause {
-            self.retries.insert((recording.now() + pause, worker));
+            self.retries.insert((recording.now + pause, worker));
         }
         end.completion
     }
@@ -237,7 +202,7 @@ impl<'w> Clients<'w> {
     ) -> GeneratorContext {
         GeneratorContext {
             worker: active_workers_before(worker, config, roster),
-            process: self.workers[worker].process(),
+            process: self.workers[worker].process,
             nodes: active_workers_before(roster.len(), config, roster),
             concurrency: active_workers_before(self.workers.len(), config, roster),
             compat: config.compat,

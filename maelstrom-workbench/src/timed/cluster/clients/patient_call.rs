@@ -91,12 +91,12 @@ impl PatientCall {
         config: &RunConfig,
         recording: &Recording,
     ) -> Option<Duration> {
-        let now = recording.now();
+        let now = recording.now;
 
         // Attempts with a key may add nothing to the history, so only their times tell them apart.
         let sub_stream = if self.has_key() { nanos(now) } else { 0 };
         let mut random = Streams::new(config.seed).stream("retries");
-        random.seek(sub_stream, recording.run().history.len() as u64);
+        random.seek(sub_stream, recording.run.history.len() as u64);
         let pause = self.patience.retry(random.rng())?;
 
         let due = now.saturating_add(pause);

@@ -46,7 +46,7 @@ pub(crate) struct ScenarioClients {
     unrecorded: BTreeSet<String>,
     /// The replies that the host has yet to take, each with its scenario.
     replies: Vec<(usize, Arc<str>)>,
-    has_ended: bool,
+    pub(crate) has_ended: bool,
 }
 
 /// A message of a scenario that is ready to be sent.
@@ -91,10 +91,10 @@ impl ScenarioClients {
         transport: &mut Transport,
     ) -> Vec<Arc<str>> {
         if !config.rules().scenarios_share_client {
-            self.addresses.resize_with(count, || transport.open_client());
+            self.addresses.resize_with(count, || transport.network.open_client());
         }
 
-        self.addresses.iter().map(|address| Arc::clone(transport.network().name(*address))).collect()
+        self.addresses.iter().map(|address| Arc::clone(transport.network.name(*address))).collect()
     }
 
     /// Prepares a message of a scenario to a node. It is recorded as an operation, unless it is administration.
@@ -107,7 +107,7 @@ impl ScenarioClients {
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> ScenarioMessage {
-        let dest = transport.network().find(dest).expect("a scenario calls nodes that exist");
+        let dest = transport.network.find(dest).expect("a scenario calls nodes that exist");
         let body = body_of(line).expect("an engine writes messages");
         let address = self.addresses[client];
         if config.layout.has_administration {
@@ -124,7 +124,7 @@ impl ScenarioClients {
         let request =
             msg_id.map(|msg_id| (RequestHeader { client: address, node: dest.0, msg_id }, op.f.to_string()));
 
-        let name = transport.network().name(address);
+        let name = transport.network.name(address);
         let claim = |this: &mut Self, recording: &mut Recording| {
             let process = this.claim_process(client, dest.0, config);
             recording.recorder().name_client(process, name);
@@ -193,11 +193,6 @@ impl ScenarioClients {
 
     pub(crate) fn take_replies(&mut self) -> Vec<(usize, Arc<str>)> {
         std::mem::take(&mut self.replies)
-    }
-
-    #[inline]
-    pub(crate) fn has_ended(&self) -> bool {
-        self.has_ended
     }
 
     pub(crate) fn end(&mut self) {

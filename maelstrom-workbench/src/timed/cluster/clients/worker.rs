@@ -28,7 +28,7 @@ use crate::{
 /// A client that performs operations, one at a time. It always talks to the same node.
 pub(crate) struct Worker<'w> {
     workload: &'w dyn Workload,
-    process: u64,
+    pub(super) process: u64,
     client: Option<Address>,
     next_msg_id: u64,
     /// The current operation, and the index of its invocation in the history.
@@ -71,13 +71,13 @@ impl<'w> Worker<'w> {
         self.connect(config, transport, recording);
         self.call = call;
 
-        if self.call.as_mut().is_some_and(|call| call.begin_attempt(recording.now())) {
+        if self.call.as_mut().is_some_and(|call| call.begin_attempt(recording.now)) {
             return NextMove::Request(self.request(&op, self.invocation));
         }
 
         let next = match &mut self.session {
             Some(session) => session.begin(&op).into(),
-            None => NextMove::Request(self.request(&op, recording.run().history.len())),
+            None => NextMove::Request(self.request(&op, recording.run.history.len())),
         };
 
         let further = self.further(&op, Kind::Invoke);
@@ -96,7 +96,7 @@ impl<'w> Worker<'w> {
         recording: &mut Recording,
     ) -> Outgoing {
         let client = self.connect(config, transport, recording);
-        let node = self.node(&recording.run().schedule);
+        let node = self.node(&recording.run.schedule);
 
         let invocation = recording.recorder().one_way(self.process, op);
         self.retire_process(config);
@@ -177,7 +177,7 @@ impl<'w> Worker<'w> {
                 && !self.workload.has_reusable_clients()
                 && let Some(client) = self.client.take()
             {
-                transport.close_client(client);
+                transport.network.close(client);
             }
         }
     }
@@ -211,10 +211,6 @@ impl<'w> Worker<'w> {
     pub(super) fn timeout(&self, config: &RunConfig) -> Duration {
         let usual = config.timeout_of(self.workload);
         self.call.as_ref().map_or(usual, |call| call.timeout(usual))
-    }
-
-    pub(super) fn process(&self) -> u64 {
-        self.process
     }
 
     pub(super) fn node(&self, schedule: &Schedule) -> usize {
@@ -256,7 +252,7 @@ impl<'w> Worker<'w> {
         recording: &mut Recording,
     ) -> Address {
         let client = self.client.unwrap_or_else(|| {
-            let client = transport.open_client();
+            let client = transport.network.open_client();
             *self = Self {
                 client: Some(client),
                 session: new_session(self.workload, config.compat),
@@ -265,7 +261,7 @@ impl<'w> Worker<'w> {
             client
         });
 
-        recording.record_sender(self.process, transport.network().name(client));
+        recording.record_sender(self.process, transport.network.name(client));
         client
     }
 

@@ -69,7 +69,7 @@ impl WaitingFaults {
 
 /// Returns the link that a fault names. The links of clients have no faults.
 pub(super) fn find_link(fault: &MessageFault, transport: &Transport) -> Option<[Address; 2]> {
-    let network = transport.network();
+    let network = &transport.network;
     let link = [network.find(&fault.from)?, network.find(&fault.to)?];
 
     (!transport.has_client(link)).then_some(link)
@@ -83,10 +83,10 @@ pub(super) fn copy(
     transport: &Transport,
     recording: &mut Recording,
 ) -> Option<InFlight> {
-    let now = recording.now();
-    let inboxes = transport.inboxes()?;
+    let now = recording.now;
+    let inboxes = transport.inboxes.as_ref()?;
     let message = inboxes.nearest(link, &fault.kind, now.saturating_sub(age), fault.skip)?;
-    if transport.network().is_ordered && !inboxes.is_last_of_link(message) {
+    if transport.network.is_ordered && !inboxes.is_last_of_link(message) {
         return None;
     }
 

@@ -83,7 +83,7 @@ impl Faults {
         match fault.fate {
             Fate::Copy(age) => messages::copy(link, fault, age, transport, recording),
             Fate::Drop | Fate::Delay(_) => {
-                self.waiting.add(recording.now(), link, fault);
+                self.waiting.add(recording.now, link, fault);
                 None
             }
         }
@@ -101,7 +101,7 @@ impl Faults {
             return None;
         }
 
-        let hit = self.waiting.take_hit(recording.now(), message.link, &message.line)?;
+        let hit = self.waiting.take_hit(recording.now, message.link, &message.line)?;
         let fate = hit.fate;
         recording.recorder().message_hit(hit, network.next_id, &message.line);
         Some(fate)

@@ -37,9 +37,9 @@ use crate::{
 /// The main phase. Times count from its beginning.
 pub(crate) struct MainPhase {
     /// The time in the run at which it began.
-    start: Duration,
+    pub(super) start: Duration,
     recovery: RecoveryClock,
-    workers: FreeWorkers,
+    pub(super) workers: FreeWorkers,
     /// The strategy of a search that causes faults, if one does.
     reactor: Option<Box<Reactor>>,
     ops: Ops,
@@ -140,10 +140,6 @@ impl MainPhase {
         phase
     }
 
-    pub(crate) fn begin(&mut self, now: Duration) {
-        self.start = now;
-    }
-
     /// Converts a time of the run to one of the main phase.
     #[inline]
     pub(crate) fn elapsed(&self, now: Duration) -> Duration {
@@ -156,11 +152,6 @@ impl MainPhase {
         self.start + elapsed
     }
 
-    #[inline]
-    pub(crate) fn workers(&self) -> &FreeWorkers {
-        &self.workers
-    }
-
     /// Gives a worker no further operation until it is released.
     pub(crate) fn occupy(&mut self, worker: usize) {
         self.workers.free.remove(&worker);
@@ -168,11 +159,6 @@ impl MainPhase {
 
     pub(crate) fn release(&mut self, worker: usize) {
         self.workers.free.insert(worker);
-    }
-
-    /// Lets only the workers of nodes that have clients get further operations.
-    pub(crate) fn follow_roster(&mut self, roster: &Roster) {
-        self.workers.follow(roster);
     }
 
     #[inline]
@@ -200,10 +186,6 @@ impl MainPhase {
             inboxes,
         };
         Some((reactor, surroundings))
-    }
-
-    fn all_up_since(&self) -> Option<Duration> {
-        self.recovery.since()
     }
 
     pub(crate) fn set_all_up_since(&mut self, since: Option<Duration>) {
@@ -271,7 +253,7 @@ impl MainPhase {
     pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<FaultStep> {
         let due = self.next_fault().filter(|due| *due <= elapsed)?;
         self.workers.cursor += 1;
-        let all_up_since = self.all_up_since();
+        let all_up_since = self.recovery.since();
         let generator = self.generators.iter_mut().find(|it| it.due(all_up_since) == Some(due));
         let fault = match generator {
             Some(generator) => generator.next(due, roster),
@@ -385,7 +367,7 @@ impl MainPhase {
     }
 
     fn find_first_fault(&mut self) {
-        let drawn = self.generators.iter().filter_map(|it| it.due(self.all_up_since()));
+        let drawn = self.generators.iter().filter_map(|it| it.due(self.recovery.since()));
         self.first_fault = drawn.chain(self.faults.front().map(|(due, _)| *due)).min();
     }
 }

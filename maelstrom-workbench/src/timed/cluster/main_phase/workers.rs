@@ -23,7 +23,7 @@ impl FreeWorkers {
     }
 
     /// Lets only the workers of nodes that have clients get further operations.
-    pub(super) fn follow(&mut self, roster: &Roster) {
+    pub(crate) fn follow(&mut self, roster: &Roster) {
         let has_clients =
             |worker: usize| worker.checked_rem(roster.len()).is_some_and(|node| roster.has_clients(node));
         self.idle = (0..self.count).filter(|worker| !has_clients(*worker)).collect();

@@ -83,7 +83,7 @@ impl Mistake {
 /// Reports the first mistake with each fix: as a problem if any is fatal, and otherwise as a warning.
 pub(super) fn report(mistakes: Vec<Mistake>, config: &RunConfig, recording: &mut Recording) {
     let (mut fatal, mut others): (Vec<_>, Vec<_>) =
-        mistakes.into_iter().partition(|mistake| mistake.is_fatal(config, recording.run()));
+        mistakes.into_iter().partition(|mistake| mistake.is_fatal(config, &recording.run));
 
     let mut fixes = BTreeSet::new();
     fatal.retain(|mistake| fixes.insert(mistake.fix));

@@ -59,9 +59,10 @@ use crate::{
 pub(crate) struct Mistakes {
     /// Whether the workload is one of Maelstrom's, in which clients get nothing but one reply to each request.
     has_maelstroms_workload: bool,
-    found: Vec<Mistake>,
+    /// The mistakes so far, one of each kind.
+    pub(super) found: Vec<Mistake>,
     /// The node that ended the run by not answering its `init` or the set-up request.
-    timed_out_in_handshake: Option<usize>,
+    pub(super) timed_out_in_handshake: Option<usize>,
     pub(super) invalid_lines: InvalidLines,
     peer_calls: PeerCalls,
     pub(super) replies: Replies,
@@ -100,10 +101,6 @@ impl Mistakes {
     #[inline]
     pub(crate) fn note_reply(&mut self, message: ClientMessage<'_>) {
         self.silence.replied(message.node, message.client, message.line);
-    }
-
-    pub(crate) fn note_handshake_timeout(&mut self, node: usize) {
-        self.timed_out_in_handshake = Some(node);
     }
 
     /// Examines a message to a client that has completed no request. Its body is `None` if it can't be read.
@@ -174,12 +171,12 @@ impl Mistakes {
         let TimedOut { client, msg_id, requester, at } = request;
         self.replies.abandon(client, msg_id);
 
-        let (node, f) = clients.node_and_function(requester, &recording.run().schedule);
+        let (node, f) = clients.node_and_function(requester, &recording.run.schedule);
         let header = RequestHeader { client, node, msg_id };
         let requested = at.saturating_sub(clients.timeout(requester, config));
 
         if let Some(mistake) = self.replies.explain_timeout(header, requested, f, network, faults) {
-            self.add(recording.now(), mistake);
+            self.add(recording.now, mistake);
         }
     }
 
@@ -200,11 +197,6 @@ impl Mistakes {
 
 /// What the detectors report.
 impl Mistakes {
-    /// Returns the mistakes so far, one of each kind.
-    pub(crate) fn found(&self) -> &[Mistake] {
-        &self.found
-    }
-
     /// Turns the mistakes into problems and warnings, when the run has ended.
     pub(crate) fn report(&mut self, config: &RunConfig, recording: &mut Recording) {
         let mut mistakes = mem::take(&mut self.found);

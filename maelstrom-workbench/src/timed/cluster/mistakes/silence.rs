@@ -77,7 +77,7 @@ impl Silence {
         // A short run can end during the first election, or while replies are in flight.
         let hops = config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
         let patience = config.time_to_recover().max(RECOVERY_TIME);
-        let Some(sent_by) = recording.now().checked_sub(patience.saturating_add(hops)) else { return };
+        let Some(sent_by) = recording.now.checked_sub(patience.saturating_add(hops)) else { return };
 
         for (silent, count) in self.silent(sent_by) {
             let (node, text) = match silent {

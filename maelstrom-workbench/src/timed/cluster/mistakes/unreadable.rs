@@ -113,13 +113,13 @@ impl Unreadable {
                 Weight::Problem => false,
             };
             if is_shown {
-                recording.warn(finding.to_warning());
+                recording.warnings.insert(finding.to_warning());
             }
         }
 
         if has_failed {
             for warning in self.unseen.warnings() {
-                recording.warn(warning);
+                recording.warnings.insert(warning);
             }
         }
     }

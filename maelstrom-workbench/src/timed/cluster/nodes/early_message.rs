@@ -4,7 +4,7 @@ use maelstrom_check::__private::shortened_with_size;
 
 use crate::{
     base::journal::{Trigger, summary},
-    harness::record::{Warning, WarningKind},
+    harness::record::WarningKind,
     timed::cluster::{recording::Recording, text::MAX_SHOWN},
 };
 
@@ -54,7 +54,7 @@ impl EarlyMessage {
 pub(crate) fn warn_of_early_message(sender: &str, deed: &str, recording: &mut Recording) {
     let kind = WarningKind::EarlyMessage;
 
-    if recording.warnings().all(|warning| warning.kind != kind) {
-        recording.warn(Warning { text: format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"), kind });
+    if recording.warnings.iter().all(|warning| warning.kind != kind) {
+        recording.warn(kind, format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"));
     }
 }

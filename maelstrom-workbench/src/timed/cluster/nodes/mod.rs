@@ -26,22 +26,22 @@ const MAX_START_TIME: Duration = Duration::from_secs(2);
 
 /// The nodes by their indices. A method that changes what a host runs appends the [`HostAction`] for it.
 pub(crate) struct Nodes {
-    roster: Roster,
+    pub(super) roster: Roster,
     /// The nodes that are not started yet, with their times.
     start_times: VecDeque<(Duration, usize)>,
     /// The nodes that have answered their last `init`, and were not killed since.
-    up: BTreeSet<usize>,
+    pub(crate) up: BTreeSet<usize>,
     /// The nodes that have received nothing since, with the time until which the runtime delays their messages. They are
     /// noted only if nodes have to fall silent.
     delaying: BTreeMap<usize, Duration>,
     paused: Vec<usize>,
-    ever_paused: BTreeSet<usize>,
+    pub(super) ever_paused: BTreeSet<usize>,
     wrong_clocks: Vec<usize>,
     /// The nodes whose next start is with empty storage.
     lost_disks: BTreeSet<usize>,
     /// The messages to nodes that are not started yet, and their size.
     early_messages: Vec<EarlyMessage>,
-    early_bytes: u64,
+    pub(super) early_bytes: u64,
 }
 
 impl Nodes {
@@ -63,11 +63,6 @@ impl Nodes {
             early_messages: Vec::new(),
             early_bytes: 0,
         }
-    }
-
-    #[inline]
-    pub(crate) fn roster(&self) -> &Roster {
-        &self.roster
     }
 
     pub(crate) fn next_start(&self) -> Option<Duration> {
@@ -95,19 +90,6 @@ impl Nodes {
 
         self.early_bytes -= messages.iter().map(|message| message.line.len() as u64).sum::<u64>();
         messages
-    }
-
-    pub(crate) fn early_bytes(&self) -> u64 {
-        self.early_bytes
-    }
-
-    /// Notes that a node has answered its `init`.
-    pub(crate) fn mark_up(&mut self, node: usize) {
-        self.up.insert(node);
-    }
-
-    pub(crate) fn up(&self) -> &BTreeSet<usize> {
-        &self.up
     }
 
     /// Whether all members have answered their last `init`.
@@ -160,10 +142,6 @@ impl Nodes {
     pub(crate) fn resume_all(&mut self, actions: &mut Vec<HostAction>) -> Vec<usize> {
         actions.extend(self.paused.iter().map(|node| HostAction::Resume(*node)));
         mem::take(&mut self.paused)
-    }
-
-    pub(crate) fn was_ever_paused(&self, node: usize) -> bool {
-        self.ever_paused.contains(&node)
     }
 
     /// Makes the clock of each of these nodes fast by so many milliseconds.

@@ -14,7 +14,7 @@ use crate::{
 
 /// The times of the main phase at which the faults that outlast it have to end.
 #[derive(Default)]
-pub(super) struct LateEnds(BTreeMap<FaultKind, Duration>);
+pub(crate) struct LateEnds(BTreeMap<FaultKind, Duration>);
 
 impl LateEnds {
     /// Plans the ends of the faults that the `recorded` schedule has begun, but not ended.
@@ -37,11 +37,11 @@ impl LateEnds {
         Self(ends)
     }
 
-    pub(super) fn deadline(&self) -> Option<Duration> {
+    pub(crate) fn deadline(&self) -> Option<Duration> {
         self.0.values().min().copied()
     }
 
-    pub(super) fn take_due(&mut self, elapsed: Duration) -> Option<FaultKind> {
+    pub(crate) fn take_due(&mut self, elapsed: Duration) -> Option<FaultKind> {
         let (&kind, _) = self.0.iter().find(|(_, due)| **due <= elapsed)?;
         self.0.remove(&kind);
         Some(kind)

@@ -17,7 +17,6 @@ use crate::{
     base::{history::Operation, layout::Roster, random::Streams},
     harness::{
         handshake::Stage,
-        nemesis::FaultKind,
         network::Network,
         properties::{SentMessage, TrafficWatch},
         record::{Problem, RunRecord, Warning},
@@ -54,8 +53,8 @@ pub(crate) enum Phase {
 
 /// The current phase, and what decides when it ends.
 pub(crate) struct Phases {
-    current: Phase,
-    late_ends: LateEnds,
+    pub(super) current: Phase,
+    pub(super) late_ends: LateEnds,
     /// The watch of the recovery, from its beginning, if nodes have to fall silent.
     traffic_watch: Option<TrafficWatch>,
 }
@@ -66,28 +65,14 @@ impl Phases {
     }
 
     #[inline]
-    pub(crate) fn current(&self) -> &Phase {
-        &self.current
-    }
-
-    #[inline]
     pub(crate) fn is_main(&self) -> bool {
         matches!(self.current, Phase::Main)
-    }
-
-    /// Begins to wait for so many replies to the workload's set-up request.
-    pub(crate) fn begin_set_up(&mut self, requests: usize) {
-        self.current = Phase::SetUp { missing: requests };
     }
 
     pub(crate) fn count_set_up_reply(&mut self) {
         if let Phase::SetUp { missing } = &mut self.current {
             *missing -= 1;
         }
-    }
-
-    pub(crate) fn begin_main(&mut self) {
-        self.current = Phase::Main;
     }
 
     /// Ends the main phase, and waits for the operations that have begun.
@@ -97,19 +82,9 @@ impl Phases {
         config: &RunConfig,
         recording: &mut Recording,
     ) {
-        self.record_end(main_phase.elapsed(recording.now()), main_phase, config, recording);
-        self.late_ends = LateEnds::plan(&recording.run().schedule, main_phase, config);
+        self.record_end(main_phase.elapsed(recording.now), main_phase, config, recording);
+        self.late_ends = LateEnds::plan(&recording.run.schedule, main_phase, config);
         self.current = Phase::Draining;
-    }
-
-    /// Returns the time of the main phase at which the next fault that has outlasted it has to end.
-    pub(crate) fn next_late_end(&self) -> Option<Duration> {
-        self.late_ends.deadline()
-    }
-
-    /// Removes a kind of fault that has outlasted the main phase, if its time is up.
-    pub(crate) fn take_late_end(&mut self, elapsed: Duration) -> Option<FaultKind> {
-        self.late_ends.take_due(elapsed)
     }
 
     /// Lets the messages in flight arrive, in a run without a recovery. Maelstrom does not wait for them.
@@ -157,10 +132,10 @@ impl Phases {
     /// Begins the final operations, or ends a run that has none.
     pub(crate) fn begin_final(&mut self, workload: &dyn Workload, config: &RunConfig, recording: &Recording) {
         let streams = Streams::new(config.seed);
-        let history = &recording.run().history;
+        let history = &recording.run.history;
 
         let operations =
-            FinalOperations::begin(workload, history, config.concurrency, streams, recording.now());
+            FinalOperations::begin(workload, history, config.concurrency, streams, recording.now);
         self.current = operations.map(Box::new).map_or(Phase::Done, Phase::Final);
     }
 
@@ -181,11 +156,6 @@ impl Phases {
         matches!(&self.current, Phase::Final(operations) if operations.is_over())
     }
 
-    /// Ends the run after its last phase.
-    pub(crate) fn finish(&mut self) {
-        self.current = Phase::Done;
-    }
-
     /// Ends the run at once, as [`Phase::Done`] or [`Phase::Aborted`].
     pub(crate) fn stop(
         &mut self,
@@ -195,7 +165,7 @@ impl Phases {
         recording: &mut Recording,
     ) {
         // A replay has to get past this instant.
-        let elapsed = main_phase.elapsed(recording.now()) + Duration::from_nanos(1);
+        let elapsed = main_phase.elapsed(recording.now) + Duration::from_nanos(1);
 
         self.record_end(elapsed, main_phase, config, recording);
         self.current = end;
@@ -220,7 +190,7 @@ impl Phases {
         let (Some(watch), Phase::Recovering { .. }) = (&mut self.traffic_watch, &self.current) else {
             return;
         };
-        let network = transport.network();
+        let network = &transport.network;
         let [src, dest] = message.link;
 
         if network.is_node(src) && !transport.has_client(message.link) {
@@ -260,11 +230,11 @@ impl Phases {
         if !self.is_main() {
             return;
         }
-        recording.record_main_phase(elapsed);
+        recording.run.main_phase = elapsed;
 
         // Without a load, the scenario or the time limit ends the phase. While an operation is pending, nothing follows it.
         let ends_by_itself = config.rate <= 0.0 && (config.scenario || config.schedule.is_none());
-        let is_waiting = !main_phase.workers().are_all_free();
+        let is_waiting = !main_phase.workers.are_all_free();
 
         if !ends_by_itself && !is_waiting {
             recording.extend_schedule(elapsed.min(config.time_limit));

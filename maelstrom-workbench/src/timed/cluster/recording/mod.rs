@@ -31,18 +31,19 @@ use crate::{
 /// The record of a run so far, and the clock that dates its entries.
 pub(crate) struct Recording {
     /// The run, whose schedule lacks the steps of a scenario.
-    run: RunRecord,
+    pub(crate) run: RunRecord,
     /// The time since the run began.
-    now: Duration,
+    /// A host sets it before it reports an event such as the failure of a timer. What is due then waits for `Cluster::advance`.
+    pub(crate) now: Duration,
     observer: Option<Arc<dyn RunObserver>>,
     keeps_journal: bool,
     /// Whether a model may ask for the client of a process.
     keeps_senders: bool,
     /// The memory that the journal takes, in bytes.
-    journal_bytes: u64,
+    pub(super) journal_bytes: u64,
     observations: Observations,
-    warnings: BTreeSet<Warning>,
-    maelstrom_would: BTreeSet<Difference>,
+    pub(super) warnings: BTreeSet<Warning>,
+    pub(super) maelstrom_would: BTreeSet<Difference>,
 }
 
 impl Recording {
@@ -70,31 +71,6 @@ impl Recording {
             warnings: BTreeSet::new(),
             maelstrom_would: BTreeSet::new(),
         }
-    }
-
-    #[inline]
-    pub(crate) fn now(&self) -> Duration {
-        self.now
-    }
-
-    #[inline]
-    pub(crate) fn set_time(&mut self, now: Duration) {
-        self.now = now;
-    }
-
-    #[inline]
-    pub(crate) fn run(&self) -> &RunRecord {
-        &self.run
-    }
-
-    /// Returns the run for the host and the judge to add to. The other parts use the methods below.
-    #[inline]
-    pub(crate) fn run_mut(&mut self) -> &mut RunRecord {
-        &mut self.run
-    }
-
-    pub(crate) fn into_run(self) -> RunRecord {
-        self.run
     }
 
     /// Returns a writer of the history at the current time.
@@ -128,18 +104,10 @@ impl Recording {
         self.run.schedule.steps.push(Step { time, action });
     }
 
-    pub(crate) fn record_main_phase(&mut self, length: Duration) {
-        self.run.main_phase = length;
-    }
-
     /// Makes the schedule last until a time of the main phase, if its steps end earlier.
     pub(crate) fn extend_schedule(&mut self, end: Duration) {
         let schedule = &mut self.run.schedule;
         schedule.end = (end > schedule.length()).then_some(end);
-    }
-
-    pub(crate) fn record_abort(&mut self, has_begun: bool) {
-        self.run.set_up_failed = !has_begun;
     }
 
     #[inline]
@@ -175,15 +143,12 @@ impl Recording {
         }
     }
 
-    #[inline]
-    pub(crate) fn journal_bytes(&self) -> u64 {
-        self.journal_bytes
-    }
-
+    /// Reports a problem, which makes the run invalid.
     pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
         self.recorder().problem(kind, text);
     }
 
+    /// Reports the problem that a node has crashed, failed or stopped answering.
     pub(crate) fn node_failure(&mut self, node: usize, kind: ProblemKind, text: String) {
         let name = self.run.schedule.nodes[node].clone();
         self.recorder().problem_of(Some(name), kind, text);
@@ -198,26 +163,18 @@ impl Recording {
         !self.run.problems.is_empty()
     }
 
-    pub(crate) fn warn(&mut self, warning: Warning) {
-        self.warnings.insert(warning);
+    pub(crate) fn warn(&mut self, kind: WarningKind, text: String) {
+        self.warnings.insert(Warning { text, kind });
     }
 
     /// Adds a warning that is only shown.
     pub(crate) fn remark(&mut self, text: String) {
-        self.warn(Warning { text, kind: WarningKind::Remark });
-    }
-
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = &Warning> {
-        self.warnings.iter()
+        self.warn(WarningKind::Remark, text);
     }
 
     /// Notes what Maelstrom would have done otherwise.
     pub(crate) fn note_differences(&mut self, differences: impl IntoIterator<Item = Difference>) {
         self.maelstrom_would.extend(differences);
-    }
-
-    pub(crate) fn differences(&self) -> Vec<Difference> {
-        self.maelstrom_would.iter().cloned().collect()
     }
 
     /// Notes what Maelstrom would make of the `requested` number of clients. With `compat` that is a problem.

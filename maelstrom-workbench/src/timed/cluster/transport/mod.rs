@@ -4,7 +4,7 @@
 
 mod volume;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) use self::volume::MAX_KEPT_BYTES;
 use self::volume::Volume;
@@ -19,7 +19,7 @@ use crate::{
         random::Streams,
     },
     harness::{
-        nemesis::{Fate, FaultKind, LinkFault, LinkFaultKind},
+        nemesis::{Fate, FaultKind},
         network::{Address, InFlight, Inboxes, Network},
         recorder::line_with_id,
         reply::type_of,
@@ -34,14 +34,14 @@ const MAX_COUNTED_MESSAGES: usize = 10_000;
 
 /// The network of a run, with its services.
 pub(crate) struct Transport {
-    network: Network,
+    pub(super) network: Network,
     services: Services,
     service_streams: ServiceStreams,
     /// The messages that have arrived, if copies of them can arrive late.
-    inboxes: Option<Inboxes>,
+    pub(super) inboxes: Option<Inboxes>,
     /// In a live cluster, the requests to services that the host has yet to store, each with its service and its answer.
     served: Option<Vec<(Value, &'static str, Answer)>>,
-    volume: Volume,
+    pub(super) volume: Volume,
     /// The names of the nodes as JSON.
     quoted_names: Vec<String>,
     /// A buffer that is reused for writing messages.
@@ -81,32 +81,10 @@ impl Transport {
         }
     }
 
-    #[inline]
-    pub(crate) fn network(&self) -> &Network {
-        &self.network
-    }
-
-    #[inline]
-    pub(crate) fn inboxes(&self) -> Option<&Inboxes> {
-        self.inboxes.as_ref()
-    }
-
     /// Draws latencies, losses and the answers of services from another seed.
     pub(crate) fn redraw(&mut self, seed: u64) {
         self.network.redraw(seed);
         self.service_streams.redraw(seed);
-    }
-
-    pub(crate) fn open_client(&mut self) -> Address {
-        self.network.open_client()
-    }
-
-    pub(crate) fn close_client(&mut self, client: Address) {
-        self.network.close(client);
-    }
-
-    pub(crate) fn connect_node(&mut self, node: usize) {
-        self.network.reopen(Address(node));
     }
 
     /// Disconnects a node. It gets neither the messages in flight nor copies of earlier ones.
@@ -133,18 +111,6 @@ impl Transport {
     /// Blocks the links from these nodes to another, until the faults of this kind are healed.
     pub(crate) fn block(&mut self, kind: FaultKind, senders: impl Iterator<Item = usize>, receiver: usize) {
         self.network.blocked.extend(senders.map(|sender| (kind, Address(receiver), Address(sender))));
-    }
-
-    pub(crate) fn heal(&mut self, now: Duration, kind: FaultKind) {
-        self.network.heal(now, kind);
-    }
-
-    pub(crate) fn begin_link_fault(&mut self, fault: LinkFault) {
-        self.network.faults.insert(fault.kind, fault);
-    }
-
-    pub(crate) fn end_link_fault(&mut self, kind: LinkFaultKind) {
-        self.network.faults.remove(&kind);
     }
 
     /// Whether a client is at either end of a link.
@@ -194,7 +160,7 @@ impl Transport {
     pub(crate) fn transmit(&mut self, message: &Outgoing, fate: Option<Fate>, recording: &mut Recording) {
         debug_assert_eq!(message.id, self.network.next_id, "another message has taken its id");
 
-        if !self.network.send(recording.now(), message.link, &message.line, fate) {
+        if !self.network.send(recording.now, message.link, &message.line, fate) {
             recording.log(EventKind::Lost, message.id, None, &message.line);
         }
     }
@@ -202,7 +168,7 @@ impl Transport {
     /// Removes the next message that is due, and says whether it was received or lost.
     #[inline]
     pub(crate) fn take_arrival(&mut self, recording: &mut Recording) -> Option<(EventKind, InFlight)> {
-        let (kind, message) = self.network.arrive(recording.now())?;
+        let (kind, message) = self.network.arrive(recording.now)?;
         recording.log(kind, message.id, None, &message.line);
 
         if kind == EventKind::Receive
@@ -210,14 +176,9 @@ impl Transport {
             && !self.network.is_client(message.src)
             && !self.network.is_client(message.dest)
         {
-            inboxes.add(recording.now(), &message);
+            inboxes.add(recording.now, &message);
         }
         Some((kind, message))
-    }
-
-    /// Counts a reply that the history keeps. Returns whether all of them are within [`MAX_KEPT_BYTES`].
-    pub(crate) fn count_reply(&mut self, message: &InFlight) -> bool {
-        self.volume.add_reply(message.line.len())
     }
 
     /// Counts what a request to a service may store. Returns whether all values are within [`MAX_KEPT_BYTES`].
@@ -242,7 +203,7 @@ impl Transport {
         };
 
         let served =
-            self.services.serve(recording.now(), &request, Randomness::Streams(&mut self.service_streams));
+            self.services.serve(recording.now, &request, Randomness::Streams(&mut self.service_streams));
         let Served { service, answer, reply } = served.expect("the network has the names of these services");
 
         if let Some(served) = &mut self.served {

@@ -68,15 +68,15 @@ pub(crate) fn turning_point(
     let mut chances = BTreeMap::new();
     chances.insert(times[high], Chance { failed: u32::MAX, runs: u32::MAX });
 
-    let mut search = Search { failure, config, rerun, chances, runs: 1 };
-    let at_first = search.sample(times[low], max_samples, None);
+    let mut sampler = ChanceSampler { failure, config, rerun, chances, runs: 1 };
+    let at_first = sampler.sample(times[low], max_samples, None);
     if at_first >= LIKELY {
         return None;
     }
     while high - low > 1 {
         let middle = low.midpoint(high);
-        let threshold = search.chances[&times[low]].value().midpoint(search.chances[&times[high]].value());
-        if search.sample(times[middle], max_samples, Some(threshold)) > threshold {
+        let threshold = sampler.chances[&times[low]].value().midpoint(sampler.chances[&times[high]].value());
+        if sampler.sample(times[middle], max_samples, Some(threshold)) > threshold {
             high = middle;
         } else {
             low = middle;
@@ -84,7 +84,7 @@ pub(crate) fn turning_point(
     }
     // The chance can also rise between two events, while a partition does not end, for example. The later one is not to blame then.
     let sides = [times[high].saturating_sub(Duration::from_nanos(1)), times[high]];
-    let chances @ [before, after] = sides.map(|at| search.sample(at, 2 * max_samples, None));
+    let chances @ [before, after] = sides.map(|at| sampler.sample(at, 2 * max_samples, None));
     let time = |at: Duration| nanos(at.saturating_sub(run.history_start));
     let is_sudden = after - before > ((1.0 - at_first) / 2.0).max(MIN_RISE);
     let event = is_sudden.then(|| CriticalEvent {
@@ -92,8 +92,8 @@ pub(crate) fn turning_point(
         text: describe(&run, times[high]),
         chances,
     });
-    let curve = search.chances.iter().map(|(at, chance)| (time(*at), chance.value())).collect();
-    Some(TurningPoint { curve, event, runs: search.runs })
+    let curve = sampler.chances.iter().map(|(at, chance)| (time(*at), chance.value())).collect();
+    Some(TurningPoint { curve, event, runs: sampler.runs })
 }
 
 /// How many runs have failed.
@@ -109,7 +109,7 @@ impl Chance {
     }
 }
 
-struct Search<'o> {
+struct ChanceSampler<'o> {
     failure: Failure,
     config: &'o RunConfig,
     rerun: Rerun<'o>,
@@ -118,7 +118,7 @@ struct Search<'o> {
     runs: usize,
 }
 
-impl Search<'_> {
+impl ChanceSampler<'_> {
     /// Estimates the chance of failure after a time with `max` runs, or fewer if it is clearly above or below a threshold.
     fn sample(&mut self, at: Duration, max: usize, threshold: Option<f64>) -> f64 {
         let mut chance = self.chances.get(&at).copied().unwrap_or_default();

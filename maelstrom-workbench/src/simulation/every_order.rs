@@ -272,13 +272,14 @@ impl TestDefinition {
         test.config.nodes.clone_from(&names);
         let setup = setup_of(&test);
 
-        let holds = config.rules().delays_first_messages;
+        let delays_first_messages = config.rules().delays_first_messages;
         let prefix = self.host(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();
-        let start_node: StartNode =
-            Rc::new(move |start| Ok(engine(&roles, start, &names, seed, holds, |options| options)));
+        let start_node: StartNode = Rc::new(move |start| {
+            Ok(engine(&roles, start, &names, seed, delays_first_messages, |options| options))
+        });
 
         let scripts = vec![Scripts { clients: Vec::new(), origin: trace.origin }];
         Setup { start_node, prefix: Some(prefix), scripts, ..setup }

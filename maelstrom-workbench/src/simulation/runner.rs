@@ -344,7 +344,7 @@ impl TestDefinition {
         unrun: Option<NodeHandlers>,
     ) -> Host<'_> {
         let (seed, names, stopwatch) = (config.seed, config.nodes.clone(), stopwatch.clone());
-        let holds = config.rules().delays_first_messages;
+        let delays_first_messages = config.rules().delays_first_messages;
 
         let (step_handlers, has_properties) = (Rc::<StepHandlers>::default(), !self.properties.is_empty());
         let handled = Rc::clone(&step_handlers);
@@ -362,7 +362,7 @@ impl TestDefinition {
             };
             let unrun =
                 unrun.as_ref().map(|unrun| unrun.of(self.roles.type_of(&names[start.node], start.version)));
-            Ok(engine(&self.roles, start, &names, seed, holds, |options| {
+            Ok(engine(&self.roles, start, &names, seed, delays_first_messages, |options| {
                 options.after_handler(after_handler).unrun_handlers(unrun)
             }))
         };
@@ -403,17 +403,21 @@ impl EndedRuns {
     }
 }
 
-/// Returns a node of a run with this seed, which `holds` back its first messages or not.
+/// Returns a node of a run with this seed.
 pub(super) fn engine(
     roles: &Roles,
     start: NodeStart,
     names: &[String],
     seed: u64,
-    holds: bool,
+    delays_first_messages: bool,
     further: impl FnOnce(EngineOptions) -> EngineOptions,
 ) -> Box<dyn SimulatedNode> {
     let options = EngineOptions::new(node_seed(seed, &names[start.node], start.restarts));
-    roles.create(names, start, further(if holds { options.starts_with_cluster() } else { options }))
+    roles.create(
+        names,
+        start,
+        further(if delays_first_messages { options.starts_with_cluster() } else { options }),
+    )
 }
 
 impl TestDefinition {

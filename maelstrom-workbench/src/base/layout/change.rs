@@ -4,15 +4,15 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum NodeChange {
-    /// It restarts as its next version, with its storage.
+    /// The node restarts as its next version, with its storage.
     Upgrade,
-    /// It restarts as its previous version, with its storage.
+    /// The node restarts as its previous version, with its storage.
     Downgrade,
-    /// It restarts with empty storage.
+    /// The node restarts with empty storage.
     DiskLoss,
     /// A spare node starts.
     Join,
-    /// It stops for good.
+    /// The node stops for good.
     Leave,
 }
 

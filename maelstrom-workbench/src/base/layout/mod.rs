@@ -12,7 +12,7 @@ pub(crate) use self::roster::Roster;
 
 /// What a cluster is made of. By default all nodes are alike, and there from the beginning.
 ///
-/// It refers to nodes and roles by name, so that it still applies when shrinking has removed nodes.
+/// A layout refers to nodes and roles by name, so that it still applies when shrinking has removed nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Layout {

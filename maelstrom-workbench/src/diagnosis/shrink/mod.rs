@@ -104,7 +104,7 @@ pub(crate) fn shrink(
     let failure = Failure::of(original)?;
     let scope = Scope::from_control_runs(original, config, |control| rerun(control).map(|(run, _)| run));
 
-    let mut search = Search {
+    let mut shrinker = Shrinker {
         failure,
         scope,
         config,
@@ -123,25 +123,27 @@ pub(crate) fn shrink(
     let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
     let is_long = original.steps > effort.steps || original.schedule.steps.len() > LONG_SCHEDULE;
     let is_enough = match config.variation.shrinks_from.as_deref() {
-        Some(thinned) => search.try_schedule(thinned.clone()),
-        None => !named.is_empty() && search.try_schedule(only_named) || is_long && search.cut_off(original),
+        Some(thinned) => shrinker.try_schedule(thinned.clone()),
+        None => {
+            !named.is_empty() && shrinker.try_schedule(only_named) || is_long && shrinker.cut_off(original)
+        }
     };
 
     // One more run of this size may exceed the limits.
-    if !is_enough && (original.steps > effort.steps || !search.try_beginning(original, &named)) {
+    if !is_enough && (original.steps > effort.steps || !shrinker.try_beginning(original, &named)) {
         return None;
     }
-    search.run();
+    shrinker.run();
 
-    let (mut run, config, transcriber) = search.found?;
+    let (mut run, config, transcriber) = shrinker.found?;
     let (transcript, _) = run.transcribe_end(transcriber);
     drop_new_findings(&mut run, original);
 
-    let reduction = Reduction { runs: search.runs, left: Size::of(&run), original: Size::of(original) };
+    let reduction = Reduction { runs: shrinker.runs, left: Size::of(&run), original: Size::of(original) };
     Some((Shrunk { run, config, reduction }, transcript))
 }
 
-struct Search<'o> {
+struct Shrinker<'o> {
     failure: Failure,
     scope: Scope,
     config: &'o RunConfig,
@@ -158,7 +160,7 @@ struct Search<'o> {
     found: Option<(RunRecord, RunConfig, Transcriber)>,
 }
 
-impl Search<'_> {
+impl Shrinker<'_> {
     /// Makes a run, and keeps it if it fails in the same way.
     fn try_run(&mut self, schedule: Schedule, time_limit: Duration) -> bool {
         // The options have a copy of the schedule, which may be long.

@@ -237,8 +237,8 @@ mod tests {
             let mut random = Streams::new(0).stream("operations");
             let concurrency = 2 * nodes;
             let keys: Vec<_> = (0..100_u64)
-                .map(|life| {
-                    let process = life * concurrency as u64;
+                .map(|incarnation| {
+                    let process = incarnation * concurrency as u64;
                     let context = GeneratorContext { worker: 0, process, nodes, concurrency, compat: false };
                     pair(&generator.next(&mut random, &context, Duration::ZERO).value).0.to_string()
                 })

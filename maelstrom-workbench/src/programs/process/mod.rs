@@ -47,7 +47,7 @@ pub(crate) use self::{
 use maelstrom_check::__private::CompactSort;
 
 use self::{
-    host::{Host, Launch},
+    host::{Launch, ProcessHost},
     node::{NodeProcess, context},
 };
 pub use self::{
@@ -143,7 +143,7 @@ impl<'w> ProcessRun<'w> {
         }
         let cluster = Cluster::new(self.config.clone(), self.workload);
         let start = |launch| self.start_node(&programs, launch);
-        let host = Host::new(cluster, Box::new(start), &interrupt)?;
+        let host = ProcessHost::new(cluster, Box::new(start), &interrupt)?;
         let (mut cluster, crashes, interrupted) = host.run(&self.stop)?;
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);

@@ -272,7 +272,7 @@ impl<'h> Host<'h> {
         self.pass_on_calls(result.as_ref());
 
         let mut actions = Vec::new();
-        // They are not in the schedule, as a replay runs the scenario, too.
+        // A scenario's faults are not in the schedule, as a replay runs the scenario, too.
         for fault in &faults {
             if let FaultStep::Node(change, node) = *fault
                 && let Some(obstacle) = self.cluster.obstacle(change, node)
@@ -336,7 +336,7 @@ impl<'h> Host<'h> {
                 self.reschedule(node);
             }
             HostAction::Completed(fault) => {
-                // That of a node which is down would otherwise last until its start.
+                // The disk of a node which is down would otherwise last until its start.
                 if let NodeFault::Change(NodeChange::DiskLoss, node) = fault {
                     self.nodes[node].disk.erase();
                 }
@@ -470,7 +470,7 @@ impl<'h> Host<'h> {
             return self.give_up(node, &error);
         }
         for ((dest, line), OutputLine { handled, .. }) in self.output.messages().zip(&self.output.lines) {
-            // This may be the message of a timer that was kept back until the end of the set-up, which was this step.
+            // A timer may have sent this message, which was kept back until the end of the set-up, in this step.
             let cause = if handled.is_none() { Cause::Timer } else { cause };
             let handled =
                 handled.and_then(|number| hosted.received.get(usize::try_from(number).ok()?).copied());

@@ -34,7 +34,7 @@ pub(super) struct HostedNode {
     pub(super) unsent: Vec<(NodeId, String, Trigger)>,
     /// Deliveries during a pause or a sync.
     pub(super) undelivered: VecDeque<Delivery>,
-    /// Its past, if it is kept.
+    /// The node's past, if it is kept.
     pub(super) past: Option<NodePast>,
     /// The ids of the messages that it has received since its start, in order.
     pub(super) received: Vec<u64>,

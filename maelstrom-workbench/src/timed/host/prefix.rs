@@ -7,7 +7,7 @@ use crate::{
 
 /// A timed run up to some step.
 pub(crate) struct Prefix {
-    /// Its history, schedule and journal.
+    /// The run's history, schedule and journal.
     pub(crate) run: RunRecord,
     pub(crate) nodes: Vec<NodePast>,
     pub(crate) roster: Roster,
@@ -16,6 +16,6 @@ pub(crate) struct Prefix {
     pub(crate) unsent: Vec<String>,
     /// The number of client names that it has used.
     pub(crate) clients: usize,
-    /// That of each property.
+    /// The memory of each property.
     pub(crate) memories: Vec<Memory>,
 }

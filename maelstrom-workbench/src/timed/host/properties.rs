@@ -29,7 +29,7 @@ const IN_RECOVERY: &str = "the invariant failed in the recovery, after all opera
 pub(crate) struct PropertyChecks {
     monitor: Monitor,
     pub(super) memories: Vec<Memory>,
-    /// It follows the host's actions. That of the cluster is ahead by those that the host has yet to perform.
+    /// This roster follows the host's actions. The cluster's is ahead by those that the host has yet to perform.
     roster: Roster,
     handlers: Rc<StepHandlers>,
     /// The length of the history when it was last looked at. `None` before the start.

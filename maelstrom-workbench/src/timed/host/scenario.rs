@@ -37,7 +37,7 @@ pub(crate) struct ScenarioControls {
 
 /// The scenarios of a test, which run at the same time.
 pub(crate) struct ScenarioRun {
-    /// That of each scenario.
+    /// The engine of each scenario.
     engines: Vec<Engine<Participant>>,
     work: ScenarioFuture,
     faults: Rc<RefCell<Vec<FaultStep>>>,
@@ -156,7 +156,7 @@ impl<E: Error + 'static> From<E> for ScenarioError {
 impl ScenarioError {
     /// Returns the code of the error, if a call has failed with it.
     pub(crate) fn code(&self) -> Option<ErrorCode> {
-        // That of a typed call is within a `CallError`.
+        // The error of a typed call is within a `CallError`.
         let mut chain = std::iter::successors(Some(&*self.error), |&error| error.source());
         chain.find_map(|error| error.downcast_ref()).map(maelstrom::Error::code)
     }

@@ -56,9 +56,9 @@ pub struct Search {
 pub struct Found {
     /// The first run that fails, or else a valid one, or else one with an unknown verdict. What it has reached, others may have.
     pub run: RunRecord,
-    /// Its configuration.
+    /// The run's configuration.
     pub config: RunConfig,
-    /// Its steps.
+    /// The run's steps.
     pub transcript: Transcript,
     /// The number of runs up to it, or of all.
     pub runs: u64,
@@ -85,7 +85,7 @@ struct Findings {
     is_interrupted: bool,
     /// Of the valid runs with the options as given.
     unused_faults: UnusedFaults,
-    /// Those of all runs, since each may have hidden a failure.
+    /// The gaps of all runs, since each may have hidden a failure.
     gaps: BTreeSet<Warning>,
     /// The run to return.
     best: Option<RankedRun>,
@@ -102,10 +102,10 @@ struct RankedRun {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Failure,
-    /// It has failed, perhaps because of the load.
+    /// The run has failed, perhaps because of the load.
     Doubtful,
     ValidAsGiven,
-    /// Its warning would be wrong if another run has these operations.
+    /// The run's warning would be wrong if another run has these operations.
     LacksOperations,
     ValidVaried,
     Unknown,

@@ -102,7 +102,7 @@ impl Strategy for Priorities {
         }
 
         match self.stage {
-            // It is only put off, and its client would have no other for a whole stage.
+            // A refused operation is only put off, and its client would have no other for a whole stage.
             _ if !offer.is_optional => controls.random().coin(),
             _ if self.minority().contains(&offer.node) => false,
             Stage::Attempt | Stage::Exchange(_) => controls.chance(PROBES),

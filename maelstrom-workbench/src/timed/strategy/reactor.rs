@@ -35,7 +35,7 @@ pub(crate) struct Surroundings<'r> {
     pub(crate) latency: Latency,
     pub(crate) names: &'r [String],
     pub(crate) roster: &'r Roster,
-    /// They are missing unless copies may arrive late.
+    /// The inboxes are missing unless copies may arrive late.
     pub(crate) inboxes: Option<&'r Inboxes>,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct Surroundings<'r> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Admission {
     Now,
-    /// It is offered again at the client's next turn.
+    /// The operation is offered again at the client's next turn.
     Later,
     Never,
 }

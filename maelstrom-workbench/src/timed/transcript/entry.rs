@@ -69,7 +69,7 @@ pub(crate) struct EngineStep<'s, F> {
     /// Says who handled what.
     pub(crate) event: F,
     pub(crate) output: &'s Output,
-    /// Its next timer, by a clock that began at `started_at`.
+    /// The node's next timer, by a clock that began at `started_at`.
     pub(crate) deadline: Option<Duration>,
     pub(crate) started_at: Duration,
     /// How a scenario has ended, if it has.

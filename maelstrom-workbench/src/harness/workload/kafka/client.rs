@@ -15,12 +15,12 @@ pub(super) struct Client {
     next: Offsets,
     /// The same before the last poll.
     before_poll: Offsets,
-    progress: Progress,
+    replies: Replies,
 }
 
 /// The replies to the current operation so far.
 #[derive(Debug, Default)]
-enum Progress {
+enum Replies {
     #[default]
     NoReply,
     /// The messages that a poll returned, and the offsets to commit.
@@ -44,11 +44,11 @@ impl Client {
 
     /// Returns the messages of a poll; otherwise the operation's own value.
     pub(super) fn value(&self, op: &Op) -> Value {
-        match &self.progress {
-            Progress::Polled(messages, _) => {
+        match &self.replies {
+            Replies::Polled(messages, _) => {
                 Value::List(vec![Value::List(vec!["poll".into(), messages.clone()])])
             }
-            Progress::NoReply | Progress::Committed(_) => op.value.clone(),
+            Replies::NoReply | Replies::Committed(_) => op.value.clone(),
         }
     }
 
@@ -59,7 +59,7 @@ impl Client {
         offsets::merge(&mut self.next, greatest.iter().map(after).collect());
         let commit = RequestBody::new().with("offsets", &greatest).with("type", "commit_offsets");
         let has_messages = !greatest.is_empty();
-        self.progress = Progress::Polled(messages.clone(), greatest);
+        self.replies = Replies::Polled(messages.clone(), greatest);
         if has_messages { Next::Request(commit) } else { Next::Done(self.value(op)) }
     }
 
@@ -77,7 +77,7 @@ impl Client {
 
 impl Session for Client {
     fn begin(&mut self, op: &Op) -> Next {
-        self.progress = Progress::NoReply;
+        self.replies = Replies::NoReply;
         match &*op.f {
             "crash" => Next::Crash,
             "assign" if is_from_beginning(op) => {
@@ -89,7 +89,7 @@ impl Session for Client {
     }
 
     fn reply(&mut self, op: &Op, reply: &Value) -> Result<Next, String> {
-        match (&*op.f, &self.progress) {
+        match (&*op.f, &self.replies) {
             ("send", _) => {
                 let [offset] = fields_without_maps(reply, "send_ok", ["offset"])?;
                 offset.as_integer().ok_or("its `offset` is not an integer")?;
@@ -97,7 +97,7 @@ impl Session for Client {
                 let pair = Value::List(vec![offset.clone(), message]);
                 Ok(Next::Done(Value::List(vec![Value::List(vec!["send".into(), key, pair])])))
             }
-            ("poll", Progress::NoReply) => {
+            ("poll", Replies::NoReply) => {
                 let [messages] = fields(reply, "poll_ok", ["msgs"])?;
                 check_messages(messages)?;
                 Ok(self.polled(op, messages))
@@ -106,14 +106,14 @@ impl Session for Client {
             _ => {
                 let [offsets] = fields(reply, "list_committed_offsets_ok", ["offsets"])?;
                 self.assign(op, &read_offsets(offsets)?);
-                self.progress = Progress::Committed(offsets.clone());
+                self.replies = Replies::Committed(offsets.clone());
                 Ok(Next::Done(op.value.clone()))
             }
         }
     }
 
     fn refused(&mut self, _: &Op) -> Option<Difference> {
-        let Progress::Polled(..) = self.progress else { return None };
+        let Replies::Polled(..) = self.replies else { return None };
 
         // The history does not have the messages of a failed poll, so going on after them would skip them.
         self.next.clone_from(&self.before_poll);
@@ -127,11 +127,11 @@ impl Session for Client {
         if is_from_beginning(op) {
             further.insert("seek-to-beginning?".to_owned(), true.into());
         }
-        match &self.progress {
-            Progress::Committed(offsets) if kind == Kind::Ok => {
+        match &self.replies {
+            Replies::Committed(offsets) if kind == Kind::Ok => {
                 further.insert("committed".to_owned(), offsets.clone());
             }
-            Progress::Polled(_, offsets) if kind == Kind::Info && !offsets.is_empty() => {
+            Replies::Polled(_, offsets) if kind == Kind::Info && !offsets.is_empty() => {
                 let offsets = offsets.iter().map(|(key, offset)| (key.as_str(), (*offset).into()));
                 further.insert("committed".to_owned(), Value::object(offsets));
             }

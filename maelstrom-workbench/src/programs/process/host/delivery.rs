@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::Host;
+use super::ProcessHost;
 use crate::{
     base::journal::summary,
     harness::record::ProblemKind,
@@ -10,7 +10,7 @@ use crate::{
     timed::cluster::{Delivery, shown_name},
 };
 
-impl Host<'_, '_> {
+impl ProcessHost<'_, '_> {
     pub(super) fn deliver(&mut self, Delivery { node, line, .. }: Delivery) {
         self.release_if_due(node);
 

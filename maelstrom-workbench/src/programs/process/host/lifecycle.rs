@@ -4,7 +4,7 @@ use std::{thread, time::Duration};
 
 use rustix::process::Signal;
 
-use super::{Host, HostedNode, State};
+use super::{HostedNode, ProcessHost, State};
 use crate::{
     base::clock::AwakeInstant,
     harness::record::ProblemKind,
@@ -33,7 +33,7 @@ impl Launch {
     }
 }
 
-impl Host<'_, '_> {
+impl ProcessHost<'_, '_> {
     /// Kills a node for the nemesis. What it has already written is delivered.
     pub(super) fn kill(&mut self, node: usize) {
         if self.nodes[node].state != State::Alive {

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, io};
 
-use super::{Host, HostedNode, State};
+use super::{HostedNode, ProcessHost, State};
 use crate::{
     programs::process::{
         live::{Command, DataFolder, Inbox, News, NodeState, Remote},
@@ -32,7 +32,7 @@ impl Live {
     }
 }
 
-impl Host<'_, '_> {
+impl ProcessHost<'_, '_> {
     /// Stores what services have written, and answers calls. It comes before any write to a node.
     pub(super) fn advance_live(&mut self) -> io::Result<()> {
         let Some(live) = self.live.as_mut().filter(|_| !self.cluster.is_done()) else { return Ok(()) };

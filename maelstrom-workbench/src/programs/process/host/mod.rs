@@ -42,7 +42,7 @@ const MAX_FINAL_READS: usize = 64;
 /// Starts the process of a node.
 pub(super) type Starter<'h> = Box<dyn Fn(Launch) -> io::Result<NodeProcess> + 'h>;
 
-pub(super) struct Host<'w, 'h> {
+pub(super) struct ProcessHost<'w, 'h> {
     cluster: Cluster<'w>,
     nodes: Vec<HostedNode>,
     start_node: Starter<'h>,
@@ -94,7 +94,7 @@ impl HostedNode {
     }
 }
 
-impl<'w, 'h> Host<'w, 'h> {
+impl<'w, 'h> ProcessHost<'w, 'h> {
     pub(super) fn new(
         cluster: Cluster<'w>,
         start_node: Starter<'h>,

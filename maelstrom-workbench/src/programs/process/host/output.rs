@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Host, HostedNode, MAX_FINAL_READS};
+use super::{HostedNode, MAX_FINAL_READS, ProcessHost};
 use crate::{
     programs::process::{
         envelope::{self, NodeMessage},
@@ -11,7 +11,7 @@ use crate::{
     timed::cluster::{Cluster, InvalidLine, Mistake, shown_name},
 };
 
-impl Host<'_, '_> {
+impl ProcessHost<'_, '_> {
     /// Reads a chunk of a node's stdout, and sends the messages in it.
     pub(super) fn read_output(&mut self, node: usize) -> Fill {
         let fill = self.nodes[node].process.read_output();

@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use self::recording::Recording;
+use self::recording::CappedRecorder;
 pub(super) use self::remote::{Command, Inbox};
 pub use self::{
     data_folder::DataFolder,
@@ -21,7 +21,7 @@ pub use self::{
 };
 use super::{
     Interrupt, ProcessRun, Programs,
-    host::{Host, Launch, Live},
+    host::{Launch, Live, ProcessHost},
 };
 use crate::{
     Value,
@@ -100,7 +100,8 @@ impl LiveRun {
 
         let options = Value::object([("workload", Self::WORKLOAD.into()), ("nodes", self.nodes.into())]);
         let info = RunInfo { workload: Self::WORKLOAD.to_owned(), options, ..RunInfo::default() };
-        let recording = Arc::new(Recording::new(store.record(processes.config.header(&info, &workload))?));
+        let recording =
+            Arc::new(CappedRecorder::new(store.record(processes.config.header(&info, &workload))?));
 
         let mut config = processes.config.clone();
         config.recorded.observer = Some(Arc::clone(&recording) as _);
@@ -121,7 +122,7 @@ impl LiveRun {
             process.log_limit = MAX_LOG;
             Ok(process)
         };
-        let mut host = Host::new(cluster, Box::new(start), &interrupt)?;
+        let mut host = ProcessHost::new(cluster, Box::new(start), &interrupt)?;
         host.live = Some(&mut live);
         let (cluster, _, interrupted) = host.run(&processes.stop)?;
 

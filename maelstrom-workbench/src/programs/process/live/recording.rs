@@ -18,13 +18,13 @@ use crate::{
 const MAX_BYTES: usize = 8 << 20;
 
 #[derive(Debug)]
-pub(super) struct Recording {
+pub(super) struct CappedRecorder {
     pub(super) recorder: Recorder,
     bytes: AtomicUsize,
     cut_at: OnceLock<Duration>,
 }
 
-impl Recording {
+impl CappedRecorder {
     pub(super) fn new(recorder: Recorder) -> Self {
         Self { recorder, bytes: AtomicUsize::new(0), cut_at: OnceLock::new() }
     }
@@ -38,7 +38,7 @@ impl Recording {
     }
 }
 
-impl RunObserver for Recording {
+impl RunObserver for CappedRecorder {
     fn history_begins(&self, time: Duration) {
         self.recorder.history_begins(time);
     }

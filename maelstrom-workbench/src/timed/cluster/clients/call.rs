@@ -34,11 +34,11 @@ pub struct Call {
 /// Why a client may not send a request.
 #[derive(Debug)]
 pub enum BadCall {
-    /// It is the handshake.
+    /// The call is the handshake.
     Init,
-    /// Its fields are no JSON object.
+    /// The call's fields are no JSON object.
     NoObject(serde_json::Error),
-    /// It has this field of the header.
+    /// The call has this field of the header.
     Reserved(String),
 }
 
@@ -49,16 +49,16 @@ pub enum CallOutcome {
     Reply {
         /// The body as JSON, without its ids.
         body: String,
-        /// Its code, if it is an error.
+        /// The code, if the reply is an error.
         error: Option<ErrorCode>,
         /// Whether that error says that the request is only for peers.
         is_peers_only: bool,
     },
-    /// It is one-way, and on its way.
+    /// The call is one-way, and on its way.
     Sent,
-    /// It was not sent, since its node is down.
+    /// The call was not sent, since its node is down.
     NodeDown,
-    /// Its node ended before it answered.
+    /// The node ended before it answered.
     NodeEnded,
     /// No reply came in time.
     TimedOut {

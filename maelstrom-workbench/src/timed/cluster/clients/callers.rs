@@ -58,7 +58,7 @@ pub(crate) struct Callers {
 
 struct Caller {
     address: Address,
-    /// Its process in the history, unless it needs a new one.
+    /// The caller's process in the history, unless it needs a new one.
     process: Option<u64>,
 }
 

@@ -32,7 +32,7 @@ pub(crate) struct PatientCall {
 pub(super) struct AttemptEnd {
     /// `None` if the operation goes on.
     pub(super) completion: Option<Completion>,
-    /// That before a retry. Without one, the call is over.
+    /// The pause before a retry. Without one, the call is over.
     pub(super) pause: Option<Duration>,
 }
 

@@ -52,7 +52,7 @@ pub(crate) struct ScenarioClients {
 /// A message of a scenario that is ready to be sent.
 pub(crate) struct ScenarioMessage {
     pub(crate) message: Outgoing,
-    /// Its header and its type, if it is an operation that awaits a reply.
+    /// The message's header and type, if it is an operation that awaits a reply.
     pub(crate) request: Option<(RequestHeader, String)>,
 }
 

@@ -126,7 +126,7 @@ fn describe_step(kind: FaultKind, nodes: &[usize], names: &[String]) -> String {
     let names: Vec<&str> = nodes.iter().map(|node| &*names[*node]).collect();
 
     match kind {
-        // That is how a scenario partitions.
+        // A scenario's partition is a one-way fault.
         FaultKind::OneWay => "one partition".to_owned(),
         _ if names.is_empty() => format!("one `{}`", kind.name()),
         _ => format!("one `{}` of {}", kind.name(), names.join(", ")),

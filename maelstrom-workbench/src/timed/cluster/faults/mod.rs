@@ -24,7 +24,7 @@ use crate::{
 /// The faults that have been injected.
 #[derive(Default)]
 pub(crate) struct Faults {
-    /// Their kinds, in the order of their first steps.
+    /// The kinds of the faults, in the order of their first steps.
     kinds: Vec<FaultKind>,
     effects: FaultEffects,
     waiting: WaitingFaults,

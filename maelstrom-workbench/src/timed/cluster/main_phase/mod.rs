@@ -64,7 +64,7 @@ enum Ops {
 #[derive(Clone)]
 struct ScheduledOp {
     time: Duration,
-    /// Its place among the steps, in the order of their times. Operations of one instant begin in that order, so that a
+    /// The operation's place among the steps, in the order of their times. Operations of one instant begin in that order, so that a
     /// replay repeats the order in which they were recorded.
     place: usize,
     op: Op,

@@ -31,7 +31,7 @@ pub(crate) struct Silence {
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) node: usize,
-    /// Its type.
+    /// The request's type.
     pub(crate) kind: String,
     pub(crate) sent: Duration,
 }
@@ -54,7 +54,7 @@ impl Silence {
     pub(crate) fn replied(&mut self, node: usize, client: Address, line: &str) {
         self.repliers.insert(node);
 
-        // This holds for nearly all replies of a run, which then need not be parsed.
+        // Nearly all replies go to a client without an unanswered request, and need not be parsed.
         if self.unanswered.range((client, 0)..=(client, u64::MAX)).next().is_none() {
             return;
         }

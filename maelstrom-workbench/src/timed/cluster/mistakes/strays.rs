@@ -40,13 +40,13 @@ pub(crate) struct Stray {
 pub(crate) enum Flaw {
     /// The client is its `src`, and not its `dest`.
     Unswapped,
-    /// Its body is beyond what a [`Value`] can hold.
+    /// The body is beyond what a [`Value`] can hold.
     Unreadable,
-    /// It has no `in_reply_to`, but perhaps a field with a similar name.
+    /// The body has no `in_reply_to`, but perhaps a field with a similar name.
     NoId { similar: Option<String> },
-    /// Its `in_reply_to` has this value.
+    /// The field `in_reply_to` has this value.
     NotAnInteger(String),
-    /// Its client waits for no request with this id.
+    /// The client waits for no request with this id.
     OtherId(i64),
 }
 

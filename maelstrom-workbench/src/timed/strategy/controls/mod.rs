@@ -188,7 +188,7 @@ impl<'c> Controls<'c> {
         let fault = allowed(kind).or_else(|| allowed(FaultKind::Hold));
         let Some(fault) = fault.filter(|_| self.victim() != Some(node)) else { return false };
 
-        // It ends an instant before this one begins, so what it has held arrives in between.
+        // The previous cut ends an instant before this one begins, so what it has held arrives in between.
         if let Some(previous) = self.state.cut.take() {
             self.order(INSTANT, Order::Fault(FaultStep::End(previous.kind)));
         }

@@ -52,11 +52,8 @@ impl Program {
         checks: Options,
     ) -> io::Result<Self> {
         // A search has the faults of its bounds.
-        programs.check(&RunConfig {
-            nemeses: Vec::new(),
-            variation: Variation::default(),
-            ..config.clone()
-        })?;
+        let faultless = RunConfig { nemeses: Vec::new(), variation: Variation::default(), ..config.clone() };
+        programs.check(&faultless)?;
         try_each(&programs, stderr, &config, Mode::Timed(Timed::default()))?;
 
         let config = RunConfig { layout: programs.layout(), ..config };

@@ -413,11 +413,9 @@ pub(super) fn engine(
     further: impl FnOnce(EngineOptions) -> EngineOptions,
 ) -> Box<dyn SimulatedNode> {
     let options = EngineOptions::new(node_seed(seed, &names[start.node], start.restarts));
-    roles.create(
-        names,
-        start,
-        further(if delays_first_messages { options.starts_with_cluster() } else { options }),
-    )
+    let options = if delays_first_messages { options.starts_with_cluster() } else { options };
+
+    roles.create(names, start, further(options))
 }
 
 impl TestDefinition {
@@ -464,12 +462,8 @@ impl TestDefinition {
 
     /// Prepares one of its runs for reruns.
     pub(super) fn first_run<'a>(&'a self, run: &'a RunRecord, transcript: &'a Transcript) -> FirstRun<'a> {
-        FirstRun {
-            run,
-            transcript,
-            config: self.config_of(run.seed, self.config.recorded.journal),
-            simulator: self,
-        }
+        let config = self.config_of(run.seed, self.config.recorded.journal);
+        FirstRun { run, transcript, config, simulator: self }
     }
 }
 

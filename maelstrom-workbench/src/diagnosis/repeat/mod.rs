@@ -79,8 +79,8 @@ impl FirstRun<'_> {
         (0..times).find_map(|_| self.repeat_until(usize::MAX))
     }
 
-    /// Makes a rerun that has to be the same: with options that record more, or that [draw anew](crate::timed::config::Experiment::redraw) from
-    /// some time on.
+    /// Makes a rerun that has to be the same: with options that record more, or that
+    /// [draw anew](crate::timed::config::Experiment::redraw) from some time on.
     pub(crate) fn rerun(&self, config: RunConfig) -> Result<RunRecord, RerunError> {
         match self.compared_rerun(config).map_err(RerunError::NotMade)? {
             (run, None) => Ok(run),

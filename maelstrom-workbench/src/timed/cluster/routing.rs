@@ -249,8 +249,8 @@ impl Cluster<'_> {
             return;
         }
 
-        self.recording
-            .problem(ProblemKind::Limit(limit), format!("{reason}, {}", self.transport.describe_in_flight()));
+        let text = format!("{reason}, {}", self.transport.describe_in_flight());
+        self.recording.problem(ProblemKind::Limit(limit), text);
         self.stop(Phase::Done);
     }
 }

@@ -170,12 +170,8 @@ impl Cluster<'_> {
         if !self.phases.is_main() {
             return None;
         }
-        self.main_phase.strategy(
-            self.now(),
-            &self.config,
-            &self.nodes.roster,
-            self.transport.inboxes.as_ref(),
-        )
+        let inboxes = self.transport.inboxes.as_ref();
+        self.main_phase.strategy(self.now(), &self.config, &self.nodes.roster, inboxes)
     }
 
     /// Removes the strategy's next fault, if it is due.

@@ -123,7 +123,7 @@ impl<'r> ControlRuns<'r> {
         let time_limit = self.config.time_limit.max(schedule.length());
 
         let mut config =
-            RunConfig { seed, time_limit, ..self.config.replaying(schedule).with_journal(false) };
+            RunConfig { time_limit, seed, ..self.config.replaying(schedule).with_journal(false) };
         config.experiment.only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
         config.experiment.quick_checks = true;
         // A control run has up to two loads and two recoveries.

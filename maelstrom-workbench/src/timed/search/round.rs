@@ -153,7 +153,7 @@ impl<'o> Rounds<'o> {
         let Conditions { nemeses, steering, rate, time_limit, latency } =
             strategy.conditions(&self.test, &mut random);
 
-        let mut config = RunConfig { seed, nemeses, rate, time_limit, ..self.given.clone() };
+        let mut config = RunConfig { rate, time_limit, nemeses, seed, ..self.given.clone() };
         config.latency.mean = latency;
         config.variation.steering = steering;
         config.variation.has_varied_latency = latency != self.given.latency.mean;

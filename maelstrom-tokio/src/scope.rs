@@ -14,7 +14,7 @@ use maelstrom::{
 };
 
 thread_local! {
-    /// It is empty between turns, so a simulation may move the node to another thread.
+    /// The slot is empty between turns, so a simulation may move the node to another thread.
     static CURRENT: RefCell<Option<Rc<Scope>>> = const { RefCell::new(None) };
 }
 
@@ -28,7 +28,7 @@ pub(crate) struct Scope {
     next_call: Cell<u64>,
 }
 
-/// Tells one life of a node from all others.
+/// Tells one incarnation of a node from all others.
 #[derive(Clone, Default)]
 pub(crate) struct ScopeId(Arc<()>);
 

@@ -82,7 +82,7 @@ impl Links {
 }
 
 impl Runtime {
-    /// Takes over what the node's earlier lives have stored.
+    /// Takes over what the node's earlier incarnations have stored.
     pub(super) fn restore_links(&self) -> Result<()> {
         self.links.inbox.replace(Inbox::restore(self.storage()));
 

@@ -1,11 +1,11 @@
 //! The protocol of `#[message(reliable)]`: state machines without a clock, which `engine/links.rs` connects to a node.
 //!
-//! The messages that a node queues for another in one *life*, from a start to the next, are a *stream*. The sender's [`Outbox`]
+//! The messages that a node queues for another in one *incarnation*, from a start to the next, are a *stream*. The sender's [`Outbox`]
 //! numbers and stores them, and sends one [`Batch`] at a time. The receiver's [`Inbox`] stores a [`Cursor`] behind the last one
 //! that was handled, which is also its acknowledgement. A step's writes are atomic and durable before its messages leave, so no
 //! crash separates a message from the handler that has sent it, or a cursor from the handlers that have moved it.
 //!
-//! No life adds to the stream of another. So a stream and a number stand for one message, whether the sender has started with
+//! No incarnation adds to the stream of another. So a stream and a number stand for one message, whether the sender has started with
 //! its latest storage, with an old copy, or with none. It sends the streams that it has found before its own.
 //!
 //! The ids of streams are random, so a receiver can't tell a new stream from a late batch of an old one. It answers with its

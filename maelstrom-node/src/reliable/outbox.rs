@@ -36,7 +36,7 @@ pub(super) const AWAY_PAUSE: Duration = Duration::from_secs(2);
 /// it [waits for](Self::waits_for).
 #[derive(Debug)]
 pub(crate) struct Outbox {
-    /// Differs in each life of the node.
+    /// Differs in each incarnation of the node.
     seed: u64,
     links: BTreeMap<NodeId, Link>,
     /// The receivers to which a batch is to be sent.
@@ -66,7 +66,7 @@ impl Outbox {
         Self { seed, links: BTreeMap::new(), ready: BTreeSet::new() }
     }
 
-    /// Reads the queues of the node's earlier lives.
+    /// Reads the queues of the node's earlier incarnations.
     pub(crate) fn restore(&mut self, storage: Storage<'_>) -> Result<()> {
         for receiver in storage.part(STREAMS).keys() {
             let receiver = NodeId::from(receiver);
@@ -166,7 +166,7 @@ impl Outbox {
         Some((receiver, batch, PAUSES[link.attempt.timeouts]))
     }
 
-    /// Hashes what is not in the storage, except the seed: the model checker counts a node's lives itself.
+    /// Hashes what is not in the storage, except the seed: the model checker counts a node's incarnations itself.
     pub(crate) fn hash_volatile(&self, hasher: &mut impl Hasher) {
         for (receiver, Link { queue, attempt }) in &self.links {
             (receiver, queue.is_inherited(), attempt, self.ready.contains(receiver)).hash(hasher);

@@ -1,6 +1,6 @@
 //! [`Queue`], the stored messages to one receiver, and the streams that they belong to.
 //!
-//! A node can't tell whether its storage is an old copy, whose next numbers an earlier life has used already. So a life adds
+//! A node can't tell whether its storage is an old copy, whose next numbers an earlier incarnation has used already. So an incarnation adds
 //! messages only to a stream that it has begun itself. A stored message keeps its stream and its number, by which its
 //! receiver recognizes it.
 
@@ -30,7 +30,7 @@ pub(super) struct Queue {
     bytes: usize,
     /// At most one for each message.
     starts: VecDeque<Start>,
-    /// Whether an earlier life has begun the last stream.
+    /// Whether an earlier incarnation has begun the last stream.
     is_inherited: bool,
 }
 
@@ -51,7 +51,7 @@ impl Queue {
         queue
     }
 
-    /// Reads the queue of an earlier life.
+    /// Reads the queue of an earlier incarnation.
     pub(super) fn restore(storage: Storage<'_>, receiver: &NodeId) -> Result<Self> {
         let mut queue = Self::empty(receiver);
         queue.is_inherited = true;
@@ -72,7 +72,7 @@ impl Queue {
         Ok(queue)
     }
 
-    /// Adds a message to a stream of this life.
+    /// Adds a message to a stream of this incarnation.
     pub(super) fn push(&mut self, storage: Storage<'_>, seed: u64, message: Rc<RawValue>) -> Result<()> {
         if self.is_inherited {
             self.begin_stream(storage, seed)?;
@@ -98,8 +98,8 @@ impl Queue {
         self.pass_starts(storage);
     }
 
-    /// Moves the messages of this life to another stream if the receiver has got further in theirs than they go. That takes
-    /// an earlier life with the same seed, as in a test.
+    /// Moves the messages of this incarnation to another stream if the receiver has got further in theirs than they go. That takes
+    /// an earlier incarnation with the same seed, as in a test.
     pub(super) fn avoid_collision(&mut self, storage: Storage<'_>, seed: u64, acknowledged: u64) {
         let is_own_stream = !self.is_inherited && self.stream == self.last_stream();
 

@@ -9,7 +9,7 @@
 //!
 //! | Field | Meaning |
 //! | --- | --- |
-//! | `stream` | a random number below 2⁴⁸, drawn by the life of the sender that has queued the messages |
+//! | `stream` | a random number below 2⁴⁸, drawn by the incarnation of the sender that has queued the messages |
 //! | `first` | the number of the first message, from 0 for each receiver and across streams; the sender has no earlier ones |
 //! | `messages` | bodies without ids, oldest first: up to 64 KiB, or one longer message; may be empty |
 //! | `replaces` | optional: the other stream that the receiver named in its acknowledgement, or else `follows` |
@@ -25,7 +25,7 @@
 //! - For a sender's first stream, or one that `replaces` the stored one, it stores the stream and handles all messages.
 //! - If it remembers that stream, it handles only those from its `next` on. If there are none, it keeps the stored stream,
 //!   and answers with the remembered one.
-//! - For any other stream it handles nothing, since the batch may be a late one of an earlier life of the sender.
+//! - For any other stream it handles nothing, since the batch may be a late one of an earlier incarnation of the sender.
 //!
 //! It logs when it has no record of the message before `first`, and when a stream may be one that it has forgotten.
 //!

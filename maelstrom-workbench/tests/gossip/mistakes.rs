@@ -65,7 +65,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a node takes the acknowledgements of its earlier life for its own",
-        right: "header.your_life == Some(my_life)",
+        right: "header.your_incarnation == Some(my_incarnation)",
         wrong: "true",
         found_by: "a_late_message_of_an_earlier_life_does_no_harm_in_every_order",
         symptom: Symptom::Divergence,
@@ -164,7 +164,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a node merges what was meant for its earlier life",
-        right: "life != self.memory.me.life()",
+        right: "meant != self.memory.me.incarnation()",
         wrong: "false",
         found_by: "a_restarted_node_ignores_changes_that_build_on_its_earlier_state",
         symptom: Symptom::Loss,

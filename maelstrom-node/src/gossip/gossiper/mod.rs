@@ -40,8 +40,8 @@ use crate::gossip::{
 
 /// The key under which the peers of `set_peers` are stored. Maelstrom sends no second `topology`.
 const CHOSEN_PEERS: &str = "peers";
-/// Enough that two lives of a node differ, and few, since each message has two.
-const LIFE_BITS: u32 = 40;
+/// Enough that two incarnations of a node differ, and few, since each message has two.
+const INCARNATION_BITS: u32 = 40;
 
 /// Gossips one field of its owner.
 #[expect(missing_debug_implementations, reason = "its field formats it")]
@@ -86,7 +86,7 @@ impl Gossiper {
         let Setup { view, options, on_change, first_edit } = setup;
         options.check()?;
 
-        let me = Replica::new(ctx.id(), ctx.rng().next_u64() >> (u64::BITS - LIFE_BITS));
+        let me = Replica::new(ctx.id(), ctx.rng().next_u64() >> (u64::BITS - INCARNATION_BITS));
         let role = options.same_role.then(|| ctx.id().role().to_owned());
 
         let state = State::load(ctx, view, &options, on_change)?;
@@ -106,7 +106,7 @@ impl Gossiper {
             is_round_set: true,
         };
 
-        // That round greets the neighbours, which then send what this node lacks. A change before it greets them, too.
+        // The first round greets the neighbours, which then send what this node lacks. A change before it greets them, too.
         ctx.after(options.first_round(), GossiperEvent::Round);
 
         let mut gossiper = Self { memory, options };

@@ -15,7 +15,7 @@ impl Gossiper {
     pub(super) fn receive_packet(&mut self, ctx: &Context<Self>, packet: Packet) -> Result<()> {
         self.admit(ctx)?;
 
-        let sender = Replica::new(ctx.sender(), packet.header.life);
+        let sender = Replica::new(ctx.sender(), packet.header.incarnation);
         let has_restarted = self.open_link(ctx.sender()).peer.as_ref().is_some_and(|known| *known != sender);
         let has_link_changed = self.hear(&sender, &packet);
         let has = packet.requested_summary();
@@ -77,7 +77,7 @@ impl Gossiper {
         let Memory { me, state, roster, links, .. } = &mut self.memory;
         let link = links.get_mut(sender.node()).expect("it was opened");
         link.meet(sender, || Outbox::new(&state.log, roster, &self.options));
-        link.hear(packet, me.life());
+        link.hear(packet, me.incarnation());
 
         link.status() != before
     }
@@ -122,16 +122,16 @@ impl Gossiper {
         place: Option<PlaceInGroup>,
         deltas: Vec<Delta>,
     ) {
-        let is_for_other_life = header.your_life.is_some_and(|life| life != self.memory.me.life());
+        let is_outdated = header.your_incarnation.is_some_and(|meant| meant != self.memory.me.incarnation());
         let ready = match place {
-            // The group builds on what that life had. The sender begins again when it hears of this one.
-            Some(_) if is_for_other_life => return,
+            // The group builds on what another incarnation had. The sender begins again when it hears of this one.
+            Some(_) if is_outdated => return,
             Some(place) => self.open_link(ctx.sender()).inbox.accept(place, deltas),
             None => deltas,
         };
 
         let Memory { state, links, catch_up, recall, chosen_peers, .. } = &mut self.memory;
-        if !state.receive(ctx, ready, &Replica::new(ctx.sender(), header.life)) {
+        if !state.receive(ctx, ready, &Replica::new(ctx.sender(), header.incarnation)) {
             return;
         }
 

@@ -105,7 +105,7 @@ impl Gossiper {
                 self.send_last_group(ctx, node, header, changes);
             }
             if needs_whole {
-                self.send_last_group(ctx, node, Header { your_life: None, ..header }, whole.clone());
+                self.send_last_group(ctx, node, Header { your_incarnation: None, ..header }, whole.clone());
             }
         }
     }
@@ -142,7 +142,7 @@ impl Gossiper {
 
     /// Sends a probe that needs no link, and is not sent again.
     fn greet(&self, ctx: &Context<Self>, to: &NodeId, reports: Reports) {
-        let header = Header { life: self.memory.me.life(), ..Header::default() };
+        let header = Header { incarnation: self.memory.me.incarnation(), ..Header::default() };
         self.transmit(ctx, to, header, Receipt::default(), Content { reports, ..Content::probe(UNTRACKED) });
     }
 
@@ -189,8 +189,8 @@ impl Gossiper {
         let is_relaying = survey.owes_reports || survey.behind > usize::from(link.is_behind(&state.log));
 
         Header {
-            life: me.life(),
-            your_life: link.peer.as_ref().map(Replica::life),
+            incarnation: me.incarnation(),
+            your_incarnation: link.peer.as_ref().map(Replica::incarnation),
             head: state.log.head(),
             tie: link.tie(),
             reach: link.delivered(&state.log, offered),

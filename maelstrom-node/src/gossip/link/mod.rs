@@ -3,10 +3,10 @@
 //! | From | When | To |
 //! | --- | --- | --- |
 //! | no link | routing wants it, or a message arrives | *new*: the peer is unknown, and gets only what the log has |
-//! | new | a message names the peer's life | *met*: a repair can begin |
+//! | new | a message names the peer's incarnation | *met*: a repair can begin |
 //! | met | the peer acknowledges a batch | *confirmed*: the link has worked both ways |
 //! | any | an acknowledgement is overdue for some rounds | *away*: the peer gets only probes, until it acknowledges one |
-//! | any | a message names another life | met, with an empty inbox and outbox |
+//! | any | a message names another incarnation | met, with an empty inbox and outbox |
 //! | any | neither end has a [`Tie`] to it | no link |
 
 mod inbox;
@@ -155,8 +155,8 @@ impl Link {
         self.peer = Some(sender.clone());
     }
 
-    /// Takes in what a message says about the link. `my_life` is that of this replica.
-    pub(crate) fn hear(&mut self, packet: &Packet, my_life: u64) {
+    /// Takes in what a message says about the link.
+    pub(crate) fn hear(&mut self, packet: &Packet, my_incarnation: u64) {
         let Packet { header, receipt, .. } = packet;
         self.theirs = header.tie;
         self.quiet_rounds = 0;
@@ -167,7 +167,7 @@ impl Link {
             self.needs_watching = header.needs_watching;
         }
 
-        if header.your_life == Some(my_life) {
+        if header.your_incarnation == Some(my_incarnation) {
             self.received = self.received.max(self.legacy.reach(header));
 
             if !receipt.acks.is_empty() {

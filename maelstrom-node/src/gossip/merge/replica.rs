@@ -9,20 +9,20 @@ use std::fmt;
 use maelstrom::NodeId;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// One life of one node, from its start to its crash.
+/// One incarnation of one node, from its start to its crash.
 ///
 /// A node that restarts is a new replica. So it needs no memory to keep its new changes apart from its old ones, which the
 /// other nodes still have. A `durable` node is no exception, because it can't tell its disk from an old copy.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Replica {
     node: NodeId,
-    life: u64,
+    incarnation: u64,
 }
 
 impl Replica {
-    /// Returns a replica of a node. `life` differs from that of all its other replicas.
-    pub fn new(node: impl Into<NodeId>, life: u64) -> Self {
-        Self { node: node.into(), life }
+    /// Returns a replica of a node. `incarnation` differs from that of all its other replicas.
+    pub fn new(node: impl Into<NodeId>, incarnation: u64) -> Self {
+        Self { node: node.into(), incarnation }
     }
 
     /// Returns its node.
@@ -35,27 +35,27 @@ impl Replica {
         Self::new("", u64::MAX)
     }
 
-    pub(crate) fn life(&self) -> u64 {
-        self.life
+    pub(crate) fn incarnation(&self) -> u64 {
+        self.incarnation
     }
 }
 
 /// Formats it as `n1#7`.
 impl fmt::Debug for Replica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}#{}", self.node, self.life)
+        write!(f, "{}#{}", self.node, self.incarnation)
     }
 }
 
 impl Serialize for Replica {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        (&self.node, self.life).serialize(serializer)
+        (&self.node, self.incarnation).serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Replica {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (node, life) = Deserialize::deserialize(deserializer)?;
-        Ok(Self { node, life })
+        let (node, incarnation) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { node, incarnation })
     }
 }

@@ -8,10 +8,10 @@ use crate::gossip::state::log::Position;
 /// What every message says about its link.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Header {
-    /// The [life](crate::gossip::Replica) of the sender.
-    pub(crate) life: u64,
-    /// The life of the receiver that `reach`, the group and the acknowledgements are meant for.
-    pub(crate) your_life: Option<u64>,
+    /// The [incarnation](crate::gossip::Replica) of the sender.
+    pub(crate) incarnation: u64,
+    /// The incarnation of the receiver that `reach`, the group and the acknowledgements are meant for.
+    pub(crate) your_incarnation: Option<u64>,
     /// The position of the sender's state.
     pub(crate) head: Position,
     pub(crate) tie: Tie,
@@ -108,19 +108,19 @@ impl Serialize for Header {
         let urgency = if self.is_urgent { "u" } else { "" };
         let flags = [watching, urgency, self.tie.flags(), &self.reach.flags()].concat();
 
-        (self.life, self.your_life, self.head, NOTHING_KNOWN, flags).serialize(serializer)
+        (self.incarnation, self.your_incarnation, self.head, NOTHING_KNOWN, flags).serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Header {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (life, your_life, head, known, flags): (_, _, _, _, String) =
+        let (incarnation, your_incarnation, head, known, flags): (_, _, _, _, String) =
             Deserialize::deserialize(deserializer)?;
         let reach = Reach::from_flags(&flags);
 
         Ok(Self {
-            life,
-            your_life,
+            incarnation,
+            your_incarnation,
             head,
             tie: Tie::from_flags(&flags),
             reach: reach.unwrap_or_default(),

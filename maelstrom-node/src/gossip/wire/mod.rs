@@ -6,7 +6,7 @@
 //! {"type":"seen.gossip","$optional":true,"link":[81723,50961,12,0,"b2"],"acks":[7,8],"merged":9,"batch":[31,[4,15]],"group":[10,12]}
 //! ```
 //!
-//! A node draws a random *incarnation* number at each start (`life` in the code). The *id* of a delta is the
+//! A node draws a random *incarnation* number at each start. The *id* of a delta is the
 //! SipHash-2-4 of its text, with a key of zero.
 //!
 //! - `link` has the sender's incarnation, the receiver's incarnation or `null`, the sender's *position* (the number of

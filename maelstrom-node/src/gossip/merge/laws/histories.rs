@@ -13,7 +13,7 @@ const MAX_BATCH: usize = 8;
 const START: Duration = Duration::from_secs(1_700_000_000);
 
 /// A replica, and all that it has merged.
-struct Life<T: Merge> {
+struct Incarnation<T: Merge> {
     replica: Replica,
     state: T,
     log: Vec<T::Delta>,
@@ -24,43 +24,43 @@ pub(super) fn sequences<T: Merge>(
     edit: &mut impl FnMut(Edit<'_, T>, &mut ChaCha8Rng),
     rng: &mut ChaCha8Rng,
 ) -> Vec<Vec<T::Delta>> {
-    let mut lives = NODES.map(|node| Life::<T>::new(Replica::new(node, 0)));
+    let mut nodes = NODES.map(|node| Incarnation::<T>::new(Replica::new(node, 0)));
     let mut sent = Vec::new();
     let mut sequences = Vec::new();
 
     for step in 1..=rng.random_range(1..=MAX_STEPS) as u64 {
-        let life = &mut lives[rng.random_range(0..NODES.len())];
+        let node = &mut nodes[rng.random_range(0..NODES.len())];
 
         match rng.random_range(0..20) {
             0..10 => {
                 // Clocks tie, and go back.
                 let unix_time = START + Duration::from_millis(step / 4 + rng.random_range(0..4));
-                let before = life.log.len();
-                edit(Edit::recording(&mut life.state, life.replica.clone(), unix_time, &mut life.log), rng);
-                sent.extend_from_slice(&life.log[before..]);
+                let before = node.log.len();
+                edit(Edit::recording(&mut node.state, node.replica.clone(), unix_time, &mut node.log), rng);
+                sent.extend_from_slice(&node.log[before..]);
             }
-            10..15 => life.receive(sample(&sent, MAX_BATCH, rng)),
+            10..15 => node.receive(sample(&sent, MAX_BATCH, rng)),
             15..17 => {
                 let batch: T = merged(sample(&sent, MAX_BATCH, rng));
-                life.receive(batch.deltas().collect());
+                node.receive(batch.deltas().collect());
             }
             17..19 => {
-                let state: Vec<_> = life.state.deltas().collect();
+                let state: Vec<_> = node.state.deltas().collect();
                 sent.extend(sample(&state, MAX_BATCH, rng));
             }
             _ => {
-                let restarted = Life::new(Replica::new(life.replica.node(), step));
-                sequences.push(mem::replace(life, restarted).log);
+                let restarted = Incarnation::new(Replica::new(node.replica.node(), step));
+                sequences.push(mem::replace(node, restarted).log);
             }
         }
     }
 
-    sequences.extend(lives.map(|life| life.log));
+    sequences.extend(nodes.map(|node| node.log));
     sequences.push(sample(&sent, MAX_STEPS / 2, rng));
     sequences
 }
 
-impl<T: Merge> Life<T> {
+impl<T: Merge> Incarnation<T> {
     fn new(replica: Replica) -> Self {
         Self { replica, state: T::default(), log: Vec::new() }
     }

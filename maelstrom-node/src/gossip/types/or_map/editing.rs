@@ -195,16 +195,16 @@ impl<V: Merge> Entries<V> {
 
 /// Returns the name under which a replica changes an entry.
 ///
-/// It forgets a removed entry as it does in a restart, while others may still have it. So it is a new replica in each entry, or its
-/// shares of counters and its dots there would be taken for each other.
+/// A replica forgets a removed entry as it does in a restart, while others may still have it. So it is a new replica in each entry, or
+/// its shares of counters and its dots there would be taken for each other.
 fn author_within(entry: &Dot, replica: &Replica) -> Replica {
     let creator = entry.replica.node().bytes().map(u64::from);
-    let words = [replica.life(), entry.replica.life(), entry.number].into_iter().chain(creator);
+    let words = [replica.incarnation(), entry.replica.incarnation(), entry.number].into_iter().chain(creator);
 
     // An odd multiplier and a shift lose no bit, and spread each of them.
-    let life = words.fold(1, |hash: u64, word| {
+    let incarnation = words.fold(1, |hash: u64, word| {
         let product = (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         product ^ (product >> 29)
     });
-    Replica::new(replica.node(), life)
+    Replica::new(replica.node(), incarnation)
 }

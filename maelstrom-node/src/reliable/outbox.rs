@@ -23,14 +23,14 @@ use super::{
 const MAX_QUEUE_BYTES: usize = 4 << 20;
 /// The maximum length of the messages in a batch, unless it has only one.
 const MAX_BATCH_BYTES: usize = 64 << 10;
-/// The same for a receiver that seems to be away. Such a batch may be empty, and still gets an acknowledgement.
+/// The same for a receiver that is suspected to be down. Such a batch may be empty, and still gets an acknowledgement.
 const MAX_PROBE_BYTES: usize = 256;
 
-/// The least wait for an acknowledgement, by the number of waits in vain. With the last, the receiver seems to be away.
-/// They have no jitter, which the model checker could only sample.
+/// The least wait for an acknowledgement, by the number of waits in vain. With the last, the receiver is suspected.
+/// The pauses have no jitter, which the model checker could only sample.
 const PAUSES: [Duration; 4] =
-    [Duration::from_millis(300), Duration::from_millis(500), Duration::from_secs(1), AWAY_PAUSE];
-pub(super) const AWAY_PAUSE: Duration = Duration::from_secs(2);
+    [Duration::from_millis(300), Duration::from_millis(500), Duration::from_secs(1), SUSPECTED_PAUSE];
+pub(super) const SUSPECTED_PAUSE: Duration = Duration::from_secs(2);
 
 /// The queues of a node. Its owner sends each [batch that is ready](Self::take_ready), and has a timer for each receiver that
 /// it [waits for](Self::waits_for).
@@ -223,14 +223,14 @@ impl Link {
 
     /// Returns the number of messages in the next batch.
     fn batch_len(&self) -> usize {
-        let is_away = self.attempt.timeouts == PAUSES.len() - 1;
-        let limit = if is_away { MAX_PROBE_BYTES } else { MAX_BATCH_BYTES };
+        let is_suspected = self.attempt.timeouts == PAUSES.len() - 1;
+        let limit = if is_suspected { MAX_PROBE_BYTES } else { MAX_BATCH_BYTES };
 
         let mut bytes = 0;
         let fitting = self.queue.stream_messages().take_while(|message| {
             bytes += message.get().len();
             bytes <= limit
         });
-        if is_away { fitting.count() } else { fitting.count().max(1) }
+        if is_suspected { fitting.count() } else { fitting.count().max(1) }
     }
 }

@@ -3,7 +3,7 @@
 use std::{collections::VecDeque, ops::RangeInclusive, time::Duration};
 
 use super::{
-    outbox::AWAY_PAUSE,
+    outbox::SUSPECTED_PAUSE,
     wire::{Batch, Cursor},
 };
 
@@ -54,7 +54,7 @@ impl RoundTrips {
         self.flights.push_back(Flight { first: batch.first, answers, left_at: now, round_trip: None });
 
         // The end of a partition is noticed as soon on a slow link as on a fast one.
-        self.patience().min(if is_copy { AWAY_PAUSE } else { MAX_PATIENCE })
+        self.patience().min(if is_copy { SUSPECTED_PAUSE } else { MAX_PATIENCE })
     }
 
     /// Notes an acknowledgement, which may be late or a duplicate.

@@ -6,7 +6,7 @@
 //! Where the log can't tell what a peer lacks, a repair finds the difference.
 //!
 //! There are two timers, and both stop when all is acknowledged. `flush` sends new deltas. `round` sends acknowledgements that
-//! have found no batch to travel with, sends batches again, and finds the peers that are away. Neither reads a clock.
+//! have found no batch to travel with, sends batches again, and suspects the peers that stay silent. Neither reads a clock.
 //! `hurry` is a `flush` without delay, for changes that a handler waits for.
 
 mod catch_up;
@@ -250,16 +250,16 @@ impl Gossiper {
 }
 
 impl Gossiper {
-    /// Lets a round pass on all links. Returns whether a peer is newly away.
+    /// Lets a round pass on all links. Returns whether a peer is newly suspected.
     fn age_links(&mut self, ctx: &Context<Self>) -> bool {
         let Memory { state, links, catch_up, .. } = &mut self.memory;
         let mut has_lost_a_peer = false;
 
         for (node, link) in links {
-            let was_away = link.is_away();
+            let was_suspected = link.is_suspected();
             link.next_round(&state.log, catch_up.needed());
 
-            let is_lost = link.is_away() && !was_away;
+            let is_lost = link.is_suspected() && !was_suspected;
             has_lost_a_peer |= is_lost;
 
             if is_lost

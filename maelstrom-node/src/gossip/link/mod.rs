@@ -5,7 +5,7 @@
 //! | no link | routing wants it, or a message arrives | *new*: the peer is unknown, and gets only what the log has |
 //! | new | a message names the peer's incarnation | *met*: a repair can begin |
 //! | met | the peer acknowledges a batch | *confirmed*: the link has worked both ways |
-//! | any | an acknowledgement is overdue for some rounds | *away*: the peer gets only probes, until it acknowledges one |
+//! | any | an acknowledgement is overdue for some rounds | *suspected*: the peer gets only probes, until it acknowledges one |
 //! | any | a message names another incarnation | met, with an empty inbox and outbox |
 //! | any | neither end has a [`Tie`] to it | no link |
 
@@ -55,8 +55,8 @@ pub(crate) struct Link {
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Status {
     /// The peer has acknowledged nothing for a while.
-    Away,
-    /// It works both ways, and is no part of the graph. So it can serve as a detour.
+    Suspected,
+    /// The link works both ways, and is no part of the graph. So it can serve as a detour.
     Spare {
         is_wanted: bool,
     },
@@ -95,8 +95,8 @@ impl Link {
     }
 
     pub(crate) fn status(&self) -> Status {
-        if self.is_away() {
-            Status::Away
+        if self.is_suspected() {
+            Status::Suspected
         } else if self.is_confirmed && self.mine != Tie::Neighbour {
             Status::Spare { is_wanted: self.is_in_use() }
         } else {
@@ -104,18 +104,18 @@ impl Link {
         }
     }
 
-    pub(crate) fn is_away(&self) -> bool {
-        self.outbox.window.is_away()
+    pub(crate) fn is_suspected(&self) -> bool {
+        self.outbox.window.is_suspected()
     }
 
-    /// Whether all changes flow on it: one end wants that, and the peer is not away.
+    /// Whether all changes flow on it: one end wants that, and the peer is not suspected.
     pub(crate) fn is_in_use(&self) -> bool {
-        (self.mine.is_route() || self.theirs.is_route()) && !self.is_away()
+        (self.mine.is_route() || self.theirs.is_route()) && !self.is_suspected()
     }
 
     /// Whether the peer can count as a replica for which handlers wait.
     pub(crate) fn takes_awaited_changes(&self) -> bool {
-        self.is_in_use() || self.mine == Tie::Standby && !self.is_away()
+        self.is_in_use() || self.mine == Tie::Standby && !self.is_suspected()
     }
 
     /// Whether the state at a position for which a handler waits has yet to be sent on it.
@@ -137,8 +137,8 @@ impl Link {
     pub(crate) fn is_unwanted(&self) -> bool {
         let is_given_up = match self.theirs {
             Tie::Neighbour => false,
-            Tie::Detour | Tie::Standby => self.is_away(),
-            Tie::Guest => self.peer.is_some() || self.is_away(),
+            Tie::Detour | Tie::Standby => self.is_suspected(),
+            Tie::Guest => self.peer.is_some() || self.is_suspected(),
         };
         self.mine == Tie::Guest && is_given_up
     }

@@ -166,8 +166,8 @@ impl Outbox {
             repair.ask_again();
         }
 
-        // Otherwise each peer that is away could keep a snapshot of its own in memory.
-        if self.window.is_away() && self.covered_cursor(log).is_none() {
+        // Otherwise each suspected peer could keep a snapshot of its own in memory.
+        if self.window.is_suspected() && self.covered_cursor(log).is_none() {
             self.rewind();
         }
     }

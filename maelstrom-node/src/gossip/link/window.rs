@@ -1,4 +1,4 @@
-//! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is away.
+//! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is suspected.
 
 use super::piece::{Packer, Piece};
 use crate::gossip::{
@@ -9,8 +9,8 @@ use crate::gossip::{
 
 /// A batch is sent again after this many rounds, of which the first may be short.
 const ROUNDS_TO_RESEND: u8 = 3;
-/// A peer is away after this many rounds without an acknowledgement. So one lost message does not suffice.
-const ROUNDS_TO_AWAY: u8 = 5;
+/// A peer is suspected after this many rounds without an acknowledgement. So one lost message does not suffice.
+const ROUNDS_TO_SUSPECT: u8 = 5;
 
 /// A lane is full with this many batches, or with as many bytes as this many full messages have.
 /// A larger delta counts as one of these.
@@ -22,7 +22,7 @@ pub(crate) struct Window {
     unacknowledged: Vec<Sent>,
     /// The rounds for which an acknowledgement has been due.
     waited: u8,
-    /// The rounds after which the peer is away. They grow on a slow link, where reports of its absence would never end.
+    /// The rounds after which the peer is suspected. They grow on a slow link, where reports of its absence would never end.
     pub(crate) patience: u8,
     /// Whether the peer has to get a new batch, even if there is nothing to send.
     must_probe: bool,
@@ -57,10 +57,10 @@ struct Sent {
 
 impl Window {
     pub(crate) fn new() -> Self {
-        Self { unacknowledged: Vec::new(), waited: 0, patience: ROUNDS_TO_AWAY, must_probe: false }
+        Self { unacknowledged: Vec::new(), waited: 0, patience: ROUNDS_TO_SUSPECT, must_probe: false }
     }
 
-    pub(crate) fn is_away(&self) -> bool {
+    pub(crate) fn is_suspected(&self) -> bool {
         self.waited >= self.patience
     }
 
@@ -87,7 +87,7 @@ impl Window {
             .filter_map(Load::piece)
             .map(|piece| total_bytes(&piece.deltas).min(message_bytes));
 
-        !self.is_away()
+        !self.is_suspected()
             && self.loads(lane).count() < MAX_BATCHES
             && sizes.sum::<usize>() < MAX_FULL_MESSAGES * message_bytes
     }
@@ -121,8 +121,8 @@ impl Window {
         let sent = self.unacknowledged.remove(index);
 
         if !sent.is_overdue {
-            self.patience = ROUNDS_TO_AWAY;
-        } else if self.is_away() {
+            self.patience = ROUNDS_TO_SUSPECT;
+        } else if self.is_suspected() {
             self.patience = self.patience.saturating_mul(2);
         }
 
@@ -141,16 +141,16 @@ impl Window {
             sent.is_overdue |= sent.rounds_left == 0;
         }
 
-        self.must_probe |= self.is_away() && self.is_empty(Lane::Probes);
+        self.must_probe |= self.is_suspected() && self.is_empty(Lane::Probes);
     }
 
-    /// Returns the batches to send now. A peer that is away gets only a probe.
+    /// Returns the batches to send now. A suspected peer gets only a probe.
     pub(crate) fn take_due(&mut self) -> Vec<Content> {
-        let is_away = self.is_away();
+        let is_suspected = self.is_suspected();
         let mut due = Vec::new();
 
         for sent in &mut self.unacknowledged {
-            if sent.rounds_left == 0 && (sent.load.lane() == Lane::Probes || !is_away) {
+            if sent.rounds_left == 0 && (sent.load.lane() == Lane::Probes || !is_suspected) {
                 sent.rounds_left = ROUNDS_TO_RESEND;
                 due.push(sent.content());
             }

@@ -18,7 +18,7 @@ use crate::gossip::link::{Link, Status};
 
 /// A node probes no more unreachable members in one round.
 pub(super) const MAX_PROBES: usize = 8;
-/// It probes the same one at most once in this many rounds.
+/// A node probes the same member at most once in this many rounds.
 const MIN_PERIOD: usize = 3;
 /// The rounds that the answer to a probe may take.
 const ROUNDS_TO_ANSWER: usize = 2;
@@ -51,15 +51,15 @@ struct Components(Vec<usize>);
 impl Map<'_> {
     /// Returns the other ends of the detours that this node needs, and updates its search.
     pub(crate) fn route(&self, graph: &[Edge], search: &mut Search) -> Vec<NodeId> {
-        let suspects = self.suspects(graph);
+        let down = self.presumed_down(graph);
 
         let mut components = Components((0..self.members.len()).collect());
-        for &edge in graph.iter().filter(|edge| self.works(**edge, &suspects)) {
+        for &edge in graph.iter().filter(|edge| self.works(**edge, &down)) {
             components.join(edge);
         }
 
         let mut needed = Vec::new();
-        for edge in self.detours().into_iter().filter(|edge| self.works(*edge, &suspects)) {
+        for edge in self.detours().into_iter().filter(|edge| self.works(*edge, &down)) {
             if components.join(edge) {
                 needed.extend(edge.other_end(self.me).map(|node| self.members[node].clone()));
             }
@@ -69,8 +69,8 @@ impl Map<'_> {
         let (mut searchers, unreachable): (Vec<usize>, Vec<usize>) =
             (0..self.members.len()).rev().partition(|node| components.root(*node) == own);
 
-        // The others suspect nobody, and so may miss nobody.
-        if !suspects.is_empty() {
+        // The others presume nobody to be down, and so may miss nobody.
+        if !down.is_empty() {
             searchers.retain(|node| self.has_lost_a_neighbour(*node));
         }
 
@@ -102,46 +102,45 @@ impl Map<'_> {
         detours
     }
 
-    fn works(&self, edge: Edge, suspects: &BTreeSet<usize>) -> bool {
+    fn works(&self, edge: Edge, down: &BTreeSet<usize>) -> bool {
         if let Some(peer) = edge.other_end(self.me) {
-            return !self.is_away(peer);
+            return !self.is_suspected(peer);
         }
 
         let Edge(one, other) = edge;
-        let is_broken = self.reports_away(one, other) || self.reports_away(other, one);
-        !is_broken && !suspects.contains(&one) && !suspects.contains(&other)
+        let is_broken = self.suspects(one, other) || self.suspects(other, one);
+        !is_broken && !down.contains(&one) && !down.contains(&other)
     }
 
-    /// Returns the nodes that a neighbour reports as away, and that have not reported this link themselves.
+    /// Returns the nodes that a neighbour suspects, and that have not reported this link themselves.
     ///
     /// A node that has lost a neighbour takes them to be down. Otherwise it would rely on each of their other links until that had
-    /// timed out, one after another. The other nodes suspect nobody, so that one broken link does not alarm them all.
-    fn suspects(&self, graph: &[Edge]) -> BTreeSet<usize> {
+    /// timed out, one after another. The other nodes presume nothing, so that one broken link does not alarm them all.
+    fn presumed_down(&self, graph: &[Edge]) -> BTreeSet<usize> {
         if !self.has_lost_a_neighbour(self.me) {
             return BTreeSet::new();
         }
 
-        let suspect = |&Edge(one, other)| match (self.reports_away(one, other), self.reports_away(other, one))
-        {
+        let silent_end = |&Edge(one, other)| match (self.suspects(one, other), self.suspects(other, one)) {
             (true, false) => Some(other),
             (false, true) => Some(one),
             _ => None,
         };
-        graph.iter().filter_map(suspect).collect()
+        graph.iter().filter_map(silent_end).collect()
     }
 
     fn has_lost_a_neighbour(&self, node: usize) -> bool {
-        self.roster.report(&self.members[node]).is_some_and(|report| !report.away.is_empty())
+        self.roster.report(&self.members[node]).is_some_and(|report| !report.suspected.is_empty())
     }
 
-    fn is_away(&self, node: usize) -> bool {
-        self.links.get(&self.members[node]).is_some_and(Link::is_away)
+    fn is_suspected(&self, node: usize) -> bool {
+        self.links.get(&self.members[node]).is_some_and(Link::is_suspected)
     }
 
-    fn reports_away(&self, reporter: usize, node: usize) -> bool {
+    fn suspects(&self, reporter: usize, node: usize) -> bool {
         self.roster
             .report(&self.members[reporter])
-            .is_some_and(|report| report.away.contains(&self.members[node]))
+            .is_some_and(|report| report.suspected.contains(&self.members[node]))
     }
 
     fn reported_detours(&self, node: &NodeId) -> &[NodeId] {

@@ -23,7 +23,7 @@ impl Gossiper {
 
         let Memory { roster, links, .. } = &mut self.memory;
         roster.stay(ctx.id());
-        links.retain(|node, link| !(roster.is_forgotten(node) && link.is_away()));
+        links.retain(|node, link| !(roster.is_forgotten(node) && link.is_suspected()));
 
         // The choice depends on this node's own report, and changes it.
         self.report(ctx);
@@ -89,7 +89,7 @@ impl Gossiper {
         if self.options.peers.heals() {
             self.memory.search.unreachable.iter().rev().cloned().collect()
         } else {
-            self.peers_with(Link::is_away)
+            self.peers_with(Link::is_suspected)
         }
     }
 
@@ -124,17 +124,17 @@ impl Gossiper {
 
         // At worst, all members but this node's neighbours form a line behind one of these.
         let is_neighbour = |node: &&NodeId| {
-            links.get(*node).is_some_and(|link| link.tie() == Tie::Neighbour && !link.is_away())
+            links.get(*node).is_some_and(|link| link.tie() == Tie::Neighbour && !link.is_suspected())
         };
         members.len() - members.iter().filter(is_neighbour).count()
     }
 
     fn report(&mut self, ctx: &Context<Self>) {
         if self.options.peers.heals() {
-            let away = self.peers_with(|link| link.tie() == Tie::Neighbour && link.is_away());
+            let suspected = self.peers_with(|link| link.tie() == Tie::Neighbour && link.is_suspected());
             let detours = self.peers_with(|link| link.status() == Status::Spare { is_wanted: true });
 
-            self.memory.roster.publish(ctx.id(), away, detours);
+            self.memory.roster.publish(ctx.id(), suspected, detours);
         }
     }
 
@@ -163,7 +163,7 @@ impl Gossiper {
         }
 
         // Detours do not count here, since they depend on these links.
-        let is_present = |node: &NodeId| !links.get(node).is_some_and(Link::is_away);
+        let is_present = |node: &NodeId| !links.get(node).is_some_and(Link::is_suspected);
         let mut count = ties.iter().filter(|(node, tie)| **tie == Tie::Neighbour && is_present(node)).count();
 
         for node in members[me + 1..].iter().chain(&members[..me]) {

@@ -32,8 +32,8 @@ pub struct Report {
     /// Rises when the node is forgotten, and when it returns. So it is even for a member.
     term: u64,
     version: u64,
-    /// Its neighbours that do not answer it.
-    pub(crate) away: Vec<NodeId>,
+    /// The neighbours that do not answer the node.
+    pub(crate) suspected: Vec<NodeId>,
     /// The other ends of its working links outside the graph.
     pub(crate) detours: Vec<NodeId>,
 }
@@ -111,14 +111,14 @@ impl Roster {
 
     /// Whether no node reports a broken link.
     pub(crate) fn is_intact(&self) -> bool {
-        self.reports.values().all(|report| report.away.is_empty())
+        self.reports.values().all(|report| report.suspected.is_empty())
     }
 
     pub(crate) fn merge(&mut self, node: NodeId, report: Report) {
         let limit = self.configured.len() + MAX_STRANGERS;
         let is_new = self.report(&node).map_or(self.reports.len() < limit, |known| *known < report);
 
-        if is_new && report.away.len() + report.detours.len() <= limit {
+        if is_new && report.suspected.len() + report.detours.len() <= limit {
             self.replace(node, report);
         }
     }
@@ -146,12 +146,12 @@ impl Roster {
     }
 
     /// Corrects the report about this node, which may also be one of its earlier incarnation.
-    pub(crate) fn publish(&mut self, me: &NodeId, away: Vec<NodeId>, detours: Vec<NodeId>) {
+    pub(crate) fn publish(&mut self, me: &NodeId, suspected: Vec<NodeId>, detours: Vec<NodeId>) {
         let known = self.report(me).cloned().unwrap_or_default();
 
-        if known.away != away || known.detours != detours {
+        if known.suspected != suspected || known.detours != detours {
             let version = known.version.saturating_add(1);
-            self.replace(me.clone(), Report { term: known.term, version, away, detours });
+            self.replace(me.clone(), Report { term: known.term, version, suspected, detours });
         }
     }
 
@@ -188,13 +188,13 @@ fn sort(nodes: &mut Vec<NodeId>) {
 
 impl Serialize for Report {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        (self.term, self.version, &self.away, &self.detours).serialize(serializer)
+        (self.term, self.version, &self.suspected, &self.detours).serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Report {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (term, version, away, detours) = Deserialize::deserialize(deserializer)?;
-        Ok(Self { term, version, away, detours })
+        let (term, version, suspected, detours) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { term, version, suspected, detours })
     }
 }

@@ -17,7 +17,7 @@ pub(crate) type Position = u64;
 /// The memory of an entry, without the text of its delta.
 const ENTRY_BYTES: usize = 64;
 
-/// One log serves all peers, each of which has a position in it. So a peer that is away costs no memory of its own.
+/// One log serves all peers, each of which has a position in it. So a suspected peer costs no memory of its own.
 #[derive(Hash)]
 pub(crate) struct Log {
     /// The position before the first entry.

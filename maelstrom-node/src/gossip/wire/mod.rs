@@ -23,7 +23,7 @@
 //!   `repair/sketch.rs`. The sketch is `null` if there are no ids, or if the sums are equal. `[0, ""]` means "ask later".
 //! - `roster` is a checksum of the sender's `node_ids`, sent until the first acknowledgement. A receiver with another
 //!   checksum reports all its nodes.
-//! - `reports` comes with a probe, and has entries `[node, [term, version, away, detours]]`. The greater entry for a
+//! - `reports` comes with a probe, and has entries `[node, [term, version, suspected, detours]]`. The greater entry for a
 //!   node wins. A forgotten node has an odd term.
 //!
 //! | Flag | The sender |

@@ -33,7 +33,7 @@ use crate::gossip::{
     state::{OnChange, State, log::Position, replicated::Replicated},
     wire::{
         Answer, Batch, Content, Number, Packet, PlaceInGroup, Question, Receipt, Reports,
-        header::{Header, Tie},
+        header::{Header, LinkRole},
         legacy::Summary,
     },
 };
@@ -263,7 +263,7 @@ impl Gossiper {
             has_lost_a_peer |= is_lost;
 
             if is_lost
-                && link.tie() == Tie::Neighbour
+                && link.role() == LinkRole::Neighbour
                 && link.peer.is_none()
                 && node.role() != ctx.id().role()
             {

@@ -192,7 +192,7 @@ impl Gossiper {
             incarnation: me.incarnation(),
             your_incarnation: link.peer.as_ref().map(Replica::incarnation),
             head: state.log.head(),
-            tie: link.tie(),
+            role: link.role(),
             reach: link.delivered(&state.log, offered),
             needs_watching: is_relaying && self.options.peers.heals() || roster.starts_alone(),
             is_urgent: waiters.awaited().is_some(),

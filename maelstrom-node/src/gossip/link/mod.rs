@@ -7,7 +7,7 @@
 //! | met | the peer acknowledges a batch | *confirmed*: the link has worked both ways |
 //! | any | an acknowledgement is overdue for some rounds | *suspected*: the peer gets only probes, until it acknowledges one |
 //! | any | a message names another incarnation | met, with an empty inbox and outbox |
-//! | any | neither end has a [`Tie`] to it | no link |
+//! | any | neither end has a [`LinkRole`] that needs it | no link |
 
 mod inbox;
 pub(crate) mod outbox;
@@ -20,7 +20,7 @@ use crate::gossip::{
     state::log::{Log, Position},
     wire::{
         Packet,
-        header::{Reach, Tie},
+        header::{LinkRole, Reach},
         legacy::LegacyPeer,
     },
 };
@@ -42,8 +42,8 @@ pub(crate) struct Link {
     delivered: Reach,
     /// What `delivered` becomes once the peer has the state at this position.
     promised: Option<(Reach, Position)>,
-    mine: Tie,
-    theirs: Tie,
+    mine: LinkRole,
+    theirs: LinkRole,
     /// The latest position of the peer.
     head: Position,
     legacy: LegacyPeer,
@@ -73,8 +73,8 @@ impl Link {
             received: Reach::Nobody,
             delivered: Reach::Nobody,
             promised: None,
-            mine: Tie::Guest,
-            theirs: Tie::Guest,
+            mine: LinkRole::Guest,
+            theirs: LinkRole::Guest,
             head: 0,
             legacy: LegacyPeer::default(),
             needs_watching: false,
@@ -82,14 +82,14 @@ impl Link {
         }
     }
 
-    pub(crate) fn tie(&self) -> Tie {
+    pub(crate) fn role(&self) -> LinkRole {
         self.mine
     }
 
     /// Changes why this end has the link, and tells the other end.
-    pub(crate) fn set_tie(&mut self, tie: Tie) {
-        if self.mine != tie {
-            self.mine = tie;
+    pub(crate) fn set_role(&mut self, role: LinkRole) {
+        if self.mine != role {
+            self.mine = role;
             self.outbox.window.probe();
         }
     }
@@ -97,7 +97,7 @@ impl Link {
     pub(crate) fn status(&self) -> Status {
         if self.is_suspected() {
             Status::Suspected
-        } else if self.is_confirmed && self.mine != Tie::Neighbour {
+        } else if self.is_confirmed && self.mine != LinkRole::Neighbour {
             Status::Spare { is_wanted: self.is_in_use() }
         } else {
             Status::Ordinary
@@ -115,7 +115,7 @@ impl Link {
 
     /// Whether the peer can count as a replica for which handlers wait.
     pub(crate) fn takes_awaited_changes(&self) -> bool {
-        self.is_in_use() || self.mine == Tie::Standby && !self.is_suspected()
+        self.is_in_use() || self.mine == LinkRole::Standby && !self.is_suspected()
     }
 
     /// Whether the state at a position for which a handler waits has yet to be sent on it.
@@ -136,11 +136,11 @@ impl Link {
     /// Whether it can be dropped. An end that still wants it comes back by itself.
     pub(crate) fn is_unwanted(&self) -> bool {
         let is_given_up = match self.theirs {
-            Tie::Neighbour => false,
-            Tie::Detour | Tie::Standby => self.is_suspected(),
-            Tie::Guest => self.peer.is_some() || self.is_suspected(),
+            LinkRole::Neighbour => false,
+            LinkRole::Detour | LinkRole::Standby => self.is_suspected(),
+            LinkRole::Guest => self.peer.is_some() || self.is_suspected(),
         };
-        self.mine == Tie::Guest && is_given_up
+        self.mine == LinkRole::Guest && is_given_up
     }
 
     /// Begins again if a message comes from another replica than the last. That one may lack what the last acknowledged.
@@ -158,7 +158,7 @@ impl Link {
     /// Takes in what a message says about the link.
     pub(crate) fn hear(&mut self, packet: &Packet, my_incarnation: u64) {
         let Packet { header, receipt, .. } = packet;
-        self.theirs = header.tie;
+        self.theirs = header.role;
         self.quiet_rounds = 0;
 
         // A message that was overtaken says nothing about the peer's later deltas.
@@ -233,7 +233,7 @@ impl Link {
     /// Whether silence could hide something that this end has to act on.
     fn is_watched(&self) -> bool {
         // Only a neighbour greets after a restart.
-        let may_be_forgotten = self.mine == Tie::Neighbour && self.theirs != Tie::Neighbour;
+        let may_be_forgotten = self.mine == LinkRole::Neighbour && self.theirs != LinkRole::Neighbour;
         may_be_forgotten || self.needs_watching
     }
 }

@@ -13,7 +13,7 @@ use self::{detours::Map, peers::eccentricity, roster::index_in};
 use crate::gossip::{
     gossiper::{Gossiper, Memory},
     link::{Link, Status, outbox::Outbox},
-    wire::header::Tie,
+    wire::header::LinkRole,
 };
 
 impl Gossiper {
@@ -27,14 +27,14 @@ impl Gossiper {
 
         // The choice depends on this node's own report, and changes it.
         self.report(ctx);
-        let mut ties = self.wanted_ties(ctx);
-        self.check_idle_links(&ties);
+        let mut roles = self.wanted_roles(ctx);
+        self.check_idle_links(&roles);
 
         for (node, link) in &mut self.memory.links {
-            link.set_tie(ties.remove(node).unwrap_or(Tie::Guest));
+            link.set_role(roles.remove(node).unwrap_or(LinkRole::Guest));
         }
-        for (node, tie) in ties {
-            self.open_link(&node).set_tie(tie);
+        for (node, role) in roles {
+            self.open_link(&node).set_role(role);
         }
 
         self.report(ctx);
@@ -94,10 +94,10 @@ impl Gossiper {
     }
 
     /// Probes all idle links when a new detour is taken. Otherwise those that are broken would be tried one after another.
-    fn check_idle_links(&mut self, ties: &BTreeMap<NodeId, Tie>) {
+    fn check_idle_links(&mut self, roles: &BTreeMap<NodeId, LinkRole>) {
         let links = &mut self.memory.links;
         let takes_idle_link =
-            links.iter().any(|(node, link)| link.is_idle() && ties.get(node) == Some(&Tie::Detour));
+            links.iter().any(|(node, link)| link.is_idle() && roles.get(node) == Some(&LinkRole::Detour));
 
         for link in links.values_mut().filter(|link| takes_idle_link && link.is_idle()) {
             link.outbox.window.probe();
@@ -124,14 +124,14 @@ impl Gossiper {
 
         // At worst, all members but this node's neighbours form a line behind one of these.
         let is_neighbour = |node: &&NodeId| {
-            links.get(*node).is_some_and(|link| link.tie() == Tie::Neighbour && !link.is_suspected())
+            links.get(*node).is_some_and(|link| link.role() == LinkRole::Neighbour && !link.is_suspected())
         };
         members.len() - members.iter().filter(is_neighbour).count()
     }
 
     fn report(&mut self, ctx: &Context<Self>) {
         if self.options.peers.heals() {
-            let suspected = self.peers_with(|link| link.tie() == Tie::Neighbour && link.is_suspected());
+            let suspected = self.peers_with(|link| link.role() == LinkRole::Neighbour && link.is_suspected());
             let detours = self.peers_with(|link| link.status() == Status::Spare { is_wanted: true });
 
             self.memory.roster.publish(ctx.id(), suspected, detours);
@@ -142,37 +142,38 @@ impl Gossiper {
         self.memory.links.iter().filter(|(_, link)| is_wanted(link)).map(|(node, _)| node.clone()).collect()
     }
 
-    fn wanted_ties(&mut self, ctx: &Context<Self>) -> BTreeMap<NodeId, Tie> {
+    fn wanted_roles(&mut self, ctx: &Context<Self>) -> BTreeMap<NodeId, LinkRole> {
         let Memory { roster, links, search, chosen_peers, waiters, .. } = &mut self.memory;
         let members = roster.members();
         let me = index_in(&members, ctx.id()).expect("a running node is a member");
-        let mut ties = BTreeMap::new();
+        let mut roles = BTreeMap::new();
         waiters.members = members.len();
 
         if let Some(graph) = self.options.peers.graph(members.len()) {
             let detours = Map { me, members: &members, roster, links }.route(&graph, search);
             let neighbours = graph.iter().filter_map(|edge| edge.other_end(me));
 
-            ties.extend(detours.into_iter().map(|node| (node, Tie::Detour)));
-            ties.extend(neighbours.map(|node| (members[node].clone(), Tie::Neighbour)));
+            roles.extend(detours.into_iter().map(|node| (node, LinkRole::Detour)));
+            roles.extend(neighbours.map(|node| (members[node].clone(), LinkRole::Neighbour)));
         } else {
             let peers = chosen_peers.as_ref().unwrap_or(&members);
             let others = peers.iter().filter(|node| *node != ctx.id() && !roster.is_forgotten(node));
 
-            ties.extend(others.map(|node| (node.clone(), Tie::Neighbour)));
+            roles.extend(others.map(|node| (node.clone(), LinkRole::Neighbour)));
         }
 
         // Detours do not count here, since they depend on these links.
         let is_present = |node: &NodeId| !links.get(node).is_some_and(Link::is_suspected);
-        let mut count = ties.iter().filter(|(node, tie)| **tie == Tie::Neighbour && is_present(node)).count();
+        let mut count =
+            roles.iter().filter(|(node, role)| **role == LinkRole::Neighbour && is_present(node)).count();
 
         for node in members[me + 1..].iter().chain(&members[..me]) {
             if count < waiters.wanted_peers()
-                && *ties.entry(node.clone()).or_insert(Tie::Standby) != Tie::Neighbour
+                && *roles.entry(node.clone()).or_insert(LinkRole::Standby) != LinkRole::Neighbour
             {
                 count += usize::from(is_present(node));
             }
         }
-        ties
+        roles
     }
 }

@@ -14,7 +14,7 @@ pub struct Header {
     pub(crate) your_incarnation: Option<u64>,
     /// The position of the sender's state.
     pub(crate) head: Position,
-    pub(crate) tie: Tie,
+    pub(crate) role: LinkRole,
     pub(crate) reach: Reach,
     /// Whether the receiver has to notice if the sender fails, since others depend on that.
     pub(crate) needs_watching: bool,
@@ -25,14 +25,14 @@ pub struct Header {
 
 /// Why one end has a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) enum Tie {
-    /// It always wants the link, and so greets the other end after a restart.
+pub(crate) enum LinkRole {
+    /// This end always wants the link, and so greets the other after a restart.
     Neighbour,
-    /// It wants the link for now, as a way around a broken one.
+    /// This end wants the link for now, as a way around a broken one.
     Detour,
-    /// It keeps the link to count replicas, and sends changes on it only while a handler waits for them.
+    /// This end keeps the link to count replicas, and sends changes on it only while a handler waits for them.
     Standby,
-    /// It only serves the other end.
+    /// This end only serves the other.
     #[default]
     Guest,
 }
@@ -48,7 +48,7 @@ pub(crate) enum Reach {
     All,
 }
 
-impl Tie {
+impl LinkRole {
     /// Whether this end wants all changes to flow on the link.
     pub(crate) fn is_route(self) -> bool {
         matches!(self, Self::Neighbour | Self::Detour)
@@ -66,7 +66,7 @@ impl Tie {
     fn from_flags(flags: &str) -> Self {
         [Self::Detour, Self::Standby, Self::Guest]
             .into_iter()
-            .find(|tie| flags.contains(tie.flags()))
+            .find(|role| flags.contains(role.flags()))
             .unwrap_or(Self::Neighbour)
     }
 }
@@ -101,12 +101,12 @@ impl Reach {
     }
 }
 
-/// It is most of a typical message, so it is a list, and its flags are letters.
+/// The header is most of a typical message, so it is a list, and its flags are letters.
 impl Serialize for Header {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let watching = if self.needs_watching { "b" } else { "" };
         let urgency = if self.is_urgent { "u" } else { "" };
-        let flags = [watching, urgency, self.tie.flags(), &self.reach.flags()].concat();
+        let flags = [watching, urgency, self.role.flags(), &self.reach.flags()].concat();
 
         (self.incarnation, self.your_incarnation, self.head, NOTHING_KNOWN, flags).serialize(serializer)
     }
@@ -122,7 +122,7 @@ impl<'de> Deserialize<'de> for Header {
             incarnation,
             your_incarnation,
             head,
-            tie: Tie::from_flags(&flags),
+            role: LinkRole::from_flags(&flags),
             reach: reach.unwrap_or_default(),
             needs_watching: flags.contains('b'),
             is_urgent: flags.contains('u'),

@@ -45,7 +45,7 @@ pub use crate::{
     context::{is_same_node, own_context},
     engine::{
         embedded::{Embedded, EmbeddedRuntime},
-        gap::Gap,
+        tokio_limitation::TokioLimitation,
     },
 };
 // For generated code, like all that is defined below.

@@ -13,7 +13,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{EmbeddedRuntime, Gap},
+    __private::{EmbeddedRuntime, TokioLimitation},
     engine::Failure,
 };
 use tokio::runtime::{Builder, Handle, RngSeed, event_loop::EventLoop};
@@ -118,8 +118,8 @@ impl EmbeddedRuntime for Tokio {
         Ok(polls + usize::from(has_run_closures))
     }
 
-    fn take_gaps(&self) -> Vec<Gap> {
-        self.gate.as_deref().map(Gate::take_gaps).unwrap_or_default()
+    fn take_limitations(&self) -> Vec<TokioLimitation> {
+        self.gate.as_deref().map(Gate::take_limitations).unwrap_or_default()
     }
 
     fn end(mut self: Box<Self>, work: &mut dyn FnMut()) {

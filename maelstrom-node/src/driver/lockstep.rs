@@ -240,8 +240,8 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
             }
             unrun.write(&mut responses)?;
             engine.take_output(&mut output);
-            for gap in output.gaps.iter().filter(|_| reports_gaps) {
-                writeln!(responses, "gap {}", gap.name())?;
+            for limitation in output.limitations.iter().filter(|_| reports_gaps) {
+                writeln!(responses, "gap {}", limitation.name())?;
             }
             respond(&mut responses, &output, engine.outcome(), engine.deadline(), handled)?;
         } else {

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::gap::Gap;
+use super::tokio_limitation::TokioLimitation;
 
 /// Estimates, for a build without optimization.
 const TURN_TIME: Duration = Duration::from_micros(10);
@@ -31,7 +31,7 @@ impl Busy {
     }
 
     /// Ends a step that has left work to do.
-    pub(super) fn end_step(&mut self, now: Duration) -> Option<Gap> {
+    pub(super) fn end_step(&mut self, now: Duration) -> Option<TokioLimitation> {
         let time = std::mem::take(&mut self.of_step);
         self.total += time;
 
@@ -40,6 +40,8 @@ impl Busy {
         }
 
         self.until = Some(now.saturating_add(time));
-        Some(if self.total.saturating_sub(FREE_TIME) > MAX_TIME { Gap::Livelock } else { Gap::Busy })
+
+        let is_endless = self.total.saturating_sub(FREE_TIME) > MAX_TIME;
+        Some(if is_endless { TokioLimitation::Livelock } else { TokioLimitation::Busy })
     }
 }

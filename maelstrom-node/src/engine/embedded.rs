@@ -12,7 +12,8 @@ use std::{
 };
 
 use super::{
-    Failure, Runtime, Waker, any_engine::AnyEngine, busy::Busy, gap::Gap, hooks::stable_hasher::hash,
+    Failure, Runtime, Waker, any_engine::AnyEngine, busy::Busy, hooks::stable_hasher::hash,
+    tokio_limitation::TokioLimitation,
 };
 use crate::{logging::Scope, node::Node, part::Messages, task::BoxFuture};
 
@@ -28,8 +29,8 @@ pub trait EmbeddedRuntime {
     /// The first panic of a task.
     fn turn(&mut self, work: &mut dyn FnMut()) -> Result<usize, Failure>;
 
-    /// Returns the gaps that a simulated node has met in the last turn.
-    fn take_gaps(&self) -> Vec<Gap>;
+    /// Returns the limitations that a simulated node has met in the last turn.
+    fn take_limitations(&self) -> Vec<TokioLimitation>;
 
     /// Calls `work` in the runtime's context, and then drops all tasks.
     fn end(self: Box<Self>, work: &mut dyn FnMut());
@@ -63,7 +64,7 @@ pub(super) struct Embedding {
     /// The engine's time at which a task has work.
     due: Option<Duration>,
     busy: Busy,
-    reported: BTreeSet<Gap>,
+    reported: BTreeSet<TokioLimitation>,
     pub(super) is_simulated: bool,
 }
 
@@ -122,15 +123,15 @@ impl Embedding {
         }
 
         self.due = runtime.idle_time().map(|time| engine.now().saturating_add(time));
-        let gaps = runtime.take_gaps();
-        self.report(engine, gaps);
+        let limitations = runtime.take_limitations();
+        self.report(engine, limitations);
 
         result.map(|polls| self.busy.count_turn(polls, engine.polls.take()))
     }
 
-    fn report(&mut self, engine: &Runtime, gaps: impl IntoIterator<Item = Gap>) {
-        let new_gaps = gaps.into_iter().filter(|gap| self.reported.insert(*gap));
-        engine.output.borrow_mut().gaps.extend(new_gaps);
+    fn report(&mut self, engine: &Runtime, limitations: impl IntoIterator<Item = TokioLimitation>) {
+        let new_limitations = limitations.into_iter().filter(|limitation| self.reported.insert(*limitation));
+        engine.output.borrow_mut().limitations.extend(new_limitations);
     }
 }
 
@@ -200,8 +201,8 @@ impl AnyEngine {
         }
 
         if embedding.is_simulated {
-            let gap = embedding.busy.end_step(runtime.now());
-            embedding.report(&runtime, gap);
+            let limitation = embedding.busy.end_step(runtime.now());
+            embedding.report(&runtime, limitation);
         }
     }
 

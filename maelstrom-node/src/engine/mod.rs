@@ -5,8 +5,8 @@
 
 // `Engine` only restores the types of a node: `any_engine.rs` is the state machine itself.
 // `hooks` has all that testers use to watch and control it. `clients.rs` refuses what is only for peers.
-// `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node, with `busy.rs`, `gap.rs` and
-// `tokio_advice.rs`. `keys.rs` answers the retries of a request with an idempotency key.
+// `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node, with `busy.rs`,
+// `tokio_limitation.rs` and `tokio_advice.rs`. `keys.rs` answers the retries of a request with an idempotency key.
 
 #[allow(missing_docs, reason = "its methods are documented with those of `Engine`")]
 pub(crate) mod any_engine;
@@ -15,7 +15,6 @@ mod busy;
 mod clients;
 pub(crate) mod cluster_startup;
 pub(crate) mod embedded;
-pub(crate) mod gap;
 pub(crate) mod hooks;
 mod input;
 mod keys;
@@ -27,6 +26,7 @@ mod runtime;
 mod step;
 mod tasks;
 mod tokio_advice;
+pub(crate) mod tokio_limitation;
 
 use std::{fmt, marker::PhantomData, time::Duration};
 

@@ -5,7 +5,7 @@
 
 use std::{any::Any, fmt, ops::Range, time::Duration};
 
-use super::gap::Gap;
+use super::tokio_limitation::TokioLimitation;
 use crate::{
     storage::Batch,
     wire::{NodeId, write_json, write_string},
@@ -29,7 +29,7 @@ pub struct Output {
     /// Bugs in the node that the engine caught.
     pub failures: Vec<Failure>,
     /// The differences from tokio that a simulated node has met for the first time.
-    pub(crate) gaps: Vec<Gap>,
+    pub(crate) limitations: Vec<TokioLimitation>,
 }
 
 /// One line of an [`Output`].
@@ -103,7 +103,7 @@ impl Output {
         self.lines.shrink_to(MAX_KEPT_BYTES / 64);
         self.logs.clear();
         self.failures.clear();
-        self.gaps.clear();
+        self.limitations.clear();
     }
 
     /// Returns the messages with their receivers, without newlines.

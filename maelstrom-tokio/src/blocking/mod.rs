@@ -16,7 +16,7 @@ use std::{
 };
 
 use maelstrom::__private::{
-    Gap, is_silenced,
+    TokioLimitation, is_silenced,
     own_time::{Activity, Wait},
 };
 use maelstrom_deterministic::__private::{SuspendedStep, ThreadWait, WaitEnd};
@@ -57,7 +57,7 @@ pub(crate) struct Gate {
     has_run: Cell<bool>,
     /// All that the node has started, with those of the pool.
     started_threads: Cell<usize>,
-    gaps: RefCell<Vec<Gap>>,
+    limitations: RefCell<Vec<TokioLimitation>>,
 }
 
 /// Until it is dropped, paused closures go on whenever this thread blocks.
@@ -90,7 +90,7 @@ impl Gate {
             paused: RefCell::default(),
             has_run: Cell::new(false),
             started_threads: Cell::new(0),
-            gaps: RefCell::default(),
+            limitations: RefCell::default(),
         })
     }
 
@@ -118,16 +118,16 @@ impl Gate {
         self.has_run.get()
     }
 
-    /// Returns the gaps since the last call.
-    pub(crate) fn take_gaps(&self) -> Vec<Gap> {
+    /// Returns the limitations since the last call.
+    pub(crate) fn take_limitations(&self) -> Vec<TokioLimitation> {
         let started = with_step(SuspendedStep::take_started_threads).unwrap_or(0);
         self.started_threads.set(self.started_threads.get() + started);
 
-        let mut gaps = self.gaps.take();
+        let mut limitations = self.limitations.take();
         if self.started_threads.get() > self.metrics.num_blocking_threads() {
-            gaps.push(Gap::Thread);
+            limitations.push(TokioLimitation::Thread);
         }
-        gaps
+        limitations
     }
 
     /// Returns the time until a closure can run.
@@ -206,7 +206,7 @@ impl Gate {
     fn begin_queued(&self) {
         for _ in 0..self.metrics.blocking_queue_depth() {
             if !self.has_free_thread() {
-                return self.gaps.borrow_mut().push(Gap::FullPool);
+                return self.limitations.borrow_mut().push(TokioLimitation::FullPool);
             }
 
             let idle = self.idle.borrow_mut().pop();
@@ -230,7 +230,7 @@ impl Gate {
         };
 
         if step.now().saturating_sub(start) >= TIMER_TICK {
-            self.gaps.borrow_mut().push(Gap::SpinningClosure);
+            self.limitations.borrow_mut().push(TokioLimitation::SpinningClosure);
         }
         step.resume();
         self.note(progress, orders);
@@ -255,7 +255,7 @@ impl Gate {
 
         match progress {
             Progress::Finished { is_of_files } => {
-                self.gaps.borrow_mut().extend(is_of_files.then_some(Gap::Files));
+                self.limitations.borrow_mut().extend(is_of_files.then_some(TokioLimitation::Files));
                 self.idle.borrow_mut().push(orders);
             }
             Progress::Paused(pause) | Progress::StillPaused(pause) => {

@@ -21,7 +21,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Gap, RuntimeHashes, StateHash, StepUses},
+    __private::{RuntimeHashes, StateHash, StepUses, TokioLimitation},
     NodeId,
     engine::{BlockingHandler, Failure, LogLine, Output, OutputLine},
     storage::Batch,
@@ -380,7 +380,7 @@ impl LockstepProcess {
                 self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
             }
             "version" => Format::Lockstep.check(rest.trim())?,
-            "gap" => Gap::in_output(&mut self.output).extend(Gap::named(rest.trim())),
+            "gap" => TokioLimitation::in_output(&mut self.output).extend(TokioLimitation::named(rest.trim())),
             "idles" => self.can_idle = true,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
             "write" => self.output.writes = parse_batch(rest)?.ok_or_else(unknown)?,

@@ -1,6 +1,6 @@
 //! The differences from tokio that the nodes of a run have met.
 
-use maelstrom::__private::Gap;
+use maelstrom::__private::TokioLimitation;
 
 use super::Host;
 use crate::harness::record::{Limit, ProblemKind, WarningKind};
@@ -9,8 +9,8 @@ impl Host<'_> {
     /// Reports the gaps in a node's output. A run has one warning of each, however many nodes meet it.
     #[cold]
     pub(super) fn report_gaps(&mut self, node: usize) {
-        for gap in Gap::in_output(&mut self.output).drain(..) {
-            if gap == Gap::Livelock {
+        for gap in TokioLimitation::in_output(&mut self.output).drain(..) {
+            if gap == TokioLimitation::Livelock {
                 let text = format!("livelock: {} {gap}", self.names[node]);
                 self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), text);
             } else {

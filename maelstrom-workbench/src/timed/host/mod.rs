@@ -15,7 +15,7 @@ mod transcribing;
 use std::{io, rc::Rc, time::Duration};
 
 use maelstrom::{
-    __private::Gap,
+    __private::TokioLimitation,
     engine::{LogLine, Output, OutputLine},
 };
 use maelstrom_check::__private::shortened_with_size;
@@ -487,7 +487,7 @@ impl<'h> Host<'h> {
         if !self.output.failures.is_empty() {
             self.report_failures(node);
         }
-        if !Gap::in_output(&mut self.output).is_empty() {
+        if !TokioLimitation::in_output(&mut self.output).is_empty() {
             self.report_gaps(node);
         }
         self.observe_step(node, &input);

@@ -6,14 +6,14 @@ use super::{Output, busy::MAX_TIME, tokio_advice::GUIDE};
 
 /// A difference from tokio that a simulated node has met. Its `Display` continues a sentence about the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Gap {
-    /// Its tasks have taken so many turns without waiting that those take virtual time.
+pub enum TokioLimitation {
+    /// The node's tasks have taken so many turns without waiting that those take virtual time.
     Busy,
-    /// They don't seem to stop. This ends the run.
+    /// The tasks don't seem to stop, which ends the run.
     Livelock,
-    /// It has used `tokio::fs`.
+    /// The node has used `tokio::fs`.
     Files,
-    /// It has started a thread outside tokio's pool.
+    /// The node has started a thread outside tokio's pool.
     Thread,
     /// A closure of `spawn_blocking` has spent time without sleeping.
     SpinningClosure,
@@ -21,33 +21,33 @@ pub enum Gap {
     FullPool,
 }
 
-/// Their names in the lock-step protocol.
-const NAMES: [(Gap, &str); 6] = [
-    (Gap::Busy, "busy"),
-    (Gap::Livelock, "livelock"),
-    (Gap::Files, "files"),
-    (Gap::Thread, "thread"),
-    (Gap::SpinningClosure, "spinning-closure"),
-    (Gap::FullPool, "full-pool"),
+/// The names in the lock-step protocol.
+const NAMES: [(TokioLimitation, &str); 6] = [
+    (TokioLimitation::Busy, "busy"),
+    (TokioLimitation::Livelock, "livelock"),
+    (TokioLimitation::Files, "files"),
+    (TokioLimitation::Thread, "thread"),
+    (TokioLimitation::SpinningClosure, "spinning-closure"),
+    (TokioLimitation::FullPool, "full-pool"),
 ];
 
-impl Gap {
-    /// Returns those of an output. The field is private, since this type may change.
+impl TokioLimitation {
+    /// Returns the limitations in an output. The field is private, since this type may change.
     pub fn in_output(output: &mut Output) -> &mut Vec<Self> {
-        &mut output.gaps
+        &mut output.limitations
     }
 
-    /// Returns the gap with this name in the lock-step protocol. A later release may have others.
+    /// Returns the limitation with this name in the lock-step protocol. A later release may have others.
     pub fn named(name: &str) -> Option<Self> {
-        NAMES.iter().find(|(_, other)| *other == name).map(|(gap, _)| *gap)
+        NAMES.iter().find(|(_, other)| *other == name).map(|(limitation, _)| *limitation)
     }
 
     pub(crate) fn name(self) -> &'static str {
-        NAMES.iter().find(|(gap, _)| *gap == self).expect("each has a name").1
+        NAMES.iter().find(|(limitation, _)| *limitation == self).expect("each has a name").1
     }
 }
 
-impl fmt::Display for Gap {
+impl fmt::Display for TokioLimitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = match self {
             Self::Busy => {

@@ -1,6 +1,6 @@
 //! [`Queue`], the stored messages to one receiver, and the streams that they belong to.
 //!
-//! A node can't tell whether its storage is an old copy, whose next numbers an earlier incarnation has used already. So an incarnation adds
+//! A node can't tell whether its storage is an old copy, whose next numbers an earlier incarnation has used already. So each adds
 //! messages only to a stream that it has begun itself. A stored message keeps its stream and its number, by which its
 //! receiver recognizes it.
 

@@ -138,9 +138,8 @@ impl Map<'_> {
     }
 
     fn suspects(&self, reporter: usize, node: usize) -> bool {
-        self.roster
-            .report(&self.members[reporter])
-            .is_some_and(|report| report.suspected.contains(&self.members[node]))
+        let report = self.roster.report(&self.members[reporter]);
+        report.is_some_and(|report| report.suspected.contains(&self.members[node]))
     }
 
     fn reported_detours(&self, node: &NodeId) -> &[NodeId] {

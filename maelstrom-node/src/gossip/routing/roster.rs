@@ -145,7 +145,7 @@ impl Roster {
         }
     }
 
-    /// Corrects the report about this node, which may also be one of its earlier incarnation.
+    /// Corrects the report about this node, which may also be one of an earlier incarnation.
     pub(crate) fn publish(&mut self, me: &NodeId, suspected: Vec<NodeId>, detours: Vec<NodeId>) {
         let known = self.report(me).cloned().unwrap_or_default();
 

@@ -56,6 +56,7 @@ fn main() -> io::Result<()> {
     }
 
     let scratch = Scratch::new()?;
+    let commit = |option, default: &str| measure::text_option(option).unwrap_or_else(|| default.to_owned());
     let clones = Pair {
         baseline: clone(checkout, &commit("--baseline", BASELINE), &scratch.0.join("baseline/clone"))?,
         current: clone(checkout, &commit("--commit", "HEAD"), &scratch.0.join("current/clone"))?,
@@ -143,11 +144,6 @@ fn print_row(name: &str, cpu: Duration, baseline: Duration) {
 fn is_selected(part: &str) -> bool {
     let named: Vec<String> = env::args().filter(|argument| PARTS.contains(&argument.as_str())).collect();
     named.is_empty() || named.iter().any(|name| name == part)
-}
-
-/// Returns the commit that follows an option on the command line.
-fn commit(option: &str, default: &str) -> String {
-    env::args().skip_while(|argument| argument != option).nth(1).unwrap_or_else(|| default.to_owned())
 }
 
 /// Clones a commit, and downloads its dependencies.

@@ -193,7 +193,7 @@ fn main() {
     } else {
         (measure::option("--tries", 10), measure::option("--right-runs", 2_000))
     };
-    let only = std::env::args().skip_while(|arg| arg != "--only").nth(1).unwrap_or_default();
+    let only = measure::text_option("--only").unwrap_or_default();
     let mut false_alarms = 0;
 
     let matrix_time = Duration::from_millis(measure::option("--matrix-ms", 0) as u64);

@@ -13,10 +13,14 @@ pub(crate) fn is_smoke_run() -> bool {
     args.any(|arg| arg == "--test") || !std::env::args().any(|arg| arg == "--bench")
 }
 
-/// Returns the number that follows `name` on the command line. Other arguments are cargo's, and ignored.
+/// Returns the text that follows `name` on the command line. Other arguments are cargo's, and ignored.
+pub(crate) fn text_option(name: &str) -> Option<String> {
+    std::env::args().skip_while(|arg| arg != name).nth(1)
+}
+
+/// Returns the number that follows `name` on the command line.
 pub(crate) fn option(name: &str, default: usize) -> usize {
-    let value = std::env::args().skip_while(|arg| arg != name).nth(1);
-    value.map_or(default, |value| {
+    text_option(name).map_or(default, |value| {
         value.parse().unwrap_or_else(|_| panic!("`{name}` takes a number, not `{value}`"))
     })
 }

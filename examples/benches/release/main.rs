@@ -19,7 +19,7 @@ use std::{env, ffi::OsString, io, path::PathBuf, process::ExitCode};
 
 use crate::{
     cost::Cost,
-    measure::median,
+    measure::{median, text_option},
     side::{RELEASE, Side},
 };
 
@@ -135,10 +135,6 @@ fn selected_cases() -> io::Result<Vec<&'static Case>> {
         return Err(io::Error::other(format!("no case has `{only}` in its name; there are {names}")));
     }
     Ok(cases)
-}
-
-fn text_option(name: &str) -> Option<String> {
-    env::args().skip_while(|argument| argument != name).nth(1)
 }
 
 impl Case {

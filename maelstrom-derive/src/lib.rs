@@ -5,6 +5,13 @@
 //! errors are collected and reported together. `merge` is all of `#[derive(Merge)]`. Before `parse`, `conditions` resolves
 //! `cfg_attr`. `stray` reports annotations outside of a block. `#[maelstrom::protocol]` takes the same way as a block.
 
+// The macro is a pure function from tokens to tokens and errors: it keeps no state between expansions, and reads no file. So it
+// can't see a node's parts. If two parts handle the same message, rustc finds the conflict while it evaluates a generated
+// constant.
+//
+// Each mistake that a user can make has a test in `maelstrom-node/tests/ui`, with the compiler's output. Expansions that people
+// should be able to read are in `tests/snapshots`.
+
 mod annotation;
 mod case;
 mod check;

@@ -2,6 +2,8 @@
 #![doc = ""]
 #![doc = include_str!("../docs/details.md")]
 
+// This crate has the only implementation of the runtime's `Interceptor`, and the project's only `unsafe` code.
+
 // `syscall` is variadic. Only some calling conventions let an ordinary function stand in for it.
 #[cfg_attr(
     all(

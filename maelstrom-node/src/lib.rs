@@ -5,6 +5,9 @@
 // and `part` makes a node of other nodes. `protocol` has messages apart from a node, and `description` prints them.
 // `driver` makes a program of a node, `host` a thread, and `testing` a subject of unit tests.
 // `any_node` hides the type of a node from all these.
+//
+// Only `driver`, `host`, `logging`, `own_time` and the write-ahead log do any input or output. `storage`, `logging` and `wire`
+// import nothing from `engine`, `context` or `driver`, which the workbench's `tests/library/modules.rs` checks.
 
 // Generated code uses the path `::maelstrom`, also in this crate.
 extern crate self as maelstrom;

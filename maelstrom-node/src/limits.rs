@@ -1,4 +1,7 @@
 //! The limits on what input can make large in a node. `docs/limits.md` lists those at which input is refused.
+//!
+//! Nothing that the runtime keeps of its input may grow without a limit. `tests/memory_cap.rs` checks this rule in a process
+//! with 400 MB of address space.
 
 /// The maximum length of a message's line, without its newline. The workbench has the same limit for a node's output.
 pub(crate) const MAX_LINE_BYTES: usize = 64 << 20;

@@ -1,5 +1,14 @@
 #![doc = include_str!("../docs/crate.md")]
 
+// A *member* is a node that runs openraft on the node's own executor. While a member leads, it runs an *instance* of the user's
+// node in an inner engine, and acts as the disk and the network of that engine. The crate reaches the runtime through
+// `__private::wrapper`.
+//
+// Only `raft` and `runtime` use openraft. What members store and send has types of our own, so that no release of openraft
+// changes it. Only this file is generic over the user's node, so the rest is compiled once.
+//
+// The test program `tests/mistakes` plants mistakes in a copy of this source.
+
 mod format;
 mod limits;
 mod link;

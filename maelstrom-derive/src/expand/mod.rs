@@ -1,4 +1,6 @@
 //! Generates the code. This cannot fail, because the model contains no errors.
+//!
+//! Generated code uses absolute paths, and none of its names can collide with a name of the user.
 
 mod client;
 mod coverage;

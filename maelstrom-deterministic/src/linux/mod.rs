@@ -8,6 +8,13 @@
 //! Stable Rust can't reset all these thread-local values, so only a new thread starts afresh. One thread for a whole
 //! run would be faster. But then a map in a property or in the harness would change the nodes' hash keys, and the step
 //! debugger and the model checker could not replay one node without the others.
+//!
+//! Three rules hold:
+//!
+//! - Outside the step of an intercepted node, each call goes to the C library unchanged.
+//! - The time and the entropy that a node gets depend only on its seed and its own steps, never on the harness, another node or
+//!   an earlier run.
+//! - A node's threads live as long as the node, because its fields can point into their thread-local storage.
 
 mod budget;
 mod real;

@@ -1,4 +1,6 @@
 //! Founds a cluster, and changes its members.
+//!
+//! Only an operator founds a cluster. Nodes with empty disks can't tell their first start from the loss of all their data.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! Requests of this node that have no reply yet.
+//!
+//! Every wait for a reply ends: with the reply, with the timeout, or with the end of the node's input.
 
 use std::{
     cell::{Cell, RefCell},

@@ -1,4 +1,8 @@
 //! [`Handle`], through which `async` code reaches its node between two `.await`s.
+//!
+//! The engine owns the node's state, and lends it to handles only while it polls or drops tasks. A handler that takes a handle
+//! runs up to its first `.await` before the engine takes the next message or event, so handlers begin in the order of their
+//! messages.
 
 use std::{
     any::{Any, type_name},

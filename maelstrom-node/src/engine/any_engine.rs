@@ -1,4 +1,9 @@
 //! The state machine that runs a node of any type.
+//!
+//! The engine owns the node's state and all tasks. A context, a timer or an injector may outlive the engine, but keeps nothing
+//! of the node alive. The methods of a context only queue work for the engine, and never run a handler.
+//!
+//! The engine sends at most one reply to each request.
 
 use std::{
     any::Any,

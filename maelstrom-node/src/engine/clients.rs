@@ -1,4 +1,6 @@
 //! Who is a client, and the refusal of its messages that are only for peers.
+//!
+//! No handler gets such a message from a client. `part/peers_only.rs` says which types of messages are only for peers.
 
 use serde::{Serialize, Serializer};
 

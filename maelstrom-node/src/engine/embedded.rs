@@ -2,6 +2,13 @@
 //!
 //! Each step of such an engine is a *turn* of that runtime: handlers run in its context, and then its tasks run. The two
 //! executors alternate until both wait.
+//!
+//! Each future of the node's own executor passes through `Runtime::adopt`, after which it yields as a tokio task does.
+//! `busy.rs` lets a turn that would never end take virtual time. If a node meets a difference from real tokio, the engine
+//! reports that in its output.
+//!
+//! Tokio reads the system's clock. So a host in virtual time refuses a node with tokio unless the host intercepts that clock.
+//! The model checker refuses such a node in any case. The workbench recognises the node by `Embedded::of`.
 
 use std::{
     collections::BTreeSet,

@@ -5,6 +5,9 @@
 //!
 //! Reliable messages are always written to the node's storage. Making that optional would create two sets of
 //! guarantees. A node without a disk follows the same protocol, and just forgets its messages when it restarts.
+//!
+//! The model checker has to see all state of the protocol. So all of it is in the storage or in `Links::hash_pending`. The
+//! measured round-trip times are in neither, and an engine with fingerprints therefore does not measure them.
 
 use std::{
     cell::RefCell,

@@ -2,6 +2,8 @@
 //!
 //! A step whose fields can't be stored is not undone, since tasks and plain fields may rely on it. Instead the node stops, as if it
 //! had been killed just before that step.
+//!
+//! All of a node's code runs within this frame, so no change of a durable field goes unsaved.
 
 use std::{
     num::NonZeroUsize,

@@ -1,4 +1,7 @@
 //! Running the tasks of `async` handlers.
+//!
+//! Tasks are polled in the order in which they were woken. One step makes a bounded number of polls, so tasks that keep waking
+//! each other do not block the node's input.
 
 use futures_util::FutureExt;
 

@@ -1,4 +1,6 @@
 //! What tokio's panics mean in a node. Their own advice is for somebody who builds the runtime.
+//!
+//! No other module reads the texts of tokio's panics, which may change with any release of tokio.
 
 pub(super) const GUIDE: &str = "docs/guide/tokio.md";
 

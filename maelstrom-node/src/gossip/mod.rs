@@ -38,6 +38,7 @@
 //! - Recursive structs can't derive `Merge`.
 
 // This folder uses only the public API of the rest of the crate, by the name `maelstrom`.
+// The engine does not know gossip. So the workbench's `tests/gossip` can compile a copy of this folder, with planted mistakes.
 
 pub(crate) mod field;
 mod gossiper;

@@ -1,4 +1,7 @@
 //! [`Wiring`], which carries lines to a hosted node and away from it.
+//!
+//! Every line of a host passes through here. The node gets no line that is addressed to another node. The node's messages to
+//! itself bypass the inbox.
 
 use std::{
     cell::RefCell,

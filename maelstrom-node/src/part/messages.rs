@@ -1,5 +1,9 @@
 //! The types of messages that nodes handle. They find the part that handles a message, and, while the node is compiled,
 //! two parts that handle the same.
+//!
+//! The macro generates one constant, `Messages`, for each node and protocol. The routing to parts, the checks for conflicts and
+//! overrides, a search's coverage of handlers and `describe` all read this constant. It also says whether the handlers need
+//! tokio.
 
 use super::{
     layout, overrides,

@@ -1,6 +1,7 @@
 //! [`Snapshot`], all data that a node has stored.
 //!
-//! No operation visits data other than what it returns or changes.
+//! No operation visits data other than what it returns or changes. So a snapshot keeps its size up to date with each change.
+//! The write-ahead log uses that size to decide when to compact its file.
 
 use std::{collections::BTreeMap, fmt, ops::Bound, sync::Arc};
 

@@ -5,6 +5,12 @@
 //!
 //! The fast paths exist because the map visitor of `serde_json` alone takes longer than a small handler. Faster JSON
 //! libraries rely on `unsafe` code, and differ from `serde_json` in their error texts and raw values.
+//!
+//! Only `serde_json` refuses input. A fast path either gives the same result as `serde_json`, or leaves the text to it.
+//! `tests.rs` checks that the two agree.
+//!
+//! The texts of the runtime's errors about unreadable input are an interface. `docs/formats.md` lists them, and the workbench
+//! reads them to recognise incompatible versions of a node.
 
 mod bytes;
 mod decode;

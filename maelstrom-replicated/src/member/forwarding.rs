@@ -1,6 +1,8 @@
 //! Takes requests to the leader, and replies back.
 //!
 //! A request is sent once, to one instance. If that ends, the client gets an indefinite error, as if a bare node had crashed.
+//!
+//! The network may duplicate a forwarded request. The instance drops such copies: see `service/copies.rs`.
 
 use std::{
     collections::{BTreeMap, VecDeque},

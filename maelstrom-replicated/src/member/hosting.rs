@@ -1,4 +1,10 @@
 //! While a member leads, it runs an instance of the service, with the log as that instance's disk.
+//!
+//! An instance begins with a `Begin` entry in the log, and starts from the storage as it is at that entry. A batch of writes
+//! counts only if it is the next batch of the latest instance, because any other batch was computed from a different state.
+//!
+//! Batches are committed in order, and the messages of a batch leave only after its commit. A batch without writes waits until
+//! a majority has confirmed the leader, or a deposed leader could answer with stale data.
 
 use std::{convert::Infallible, future::pending, pin::pin, rc::Rc, sync::Arc, time::Duration};
 

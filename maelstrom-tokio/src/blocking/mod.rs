@@ -3,6 +3,9 @@
 //! Tokio runs them on the threads of its pool, which would race with virtual time. So each `worker` waits at a gate. At the end
 //! of a turn the node lends its step to one after the other, until that one's closure has returned or *pauses*: it sleeps, or
 //! waits for what a paused closure may have, such as a lock.
+//!
+//! So only one blocking thread runs at a time, while the node's thread waits. `maelstrom-deterministic` intercepts the sleeps
+//! and locks of these threads, and passes them to this module.
 
 mod mailbox;
 mod worker;

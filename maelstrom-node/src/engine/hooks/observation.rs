@@ -4,6 +4,9 @@
 //! can't be compared, so a task is named by all that it can have read: see [`Fingerprints::mix`].
 //!
 //! [`Fingerprints::mix`]: super::fingerprint::Fingerprints::mix
+//!
+//! Whatever a handler can learn besides its input, its state and its storage must be reported to this module. Otherwise the
+//! model checker would take two tasks that differ for the same task.
 
 use std::{
     cell::{Cell, RefCell},

@@ -3,6 +3,8 @@
 //! Only deltas that this version fully understands are ever joined, superseded or encoded again. All others are kept, stored and
 //! passed on verbatim, and the node sees of them what it can read. Within a set or a map with removal they are *sealed*: the
 //! type itself keeps their text, until a removal covers them.
+//!
+//! To keep that rule in one place, all that gossip stores or sends comes from this module.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -4,6 +4,12 @@
 // A checker that is turned off leaves helpers unused, for which the compiler generates no code.
 #![cfg_attr(not(all(feature = "kafka", feature = "lin-kv", feature = "txn")), allow(dead_code))]
 
+// This crate knows no node, cluster or simulation: it judges histories, whichever program has recorded them.
+//
+// With `Options::compat`, checkers answer exactly as Maelstrom does, field by field, and the tests compare them with
+// Maelstrom's recorded results. Most of that code is in files called `compat.rs`. Each difference without the option is a
+// `Quirk`, which `docs/quirks.md` describes.
+
 #[doc(hidden)]
 pub mod __private;
 pub mod checker;

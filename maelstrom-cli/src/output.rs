@@ -3,7 +3,7 @@
 //! The standard macros panic then. `SIGPIPE` can't end the program either, since the pipes of dead nodes cause it,
 //! too. So the macros here replace the standard ones in the whole program. They drop what can't be written, and
 //! end a run of processes as a hang-up does. Everything else ends where [`ensure_open`] is called, so that no node
-//! is left behind, and no run is half stored.
+//! is left behind, and no run is half stored. A command calls `ensure_open` before any work that takes long.
 //!
 //! Any text may quote a node, so all are made [harmless] here. Only the program's own colours and [`show_progress`] control a terminal.
 

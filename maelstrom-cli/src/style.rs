@@ -2,6 +2,8 @@
 //!
 //! The library leaves the backticks in its texts, because users' tests may match those texts, and Rust's own panic
 //! messages mark code in the same way.
+//!
+//! All sentences for people go through this module, which shows the text between backticks in bold.
 
 use std::{
     env,

@@ -1,4 +1,8 @@
 //! The entries of a history, for those who need no results of reads.
+//!
+//! A history keeps the long results of reads packed. `History::operations`, `client_operations` and `invocations` unpack all of
+//! them, and the memory stays in use. So code that sees the history of a set workload uses `History::outline`, and
+//! `History::entry` where it needs one result. The tests `long_reads.rs` of this crate and of the workbench check that.
 
 use super::{Kind, Operation, Process};
 

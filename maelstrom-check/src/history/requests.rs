@@ -1,6 +1,8 @@
 //! The requests that the operations of a history have sent.
 //!
 //! An operation is one request, whose type is its function, unless its last entry says otherwise.
+//!
+//! The evidence for a verdict and the lists of errors count these requests, not the operations.
 
 use super::{Kind, Operation};
 use crate::Value;

@@ -1,4 +1,6 @@
 //! The tally of how operations and their requests have ended. Every mode asks it whether a test has shown enough.
+//!
+//! Runs, files, searches and model checks all take their evidence from a `Tally`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,6 @@
 //! The options of a test, parsed and checked.
+//!
+//! The result is a `Plan`, which `test`, `challenge` and other commands share.
 
 use std::{
     io,

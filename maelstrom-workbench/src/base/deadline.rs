@@ -1,6 +1,9 @@
 //! The one rule for the time of a search or a diagnosis: a limit that the user sets is real time, and a default is work.
 //!
 //! So a busy machine takes longer for the same result.
+//!
+//! Work is measured in CPU time, by the clocks in the runtime's `own_time`. Real time is read from `AwakeInstant`, which leaves
+//! out the time in which the program was suspended.
 
 use std::time::Duration;
 

@@ -2,6 +2,8 @@
 //!
 //! The runtime and the network write every message in one *normal form*, `{"src":"n1","dest":"c1","body":…}`, with the network's
 //! `"id":7,` in front if it has one. Hot paths [split](Envelope::split) that form, and [parse](Envelope::parse) only other lines.
+//!
+//! All code that takes a message apart uses this module, except for the readers that have to explain a malformed line.
 
 use std::borrow::Cow;
 

@@ -2,6 +2,8 @@
 //!
 //! The first attempt invokes it, and the first [final](Ending::Final) reply completes it. If all attempts so far were refused, it
 //! has failed. The key is then unused, and the next attempt begins another operation.
+//!
+//! No model sees an idempotency key.
 
 use std::collections::BTreeMap;
 

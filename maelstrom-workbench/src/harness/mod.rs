@@ -23,6 +23,9 @@
 //! | [`recorder`], [`record`] | the entries of a history and a journal; a run with its verdict and reasons |
 //!
 //! Nothing here reads a clock or delivers a message.
+//!
+//! No scheduler interprets a reply, evaluates a property or writes an entry of a history itself.
+//! `tests/library/shared_rules.rs` compares the two schedulers.
 
 pub(crate) mod attempts;
 pub mod checker;

@@ -12,6 +12,9 @@
 //! | [`Action`](cluster::Action) | `HostAction` | the version and the disk of a node that starts: a host has to ask |
 //!
 //! Each public module here is one of the crate's, with the items that it was released with.
+//!
+//! A released type that has not had to change, such as `Distribution` or `LinkFault`, is still defined in its own layer. Move
+//! the type here when it needs a private twin.
 
 pub mod cluster;
 pub mod diagnose;

@@ -9,6 +9,9 @@
 //! | [`control`] | reruns that tell whether a failure is due to the load |
 //! | [`strategy`] | ways to choose the load and the faults of a run, a file for each |
 //! | [`search`] | randomized search: the order of its runs, and what they have covered |
+//!
+//! Nothing in `cluster`, or in the code that it uses, does any input or output or reads a clock. So one `Cluster` serves both
+//! virtual and real time.
 
 pub(crate) mod cluster;
 pub(crate) mod config;

@@ -12,6 +12,8 @@
 //! | what has to hold | `case` has the `rule`s, and asks `declared` about schedules, and `evidence` about single runs |
 //! | laws that need no known answer | `added_properties`, `ignored_options`, and `runs` for models, clients, endings and names |
 //! | the test's own evidence | `coverage` lists what has to occur |
+//!
+//! `declared` shares no code with the workbench's `Tolerance`, so that a mistake in one shows as a difference from the other.
 
 mod added_properties;
 mod case;

@@ -3,6 +3,8 @@
 //! `table` declares the shapes with the forms of `form`. `misfit` compares each operation with a shape, and `agreement` the
 //! operations with each other. `translation` rewrites what fits, and `foreign` names the tests that don't.
 //! `odd_results` lets the rest of a history be checked if only a few results don't fit.
+//!
+//! With `Options::compat`, a file of one of Maelstrom's workloads is exempt from this rule.
 
 mod agreement;
 mod foreign;

@@ -5,6 +5,8 @@
 //! The server is built directly on `httparse`. `tiny_http` does not limit the size of a head, and can drop a client that
 //! never reads only through a socket timeout, which also stops an idle server. `oxhttp` binds its own socket, so it can't
 //! serve that of a [`Server`]. `hyper` would bring an async runtime.
+//!
+//! Nothing else in the workbench or its program listens on a socket. Only `serve` can listen on an address other than loopback.
 
 pub(crate) mod body;
 pub(crate) mod connection;

@@ -3,6 +3,8 @@
 //! A journal would slow every run, so a first run keeps a [`Transcript`]: 8 bytes for each step. A rerun compares its
 //! steps as it makes them, and describes the first that differs. Further reruns up to that step provide the other side of the
 //! [`Divergence`].
+//!
+//! Every rerun on which a finding rests is compared with the first run, through `FirstRun`.
 
 mod divergence;
 

@@ -1,4 +1,7 @@
 //! The kind of a run's failure.
+//!
+//! A shrunk run must have the first problem of the whole run, or else the anomaly that the whole run's checker has explained.
+//! Otherwise shrinking could end at a different bug.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
 //! The faults that have taken effect in a run.
+//!
+//! The recorder writes each fault twice: into the history in Jepsen's form, and unchanged into this log. The reasons for a
+//! verdict, shrinking and reports use the log, so they need not parse the history.
 
 use super::{
     Effect, Fault, FaultStep, FaultWindows, MessageEvent, NodeChange, NodeEvent, message_fault, node_event,

@@ -2,6 +2,9 @@
 //!
 //! Both hosts use it, simulated and with processes. It reads no clock: the time is an argument of each call.
 
+// The random draw for the latency of a link's n-th message depends only on the seed, the link and n. So more or less traffic on
+// one link does not change the latencies of another.
+
 mod inboxes;
 mod latency;
 mod queue;

@@ -5,6 +5,8 @@
 //!
 //! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that [`traffic`] stops,
 //! which sees messages instead of scenes.
+//!
+//! After each event that can change a scene, the scheduler evaluates the properties before anything else happens.
 
 mod convergence;
 mod difference;

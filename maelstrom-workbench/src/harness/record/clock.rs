@@ -2,6 +2,8 @@
 //!
 //! Problems, messages and states are recorded with the time since the run began. Operations and faults have the time since
 //! the history began, after the nodes' start-up. An explanation gives all its times by the history's clock.
+//!
+//! A time since the beginning of the run gets into an explanation only through `HistoryClock`.
 
 use std::{fmt, time::Duration};
 

@@ -1,4 +1,8 @@
 //! Problems and warnings of a run. Their kinds are for logic, and their texts for people.
+//!
+//! No logic reads the wording of a problem, a warning or a fault, in Rust or in the viewer. There are two exceptions.
+//! `read_back.rs` parses the texts of runs that come from files or from the released API. `story.rs` shortens texts for
+//! printing: it leaves out a client's address, and does not repeat the text of an error.
 
 use std::{fmt, sync::Arc, time::Duration};
 

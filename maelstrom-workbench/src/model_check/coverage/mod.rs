@@ -1,4 +1,6 @@
 //! What a search covered: exhaustively, by samples, or not at all.
+//!
+//! Whatever the search tries with only one value, such as the jitter of a timer, is listed as sampled.
 
 pub(super) mod changes;
 mod domain;

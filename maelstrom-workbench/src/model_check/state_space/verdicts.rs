@@ -1,4 +1,6 @@
 //! The verdicts on histories, and the evidence that a search needs besides them to be valid.
+//!
+//! The rule for verdicts in `maelstrom-check` is applied to each trace, and to all traces together.
 
 use std::rc::Rc;
 

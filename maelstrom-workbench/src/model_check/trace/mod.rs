@@ -2,6 +2,12 @@
 //!
 //! A trace names nodes and messages as a person would, without ids, so it can be replayed after the node has
 //! changed. [`text`] alone reads and writes its lines.
+//!
+//! A saved trace replays only as long as these stay the same:
+//!
+//! - the random numbers that each `Outcome` selects, and the order in which a service draws;
+//! - the schedule of a warm-up;
+//! - for traces of version 1, also `PinnedHash`, the hashes in the engine's `hooks/fingerprint.rs`, and the bytes of messages.
 
 pub(crate) mod reproduce;
 mod text;

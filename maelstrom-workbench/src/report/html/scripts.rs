@@ -2,6 +2,10 @@
 //!
 //! Browsers do not load modules from `file://`, and a report has to be one file. So each module becomes a
 //! `data:` URL in an import map. The browser links them, and no bundler is needed.
+//!
+//! The folder `viewer` has a module for each part of the page, and all colours in `page.css`. The page embeds the modules as
+//! they are, so there is no build step. `diagram.js` composes the picture of a run. The texts of the diagram and of anomalies
+//! go through `labels.js`, which lets no text cover another. `test_support::webdriver::Screen` checks that in a browser.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,6 @@
 //! The folder of a run: `store/<workload>/<time>/`.
+//!
+//! The program holds a lock on the folder during the run, by which other programs can tell that the run has not ended.
 
 use std::{
     collections::BTreeMap,

@@ -2,6 +2,8 @@
 //!
 //! A search does this for many runs, so it removes only operations, and only until the rest is within the limit. The diagnosis
 //! goes on from there.
+//!
+//! A property that fails under too much load counts as a failure only if it still fails within the test's `LoadLimit`.
 
 use std::ops::ControlFlow;
 

@@ -4,6 +4,10 @@
 //! None knows the messages of a protocol. Those that react to a run act through
 //! [`Controls`], which allow only what the nodes [tolerate](crate::harness::tolerance), and turn it into ordinary faults. So their runs are
 //! replayed, shrunk and drawn like any other.
+//!
+//! A strategy may put off any operation, but leaves out only the operations that the workload calls optional.
+//!
+//! A steps file names a run by its strategy and its seed, so such files rely on what each strategy draws.
 
 mod after_ack;
 mod conditions;

@@ -1,5 +1,9 @@
 //! The end of a trace: one fair schedule without faults, in which nodes finish their start and scenarios go on, then
 //! liveness properties and final operations.
+//!
+//! A trace can end where no message is left to deliver, or where messages only circulate. Messages to a node that has stopped
+//! may be lost, so the recovery is tried both with and without them. If the test has neither liveness properties nor final
+//! operations, the cluster recovers only while a client waits for a reply.
 
 use std::{rc::Rc, time::Duration};
 

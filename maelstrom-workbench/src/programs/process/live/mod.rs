@@ -1,6 +1,11 @@
 //! A cluster of processes that runs until it is stopped, with requests and faults from outside.
 //!
 //! [`remote`] carries those to the host, [`data_folder`] has what outlasts the run, and [`recording`] bounds its files.
+//!
+//! This is the cluster of the command `run`. It is the same `Cluster` in the same host as in a test of processes, and replies
+//! to its callers pass the same detectors of mistakes. Since it may run for ever, its memory does not grow with the number of
+//! requests, and no checker sees its history. With a data folder, what a service has written is durable before any node hears
+//! of it.
 
 mod data_folder;
 mod recording;

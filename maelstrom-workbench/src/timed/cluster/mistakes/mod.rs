@@ -14,6 +14,9 @@
 //! | `unreadable.rs` | what nodes can't read of other versions and roles |
 //!
 //! `mistake.rs` has the description of a mistake, and its weight in the verdict.
+//!
+//! `Mistakes` is a group of detectors, each of which keeps its own state private. Three of them are visible fields of the
+//! group, because the cluster calls them directly.
 
 mod invalid_line;
 mod messages;

@@ -128,7 +128,7 @@ fn add_measurements(lines: &mut Lines, plan: &Plan, run: &RunRecord) {
         lines.row("stable after", &latencies);
         let mean = plan.cluster.latency.mean.as_millis();
         if mean > 0 && !plan.cluster.compat {
-            // in Maelstrom, a message waits for the one before it, and not for partitions.
+            // `Quirk::OneMessageAtATime`: in Maelstrom, a message waits for the one before it, and not for partitions.
             lines.row("", &format!("(in Maelstrom up to {mean} ms less, and time-outs may come earlier)"));
         }
     }

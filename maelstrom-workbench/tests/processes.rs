@@ -549,7 +549,7 @@ fn services_answer_processes() {
     );
     assert!(answers[2].contains(r#""code":10"#) && answers[2].ends_with(r#""in_reply_to":3}}"#));
     assert_eq!(answers[3], r#"{"type":"ts_ok","ts":0,"in_reply_to":null}}"#);
-    // Q-10: Maelstrom's services do not reply to unknown requests.
+    // `Quirk::SilentServices`: Maelstrom's services do not reply to unknown requests.
     assert!(outcome.run.maelstrom_would.iter().any(|would| would.quirk == Quirk::SilentServices));
 }
 

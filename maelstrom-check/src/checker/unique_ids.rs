@@ -15,7 +15,7 @@ const MAX_LISTED: usize = 48;
 /// The checker of `unique-ids`. Invalid if two requests got the same ID.
 ///
 /// An ID can be any JSON. Maelstrom's checker sorts them, and fails if it can't compare two, such as objects, or a string
-/// and a number (quirk Q-20).
+/// and a number (`Quirk::IncomparableIds`).
 pub fn check_unique_ids(history: &History, options: &Options) -> CheckResult {
     let generated = |kind| {
         let of_kind = move |operation: &&Operation| operation.kind == kind && operation.f == "generate";

@@ -47,7 +47,7 @@ impl ConsistencyModels {
         (0..MODELS.len()).filter(move |model| self.models & (1 << model) != 0)
     }
 
-    /// Whether Maelstrom can parse their list. It splits only at commas with white space on both sides (quirk Q-02).
+    /// Whether Maelstrom can parse their list. It splits only at commas with white space on both sides (`Quirk::ListsOfModels`).
     pub(super) fn is_known_to_maelstrom(self) -> bool {
         self.is_known_to_maelstrom
     }

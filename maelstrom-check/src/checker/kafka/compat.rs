@@ -29,7 +29,7 @@ pub(super) fn check(history: &History, options: &Options) -> Result<CheckResult,
     Ok(judge(&operations, errors, options))
 }
 
-/// Returns why Maelstrom's checker fails on a history, if it does (quirk Q-25).
+/// Returns why Maelstrom's checker fails on a history, if it does (`Quirk::FailingKafkaChecker`).
 fn failure(operations: &Operations<'_>) -> Option<String> {
     // Its plot of unseen messages needs the polls at the end, if there is anything to draw.
     let last = operations.history.operations().last()?;

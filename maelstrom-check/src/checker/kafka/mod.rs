@@ -39,7 +39,7 @@ use crate::{checker::compact::CompactSort, history::History};
 /// | `nonmonotonic-send` | of two messages of a process the later one has the lower offset |
 /// | `empty-transaction-graph` | no order of operations is known; by itself, that makes the verdict unknown |
 /// | `lost-commit` | an offset that a process had committed, or read, is not committed any more |
-/// | `phantom` | a message was polled that no client sent; Maelstrom's checker fails there (quirk Q-25) |
+/// | `phantom` | a message was polled that no client sent; Maelstrom's checker fails there (`Quirk::FailingKafkaChecker`) |
 ///
 /// `lost-write` and `unseen` need a successful final poll that should have returned the message. Without one, they make
 /// the verdict unknown.

@@ -1,4 +1,4 @@
-//! How Maelstrom's checker differs: it accepts a read of null whatever was written (quirk Q-23), and it ignores refusals.
+//! How Maelstrom's checker differs: it accepts a read of null whatever was written (`Quirk::NullReads`), and it ignores refusals.
 
 use super::{
     budget::SharedBudget,

@@ -18,7 +18,7 @@ use crate::{
 /// The checker of `lin-kv`: each key is a register that is null at first, and its operations have to be linearizable.
 ///
 /// Failed operations did not happen. Indeterminate ones may have, at any time after their invocation. A read of null is
-/// legal where the value is null; to Maelstrom's checker it always is (quirk Q-23).
+/// legal where the value is null; to Maelstrom's checker it always is (`Quirk::NullReads`).
 ///
 /// Two errors are observations, which have to be linearizable like reads: `key-does-not-exist` says that the value is null, and
 /// `precondition-failed` that it is not the one which a `cas` expects. Maelstrom's checker ignores them.

@@ -22,7 +22,7 @@ pub(super) fn check(shape: Shape, history: &History, options: &Options) -> Check
         Err(error) => return CheckResult::failed(error),
     };
     let mut outcome = Outcome::new(&cases, options);
-    // Maelstrom replaces Elle's verdict for registers (quirk Q-28).
+    // Maelstrom replaces Elle's verdict for registers (`Quirk::EmptyTransactionGraph`).
     if !shape.has_lists {
         outcome.reported.remove(&CycleSearchTimeout);
         outcome.verdict = if outcome.reported.is_empty() { Verdict::Valid } else { Verdict::Invalid };

@@ -157,7 +157,7 @@ fn dirty_reads(
 
 /// Adds reads of what no transaction wrote.
 ///
-/// Elle fails on one in the longest list of a key, and takes that of a register for its initial value (quirk Q-26).
+/// Elle fails on one in the longest list of a key, and takes that of a register for its initial value (`Quirk::PhantomElements`).
 fn phantoms(transactions: &Transactions<'_>, writers: &Writers, cases: &mut AnomalyCases) {
     let is_initial = |element: u32| !transactions.shape.has_lists && transactions.value(element).is_null();
     for (entry, mop, seen) in transactions.reads(&[Kind::Ok]) {
@@ -263,7 +263,7 @@ fn cycle_of_lost_update(transactions: &Transactions<'_>, txns: [u32; 2], key: &V
 
 /// Adds replies that do not match their requests: they have another number of operations, other keys, or other writes.
 ///
-/// Elle does not compare them (quirk Q-17).
+/// Elle does not compare them (`Quirk::UnmatchedReplies`).
 pub(super) fn mismatches(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
     for (entry, of) in transactions.of_kind(Kind::Ok) {
         let (asked, done) = (transactions.mops(of.other), transactions.mops(entry));

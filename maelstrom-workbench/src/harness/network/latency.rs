@@ -49,7 +49,7 @@ pub struct Latency {
 }
 
 impl Latency {
-    /// Draws the latency of a message between nodes, without the hop. `whole_ms` rounds it down.
+    /// Draws the latency of a message between nodes, without the hop. `whole_ms` rounds it down (`Quirk::WholeMilliseconds`).
     pub(super) fn draw(&self, mean: Duration, whole_ms: bool, fate: &mut Stream) -> Duration {
         let drawn = match self.distribution {
             Distribution::Constant => mean,

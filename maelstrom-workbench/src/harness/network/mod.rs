@@ -60,7 +60,7 @@ pub(crate) struct Network {
     nodes: usize,
     services: usize,
     latency: Latency,
-    /// Whether it is like Maelstrom's, whose latencies are whole milliseconds.
+    /// Whether it is like Maelstrom's, whose latencies are whole milliseconds (`Quirk::WholeMilliseconds`).
     compat: bool,
     /// Whether no message overtakes another of its link, whatever the latencies and faults.
     pub(crate) is_ordered: bool,

@@ -45,7 +45,7 @@ impl<'b> Request<'b> {
     }
 
     /// Returns the request as Maelstrom's `lww-kv` understands it: without `create_if_not_exists`, and with the second value
-    /// of error 22 without quotes.
+    /// of error 22 without quotes (`Quirk::LwwKvNeverCreates`).
     pub(super) fn as_in_lww_kv(mut self) -> Self {
         if let Operation::Cas { create, is_bare, .. } = &mut self.operation {
             (*create, *is_bare) = (false, true);

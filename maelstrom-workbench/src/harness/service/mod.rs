@@ -27,9 +27,9 @@
 //!
 //! # Differences from Maelstrom
 //!
-//! Four quirks of Maelstrom are reproduced only with `compat`: [Q-10](crate::Quirk::SilentServices),
-//! [Q-11](crate::Quirk::SeqKvGoesBack), [Q-12](crate::Quirk::LwwKvNeverConverges) and
-//! [Q-13](crate::Quirk::LwwKvNeverCreates). Two differences always exist, since [`Value`] does not preserve them: the
+//! Four quirks of Maelstrom are reproduced only with `compat`: [`SilentServices`](crate::Quirk::SilentServices),
+//! [`SeqKvGoesBack`](crate::Quirk::SeqKvGoesBack), [`LwwKvNeverConverges`](crate::Quirk::LwwKvNeverConverges) and
+//! [`LwwKvNeverCreates`](crate::Quirk::LwwKvNeverCreates). Two differences always exist, since [`Value`] does not preserve them: the
 //! keys of a returned object are sorted, and floats may be written differently (`1e20` instead of `1.0E20`).
 //!
 //! ```

@@ -30,7 +30,7 @@ const WOULD: &str =
 ///
 /// Only 32 states are kept. If a client is further behind, Maelstrom uses a wrong state (at the lag modulo 32), but
 /// records the one that was drawn, so that the client can go back in time. This store uses the oldest state instead,
-/// and records that. The random draws are the same.
+/// and records that (`Quirk::SeqKvGoesBack`). The random draws are the same.
 #[derive(Debug)]
 pub(super) struct SeqKv {
     compat: bool,

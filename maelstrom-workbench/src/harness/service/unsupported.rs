@@ -10,7 +10,7 @@ const MAX_TYPE: usize = 40;
 
 /// Answers requests that a service does not support.
 ///
-/// Maelstrom's services throw an exception, which is logged, and do not reply. Here the reply is error 10, as
+/// Maelstrom's services throw an exception, which is logged, and do not reply (`Quirk::SilentServices`). Here the reply is error 10, as
 /// Maelstrom's protocol defines.
 #[derive(Debug)]
 pub(super) struct UnsupportedRequests {

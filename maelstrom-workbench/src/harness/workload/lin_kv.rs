@@ -20,7 +20,7 @@ use crate::{
 ///
 /// In Maelstrom, clients have fixed roles: one per node reads, and all others write,
 /// so that a node may never have two writers of a key; the number of clients must be a multiple of the group's
-/// size; and with more than ten nodes no key ever has an operation.
+/// size (`Quirk::GroupsOfClients`); and with more than ten nodes no key ever has an operation (`Quirk::KeysOfManyNodes`).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LinKv;
 

@@ -34,7 +34,7 @@ impl Default for TxnOptions {
 /// …, so that they are unique.
 ///
 /// Maelstrom accepts a reply whose operations differ from the request's, and
-/// records them as done.
+/// records them as done (`Quirk::UnmatchedReplies`).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TxnListAppend(pub TxnOptions);
 

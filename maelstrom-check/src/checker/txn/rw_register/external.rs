@@ -39,7 +39,7 @@ pub(super) fn accesses(mops: &[Mop]) -> Vec<Access> {
 #[derive(Debug)]
 pub(in super::super) struct External {
     /// The transactions that succeeded, and those of unknown outcome of which a write was read. Elle ignores the latter
-    /// (quirk Q-27).
+    /// (`Quirk::OpenWrites`).
     pub(in super::super) happened: Vec<u32>,
     pub(super) readers: Rows<u32>,
     pub(super) writers: Rows<u32>,

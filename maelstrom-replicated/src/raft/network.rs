@@ -127,11 +127,11 @@ impl RaftNetworkV2<Types> for Connection {
         Ok(appended.into())
     }
 
-    fn stream_append<'s, S>(
-        &'s mut self,
+    fn stream_append<S>(
+        &mut self,
         requests: S,
         option: RPCOption,
-    ) -> LocalBoxFuture<'s, Sent<stream::LocalBoxStream<'s, Sent<AppendResult<Types>>>>>
+    ) -> LocalBoxFuture<'_, Sent<stream::LocalBoxStream<'_, Sent<AppendResult<Types>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + Unpin + 'static,
     {

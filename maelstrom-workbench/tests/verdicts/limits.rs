@@ -44,6 +44,7 @@ enum Variation {
     SynchronizedClocks,
     RemoteClients,
     MostlyWalks,
+    Unreduced,
 }
 
 impl Limits {
@@ -78,6 +79,7 @@ impl Limits {
             Variation::SynchronizedClocks,
             Variation::RemoteClients,
             Variation::MostlyWalks,
+            Variation::Unreduced,
         ]);
 
         Self {
@@ -138,6 +140,7 @@ impl Limits {
             Some(Variation::SynchronizedClocks) => using!(bounds.synchronized_clocks()),
             Some(Variation::RemoteClients) => using!(bounds.remote_clients()),
             Some(Variation::MostlyWalks) => using!(bounds.states(20).walks(20)),
+            Some(Variation::Unreduced) => using!(bounds.without_reductions()),
         }
     }
 }

@@ -73,8 +73,8 @@ fn shapes() -> Vec<Shape> {
     let mut shapes = Vec::new();
 
     for clients in CLIENTS {
-        for operations in full_or_tiny(OPERATIONS.to_vec(), vec![50]) {
-            for timeouts in TIMEOUTS {
+        for operations in full_or_tiny(OPERATIONS.to_vec(), vec![500]) {
+            for timeouts in full_or_tiny(TIMEOUTS.to_vec(), vec![5]) {
                 for values in VALUES {
                     for bug in BUGS {
                         let seed = shapes.len() as u64;

@@ -14,9 +14,7 @@ use tokio::time::sleep;
 use crate::{
     nodes::{self, Counter, Differs, Store},
     service::{Service, increment, other_than},
-    support::{
-        CONFIGURATION, NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged,
-    },
+    support::{NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged},
 };
 
 trials![
@@ -122,7 +120,7 @@ async fn a_request_that_a_stalled_host_has_held_never_runs() {
 
 /// Stops a process of the leader, with a request on its way through it. That stands for an attempt whose key has expired.
 async fn hold_a_request(test: &str, process: fn(&Program) -> String) {
-    let server = Server::with_configuration(test, &CONFIGURATION.replace("\"1s\"", "\"1h\""));
+    let server = Server::with_rare_pings(test);
     let service = Service::founded(&server).await;
     let leader = service.until_healthy().await;
 
@@ -151,7 +149,7 @@ async fn hold_a_request(test: &str, process: fn(&Program) -> String) {
 }
 
 async fn it_avoids_a_silent_host_that_the_server_has_not_noticed() {
-    let server = Server::with_configuration("silent", &CONFIGURATION.replace("\"1s\"", "\"1h\""));
+    let server = Server::with_rare_pings("silent");
     let mut service = Service::new(&server.url, &server.directory);
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
     service.start_three();

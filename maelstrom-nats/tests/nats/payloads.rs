@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use crate::support::{CONFIGURATION, NODE_PASSWORD, Program, Server, client_options, until};
+use crate::support::{NODE_PASSWORD, Program, Server, client_options, until};
 use async_nats::{Client, ConnectOptions, Request};
 use futures_util::StreamExt;
 use serde_json::Value;
@@ -150,8 +150,7 @@ async fn a_request_is_one_line_with_the_type_of_its_subject() {
 
 async fn a_message_beyond_max_payload_is_reported_or_sent_in_pieces() {
     // An unoptimised host on a busy machine reads these lines for so long that it would miss the server's pings.
-    let configuration = CONFIGURATION.replace("\"1s\"", "\"1h\"");
-    let service = Service::behind(Server::with_configuration("max-payload", &configuration)).await;
+    let service = Service::behind(Server::with_rare_pings("max-payload")).await;
 
     assert_eq!(service.request(r#"{"reply":8388606}"#).await.len(), 8 << 20);
     let reply: Value = serde_json::from_str(&service.request(r#"{"reply":8388607}"#).await).unwrap();

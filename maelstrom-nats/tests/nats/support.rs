@@ -71,6 +71,11 @@ impl Server {
         Self::with_configuration(test, CONFIGURATION)
     }
 
+    /// Returns a server that does not notice a silent host, because it pings only once an hour.
+    pub(crate) fn with_rare_pings(test: &str) -> Self {
+        Self::with_configuration(test, &CONFIGURATION.replace("\"1s\"", "\"1h\""))
+    }
+
     pub(crate) fn with_configuration(test: &str, configuration: &str) -> Self {
         Self::in_directory(empty_directory(test), configuration)
     }

@@ -7,6 +7,7 @@ use maelstrom_check::{
     checker::{Options, Verdict},
     history::{History, Kind, Operation, Process},
 };
+use test_support::measure::full_or_tiny;
 use test_support::random::Stream;
 
 const CLIENTS: usize = 10;
@@ -140,9 +141,4 @@ fn main() {
         let history = Logs::new(usize::MAX, Some(7)).record(operations);
         measure(&format!("kafka: {operations} operations, every 7th lost"), Verdict::Invalid, &history);
     }
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -4,11 +4,10 @@
 use std::{hint::black_box, time::Duration};
 
 use maelstrom_check::checker::{Options, Verdict, check_lin_kv};
-use nix::sys::{
-    resource::{UsageWho, getrusage},
-    time::TimeValLike,
+use test_support::{
+    histories::contended::{Bug, Shape},
+    measure::{cpu_time, full_or_tiny},
 };
-use test_support::histories::contended::{Bug, Shape};
 
 const CLIENTS: [usize; 3] = [10, 20, 50];
 const OPERATIONS: [u64; 2] = [500, 5_000];
@@ -97,15 +96,4 @@ fn summarize(name: &str, mut measurements: Vec<&Measurement>) {
     let (median, slowest) = (measurements[all / 2].took, measurements[all - 1].took);
 
     println!("{name:<12} {all:>9} {invalid:>7} {unknown:>7} {in_time:>10} {median:>9.1?} {slowest:>9.1?}");
-}
-
-fn cpu_time() -> Duration {
-    let usage = getrusage(UsageWho::RUSAGE_SELF).expect("a process may ask for its own usage");
-
-    Duration::from_micros((usage.user_time() + usage.system_time()).num_microseconds().unsigned_abs())
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

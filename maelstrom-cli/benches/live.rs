@@ -13,6 +13,7 @@ use std::{
 };
 
 use rustix::process::Signal;
+use test_support::measure::full_or_tiny;
 use test_support::{live::Live, sandbox};
 
 #[derive(Default)]
@@ -31,7 +32,7 @@ fn main() {
         return maelstrom::run::<Echo>().unwrap();
     }
     // Cargo passes `--bench` for a measurement. Without it, this is a smoke test.
-    let per_round = if env::args().any(|argument| argument == "--bench") { 100_000 } else { 32 };
+    let per_round = full_or_tiny(100_000, 32);
 
     let sandbox = sandbox!();
     let mut command = sandbox.command("run --port 0 --node-count 1 --bin".split(' '));

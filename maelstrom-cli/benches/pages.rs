@@ -5,14 +5,12 @@
 
 #![allow(clippy::unwrap_used)]
 
-use std::{
-    env,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use maelstrom_workbench::run_report::{ReportData, RunInfo};
 use serde_json::json;
 
+use test_support::measure::is_smoke_run;
 use test_support::{
     fixtures,
     webdriver::{Browser, Driver, Programs},
@@ -20,7 +18,7 @@ use test_support::{
 
 fn main() {
     // Cargo passes `--bench` for a measurement. Without it, this is a smoke test.
-    let smoke = !env::args().any(|argument| argument == "--bench");
+    let smoke = is_smoke_run();
     let (messages, page) = make(smoke);
     let driver = match Programs::find() {
         Ok(programs) => Driver::start(&programs).unwrap(),

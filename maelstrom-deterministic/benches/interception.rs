@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_workbench::{Simulation, workload::Echo};
+use test_support::measure::full_or_tiny;
 
 /// It does next to nothing, so the ratio is the worst case.
 #[derive(Default)]
@@ -36,9 +37,4 @@ fn time_per_step(simulation: &Simulation<EchoNode>) -> Duration {
 
     assert!(run.problems.is_empty(), "{:?}", run.problems);
     elapsed / u32::try_from(run.steps).expect("the run is short")
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

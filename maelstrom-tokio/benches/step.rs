@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use maelstrom::{Error, Node, Result};
 use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_workbench::{Simulation, workload::Echo};
+use test_support::measure::full_or_tiny;
 
 const ROUNDS: u64 = 15;
 
@@ -71,9 +72,4 @@ fn time_per_step<N: Node>(seed: u64) -> Duration {
 
     assert!(run.problems.is_empty(), "{:?}", run.problems);
     elapsed / u32::try_from(run.steps).expect("the run is short")
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -1,6 +1,7 @@
 //! The share of seeds with which each kind of fault, with default options, breaks a node that does not tolerate it.
 
 use test_support::fragile::{self, LENGTHS};
+use test_support::measure::full_or_tiny;
 
 fn main() {
     let seeds: u16 = full_or_tiny(500, 2);
@@ -11,9 +12,4 @@ fn main() {
         let [short, long] = LENGTHS.map(percentage);
         println!("| `{}` | {} | {short} % | {long} % |", test.fault, test.mistake);
     }
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

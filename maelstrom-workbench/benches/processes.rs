@@ -25,10 +25,11 @@ use maelstrom_workbench::{
     run_report::RunInfo,
     workload::Echo,
 };
+use test_support::measure::is_smoke_run;
 
 fn main() {
     // Cargo passes `--bench` for a measurement. Without it, this is a smoke test.
-    let smoke = !env::args().any(|argument| argument == "--bench");
+    let smoke = is_smoke_run();
     let program = program();
     if !program.is_file() {
         println!(

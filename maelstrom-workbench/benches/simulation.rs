@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use maelstrom::Context;
 use maelstrom_workbench::{Run, Simulation, workload::Echo};
+use test_support::measure::full_or_tiny;
 
 #[derive(Default)]
 struct EchoNode;
@@ -75,9 +76,4 @@ fn row(nodes: usize, workload: &str, run: impl FnOnce() -> Run) {
     let rate = delivered as f64 / elapsed.as_secs_f64();
     println!("| {nodes:5} | {workload:8} | {delivered:18} | {rate:23.0} |");
     assert!(run.problems.is_empty(), "{:?}", run.problems);
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

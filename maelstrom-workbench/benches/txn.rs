@@ -13,6 +13,7 @@ use maelstrom_workbench::{
     random::{Stream, Streams},
     workload::{Generator, GeneratorContext, TxnListAppend, TxnRwRegister, Workload},
 };
+use test_support::measure::full_or_tiny;
 
 /// Number of concurrent clients.
 const CLIENTS: usize = 10;
@@ -132,9 +133,4 @@ fn main() {
             }
         }
     }
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -14,6 +14,7 @@ use maelstrom_workbench::{
     Run, Simulation, Value, journal::EventKind, nemesis::Nemesis, topology::Topology, workload,
 };
 use serde_json::Value as Json;
+use test_support::measure::full_or_tiny;
 use test_support::time::ms;
 
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
@@ -123,9 +124,4 @@ fn delays(run: &Run) -> Vec<Duration> {
         .collect();
     delays.sort_unstable();
     delays
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

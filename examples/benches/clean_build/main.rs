@@ -13,8 +13,6 @@
 //! Without a name it measures all parts. `--rounds` repeats the builds of `new` and `node`. Downloads are not measured. As a
 //! test, it only checks that the number of crates is within its limit.
 
-#[path = "../measure/mod.rs"]
-mod measure;
 mod new_crate;
 mod node;
 mod project;
@@ -28,6 +26,7 @@ use std::{
 };
 
 use project::Project;
+use test_support::measure;
 
 const PARTS: [&str; 5] = ["tutorial", "demo", "new", "workspace", "node"];
 

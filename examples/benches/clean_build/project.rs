@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use crate::measure::{children_cpu, median};
+use test_support::measure::{children_cpu, median};
 
 /// Prefixes of the environment variables that would make a build differ from a user's.
 const SETTINGS: [&str; 6] =

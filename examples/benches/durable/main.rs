@@ -2,9 +2,6 @@
 //!
 //! The nodes run in an engine, without a disk or pipes, which would cost both the same and hide the difference.
 
-#[allow(dead_code, reason = "it measures only its own process")]
-#[path = "../measure/mod.rs"]
-mod measure;
 mod nodes;
 
 use std::{env, fs, process::Command, time::Duration};
@@ -15,9 +12,9 @@ use maelstrom::{
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
     storage::{Batch, Json, Record, Snapshot},
 };
-use measure::{is_smoke_run, median, option, own_cpu};
 use nodes::{ByHand, WithFields};
 use serde_json::json;
+use test_support::measure::{is_smoke_run, median, option, own_cpu};
 
 const INIT: &str =
     r#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;

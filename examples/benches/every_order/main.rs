@@ -2,9 +2,6 @@
 //!
 //! `cargo bench -p examples --bench every_order`, with `-- --seeds 50` for more seeds, `-- --walks 1000` for fewer walks
 
-#[allow(dead_code, reason = "it shares only the command line with the other benchmarks")]
-#[path = "../measure/mod.rs"]
-mod measure;
 #[allow(dead_code, reason = "other bugs are for `find`")]
 #[path = "../../tests/nodes/raft_bugs.rs"]
 mod raft_bugs;
@@ -15,6 +12,7 @@ use examples::{lin_kv::KvNode, models::KeyValue, raft::Paper};
 use maelstrom_workbench::{Bounds, Exploration, Simulation};
 use raft_bugs::{CountsOldVotes, CountsReplicas, ForgetsVote, small_cluster};
 use serde_json::json;
+use test_support::measure;
 use test_support::protocols::{abd::Abd, put_and_two_gets};
 
 fn main() {

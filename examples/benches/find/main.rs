@@ -10,12 +10,6 @@ mod bug;
 mod gossip;
 mod matrix;
 
-#[allow(
-    dead_code,
-    reason = "it shares the command line with the other benchmarks, and measures in its own way"
-)]
-#[path = "../measure/mod.rs"]
-mod measure;
 mod papers;
 mod protocols;
 #[allow(dead_code, reason = "other bugs are for `every_order`")]
@@ -29,7 +23,7 @@ use std::time::Duration;
 
 use bug::Bug;
 use maelstrom_workbench::{Run, checker::Verdict};
-use measure::own_cpu;
+use test_support::measure::{self, own_cpu};
 
 /// How long plain seeds are tried each time, or `MAX_GAIN` times as long as the search took, up to `MAX_PLAIN`. If they find
 /// nothing, the search is even better than the ratio says.

@@ -4,7 +4,9 @@ use std::{collections::BTreeSet, time::Duration};
 
 use maelstrom_workbench::{__private::SingleStrategy, checker::Verdict};
 
-use crate::{bug::Bug, geometric_mean, measure::own_cpu};
+use test_support::measure::own_cpu;
+
+use crate::{bug::Bug, geometric_mean};
 
 /// More finds would hardly change a decision.
 const ENOUGH_FINDS: u32 = 10;

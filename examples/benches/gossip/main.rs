@@ -14,6 +14,7 @@ use maelstrom_workbench::{
     workload,
 };
 use nix::sys::resource::{UsageWho, getrusage};
+use test_support::measure;
 use test_support::time::secs;
 
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
@@ -26,9 +27,6 @@ mod batched;
 #[path = "../../src/hardened/broadcast-fast.rs"]
 mod fast;
 mod faults;
-#[allow(dead_code, reason = "other benchmarks use the rest")]
-#[path = "../measure/mod.rs"]
-mod measure;
 
 type Annotated = annotated::Broadcast;
 

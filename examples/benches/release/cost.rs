@@ -10,8 +10,9 @@ use std::{
 
 use nix::sys::resource::{UsageWho, getrusage};
 use serde::{Deserialize, Serialize};
+use test_support::measure::children_cpu;
 
-use crate::{measure::children_cpu, side::scratch};
+use crate::side::scratch;
 
 /// The first argument of a copy of this program that measures the command after it.
 pub(crate) const MEASURE: &str = "--measure";

@@ -8,14 +8,14 @@
 //! As a test, it builds nothing, and only makes one run and one search in process.
 
 mod cost;
-#[path = "../measure/mod.rs"]
-mod measure;
 mod raft_runs;
 mod searches;
 mod side;
 mod textbook;
 
 use std::{env, ffi::OsString, io, path::PathBuf, process::ExitCode};
+
+use test_support::measure;
 
 use crate::{
     cost::Cost,

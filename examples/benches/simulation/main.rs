@@ -17,6 +17,7 @@ use maelstrom_workbench::{Report, Simulation, nemesis::Nemesis, workload};
 mod broadcast;
 
 use broadcast::Broadcast;
+use test_support::measure::full_or_tiny;
 
 /// Number of measurements, of which the fastest counts, because other load on the machine only slows them down.
 const ROUNDS: usize = 3;
@@ -94,7 +95,7 @@ fn main() {
     row("bank, a scenario with partitions, each run twice, all cores", || {
         transfers().check_determinism().seeds(0..full_or_tiny(1_000, 2)).run()
     });
-    row("registers, 100,000 random operations held to a model, one core", || writes().run());
+    row("registers, a random load held to a model, one core", || writes().run());
 }
 
 fn row(what: &str, run: impl Fn() -> Report) {
@@ -117,9 +118,4 @@ fn row(what: &str, run: impl Fn() -> Report) {
         time.as_secs_f64(),
         virtual_time.as_secs_f64() / time.as_secs_f64(),
     );
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use crate::measure::children_cpu;
+use test_support::measure::children_cpu;
 
 /// A program that reads requests from stdin and writes replies to stdout.
 pub(crate) struct Contender {

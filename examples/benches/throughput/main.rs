@@ -8,8 +8,6 @@
 
 mod contender;
 mod echoes;
-#[path = "../measure/mod.rs"]
-mod measure;
 mod messages;
 #[cfg(target_os = "linux")]
 mod one_cpu;
@@ -29,6 +27,7 @@ use messages::Workload;
 #[cfg(target_os = "linux")]
 use one_cpu::OneCpu;
 use table::{Row, Unit};
+use test_support::measure;
 
 const ECHO: Workload = Workload {
     node: env!("CARGO_BIN_EXE_1-echo"),

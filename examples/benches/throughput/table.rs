@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::measure::median;
+use test_support::measure::median;
 
 /// The kind of a measured time.
 #[derive(Clone, Copy)]

@@ -3,13 +3,6 @@
 //!
 //! `cargo bench -p examples --bench waiting [-- --operations 100000] [--calls 90000]`
 
-#[allow(
-    dead_code,
-    reason = "it shares the command line with the other benchmarks, and measures in its own way"
-)]
-#[path = "../measure/mod.rs"]
-mod measure;
-
 use std::{
     env, fs, io,
     process::Command,
@@ -22,6 +15,7 @@ use maelstrom::{
 };
 use maelstrom_workbench::{Simulation, workload};
 use serde_json::{Value, json};
+use test_support::measure;
 
 /// The example. Its `main` is unused here.
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]

@@ -4,14 +4,11 @@
 
 #[path = "../examples/stale-read/cluster.rs"]
 mod cluster;
-#[allow(dead_code, reason = "it shares the command line with the other benchmarks")]
-#[path = "../../benches/measure/mod.rs"]
-mod measure;
 
 use cluster::cluster;
 use libraries::raft_kv::Reads;
 use maelstrom_workbench::nemesis::MessageEvent;
-use measure::own_cpu;
+use test_support::measure::{self, own_cpu};
 
 fn main() {
     let (tries, right_runs) = if measure::is_smoke_run() {

@@ -9,6 +9,7 @@ use maelstrom_check::{
     checker::{Options, Verdict},
     history::{History, Kind, Operation, Process},
 };
+use test_support::measure::full_or_tiny;
 
 fn as_u64(number: usize) -> u64 {
     number.try_into().expect("a usize has 64 bits")
@@ -99,24 +100,29 @@ fn main() {
     let (million, many) = full_or_tiny((1_000_000, 300_000), (10_000, 3_000));
     let words = |number: usize| Value::from(format!("value-{number:09}"));
     measure(
-        "set-full: 1,000,000 elements, 1 read",
+        &format!("set-full: {million} elements, 1 read"),
         "broadcast",
         Verdict::Valid,
         &set(million, 1, 0, Value::from),
     );
     let set = set(million, 20, 1000, Value::from);
-    measure("set-full: 1,000,000 elements, 20 reads, 10.5 m values", "broadcast", Verdict::Valid, &set);
+    measure(&format!("set-full: {million} elements, 20 reads"), "broadcast", Verdict::Valid, &set);
     write_and_read(&set);
     drop(set);
     measure(
-        "set-full: 300,000 strings, 20 reads",
+        &format!("set-full: {many} strings, 20 reads"),
         "broadcast",
         Verdict::Valid,
         &self::set(many, 20, 1000, words),
     );
-    measure("set-full: 300,000 elements, 300,000 empty reads", "broadcast", Verdict::Invalid, &unread(many));
     measure(
-        "counters: 1,000,000 indeterminate adds of 0 to 4",
+        &format!("set-full: {many} elements, {many} empty reads"),
+        "broadcast",
+        Verdict::Invalid,
+        &unread(many),
+    );
+    measure(
+        &format!("counters: {million} indeterminate adds of 0 to 4"),
         "g-counter",
         Verdict::Valid,
         &counter(million, |n| n % 5),
@@ -128,7 +134,7 @@ fn main() {
     for number in 0..million {
         ids.done("generate", Value::Null, words(number));
     }
-    measure("unique-ids: 1,000,000 strings", "unique-ids", Verdict::Valid, &ids.0);
+    measure(&format!("unique-ids: {million} strings"), "unique-ids", Verdict::Valid, &ids.0);
     write_and_read(&ids.0);
     drop(ids);
     stores();
@@ -143,9 +149,4 @@ fn stores() {
     }
     let keys = linear::registers(64, 10, 64 * full_or_tiny(10_000, 100));
     measure("lin-kv: 64 keys, 10 clients each", "lin-kv", Verdict::Valid, &keys);
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

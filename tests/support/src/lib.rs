@@ -17,6 +17,7 @@ pub mod lin_kv;
 #[cfg(feature = "workbench")]
 pub mod live;
 pub mod logging;
+pub mod measure;
 #[cfg(feature = "workbench")]
 pub mod node_output;
 #[cfg(feature = "workbench")]

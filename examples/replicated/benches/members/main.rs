@@ -11,6 +11,7 @@ use cluster::{Cluster, FOUNDERS};
 use maelstrom::{DurableMap, Error, Result};
 use maelstrom_replicated::Replicated;
 use serde_json::json;
+use test_support::measure::full_or_tiny;
 
 #[derive(Default)]
 struct Store {
@@ -124,9 +125,4 @@ fn move_large_data() {
     cluster.start("n3");
     let joined = cluster.insist(other, &json!({"type": "$replicated.add_member", "node": "n3"}));
     println!("a member joins by a snapshot in {:.1?}: term {}", began.elapsed(), joined["term"]);
-}
-
-/// Returns the first value for a measurement, and the second for a test run, to which cargo does not pass `--bench`.
-fn full_or_tiny<T>(full: T, tiny: T) -> T {
-    if std::env::args().any(|argument| argument == "--bench") { full } else { tiny }
 }

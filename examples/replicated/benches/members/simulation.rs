@@ -1,13 +1,14 @@
 //! What a replicated node costs in a test. The CPU time is that of whole runs, with their network, clients and checker.
 
-use std::{fs, time::Duration};
+use std::time::Duration;
 
 use examples::lin_kv::KvNode;
 use maelstrom::Node;
 use maelstrom_replicated::Replicated;
 use maelstrom_workbench::{Simulation, checker::Verdict, workload::LinKv};
+use test_support::measure::{cpu_time, full_or_tiny};
 
-use crate::{Store, full_or_tiny};
+use crate::Store;
 
 const NODES: usize = 3;
 const CLIENTS_PER_NODE: usize = 2;
@@ -16,9 +17,8 @@ const TIME_LIMIT: Duration = Duration::from_secs(20);
 /// In operations per second. At the low rate, heartbeats are much of the cost.
 const RATES: [f64; 2] = [30.0, 300.0];
 
-/// The kernel counts CPU time in ticks, so a measurement repeats its runs until it has enough of them.
-const MIN_TICKS: u32 = 200;
-const MICROS_PER_TICK: f64 = 10_000.0;
+/// A measurement repeats its runs until they have taken this long.
+const MIN_CPU: Duration = Duration::from_secs(2);
 
 pub(crate) fn compare_cpu() {
     println!(
@@ -46,24 +46,17 @@ fn micros_per_operation<N: Node<Config = ()>>(rate: f64) -> f64 {
         .rate(rate)
         .time_limit(TIME_LIMIT);
 
-    let began = cpu_ticks();
+    let min_cpu = full_or_tiny(MIN_CPU, Duration::from_millis(50));
+    let began = cpu_time();
+    let spent = || cpu_time().saturating_sub(began);
     let mut operations = 0;
 
-    for seed in (0..).take_while(|_| cpu_ticks() - began < full_or_tiny(MIN_TICKS, 5)) {
+    for seed in (0..).take_while(|_| spent() < min_cpu) {
         let run = simulation.run_seed(seed);
 
         assert_eq!(run.verdict(), Verdict::Valid);
         operations += u32::try_from(run.history.client_operations().count()).unwrap();
     }
 
-    f64::from(cpu_ticks() - began) * MICROS_PER_TICK / f64::from(operations)
-}
-
-/// Returns the user and system time of all threads of this process.
-fn cpu_ticks() -> u32 {
-    let stat = fs::read_to_string("/proc/self/stat").unwrap();
-
-    // They are the fields 14 and 15. The second is the program's name, which may have blanks.
-    let fields = stat.rsplit_once(')').unwrap().1.split_whitespace();
-    fields.skip(11).take(2).map(|ticks| ticks.parse::<u32>().unwrap()).sum()
+    spent().as_secs_f64() * 1e6 / f64::from(operations)
 }

@@ -9,7 +9,7 @@ use std::{
 use maelstrom::{Context, NodeId, Result, future::try_join_all};
 use maelstrom_workbench::{Simulation, checker::Verdict};
 
-use crate::protocols::{self, CALL_TIMEOUT, CALLS, LATENCY, PERIOD, Protocol, SERVER, SPREADING_TIME};
+use crate::protocols::{self, CALL_TIMEOUT, LATENCY, PERIOD, Protocol, SERVER, SPREADING_TIME};
 
 /// More than either protocol takes.
 const TIME_LIMIT: Duration = Duration::from_secs(3_600);
@@ -29,7 +29,7 @@ impl Counter {
         }
 
         let start = ctx.now();
-        for _ in 0..CALLS {
+        for _ in 0..protocols::calls() {
             ctx.peer(server).add(1).timeout(CALL_TIMEOUT).await?;
             protocols::count_message();
         }

@@ -1,7 +1,8 @@
 //! Simulates the same protocols with `Simulation`, turmoil and madsim, and prints the CPU time per message. It fails if the number
 //! of messages differs, or the latency of calls.
 //!
-//! For a profiler, `gossip workbench` as arguments makes one run of the rows whose names begin so.
+//! For a profiler, `gossip workbench` as arguments makes one run of the rows whose names begin so. The argument `--tiny`
+//! shortens the runs, to check that they work.
 
 #[cfg(not(madsim))]
 compile_error!("madsim only simulates with RUSTFLAGS=\"--cfg madsim\"");
@@ -14,10 +15,7 @@ mod sockets;
 
 use std::{env, time::Duration};
 
-use nix::sys::{
-    resource::{UsageWho, getrusage},
-    time::TimeValLike,
-};
+use test_support::measure::own_cpu;
 
 use crate::{
     in_madsim::Payload,
@@ -85,16 +83,8 @@ fn fastest_times(protocol: Protocol) -> [Duration; SIMULATORS.len()] {
 
 /// Returns the CPU time of a run, with its set-up and its end.
 fn measure(protocol: Protocol, simulator: &Simulator) -> Duration {
-    let start = cpu_time();
-    (simulator.run)(protocol);
-    let time = cpu_time() - start;
+    let (time, ()) = own_cpu(|| (simulator.run)(protocol));
 
     assert_eq!(HANDLED.take(), protocol.messages(), "the messages of {protocol:?} in {}", simulator.name);
     time
-}
-
-fn cpu_time() -> Duration {
-    let usage = getrusage(UsageWho::RUSAGE_SELF).expect("the system counts");
-    let micros = (usage.user_time() + usage.system_time()).num_microseconds();
-    Duration::from_micros(micros.unsigned_abs())
 }

@@ -1,21 +1,18 @@
 //! What is simulated: two protocols, and the network between their nodes.
 
-use std::{cell::Cell, time::Duration};
+use std::{cell::Cell, env, time::Duration};
 
 /// The latency of a message. All simulators add up to about 1 ms at random, or by rounding.
 pub const LATENCY: Duration = Duration::from_millis(10);
 
 /// The node that replies. All others call it.
 pub const SERVER: usize = 0;
-/// The number of calls of each other node, one after the other.
-pub const CALLS: u32 = 10_000;
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The nodes of the gossip form a square grid of this width.
 const WIDTH: usize = 5;
 const GRID_NODES: usize = WIDTH * WIDTH;
-/// The number of values that each node publishes, and the time between them.
-const VALUES: usize = 100;
+/// The time between two values of a node.
 pub const PERIOD: Duration = Duration::from_millis(200);
 /// The time in which the last value reaches all nodes.
 pub const SPREADING_TIME: Duration = Duration::from_millis(500);
@@ -55,13 +52,27 @@ impl Protocol {
         let nodes = self.nodes();
 
         match self {
-            Self::RequestReply => (nodes - 1) * CALLS as usize * 2,
+            Self::RequestReply => (nodes - 1) * calls() as usize * 2,
             Self::Gossip => {
                 let links: usize = (0..nodes).map(|node| neighbours(node).count()).sum();
-                nodes * VALUES * (links - (nodes - 1))
+                nodes * values() * (links - (nodes - 1))
             }
         }
     }
+}
+
+/// The number of calls of each node but the server, one after the other.
+pub fn calls() -> u32 {
+    if is_tiny() { 20 } else { 10_000 }
+}
+
+/// The number of values that each node publishes.
+fn values() -> usize {
+    if is_tiny() { 1 } else { 100 }
+}
+
+fn is_tiny() -> bool {
+    env::args().any(|argument| argument == "--tiny")
 }
 
 pub fn count_message() {
@@ -70,7 +81,7 @@ pub fn count_message() {
 
 /// Checks that a simulator has the latency that it should, by the virtual time that all calls of a node took.
 pub fn check_latency(calls_took: Duration) {
-    let latency = calls_took / CALLS / 2;
+    let latency = calls_took / calls() / 2;
     assert!((LATENCY..=LATENCY * 6 / 5).contains(&latency), "a message took {latency:?}");
 }
 
@@ -90,7 +101,7 @@ pub fn first_delay(node: usize) -> Duration {
 }
 
 pub fn values_of(node: usize) -> impl Iterator<Item = usize> {
-    (node..).step_by(GRID_NODES).take(VALUES)
+    (node..).step_by(GRID_NODES).take(values())
 }
 
 pub fn publisher_of(value: usize) -> usize {

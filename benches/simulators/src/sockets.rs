@@ -10,7 +10,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::protocols::{self, CALL_TIMEOUT, CALLS, PERIOD, Protocol, SERVER, SPREADING_TIME};
+use crate::protocols::{self, CALL_TIMEOUT, PERIOD, Protocol, SERVER, SPREADING_TIME};
 
 pub const PORT: u16 = 9_000;
 /// More than any message has as JSON.
@@ -77,7 +77,7 @@ async fn call<S: Socket>(socket: &S) {
     S::sleep(Duration::from_millis(100)).await;
 
     let start = S::now();
-    for msg_id in 0..CALLS {
+    for msg_id in 0..protocols::calls() {
         socket.send(address_of(SERVER), Message::Add { amount: 1, msg_id }).await;
 
         let (reply, _) = S::within(CALL_TIMEOUT, socket.receive()).await.expect("no message is lost");

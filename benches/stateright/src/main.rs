@@ -6,11 +6,11 @@ mod actors;
 use std::{env, process::Command, time::Duration};
 
 use maelstrom_workbench::{__private::like_stateright, Exploration};
-use nix::sys::{
-    resource::{UsageWho, getrusage},
-    time::TimeVal,
+use nix::sys::resource::{UsageWho, getrusage};
+use test_support::{
+    measure::cpu_time,
+    protocols::{abd::Abd, bounds, paxos::Paxos, put_then_get},
 };
-use test_support::protocols::{abd::Abd, bounds, paxos::Paxos, put_then_get};
 
 /// How often each search is repeated. The fastest counts.
 const REPETITIONS: usize = 3;
@@ -84,7 +84,6 @@ fn valid_states(result: &Exploration) -> usize {
 /// Prints the CPU time and the peak memory of this process.
 fn report() {
     let usage = getrusage(UsageWho::RUSAGE_SELF).expect("the system counts");
-    let seconds = |time: TimeVal| time.tv_sec() as f64 + time.tv_usec() as f64 / 1e6;
     let kib = if cfg!(target_os = "macos") { 1 } else { 1_024 };
-    println!("{} {}", seconds(usage.user_time()) + seconds(usage.system_time()), usage.max_rss() * kib);
+    println!("{} {}", cpu_time().as_secs_f64(), usage.max_rss() * kib);
 }

@@ -22,7 +22,7 @@ const TURMOIL_MANIFEST: &str = r#"
 
 pub(crate) fn measure(clone: &Project, scratch: &Path, rounds: usize) -> io::Result<()> {
     let source = ("src/lib.rs", include_str!("turmoil_test.rs"));
-    let lock = clone.directory.join("benches/simulators/Cargo.lock");
+    let lock = clone.directory.join("benches/Cargo.lock");
     let turmoil = Project::create(&scratch.join("turmoil"), TURMOIL_MANIFEST, source, &lock)?;
 
     // Started without cargo, like an installed one, the program gives a crate no build and only the features that it needs.

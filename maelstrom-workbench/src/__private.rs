@@ -37,7 +37,6 @@ pub use crate::{
     model_check::{
         Exploration, FailingOrder, like_stateright,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
-        without_reductions,
     },
     report::{html, results},
     simulation::single_strategy::SingleStrategy,

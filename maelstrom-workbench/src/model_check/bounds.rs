@@ -54,11 +54,6 @@ pub(super) enum ClientPlacement {
     Remote,
 }
 
-/// The same as [`Bounds::without_reductions`].
-pub fn without_reductions(bounds: Bounds) -> Bounds {
-    bounds.without_reductions()
-}
-
 /// Lets a search visit the same states as Stateright, which never delivers a message which its receiver ignores, and so misses
 /// a deadlock after a lost wake-up.
 pub fn like_stateright(bounds: Bounds) -> Bounds {

@@ -56,7 +56,7 @@ mod violation;
 mod watch;
 
 pub use self::{
-    bounds::{Bounds, like_stateright, without_reductions},
+    bounds::{Bounds, like_stateright},
     result::{Exploration, FailingOrder},
 };
 pub(crate) use self::{

@@ -6,9 +6,7 @@ use maelstrom::{
     ErrorCode,
     engine::{Engine, EngineOptions},
 };
-use maelstrom_workbench::{
-    __private::without_reductions, Exploration, ScenarioError, Simulation, TestCluster,
-};
+use maelstrom_workbench::{Exploration, ScenarioError, Simulation, TestCluster};
 
 use crate::{
     interpreter::{Config, Interpreter},
@@ -59,7 +57,7 @@ impl<N: Interpreter> Subject for SubjectOf<N> {
     }
 
     fn search_without_reductions(&self, test: &Test) -> Exploration {
-        model_check::<N>(test).every_order(without_reductions(test.protocol.budget.bounds()))
+        model_check::<N>(test).every_order(test.protocol.budget.bounds().without_reductions())
     }
 
     fn replay(&self, test: &Test, trace: &str) -> Exploration {

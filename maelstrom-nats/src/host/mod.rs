@@ -258,7 +258,10 @@ impl Host {
     fn give_way(&mut self, conflict: Conflict) -> Result<()> {
         let error = match conflict {
             Conflict::Replaced => {
-                stamp::mark_as_replaced(&self.hosting.data)?;
+                // The conflict is found again at each tick, until the host has ended.
+                if !stamp::replacement_mark(&self.hosting.data).exists() {
+                    stamp::mark_as_replaced(&self.hosting.data)?;
+                }
                 self.hosting.replaced()
             }
             Conflict::SameId => Error::precondition_failed(format_args!(

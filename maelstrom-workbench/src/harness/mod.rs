@@ -25,7 +25,7 @@
 //! Nothing here reads a clock or delivers a message.
 //!
 //! No scheduler interprets a reply, evaluates a property or writes an entry of a history itself.
-//! `tests/library/shared_rules.rs` compares the two schedulers.
+//! `tests/library/modes/shared_rules.rs` compares the two schedulers.
 
 pub(crate) mod attempts;
 pub mod checker;

@@ -4,7 +4,7 @@
 //! begins again without the refuted one. [`Bounds::without_reductions`] turns all five off, and replays, walks and the
 //! step debugger use none. So a wrong reduction can hide a counterexample, but can't invent one.
 //!
-//! Tests are named by their file in `tests/library`. Two deep tests cover the reductions together: `reductions.rs`
+//! Tests are named by their file below `tests/library`. Two deep tests cover the reductions together: `reductions.rs`
 //! compares searches with and without them, and `tests/differential` compares a search with a naive enumeration.
 //!
 //! # Partial-order reduction

@@ -139,7 +139,7 @@ mod tests {
         Flaw::Missing { field: field.to_owned() }
     }
 
-    /// The current texts are tested with real nodes, in `tests/library/compatibility.rs`.
+    /// The current texts are tested with real nodes, in `tests/library/timed/compatibility.rs`.
     #[test]
     fn the_texts_of_release_34b5fda_are_understood() {
         let line = "failed while handling `log.add` from n2: malformed-request (12): `add`: the field `entry`: \

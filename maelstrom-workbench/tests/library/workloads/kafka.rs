@@ -12,7 +12,7 @@ use maelstrom_workbench::{
 };
 use test_support::histories::maelstrom_would;
 
-use crate::kafka_nodes::{Logs, Mistake};
+use super::kafka_nodes::{Logs, Mistake};
 
 fn json(text: &str) -> Value {
     text.parse().unwrap()

@@ -201,9 +201,9 @@ fn versions_of_one_name_are_told_apart() {
     let simulation = echoes::<Plain>().upgrade::<Plain, newer::Plain>();
     let upgrades = Nemesis::upgrades().interval(Duration::from_millis(200));
 
-    expect!["no node ever started as `library::handler_coverage::newer::Plain`"]
+    expect!["no node ever started as `library::searches::handler_coverage::newer::Plain`"]
         .assert_eq(&lines_about_handlers(&coverage(simulation.clone(), 1)));
-    expect!["handlers of `library::handler_coverage::newer::Plain` that never ran: `migrate`"]
+    expect!["handlers of `library::searches::handler_coverage::newer::Plain` that never ran: `migrate`"]
         .assert_eq(&lines_about_handlers(&coverage(simulation.nemesis(upgrades), 1)));
 }
 

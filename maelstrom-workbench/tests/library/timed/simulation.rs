@@ -112,7 +112,9 @@ fn a_run_ends_at_the_message_limit_and_names_the_messages() {
 }
 
 #[test]
-#[should_panic(expected = "reproduce: `.seeds(0..1)` at maelstrom-workbench/tests/library/simulation.rs:")]
+#[should_panic(
+    expected = "reproduce: `.seeds(0..1)` at maelstrom-workbench/tests/library/timed/simulation.rs:"
+)]
 fn a_failing_assertion_says_how_to_reproduce_it() {
     gossip(Flaw::LosesValues).seeds(0..3).run().assert_valid();
 }

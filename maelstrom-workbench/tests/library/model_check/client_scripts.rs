@@ -10,11 +10,11 @@ use maelstrom_workbench::{
 };
 
 use crate::{
-    kafka_nodes::{Logs, Mistake},
     support::{
         counterexample::{assert_fails, assert_verdict},
         register::Model,
     },
+    workloads::kafka_nodes::{Logs, Mistake},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -11,7 +11,7 @@ use maelstrom_workbench::{
 };
 use test_support::fixtures::{LOST_VALUE, SHRUNK, SendsOnce, TXN_CYCLE};
 
-use crate::explanations::{MisnamedField, silent_after_restarts};
+use crate::diagnosis::explanations::{MisnamedField, silent_after_restarts};
 
 /// Compares the steps that led to a failure, and checks that what they are about is in the report.
 fn assert_steps(data: &ReportData, expected: &Expect) {

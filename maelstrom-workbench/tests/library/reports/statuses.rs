@@ -116,7 +116,7 @@ fn a_log_line_that_looks_like_a_status_stays_a_log_line_in_the_report() {
     let (_, path) = failure.downcast_ref::<String>().unwrap().rsplit_once("report: ").unwrap();
 
     let page = std::fs::read_to_string(path).unwrap();
-    let data: serde_json::Value = serde_json::from_slice(&crate::report::json_of(&page)).unwrap();
+    let data: serde_json::Value = serde_json::from_slice(&super::report::json_of(&page)).unwrap();
 
     assert_eq!(data["statuses"], serde_json::json!([]));
     assert_eq!(data["logs"][0]["text"], "#[status] leader");

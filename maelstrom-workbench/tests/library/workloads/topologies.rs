@@ -7,7 +7,7 @@ use maelstrom_workbench::{Value, topology::Topology};
 #[test]
 fn every_topology_equals_maelstroms() {
     let golden: BTreeMap<String, BTreeMap<usize, Value>> =
-        serde_json::from_str(include_str!("../golden/topologies.json")).unwrap();
+        serde_json::from_str(include_str!("../../golden/topologies.json")).unwrap();
     assert_eq!(golden.len(), 6);
     for (name, sizes) in golden {
         let topology: Topology = name.parse().unwrap();

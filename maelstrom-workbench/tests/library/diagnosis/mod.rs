@@ -1,0 +1,13 @@
+//! Why a test failed: explanations, shrinking, replays and schedules.
+
+mod causes;
+mod explanation_times;
+pub(crate) mod explanations;
+mod flattened_replies;
+mod repeating;
+mod replays;
+mod schedule_files;
+mod shown_states;
+mod single_messages;
+mod stories;
+mod unseen_errors;

@@ -1,0 +1,22 @@
+//! The model checker.
+
+mod changing_traces;
+mod choices;
+mod client_scripts;
+mod clocks;
+mod domains;
+mod every_order;
+mod merging;
+mod ordered_traces;
+mod own_workload;
+mod pending_events;
+mod reductions;
+mod released_traces;
+mod restart_orders;
+mod search_limits;
+mod step_files;
+mod timeout_orders;
+mod trace_verdicts;
+mod unserving_nodes;
+mod waiting_clients;
+mod warm_up;

@@ -1,0 +1,13 @@
+//! What holds in every mode of testing.
+
+mod durable_fields;
+mod handles;
+mod keys;
+mod loads;
+mod models;
+mod properties;
+mod ready_properties;
+mod roles;
+mod scenarios;
+mod shared_rules;
+mod waits;

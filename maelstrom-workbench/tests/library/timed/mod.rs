@@ -1,0 +1,14 @@
+//! Timed runs, with their faults and verdicts.
+
+mod busy_machine;
+mod bytes;
+mod changes;
+mod compatibility;
+mod default_faults;
+mod faults;
+mod long_reads;
+mod ordered_links;
+mod silence;
+mod simulation;
+mod unknown_seeds;
+mod unused;

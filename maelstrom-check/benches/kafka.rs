@@ -7,8 +7,7 @@ use maelstrom_check::{
     checker::{Options, Verdict},
     history::{History, Kind, Operation, Process},
 };
-use test_support::measure::full_or_tiny;
-use test_support::random::Stream;
+use test_support::{measure::full_or_tiny, random::Stream};
 
 const CLIENTS: usize = 10;
 

@@ -13,8 +13,7 @@ use std::{
 };
 
 use rustix::process::Signal;
-use test_support::measure::full_or_tiny;
-use test_support::{live::Live, sandbox};
+use test_support::{live::Live, measure::full_or_tiny, sandbox};
 
 #[derive(Default)]
 struct Echo;

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use maelstrom_workbench::run_report::{ReportData, RunInfo};
 use serde_json::json;
 
-use test_support::measure::is_smoke_run;
 use test_support::{
     fixtures,
+    measure::is_smoke_run,
     webdriver::{Browser, Driver, Programs},
 };
 

@@ -1,7 +1,9 @@
 //! The share of seeds with which each kind of fault, with default options, breaks a node that does not tolerate it.
 
-use test_support::fragile::{self, LENGTHS};
-use test_support::measure::full_or_tiny;
+use test_support::{
+    fragile::{self, LENGTHS},
+    measure::full_or_tiny,
+};
 
 fn main() {
     let seeds: u16 = full_or_tiny(500, 2);

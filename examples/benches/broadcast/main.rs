@@ -14,8 +14,7 @@ use maelstrom_workbench::{
     Run, Simulation, Value, journal::EventKind, nemesis::Nemesis, topology::Topology, workload,
 };
 use serde_json::Value as Json;
-use test_support::measure::full_or_tiny;
-use test_support::time::ms;
+use test_support::{measure::full_or_tiny, time::ms};
 
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
 #[path = "../../src/hardened/broadcast.rs"]

@@ -2,18 +2,16 @@
 //!
 //! `cargo bench -p examples --bench every_order`, with `-- --seeds 50` for more seeds, `-- --walks 1000` for fewer walks
 
-#[allow(dead_code, reason = "other bugs are for `find`")]
-#[path = "../../tests/nodes/raft_bugs.rs"]
-mod raft_bugs;
-
 use std::time::Duration;
 
 use examples::{lin_kv::KvNode, models::KeyValue, raft::Paper};
 use maelstrom_workbench::{Bounds, Exploration, Simulation};
-use raft_bugs::{CountsOldVotes, CountsReplicas, ForgetsVote, small_cluster};
 use serde_json::json;
-use test_support::measure;
-use test_support::protocols::{abd::Abd, put_and_two_gets};
+use test_support::{
+    measure,
+    protocols::{abd::Abd, put_and_two_gets},
+    raft_bugs::{CountsOldVotes, CountsReplicas, ForgetsVote, small_cluster},
+};
 
 fn main() {
     let bounds = Bounds::default().time(Duration::from_secs(3_600));

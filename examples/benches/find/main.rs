@@ -12,9 +12,6 @@ mod matrix;
 
 mod papers;
 mod protocols;
-#[allow(dead_code, reason = "other bugs are for `every_order`")]
-#[path = "../../tests/nodes/raft_bugs.rs"]
-mod raft_bugs;
 mod reported;
 mod small;
 mod stores;

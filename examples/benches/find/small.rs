@@ -14,12 +14,11 @@ use maelstrom_workbench::{
         Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
     },
 };
+use test_support::raft_bugs::{AlwaysTruncates, CountsReplicas, ForgetsVote, ReadsUnasked};
 
 use crate::{
     bug::{Bug, bug, bug_of_types},
-    gossip, protocols,
-    raft_bugs::{AlwaysTruncates, CountsReplicas, ForgetsVote, ReadsUnasked},
-    stores,
+    gossip, protocols, stores,
 };
 
 /// Five nodes, ten operations per second for ten seconds, and faults every two seconds.

@@ -14,8 +14,7 @@ use maelstrom_workbench::{
     workload,
 };
 use nix::sys::resource::{UsageWho, getrusage};
-use test_support::measure;
-use test_support::time::secs;
+use test_support::{measure, time::secs};
 
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
 #[path = "../../src/workloads/gossip-broadcast.rs"]

@@ -2,9 +2,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[allow(dead_code, reason = "the tours show one of the bugs")]
-#[path = "../nodes/raft_bugs.rs"]
-mod raft_bugs;
 mod reports;
 mod tours;
 

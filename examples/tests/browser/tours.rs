@@ -8,9 +8,10 @@ use std::{
 
 use examples::raft::Paper;
 use maelstrom::testing::{Value, json};
-use test_support::webdriver::{Action, Browser, Driver, Key, Screen, on_lane};
-
-use crate::raft_bugs::{CountsReplicas, cluster_of_figure_8};
+use test_support::{
+    raft_bugs::{CountsReplicas, cluster_of_figure_8},
+    webdriver::{Action, Browser, Driver, Key, Screen, on_lane},
+};
 
 const FIGURE_8: &str = include_str!("../../tours/figure_8.txt");
 const COMMIT_RULE: &str = include_str!("../../tours/commit_rule.txt");

@@ -17,11 +17,12 @@ use maelstrom_workbench::{
     search::RUNS_PER_ROUND,
     workload::LinKv,
 };
-use test_support::time::ms;
-
-use crate::raft_bugs::{
-    AlwaysTruncates, CountsOldVotes, CountsReplicas, ForgetsVote, ReadsUnasked, cluster_of_figure_8,
-    small_cluster,
+use test_support::{
+    raft_bugs::{
+        AlwaysTruncates, CountsOldVotes, CountsReplicas, ForgetsVote, ReadsUnasked, cluster_of_figure_8,
+        small_cluster,
+    },
+    time::ms,
 };
 
 /// Returns the first invalid run with its explanation, and checks that all runs up to it are valid with the paper's

@@ -6,7 +6,6 @@ mod broken_crdts;
 mod broken_rafts;
 mod broken_stores;
 mod handler_coverage;
-mod raft_bugs;
 mod raft_mishaps;
 mod raft_sizes;
 mod recorded_sessions;

@@ -26,9 +26,10 @@ use maelstrom_workbench::{
     run_report::{ReportData, RunInfo},
     workload::{self, Broadcast, TxnOptions},
 };
-use test_support::sandbox::{self, Sandbox};
-
-use crate::raft_bugs::{CountsReplicas, with_properties};
+use test_support::{
+    raft_bugs::{CountsReplicas, with_properties},
+    sandbox::{self, Sandbox},
+};
 
 const BROADCAST: &str = env!("CARGO_BIN_EXE_3b-multi-node-broadcast");
 const COUNTER: &str = env!("CARGO_BIN_EXE_durable-counter");

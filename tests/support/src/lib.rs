@@ -26,6 +26,8 @@ pub mod nodes;
 pub mod processes;
 #[cfg(feature = "workbench")]
 pub mod protocols;
+#[cfg(feature = "examples")]
+pub mod raft_bugs;
 #[cfg(feature = "check")]
 pub mod random;
 #[cfg(feature = "workbench")]

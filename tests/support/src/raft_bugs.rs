@@ -9,7 +9,7 @@ use maelstrom::testing::json;
 use maelstrom_workbench::{Simulation, TestCluster};
 
 /// Answers reads without confirming its leadership.
-pub(crate) struct ReadsUnasked;
+pub struct ReadsUnasked;
 
 impl Rules for ReadsUnasked {
     fn confirms_reads() -> bool {
@@ -18,7 +18,7 @@ impl Rules for ReadsUnasked {
 }
 
 /// Restores only its log after a restart, but not its term and vote.
-pub(crate) struct ForgetsVote;
+pub struct ForgetsVote;
 
 impl Rules for ForgetsVote {
     fn remembers_vote() -> bool {
@@ -27,7 +27,7 @@ impl Rules for ForgetsVote {
 }
 
 /// Counts votes of earlier terms.
-pub(crate) struct CountsOldVotes;
+pub struct CountsOldVotes;
 
 impl Rules for CountsOldVotes {
     fn counts_vote(_: Term, _: Term) -> bool {
@@ -36,7 +36,7 @@ impl Rules for CountsOldVotes {
 }
 
 /// Commits an entry once a majority has it, whatever its term, and so begins no term with an entry of its own.
-pub(crate) struct CountsReplicas;
+pub struct CountsReplicas;
 
 impl Rules for CountsReplicas {
     fn commits(_: Term, _: Term) -> bool {
@@ -45,7 +45,7 @@ impl Rules for CountsReplicas {
 }
 
 /// Cuts its log off after the entries of each `AppendEntries`, also of a late one.
-pub(crate) struct AlwaysTruncates;
+pub struct AlwaysTruncates;
 
 impl Rules for AlwaysTruncates {
     fn keeps_later_entries() -> bool {
@@ -54,7 +54,7 @@ impl Rules for AlwaysTruncates {
 }
 
 /// Returns three nodes with a client at each of the first two.
-pub(crate) fn small_cluster<R: Rules>() -> Simulation<KvNode<R>> {
+pub fn small_cluster<R: Rules>() -> Simulation<KvNode<R>> {
     let client = |node: &'static str| {
         async move |cluster: TestCluster<KvNode<R>>| {
             Ok(cluster.client(node).write(json!("x"), json!(node)).await?)
@@ -64,12 +64,12 @@ pub(crate) fn small_cluster<R: Rules>() -> Simulation<KvNode<R>> {
 }
 
 /// Returns five nodes, as in figure 8 of the paper.
-pub(crate) fn cluster_of_figure_8<R: Rules>() -> Simulation<KvNode<R>> {
+pub fn cluster_of_figure_8<R: Rules>() -> Simulation<KvNode<R>> {
     with_properties(Simulation::model::<KeyValue>().nodes(5))
 }
 
 /// Adds what the paper says of every state.
-pub(crate) fn with_properties<R: Rules>(simulation: Simulation<KvNode<R>>) -> Simulation<KvNode<R>> {
+pub fn with_properties<R: Rules>(simulation: Simulation<KvNode<R>>) -> Simulation<KvNode<R>> {
     simulation
         .always("there is one leader in a term (§5.2)", |nodes| {
             let leaders = nodes.iter().map(|node| node.raft.borrow().status()).filter(|status| status.leads);

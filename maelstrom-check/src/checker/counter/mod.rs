@@ -20,8 +20,8 @@ use crate::{
 /// Unknown if no final read succeeded. Indeterminate adds of very many different sizes have too many sums to list. Then the
 /// check is too lenient, and the verdict is unknown where it would be valid.
 ///
-/// Maelstrom's checker does not look at earlier reads, is valid without final ones (`Quirk::UncheckedCounterReads`), and ignores adds without a
-/// completion.
+/// Maelstrom's checker does not look at earlier reads, is valid without final ones (`Quirk::UncheckedCounterReads`), and
+/// ignores adds without a completion.
 pub fn check_counter(history: &History, options: &Options) -> CheckResult {
     check_counter_from(0, history, options)
 }

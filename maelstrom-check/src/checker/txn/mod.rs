@@ -36,8 +36,9 @@ use crate::history::{History, Kind};
 /// models that are violated, `not`, with the stronger ones, `also-not`. Operations are given by their indices. `cycles` has
 /// the transactions of each cycle and, for each edge, its reason.
 ///
-/// Beyond Elle's anomalies there are `phantom-read`, a read of what no client wrote (`Quirk::PhantomElements`), and `response-mismatch`, a
-/// reply that does not match its request (`Quirk::UnmatchedReplies`). Answers that are exactly Maelstrom's have neither.
+/// Beyond Elle's anomalies there are `phantom-read`, a read of what no client wrote (`Quirk::PhantomElements`), and
+/// `response-mismatch`, a reply that does not match its request (`Quirk::UnmatchedReplies`). Answers that are exactly
+/// Maelstrom's have neither.
 ///
 /// A transaction depends on another if it read or overwrote the other's write, overwrote what the other read, or came
 /// later in its process or in real time. A cycle of dependencies is an anomaly. An indeterminate transaction counts as

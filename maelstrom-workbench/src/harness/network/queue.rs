@@ -15,8 +15,8 @@ use crate::{base::journal::EventKind, harness::nemesis::FaultKind};
 /// Messages in flight.
 ///
 /// They arrive independently of each other, and blocked links drop them on arrival. In Maelstrom, each receiver waits for one
-/// message at a time (`Quirk::OneMessageAtATime`): as soon as it is idle, it takes the message that is due first. If the link is blocked then, the
-/// message is dropped. Otherwise all others wait until it is delivered.
+/// message at a time (`Quirk::OneMessageAtATime`): as soon as it is idle, it takes the message that is due first. If the link
+/// is blocked then, the message is dropped. Otherwise all others wait until it is delivered.
 #[derive(Debug)]
 pub(super) struct Queue {
     due: BinaryHeap<Reverse<InFlight>>,

@@ -38,10 +38,10 @@ const WOULD_NOT_CREATE: &str = "ignore create_if_not_exists of a cas to lww-kv a
 /// # Differences from Maelstrom
 ///
 /// Maelstrom's documentation describes five replicas that are merged. Its code has two, and drops the result of merging
-/// them (`Quirk::LwwKvNeverConverges`), so that a value written to one never reaches the other, and half of all reads miss it. A test that
-/// waits for convergence would never end. This store follows the documentation. Also, Maelstrom ignores
-/// `create_if_not_exists` here, and prints the second value of error 22 without quotes (`Quirk::LwwKvNeverCreates`). This store behaves like
-/// the others.
+/// them (`Quirk::LwwKvNeverConverges`), so that a value written to one never reaches the other, and half of all reads miss it.
+/// A test that waits for convergence would never end. This store follows the documentation. Also, Maelstrom ignores
+/// `create_if_not_exists` here, and prints the second value of error 22 without quotes (`Quirk::LwwKvNeverCreates`). This store
+/// behaves like the others.
 #[derive(Debug)]
 pub(super) struct LwwKv {
     compat: bool,

@@ -10,8 +10,8 @@ const MAX_TYPE: usize = 40;
 
 /// Answers requests that a service does not support.
 ///
-/// Maelstrom's services throw an exception, which is logged, and do not reply (`Quirk::SilentServices`). Here the reply is error 10, as
-/// Maelstrom's protocol defines.
+/// Maelstrom's services throw an exception, which is logged, and do not reply (`Quirk::SilentServices`). Here the reply is
+/// error 10, as Maelstrom's protocol defines.
 #[derive(Debug)]
 pub(super) struct UnsupportedRequests {
     service: &'static str,

@@ -284,11 +284,8 @@ pub fn is_same_node<N: Node>(one: &Context<N>, other: &Context<N>) -> bool {
 
 impl<N: Node> fmt::Debug for Context<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Context")
-            .field("id", &self.runtime().id())
-            .field("sender", &self.any.sender)
-            .field("now", &self.runtime().now())
-            .finish_non_exhaustive()
+        // Not the sender or the time: the model checker has to know when a node learns those.
+        f.debug_struct("Context").field("id", &self.runtime().id()).finish_non_exhaustive()
     }
 }
 

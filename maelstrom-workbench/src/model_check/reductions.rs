@@ -26,7 +26,7 @@
 //! - **Checked** by `Pruning::refutation`, which reads the runtime's flag `may_know_clients`.
 //! - **The runtime** must set that flag wherever user code can learn either, and nothing enforces that. `Context::sender`
 //!   sets it for a client, and `AnyEngine::new` for a node with a fallback, which sees whole messages. A node that can't
-//!   report the flag counts as knowing its clients. The `Debug` text of a `Context` shows the sender without setting it.
+//!   report the flag counts as knowing its clients.
 //! - **Test:** `a_node_that_tells_clients_apart_gets_a_second_one` in `reductions.rs`.
 //!
 //! # History abstraction

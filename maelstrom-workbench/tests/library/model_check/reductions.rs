@@ -284,6 +284,27 @@ fn a_node_that_tells_clients_apart_gets_a_second_one() {
 }
 
 #[test]
+fn the_debug_text_of_a_context_tells_neither_clients_nor_times_apart() {
+    #[derive(Debug, Default)]
+    struct Describer;
+
+    #[maelstrom::node]
+    impl Describer {
+        #[rpc(reply(text))]
+        fn describe(&self, ctx: &Context<Self>) -> String {
+            format!("{ctx:?}")
+        }
+    }
+
+    let test = Simulation::<Describer>::without_model().nodes(1).scenario(async |cluster| {
+        assert_eq!(cluster.client("n0").describe().await?, r#"Context { id: "n0", .. }"#);
+        Ok(())
+    });
+
+    test.every_order(Bounds::default()).assert_valid();
+}
+
+#[test]
 fn an_unfinished_search_names_the_smaller_bounds_that_it_has_covered() {
     let design = Design { merge: GREATEST_WINS, spread: Spread::All, quirk: Quirk::None };
     let test = with_load(Simulation::without_model(), design).nodes(2).always("it runs", |_| true);

@@ -139,7 +139,10 @@ fn run(deed: Deed, value: Value) -> Run {
 fn findings(run: &Run) -> String {
     let headline = |text: &String| text.lines().next().unwrap().to_owned();
     let problems = run.problems.iter().map(|problem| format!("problem: {}\n", headline(&problem.text)));
-    let warnings = run.warnings.iter().map(|warning| format!("warning: {}\n", headline(warning)));
+
+    // On a busy machine, any handler may have to wait for the disk to load its code.
+    let warnings = run.warnings.iter().filter(|warning| !warning.contains(" blocked its node for "));
+    let warnings = warnings.map(|warning| format!("warning: {}\n", headline(warning)));
     problems.chain(warnings).collect()
 }
 

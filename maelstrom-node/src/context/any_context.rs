@@ -6,10 +6,14 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     rc::{Rc, Weak},
     thread,
-    time::Duration,
 };
 
-use super::{Injector, Timers, handle::Place, injector::AnyInjector, timers::SetTimer};
+use super::{
+    Injector, Timers,
+    handle::Place,
+    injector::AnyInjector,
+    timers::{Due, SetTimer},
+};
 use crate::{
     any_node::{AnyEvent, Event},
     engine::{Claim, Runtime, WritePayload},
@@ -58,7 +62,7 @@ impl Shared {
     pub(crate) fn of_node(timers: &Rc<Timers>, messages: &Messages) -> Rc<Self> {
         let runtime = Rc::clone(&timers.runtime);
         let timers = Rc::clone(timers);
-        let set_timer = Rc::new(move |delay, event| timers.after(delay, event));
+        let set_timer = Rc::new(move |due, event| timers.set(due, event));
 
         Rc::new(Self::new(runtime, set_timer, Place::Lent(RefCell::default()), Location::of_node(messages)))
     }
@@ -104,7 +108,7 @@ impl Shared {
     /// Moves the injected events of a part to the node's timers, which are due immediately.
     pub(crate) fn deliver_injected_events(&self) {
         while let Some(event) = self.pop_injected_event() {
-            (self.set_timer)(Duration::ZERO, event);
+            (self.set_timer)(Due::InNextStep, event);
         }
     }
 
@@ -187,7 +191,7 @@ impl AnyContext {
     pub(crate) fn of_part(&self, part: &PartMessages, wrap: WrapEvent) -> Self {
         let outer = &*self.shared;
         let set_outer_timer = Rc::clone(&outer.set_timer);
-        let set_timer = Rc::new(move |delay, event| set_outer_timer(delay, wrap(event)));
+        let set_timer = Rc::new(move |due, event| set_outer_timer(due, wrap(event)));
 
         let (place, location) = (Place::Part(RefCell::default()), outer.location.of_part(part));
         let mut shared = Shared::new(Rc::clone(&outer.runtime), set_timer, place, location);

@@ -14,9 +14,10 @@ use std::{any::Any, convert::Infallible, fmt, marker::PhantomData, rc::Rc, time:
 use rand::{Rng as _, TryRng};
 use ulid::Ulid;
 
+use self::timers::Due;
 pub(crate) use self::{
     any_context::{AnyContext, Shared, WrapEvent},
-    timers::{Timers, micros_until, nanos_until},
+    timers::{Immediate, Timers, micros_until, nanos_until},
 };
 pub use self::{
     deferred_reply::{Later, Reply},
@@ -213,12 +214,22 @@ impl<N: Node> Context<N> {
     }
 
     /// Sets a timer that brings an event to this node after `delay`.
+    ///
+    /// Without a delay, the event is handled like a [`callback`](Self::callback). But after 16 such events that have set
+    /// each other, the node stores and sends what it has, and takes input.
     pub fn after(&self, delay: Duration, event: N::Event) -> Timer {
-        (self.any.shared.set_timer)(delay, Box::new(event))
+        (self.any.shared.set_timer)(Due::After(delay), Box::new(event))
+    }
+
+    /// Brings an event after the input that the host already has, so that one event can serve many requests.
+    pub(crate) fn in_next_step(&self, event: N::Event) {
+        (self.any.shared.set_timer)(Due::InNextStep, Box::new(event));
     }
 
     /// Returns a function that makes an event from a value, and brings it to this node immediately after the current
     /// handler. So a [part](crate::Part) can call its owner: the owner passes it the function as its configuration.
+    ///
+    /// No other message comes in between, and what the event writes is stored together with the handler's writes and reply.
     ///
     /// ```
     /// use maelstrom::{Context, Part, testing::{TestNode, json}};
@@ -258,12 +269,11 @@ impl<N: Node> Context<N> {
     /// for value in [3, 2, 5] {
     ///     node.request(json!({"type": "add", "value": value})).unwrap();
     /// }
-    /// node.advance(std::time::Duration::ZERO);
     /// assert_eq!(node.state().records, [3, 5]);
     /// ```
     pub fn callback<T: 'static>(&self, event: impl Fn(T) -> N::Event + 'static) -> Box<dyn Fn(T)> {
         let set_timer = Rc::clone(&self.any.shared.set_timer);
-        Box::new(move |value| drop(set_timer(Duration::ZERO, Box::new(event(value)))))
+        Box::new(move |value| drop(set_timer(Due::AsCallback, Box::new(event(value)))))
     }
 
     /// Returns a handle for other threads to inject events into this node.

@@ -13,7 +13,7 @@ use crate::{
 };
 
 impl<N: Node> Context<N> {
-    /// Waits for `time` to pass. Even a time of zero lets other ready tasks run first.
+    /// Waits for `time` to pass. Even a time of zero lets other ready tasks run first, and the node may take input or crash meanwhile.
     pub fn sleep(&self, time: Duration) -> Sleep {
         Sleep::new(self.runtime(), time)
     }

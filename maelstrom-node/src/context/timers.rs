@@ -106,15 +106,33 @@ impl fmt::Debug for Timer {
 }
 
 /// Sets timers for the events of a node or a part.
-pub(super) type SetTimer = Rc<dyn Fn(Duration, AnyEvent) -> Timer>;
+pub(super) type SetTimer = Rc<dyn Fn(Due, AnyEvent) -> Timer>;
 
 /// When a timer is due, and its id, by which timers for the same time are ordered.
 type Key = (Duration, u64);
 
 pub(crate) struct Timers {
     pending: RefCell<BTreeMap<Key, Pending>>,
+    /// In the order in which they were set. Some may no longer be pending.
+    immediate: RefCell<Vec<Immediate>>,
     next_id: Cell<u64>,
     pub(super) runtime: Rc<Runtime>,
+}
+
+/// A timer without a delay, whose event belongs to the current step.
+pub(crate) struct Immediate {
+    pub(crate) key: Key,
+    pub(crate) is_callback: bool,
+}
+
+/// When the event of a timer is due.
+#[derive(Clone, Copy)]
+pub(super) enum Due {
+    After(Duration),
+    /// In this step, even at the end of a long chain of events.
+    AsCallback,
+    /// Without a delay, but after the input that the host already has.
+    InNextStep,
 }
 
 enum Pending {
@@ -134,7 +152,7 @@ enum Pending {
 
 impl Timers {
     pub(crate) fn new(runtime: Rc<Runtime>) -> Self {
-        Self { pending: RefCell::default(), next_id: Cell::new(0), runtime }
+        Self { pending: RefCell::default(), immediate: RefCell::default(), next_id: Cell::new(0), runtime }
     }
 
     /// Starts the recurring timers. Fails if an interval is zero.
@@ -158,7 +176,21 @@ impl Timers {
 
     /// Returns the next event that is due, of a timer with an id below `max_id`.
     pub(crate) fn pop_due(&self, max_id: u64) -> Option<AnyEvent> {
-        let key = self.first_due(max_id)?;
+        self.pop(self.first_due(max_id)?)
+    }
+
+    #[inline]
+    pub(crate) fn has_immediate(&self) -> bool {
+        !self.immediate.borrow().is_empty()
+    }
+
+    /// Returns the timers without a delay that were set since the last call. They stay pending.
+    pub(crate) fn take_immediate(&self) -> Vec<Immediate> {
+        self.immediate.take()
+    }
+
+    /// Returns the event of a timer, unless it has fired, or was cancelled or reset.
+    pub(crate) fn pop(&self, key: Key) -> Option<AnyEvent> {
         let pending = self.pending.borrow_mut().remove(&key)?;
         match pending {
             Pending::Once { event, origin } => {
@@ -222,6 +254,16 @@ impl Timers {
         key
     }
 
+    fn schedule(&self, due: Due, pending: Pending) -> Key {
+        let delay = if let Due::After(delay) = due { delay } else { Duration::ZERO };
+        let key = self.insert(self.runtime.deadline_after(delay), pending);
+
+        if let Due::After(Duration::ZERO) | Due::AsCallback = due {
+            self.immediate.borrow_mut().push(Immediate { key, is_callback: matches!(due, Due::AsCallback) });
+        }
+        key
+    }
+
     fn remove(&self, key: Key) -> Option<Pending> {
         let removed = self.pending.borrow_mut().remove(&key);
 
@@ -240,9 +282,9 @@ impl Timers {
         self.insert(due, Pending::Recurring { timer, index, tick });
     }
 
-    pub(super) fn after(self: &Rc<Self>, delay: Duration, event: AnyEvent) -> Timer {
+    pub(super) fn set(self: &Rc<Self>, due: Due, event: AnyEvent) -> Timer {
         let pending = Pending::Once { event, origin: self.runtime.name_event() };
-        let key = self.insert(self.runtime.deadline_after(delay), pending);
+        let key = self.schedule(due, pending);
         Timer { key: Cell::new(key), queue: Rc::downgrade(self) }
     }
 
@@ -252,7 +294,7 @@ impl Timers {
 
     fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool {
         let Some(timer) = self.remove(key.get()) else { return false };
-        key.set(self.insert(self.runtime.deadline_after(delay), timer));
+        key.set(self.schedule(Due::After(delay), timer));
         true
     }
 

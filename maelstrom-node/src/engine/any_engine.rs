@@ -52,6 +52,8 @@ pub struct AnyEngine {
     pub(crate) lines_received: u64,
     pub(super) outcome: Option<Result<()>>,
     pub(super) frame: StepFrame,
+    /// Whether a chain of callbacks has been too long for one step.
+    pub(super) has_endless_callbacks: bool,
     /// Only a node that runs tokio has one.
     pub(super) embedding: Option<Box<Embedding>>,
     /// Only a node whose calls to the system are intercepted has one. It is the last field, so that its threads outlive
@@ -99,6 +101,7 @@ impl AnyEngine {
             storage_owner,
             queue: Vec::new(),
             outcome: None,
+            has_endless_callbacks: false,
             embedding,
             sandbox: None,
         }
@@ -320,12 +323,8 @@ impl AnyEngine {
         }
         self.runtime().finish_startup();
         match (&self.phase, self.state.as_deref_mut()) {
-            (Phase::Running, Some(state)) if Links::handles(message.kind()) && !self.is_wrapper => {
-                let shared = &self.shared;
-                let mut handle =
-                    |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
-                shared.runtime.mix("link");
-                shared.runtime.receive_on_link(message, &mut handle);
+            (Phase::Running, Some(_)) if Links::handles(message.kind()) && !self.is_wrapper => {
+                self.handle_link_message(message);
             }
             (Phase::Running, Some(state)) if message.kind() == KEYED && !self.is_wrapper => {
                 keys::receive(&self.shared, state, self.marks, message, line.len());
@@ -337,6 +336,18 @@ impl AnyEngine {
             (Phase::AwaitingInit(_) | Phase::Initializing { .. }, _) => self.enqueue(message, number, line),
             (Phase::Running | Phase::ShuttingDown { .. } | Phase::Stopped, _) => {}
         }
+    }
+
+    fn handle_link_message(&mut self, message: &RawMessage<'_>) {
+        let shared = Rc::clone(&self.shared);
+        shared.runtime.mix("link");
+
+        shared.runtime.receive_on_link(message, &mut |message, bytes| {
+            let state = self.state.as_deref_mut().expect("a running node has a state");
+
+            Self::dispatch(&shared, state, message, bytes);
+            self.handle_immediate_events();
+        });
     }
 
     /// Runs the handler of a message, whose text has this length.
@@ -356,7 +367,14 @@ impl AnyEngine {
     }
 
     fn handle_event(&mut self, event: AnyEvent) {
-        let (Phase::Running, Some(state)) = (&self.phase, self.state.as_deref_mut()) else { return };
+        if let Phase::Running = self.phase {
+            self.run_event_handler(event);
+            self.handle_immediate_events();
+        }
+    }
+
+    pub(super) fn run_event_handler(&mut self, event: AnyEvent) {
+        let Some(state) = self.state.as_deref_mut() else { return };
         // The handler takes the event.
         let name = format_smolstr!("{event:?}");
         self.shared.runtime.mix(&name);

@@ -199,8 +199,9 @@ impl AnyEngine {
                 embedding.due = Some(runtime.now());
             }
 
-            let has_work =
-                self.executor.is_ready() || embedding.deadline(runtime.now()) == Some(runtime.now());
+            let has_work = self.has_immediate_events()
+                || self.executor.is_ready()
+                || embedding.deadline(runtime.now()) == Some(runtime.now());
             if !has_work || self.outcome.is_some() {
                 embedding.busy = Busy::default();
                 return;

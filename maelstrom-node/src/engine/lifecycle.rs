@@ -78,6 +78,8 @@ impl AnyEngine {
                 ctx.send_reply(&|text| write_json(text, &reply));
                 self.phase = Phase::Running;
                 self.state = Some(state);
+                self.handle_immediate_events();
+
                 for (number, line) in std::mem::take(&mut self.queue) {
                     self.runtime().backlog.remove(line.len());
                     self.handle_line(number, line.as_bytes(), Ok(&line));

@@ -16,6 +16,7 @@ mod clients;
 pub(crate) mod cluster_startup;
 pub(crate) mod embedded;
 pub(crate) mod hooks;
+mod immediate;
 mod input;
 mod keys;
 mod lifecycle;
@@ -115,7 +116,7 @@ impl<N: Node> Engine<N> {
         self.any.receive_str(now, line);
     }
 
-    /// Advances the clock, and handles timers that are due and injected events. New ones for the same time are left for
+    /// Advances the clock, and handles timers that are due and injected events. Work that never ends is left for
     /// the next call, so that input is not blocked.
     pub fn advance(&mut self, now: Duration) {
         self.any.advance(now);

@@ -52,14 +52,21 @@ impl AnyEngine {
         });
     }
 
+    /// Runs what a handler has left for the end of its step.
     #[inline]
     pub(super) fn run_tasks(&mut self) {
-        if self.executor.is_woken() || !self.runtime().spawned.borrow().is_empty() {
-            self.poll_tasks();
-        }
+        self.poll_ready_tasks();
+        self.handle_immediate_events();
         self.runtime().send_batches();
         if let Phase::ShuttingDown { .. } = self.phase {
             self.stop_if_done();
+        }
+    }
+
+    #[inline]
+    pub(super) fn poll_ready_tasks(&mut self) {
+        if self.executor.is_woken() || !self.runtime().spawned.borrow().is_empty() {
+            self.poll_tasks();
         }
     }
 

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod changes;
+mod events;
 mod generated;
 mod refusals;
 mod start;

@@ -185,8 +185,9 @@ fn a_timer_beyond_the_maximum_time_never_fires() {
 fn a_timer_that_resets_itself_without_delay_does_not_block_input() {
     let mut host = Host::<Election>::ready();
     host.engine.inject(ms(0), ElectionEvent::Eager);
+    assert_eq!(log(&mut host), ["eager"; 17]);
     host.at(0);
-    assert_eq!(log(&mut host), ["eager", "eager"]);
+    assert_eq!(log(&mut host), ["eager"; 17]);
     assert_eq!(host.engine.deadline(), Some(ms(0)));
 }
 

@@ -14,7 +14,7 @@ mod receiving;
 mod sending;
 pub(crate) mod waiters;
 
-use std::{collections::BTreeMap, mem, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, mem, rc::Rc};
 
 use futures_channel::oneshot;
 use maelstrom::{Context, NodeId, Result, rand::Rng as _};
@@ -278,7 +278,7 @@ impl Gossiper {
 
     pub(crate) fn set_flush(&mut self, ctx: &Context<Self>) {
         if !mem::replace(&mut self.memory.is_flush_set, true) {
-            ctx.after(Duration::ZERO, GossiperEvent::Flush);
+            ctx.in_next_step(GossiperEvent::Flush);
         }
     }
 
@@ -293,7 +293,7 @@ impl Gossiper {
             && links.values().any(|link| link.holds_up(awaited) && link.has_news(&state.log))
             && !mem::replace(is_hurry_set, true)
         {
-            ctx.after(Duration::ZERO, GossiperEvent::Hurry);
+            ctx.in_next_step(GossiperEvent::Hurry);
         }
 
         if *is_round_set {

@@ -231,7 +231,7 @@ impl Coverage {
         }
         if space.servers.has_observed(|node| node.has_continued) {
             self.not_checked
-                .push("messages that arrive before an event or a task without a delay".to_owned());
+                .push("messages and kills before a task without a delay, an injected event or the sending of gossip".to_owned());
         }
         if space.setup.bounds.timers > 0
             || space.verdicts.evidence.has_timing_scenario

@@ -1,0 +1,70 @@
+//! Events without a delay, which belong to the step that has set them.
+//!
+//! A host may store and send the output, take more input, or crash between any two steps. So only the engine can make sure that
+//! the writes of a callback are stored with the reply of its handler, and that all hosts agree on what one step is.
+//!
+//! The events run in *rounds*, each of which has the events that the round before has set. A chain that does not end must not
+//! block the input, so after a number of rounds its events wait for the next step, like other timers.
+
+use super::any_engine::{AnyEngine, Phase};
+use crate::context::Immediate;
+
+/// It is small, because a node may divide long work into events in order to take input in between.
+const MAX_ROUNDS_OF_TIMERS: usize = 16;
+/// Only a mistake should reach it.
+const MAX_ROUNDS_OF_CALLBACKS: usize = 100_000;
+
+impl AnyEngine {
+    /// Handles the events without a delay, and runs the tasks that they wake.
+    #[inline]
+    pub(super) fn handle_immediate_events(&mut self) {
+        if self.has_immediate_events() {
+            self.handle_rounds();
+        }
+    }
+
+    // Out of line, so that the check before it is inlined into each step.
+    #[inline(never)]
+    fn handle_rounds(&mut self) {
+        for round in 0.. {
+            self.begin_handlers();
+            self.poll_ready_tasks();
+
+            if !self.has_immediate_events() {
+                return;
+            }
+
+            // An event holds no message, so a full backlog must not refuse it.
+            let line = self.runtime().handled.take();
+            for immediate in self.timers.take_immediate() {
+                if self.admit_to_round(&immediate, round)
+                    && let Some(event) = self.timers.pop(immediate.key)
+                {
+                    self.run_event_handler(event);
+                }
+            }
+            self.runtime().handled.set(line);
+        }
+    }
+
+    /// The events of `#[init]` wait for the state. Handlers still reply while the node shuts down, so their events run too.
+    #[inline]
+    pub(super) fn has_immediate_events(&self) -> bool {
+        self.timers.has_immediate()
+            && self.outcome.is_none()
+            && matches!(self.phase, Phase::Running | Phase::ShuttingDown { .. })
+    }
+
+    /// Returns whether an event still belongs to this step.
+    fn admit_to_round(&mut self, immediate: &Immediate, round: usize) -> bool {
+        if round == MAX_ROUNDS_OF_CALLBACKS && !self.has_endless_callbacks {
+            self.has_endless_callbacks = true;
+            self.runtime().log(format_args!(
+                "callbacks have called each other {MAX_ROUNDS_OF_CALLBACKS} times in a row. From now on, only the first \
+                 {MAX_ROUNDS_OF_TIMERS} of a chain are stored with their handler's reply: end that loop, or let it use a timer"
+            ));
+        }
+
+        round < MAX_ROUNDS_OF_TIMERS || immediate.is_callback && !self.has_endless_callbacks
+    }
+}

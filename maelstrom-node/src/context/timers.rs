@@ -258,6 +258,7 @@ impl Timers {
         let delay = if let Due::After(delay) = due { delay } else { Duration::ZERO };
         let key = self.insert(self.runtime.deadline_after(delay), pending);
 
+        self.runtime.note_effect();
         if let Due::After(Duration::ZERO) | Due::AsCallback = due {
             self.immediate.borrow_mut().push(Immediate { key, is_callback: matches!(due, Due::AsCallback) });
         }
@@ -269,6 +270,7 @@ impl Timers {
 
         self.runtime.mix(removed.is_some());
         if removed.is_some() {
+            self.runtime.note_effect();
             self.runtime.deadline_cancelled(key.0);
         }
         removed

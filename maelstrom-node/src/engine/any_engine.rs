@@ -19,7 +19,7 @@ use std::{
 use smol_str::format_smolstr;
 
 use super::{
-    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox, keys,
+    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox,
     links::Links, step::StepFrame,
 };
 use crate::{
@@ -39,7 +39,7 @@ pub struct AnyEngine {
     pub(super) shared: Rc<Shared>,
     pub(super) timers: Rc<Timers>,
     pub(super) phase: Phase,
-    marks: Marks,
+    pub(super) marks: Marks,
     /// Whether the node passes keys and reliable messages on to another.
     pub(super) is_wrapper: bool,
     /// `None` until `init` has been handled, and while it is lent to tasks.
@@ -87,6 +87,7 @@ impl AnyEngine {
         let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options, node.messages.embedded_anywhere()))));
         let shared = Shared::of_node(&timers, node.messages);
         shared.runtime.may_know_clients.set(node.messages.has_fallback_anywhere());
+        shared.runtime.keys.has_plain_fields.set(node.messages.has_unlisted_field_anywhere());
 
         Self {
             executor: Executor::new(Arc::clone(&shared.runtime.waker)),
@@ -295,7 +296,7 @@ impl AnyEngine {
             || self.is_outside_embedded()
     }
 
-    fn has_injected_events(&self) -> bool {
+    pub(super) fn has_injected_events(&self) -> bool {
         self.runtime().uses_injectors.get()
             && (self.shared.has_injected_events() || self.runtime().has_part_events())
     }
@@ -326,8 +327,8 @@ impl AnyEngine {
             (Phase::Running, Some(_)) if Links::handles(message.kind()) && !self.is_wrapper => {
                 self.handle_link_message(message);
             }
-            (Phase::Running, Some(state)) if message.kind() == KEYED && !self.is_wrapper => {
-                keys::receive(&self.shared, state, self.marks, message, line.len());
+            (Phase::Running, Some(_)) if message.kind() == KEYED && !self.is_wrapper => {
+                self.handle_keyed(message, line.len());
             }
             (Phase::Running, Some(_)) if self.marks.forbid(message, &self.shared.runtime) => {
                 self.shared.runtime.refuse_client(message);

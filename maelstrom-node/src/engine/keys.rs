@@ -2,6 +2,9 @@
 //!
 //! The first attempt gets a [`Claim`] on its key, which goes wherever the right to reply goes. So the reply is stored at the
 //! moment when it is sent, and in one batch with what the handler has written.
+//!
+//! The exception is a [`Refusal`]: error 11 from a handler that has not waited. If that handler has had no effect, nothing is
+//! stored, and a retry runs it again.
 
 use std::{
     cell::{Cell, RefCell},
@@ -15,16 +18,15 @@ use serde_json::value::RawValue;
 
 use super::{
     Runtime, WritePayload,
+    any_engine::AnyEngine,
     backlog::Backlog,
-    clients::Marks,
     hooks::stable_hasher::hash,
     output::{Ids, complete_body},
 };
 use crate::{
-    any_node::AnyNode,
-    context::{AnyContext, Shared},
+    context::AnyContext,
     error::{Error, Result},
-    once::{Digest, Entry, KEYED, KeyedRequest, Ledger, Outcome, Place, check_key, frees_key},
+    once::{Digest, Entry, KEYED, KeyedRequest, Ledger, Outcome, Place, check_key, is_unavailable},
     wire::{Body, NodeId, RawMessage, RawPayload, to_json},
 };
 
@@ -42,6 +44,19 @@ pub(crate) struct Keys {
     seed: u64,
     /// The number of keys that it has made for its own calls.
     made: Cell<u64>,
+    /// Always `None` between two steps.
+    refusal: RefCell<Option<Refusal>>,
+    pub(super) noted_effects: Cell<u64>,
+    /// Whether the node has fields whose changes the runtime can't see.
+    pub(super) has_plain_fields: Cell<bool>,
+}
+
+/// An error 11 that was sent, and has to be stored if its handler turns out to have had an effect.
+struct Refusal {
+    key: Rc<str>,
+    request: Digest,
+    reply: Box<RawValue>,
+    first_record: u64,
 }
 
 /// The duty to answer all attempts with a key. If it is dropped without a reply, the key stays used.
@@ -54,6 +69,8 @@ struct Running {
     request: Digest,
     /// Its entry, if the handler has returned without a reply.
     begun: Option<Place>,
+    /// The number of the first record that the handler could write.
+    first_record: u64,
     retries: Vec<Attempt>,
 }
 
@@ -73,50 +90,53 @@ enum Admission {
 /// The payload of a handler's reply, without the ids of any attempt.
 struct Answer {
     json: Box<RawValue>,
-    frees_key: bool,
+    is_unavailable: bool,
 }
 
-/// Handles a message of the type [`KEYED`], whose text has this length.
-#[inline(never)]
-pub(super) fn receive(
-    shared: &Rc<Shared>,
-    node: &mut dyn AnyNode,
-    marks: Marks,
-    message: &RawMessage<'_>,
-    bytes: usize,
-) {
-    let (runtime, sender) = (&shared.runtime, &message.src);
-    let Some(msg_id) = message.body.msg_id else {
-        return runtime.warn(format_args!("refused `{KEYED}` from {sender}: it has no `msg_id`"));
-    };
-    let refuse = |error: Error| runtime.reply(&runtime.identity().id, sender, msg_id, &error);
+impl AnyEngine {
+    /// Handles a message of the type [`KEYED`], whose text has this length.
+    #[inline(never)]
+    pub(super) fn handle_keyed(&mut self, message: &RawMessage<'_>, bytes: usize) {
+        let (runtime, sender) = (&self.shared.runtime, &message.src);
+        let Some(msg_id) = message.body.msg_id else {
+            return runtime.warn(format_args!("refused `{KEYED}` from {sender}: it has no `msg_id`"));
+        };
+        let refuse = |error: Error| runtime.reply(&runtime.identity().id, sender, msg_id, &error);
 
-    let KeyedRequest { key, request } = match KeyedRequest::read(&message.body.payload) {
-        Ok(keyed) => keyed,
-        Err(error) => return refuse(error),
-    };
-    let body = Body { msg_id: Some(msg_id), in_reply_to: None, payload: request };
-    let mut inner = RawMessage { src: sender.clone(), dest: message.dest.clone(), body };
+        let KeyedRequest { key, request } = match KeyedRequest::read(&message.body.payload) {
+            Ok(keyed) => keyed,
+            Err(error) => return refuse(error),
+        };
+        let body = Body { msg_id: Some(msg_id), in_reply_to: None, payload: request };
+        let mut inner = RawMessage { src: sender.clone(), dest: message.dest.clone(), body };
 
-    // Before the key is looked up, or a client could get the reply to a peer.
-    if marks.forbid(&inner, runtime) {
-        return runtime.refuse_client(&inner);
+        // Before the key is looked up, or a client could get the reply to a peer.
+        if self.marks.forbid(&inner, runtime) {
+            return runtime.refuse_client(&inner);
+        }
+
+        let request = Digest::of(&inner.body.payload);
+        match runtime.admit(&key, request, Attempt { sender: sender.clone(), msg_id }) {
+            Ok(Admission::First) => {}
+            Ok(Admission::Retry) => return,
+            Err(error) => return refuse(error),
+        }
+
+        let claim = Claim::new(runtime, &key, request);
+        let ctx = AnyContext::new(&self.shared, sender.clone(), Some(msg_id)).with_claim(claim);
+        let before = self.effects();
+
+        runtime.handled_bytes.set(bytes);
+        self.state.as_mut().expect("a running node has a state").receive(ctx, &mut inner);
+        runtime.handler_returned(format_args!("`{}`", inner.kind()));
+
+        // Only now, so that a handler that replies at once costs one record.
+        runtime.store_as_begun(&key);
+
+        if self.effects() != before.with_reply() {
+            runtime.store_refusal();
+        }
     }
-
-    let request = Digest::of(&inner.body.payload);
-    match runtime.admit(&key, request, Attempt { sender: sender.clone(), msg_id }) {
-        Ok(Admission::First) => {}
-        Ok(Admission::Retry) => return,
-        Err(error) => return refuse(error),
-    }
-
-    let claim = Claim::new(runtime, &key, request);
-    runtime.handled_bytes.set(bytes);
-    node.receive(AnyContext::new(shared, sender.clone(), Some(msg_id)).with_claim(claim), &mut inner);
-    runtime.handler_returned(format_args!("`{}`", inner.kind()));
-
-    // Only now, so that a handler that replies at once costs one record.
-    runtime.store_as_begun(&key);
 }
 
 impl Keys {
@@ -183,6 +203,9 @@ impl Runtime {
     }
 
     fn admit(&self, key: &str, request: Digest, attempt: Attempt) -> Result<Admission> {
+        // The requests that have waited for `init` share a step, so it is not yet known what an earlier one has written.
+        self.store_refusal();
+
         let ledger = &self.keys.ledger;
         ledger.open(self.storage())?;
         ledger.advance(self.storage(), self.time_of_keys());
@@ -211,8 +234,29 @@ impl Runtime {
                  does not run again",
             )),
             Outcome::TooLarge => Err(Error::crash(
-                "the reply to the first attempt was too large to store; the request does not run again",
+                "the reply to the first attempt was too large to keep; the request does not run again",
             )),
+        }
+    }
+
+    /// Frees the key of a refusal, unless its step has written something. The durable fields have to be saved first.
+    #[inline]
+    pub(super) fn settle_refusal(&self) {
+        let Some(first_record) = self.keys.refusal.borrow().as_ref().map(|refusal| refusal.first_record)
+        else {
+            return;
+        };
+
+        if self.store.next_record() == first_record || self.store.has_discarded() {
+            self.keys.refusal.take();
+        } else {
+            self.store_refusal();
+        }
+    }
+
+    fn store_refusal(&self) {
+        if let Some(Refusal { key, request, reply, .. }) = self.keys.refusal.take() {
+            self.keys.ledger.put_reply(self.storage(), &key, request, &reply);
         }
     }
 
@@ -231,7 +275,8 @@ impl Runtime {
 impl Claim {
     fn new(runtime: &Rc<Runtime>, key: &str, request: Digest) -> Self {
         let key = Rc::from(key);
-        let running = Running { request, begun: None, retries: Vec::new() };
+        let first_record = runtime.store.next_record();
+        let running = Running { request, begun: None, first_record, retries: Vec::new() };
 
         runtime.keys.running.borrow_mut().insert(Rc::clone(&key), running);
         Self { runtime: Rc::clone(runtime), key }
@@ -242,20 +287,24 @@ impl Claim {
         let Self { runtime, key } = self;
         let answer = Answer::of(payload).unwrap_or_else(|error| {
             let error = runtime.report_unserializable_reply(sender, msg_id, &error);
-            Answer { json: to_json(&error).expect("an error reply can be serialized"), frees_key: false }
+            Answer { json: to_json(&error).expect("an error reply can be serialized"), is_unavailable: false }
         });
 
-        let Running { request, begun, retries } = runtime.keys.release(key).expect("a claim replies once");
+        let Running { request, begun, first_record, retries } =
+            runtime.keys.release(key).expect("a claim replies once");
         runtime.mix(KEYED);
 
         // A handler that has waited may have done half of its work, and then passed on the error 11 of a call.
-        let frees_key = answer.frees_key && begun.is_none();
+        let is_refusal = answer.is_unavailable && begun.is_none();
 
         // The reply may be in a later period.
         if let Some(begun) = begun {
             begun.remove(runtime.storage());
         }
-        if !frees_key {
+        if is_refusal {
+            let refusal = Refusal { key: Rc::clone(key), request, reply: answer.json.clone(), first_record };
+            runtime.keys.refusal.replace(Some(refusal));
+        } else {
             runtime.keys.ledger.advance(runtime.storage(), runtime.time_of_keys());
             runtime.keys.ledger.put_reply(runtime.storage(), key, request, &answer.json);
         }
@@ -281,7 +330,7 @@ impl Answer {
 
         // Reading drops the `in_reply_to` that a handwritten reply may repeat.
         let payload: RawPayload<'_> = serde_json::from_slice(&text)?;
-        Ok(Self { json: to_json(&payload)?, frees_key: frees_key(&payload) })
+        Ok(Self { json: to_json(&payload)?, is_unavailable: is_unavailable(&payload) })
     }
 }
 

@@ -106,7 +106,9 @@ impl Runtime {
             self.send(to, "", &body);
             return Ok(());
         }
-        self.links.outbox.borrow_mut().push(self.storage(), to, body)
+
+        let queued = self.links.outbox.borrow_mut().push(self.storage(), to, body);
+        queued.inspect_err(|_| self.note_error_for_handler())
     }
 
     /// See [`Context::cancel_reliable`](crate::Context::cancel_reliable).

@@ -14,6 +14,7 @@ mod backlog;
 mod busy;
 mod clients;
 pub(crate) mod cluster_startup;
+mod effects;
 pub(crate) mod embedded;
 pub(crate) mod hooks;
 mod immediate;

@@ -61,6 +61,7 @@ impl AnyEngine {
         if self.frame.has_fields || !watch.is_empty() {
             self.save_or_stop(&watch);
         }
+        self.runtime().settle_refusal();
     }
 
     #[inline]

@@ -17,7 +17,7 @@ mod wire;
 pub(crate) use self::{
     digest::Digest,
     ledger::{Entry, Ledger, Outcome, Place},
-    wire::{KeyedRequest, frees_key},
+    wire::{KeyedRequest, is_unavailable},
 };
 pub use self::{
     ledger::RETRY_TIME,

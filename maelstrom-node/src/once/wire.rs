@@ -50,7 +50,7 @@ pub fn check_key(key: &str) -> Result<()> {
 }
 
 /// Whether a reply says that nothing has happened, and that a retry may succeed. If it were stored, none could.
-pub(crate) fn frees_key(reply: &RawPayload<'_>) -> bool {
+pub(crate) fn is_unavailable(reply: &RawPayload<'_>) -> bool {
     let unavailable = ErrorCode::TemporarilyUnavailable.number();
     reply.kind() == "error" && reply.field::<i64>("code").is_ok_and(|code| code == unavailable)
 }

@@ -56,13 +56,27 @@ impl Messages {
             parts = rest;
         }
 
-        // The macro can't see the fields, but each one that holds anything takes room.
-        if self.unchecked_size > self.listed_size() {
+        if self.has_unlisted_field() {
             self.refuse(
                 "each of its fields has to be listed in `durable(…)`, or in `volatile(…)` if a failover may reset it. Add the \
                  option `volatile()`, and the compiler names the missing fields",
             );
         }
+    }
+
+    /// Whether the node or a part may have a field that is neither durable nor declared as volatile.
+    pub(crate) fn has_unlisted_field_anywhere(&self) -> bool {
+        self.handlers.is_none()
+            || self.has_unlisted_field()
+            || self
+                .parts
+                .iter()
+                .any(|part| part.kind.is_node() && part.messages.has_unlisted_field_anywhere())
+    }
+
+    /// The macro can't see the fields, but each one that holds anything takes room.
+    const fn has_unlisted_field(&self) -> bool {
+        self.unchecked_size > self.listed_size()
     }
 
     const fn listed_size(&self) -> usize {

@@ -57,6 +57,7 @@ impl Annex {
 struct Shop {
     annex: Part<Annex>,
     deferred: Vec<Reply<u64>>,
+    hesitations: u64,
 }
 
 #[maelstrom::node(parts(annex: Annex as "annex/"), protocols(Audit))]
@@ -102,8 +103,11 @@ impl Shop {
     }
 
     #[rpc(reply(runs))]
-    fn hesitate(ctx: &Context<Self>) -> Result<u64> {
-        Some(count(ctx)).filter(|runs| *runs > 2).ok_or_else(|| Error::temporarily_unavailable("not yet"))
+    fn hesitate(&mut self) -> Result<u64> {
+        self.hesitations += 1;
+        Some(self.hesitations)
+            .filter(|runs| *runs > 2)
+            .ok_or_else(|| Error::temporarily_unavailable("not yet"))
     }
 
     #[rpc(reply(text))]

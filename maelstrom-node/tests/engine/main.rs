@@ -9,6 +9,7 @@ mod cluster_startup;
 mod deferred_replies;
 mod handles;
 mod handshake;
+mod keyed_refusals;
 mod keys;
 mod limits;
 mod participant;

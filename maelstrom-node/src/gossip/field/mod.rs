@@ -236,6 +236,8 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
     }
 
     fn apply(&mut self, delta: T::Delta) -> bool {
+        self.ctx.runtime().note_effect();
+
         // It is merged from its JSON, so this replica gets exactly what the others get.
         let written = Delta::checked(&delta)
             .and_then(|delta| self.gossiper.write(self.ctx, delta).map_err(|error| error.to_string()));

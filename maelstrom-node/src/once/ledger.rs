@@ -1,18 +1,27 @@
 //! The stored keys and their replies.
 //!
-//! The storage has all of them, and there is no index. So a start decodes nothing, and a copy of the records has the keys.
+//! The storage has all of them. So a start decodes nothing, and a copy of the records has the keys.
+//!
+//! When there is no room, large replies are dropped, and their keys stay. Otherwise a few reads could keep out all writes.
 //!
 //! Age is counted in *periods* of a node's running time, which no wall clock affects. A key is stored behind the number of its
 //! period, so the oldest comes first. Only keyed requests begin a period or remove a key: an idle node has no timer.
 
-use std::{cell::Cell, ops::RangeInclusive, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    cmp::Reverse,
+    collections::BTreeSet,
+    ops::RangeInclusive,
+    time::Duration,
+};
 
+use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
 use super::Digest;
 use crate::{
     error::{Error, Result},
-    storage::Storage,
+    storage::{Json, Storage},
 };
 
 /// How long after its first attempt a call may begin another. It leaves half of a key's time for the way to the node.
@@ -45,6 +54,15 @@ pub(crate) struct Ledger {
     period: Cell<Option<u64>>,
     /// When it began, by the engine's clock. After a start it begins anew.
     period_began: Cell<Duration>,
+    /// An index of the storage, in the order in which the replies are dropped.
+    large_entries: RefCell<BTreeSet<LargeEntry>>,
+}
+
+/// The largest come first, and among those of about one size the oldest, whose retries are the least likely.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LargeEntry {
+    log2_bytes: Reverse<u32>,
+    place: String,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -55,6 +73,8 @@ pub(super) struct Limits {
     /// The room beyond that for the replies of handlers that have begun.
     pub(super) spare_bytes: usize,
     pub(super) reply_bytes: usize,
+    /// The size of an entry's value up to which it keeps its reply for as long as its key.
+    pub(super) small_bytes: usize,
 }
 
 /// What is known of a key.
@@ -68,7 +88,7 @@ pub(crate) enum Outcome {
     Begun,
     /// The payload of its reply.
     Replied(Box<RawValue>),
-    /// There was no room for that.
+    /// There was no room for the reply, or a later key has needed that room.
     TooLarge,
 }
 
@@ -77,7 +97,13 @@ pub(crate) struct Place(String);
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { keys: 1_000_000, bytes: 128 << 20, spare_bytes: 16 << 20, reply_bytes: 1 << 20 }
+        Self {
+            keys: 1_000_000,
+            bytes: 128 << 20,
+            spare_bytes: 16 << 20,
+            reply_bytes: 1 << 20,
+            small_bytes: 256,
+        }
     }
 }
 
@@ -98,6 +124,12 @@ impl Ledger {
         }
 
         self.period.set(Some(header.get("period")?.unwrap_or_default()));
+
+        let entries = storage.part(ENTRIES).snapshot();
+        let large = entries.entries().filter_map(|(place, value)| self.as_large(place, value));
+        self.large_entries.replace(large.collect());
+        drop(entries);
+
         header.put("version", &VERSION)
     }
 
@@ -130,15 +162,13 @@ impl Ledger {
         Ok(None)
     }
 
-    /// Makes room for a new key, at the expense of expired ones only.
+    /// Makes room for a new key, at the expense of expired keys and then of large replies.
     pub(crate) fn make_room(&self, storage: Storage<'_>) -> Result<()> {
         let mut removed = 0;
-        while (removed < REMOVALS_PER_KEY || self.is_full(storage))
-            && let Some(expired) = self.oldest_expired(storage)
-        {
-            expired.remove(storage);
+        while (removed < REMOVALS_PER_KEY || self.is_full(storage)) && self.remove_expired(storage) {
             removed += 1;
         }
+        self.drop_large_replies(storage)?;
 
         if !self.is_full(storage) {
             return Ok(());
@@ -166,17 +196,50 @@ impl Ledger {
 
     fn put(&self, storage: Storage<'_>, key: &str, request: Digest, outcome: &RawValue) -> Place {
         let place = Place::new(self.period(), key);
+        let value = Json::of(&(request.to_string(), outcome)).expect("JSON can be stored");
 
-        storage.part(ENTRIES).put(&place.0, &(request.to_string(), outcome)).expect("JSON can be stored");
+        self.large_entries.borrow_mut().extend(self.as_large(&place.0, &value));
+        storage.part(ENTRIES).put_json(&place.0, value);
         place
     }
 
-    fn oldest_expired(&self, storage: Storage<'_>) -> Option<Place> {
+    fn drop_large_replies(&self, storage: Storage<'_>) -> Result<()> {
+        let entries = storage.part(ENTRIES);
+
+        while entries.snapshot().size() >= self.limits.get().bytes
+            && let Some(LargeEntry { place, .. }) = self.large_entries.borrow_mut().pop_first()
+        {
+            let (request, _): (String, IgnoredAny) =
+                entries.get(&place)?.expect("an indexed entry is stored");
+            entries.put(&place, &(request, constant(TOO_LARGE)))?;
+        }
+        Ok(())
+    }
+
+    fn as_large(&self, place: &str, value: &Json) -> Option<LargeEntry> {
+        let bytes = value.as_str().len();
+        let is_large = bytes > self.limits.get().small_bytes;
+
+        is_large.then(|| LargeEntry { log2_bytes: Reverse(bytes.ilog2()), place: place.to_owned() })
+    }
+
+    /// Removes the oldest entry if it has expired. Returns whether it had.
+    fn remove_expired(&self, storage: Storage<'_>) -> bool {
         let Place(first_live) = Place::new(*self.live_periods().start(), "");
         let entries = storage.part(ENTRIES).snapshot();
-        let oldest = entries.keys().next()?;
+        let Some((oldest, value)) = entries.entries().next().filter(|(oldest, _)| **oldest < *first_live)
+        else {
+            return false;
+        };
 
-        (oldest < first_live.as_str()).then(|| Place(oldest.to_owned()))
+        if let Some(large) = self.as_large(oldest, value) {
+            self.large_entries.borrow_mut().remove(&large);
+        }
+
+        let oldest = Place(oldest.to_owned());
+        drop(entries);
+        oldest.remove(storage);
+        true
     }
 
     fn is_full(&self, storage: Storage<'_>) -> bool {

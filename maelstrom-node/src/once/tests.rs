@@ -13,12 +13,14 @@ use crate::{
     storage::Snapshot,
 };
 
-const LIMITS: Limits = Limits { keys: 4, bytes: 400, spare_bytes: 60, reply_bytes: 150 };
+const LIMITS: Limits = Limits { keys: 4, bytes: 400, spare_bytes: 60, reply_bytes: 150, small_bytes: 70 };
 /// The size of an entry without a reply, at most.
 const BARE_ENTRY_BYTES: usize = 64;
 
 const PROMISED_TIME: Duration = Duration::from_secs(120);
-const KEYS: usize = 9;
+const KEYS: usize = 10;
+/// Its handler returns error 11 after it has written.
+const FAILING_KEY: usize = 9;
 const STEPS: usize = 60;
 
 /// Logs the key of each request that takes effect, and replies with its place in the log.
@@ -36,6 +38,9 @@ impl Logger {
         }
 
         let index = ctx.storage().append(&key)?;
+        if key == FAILING_KEY {
+            return Err(Error::temporarily_unavailable("half done"));
+        }
         Ok(format!("{index:width$}", width = key * 20))
     }
 
@@ -209,6 +214,11 @@ impl World {
                 seen.repeated +=
                     usize::from(effect.is_some_and(|effect| effect.is_repeatable && effect.time < self.now));
                 reply["receipt"].as_str().unwrap().trim().parse().ok() == effect.map(|effect| effect.index)
+            }
+            Some(11) if reply["text"] == "half done" => effect.is_some(),
+            // Four small entries fit, so only the number of keys can keep a new one out.
+            Some(11) if reply["text"] != "not now" && self.disk.part(ENTRIES).key_count() < LIMITS.keys => {
+                false
             }
             Some(11) => effect.is_none_or(|effect| self.now >= effect.time + PROMISED_TIME),
             Some(code) => {

@@ -137,10 +137,14 @@ impl<'c> Storage<'c> {
     /// If the value cannot be serialized as JSON. Then nothing is written.
     pub fn put<V: Serialize + ?Sized>(&self, key: &str, value: &V) -> Result<()> {
         let value = Json::of(value).map_err(|error| error.context(format_args!("storing {key:?}")))?;
+        self.put_json(key, value);
+        Ok(())
+    }
+
+    pub(crate) fn put_json(&self, key: &str, value: Json) {
         if self.snapshot().get(key) != Some(&value) {
             self.write(Record::Put { key: key.into(), value });
         }
-        Ok(())
     }
 
     /// Returns the value of a key in the map, or `None` if it does not exist.

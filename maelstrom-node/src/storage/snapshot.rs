@@ -122,6 +122,11 @@ impl Snapshot {
         self.map.keys()
     }
 
+    /// Returns all keys with their values, in order.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (&str, &Json)> {
+        self.map.iter().map(|(key, value)| (&**key, value))
+    }
+
     /// Returns the value of a key in the map.
     pub fn get(&self, key: &str) -> Option<&Json> {
         self.map.get(key)

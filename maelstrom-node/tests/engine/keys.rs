@@ -322,6 +322,28 @@ fn a_huge_reply_is_sent_but_not_stored() {
 }
 
 #[test]
+fn large_replies_give_way_to_new_keys_also_after_a_restart() {
+    let mut node = shop();
+    node.request(once("buy")).unwrap();
+    let list = |key: &str| keyed(key, json!({"type": "list", "bytes": 1_000_000}));
+    node.request(list("0")).unwrap();
+
+    // Copying the entry is faster than making as many requests.
+    let entries = node.storage().part("$once/keys");
+    let entry: Box<serde_json::value::RawValue> = entries.get("00000000/0").unwrap().unwrap();
+    for key in 1..135 {
+        entries.put(&format!("00000000/{key}"), &entry).unwrap();
+    }
+    node.restart();
+
+    assert_eq!(node.request(keyed("new", json!({"type": "buy"}))).unwrap()["runs"], 3);
+    assert_eq!(node.request(once("buy")).unwrap()["runs"], 1);
+    assert_eq!(node.request(list("0")).unwrap_err().code(), ErrorCode::Crash);
+    node.request(list("1")).unwrap();
+    assert_eq!(runs(&node), 3);
+}
+
+#[test]
 fn the_stored_form_stays_as_it_is() {
     let mut node = shop();
     node.advance(30 * SECOND);

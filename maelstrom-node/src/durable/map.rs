@@ -47,8 +47,8 @@ use super::{map_records::Changes, tag::Tag};
 /// [`Key`](crate::storage::Key).
 ///
 /// An entry is touched when you get it mutably. After the handler it is encoded, and written if it has changed. So
-/// [`retain`](Self::retain) or an assignment to the whole field encodes every entry. In a large map, find the keys first, and then
-/// remove them.
+/// [`retain`](Self::retain) or an assignment to the whole field encodes every entry. To sweep a large map, use
+/// [`remove_where`](Self::remove_where).
 pub struct DurableMap<K, V> {
     pub(super) entries: BTreeMap<K, V>,
     pub(super) changes: Changes<K>,
@@ -153,7 +153,20 @@ impl<K: Ord + Clone, V> DurableMap<K, V> {
         self.last_entry().map(OccupiedEntry::remove_entry)
     }
 
-    /// Keeps only the entries for which `keep` returns true.
+    /// Removes the entries that meet a condition. It encodes no other entry, so it takes about as long as in a plain map.
+    #[doc(alias = "extract_if", alias = "remove_if")]
+    pub fn remove_where(&mut self, mut condition: impl FnMut(&K, &V) -> bool) {
+        self.entries.retain(|key, value| {
+            let is_removed = condition(key, value);
+
+            if is_removed {
+                self.changes.touch(key);
+            }
+            !is_removed
+        });
+    }
+
+    /// Keeps only the entries for which `keep` returns true. If that changes no value, [`remove_where`](Self::remove_where) is much faster.
     pub fn retain(&mut self, keep: impl FnMut(&K, &mut V) -> bool) {
         self.all_mut().retain(keep);
     }

@@ -25,7 +25,7 @@ pub(super) struct Changes<K> {
     /// Each key as the map had it at its first touch. An equal key that replaces it may be written differently.
     touched: BTreeSet<K>,
     is_all_touched: bool,
-    /// The places of the keys that an earlier version of their type has written differently.
+    /// The places of the keys that another version of their type has written differently.
     old_places: BTreeMap<K, Arc<str>>,
 }
 
@@ -47,6 +47,25 @@ impl<K> Changes<K> {
         self.is_all_touched = self.tag.touch();
     }
 
+    /// Stores an entry, and returns its place. If that is still its old place, it is remembered.
+    fn put(
+        &mut self,
+        key: &K,
+        value: &impl Storable,
+        old_place: Option<&Arc<str>>,
+        records: &FieldRecords<'_>,
+    ) -> Result<Arc<str>>
+    where
+        K: Key,
+    {
+        let place = records.put_entry(key, value, old_place)?;
+
+        if old_place == Some(&place) {
+            self.old_places.insert(key.clone(), Arc::clone(&place));
+        }
+        Ok(place)
+    }
+
     fn clear(&mut self) {
         self.touched.clear();
         self.is_all_touched = false;
@@ -55,10 +74,13 @@ impl<K> Changes<K> {
 }
 
 impl<K: Key, V: Storable> DurableMap<K, V> {
-    fn save_all(&self, records: &FieldRecords<'_>) -> Result<()> {
+    fn save_all(&mut self, records: &FieldRecords<'_>) -> Result<()> {
+        let old_places = mem::take(&mut self.changes.old_places);
+        self.changes.clear();
+
         let mut places = Vec::with_capacity(self.entries.len());
         for (key, value) in &self.entries {
-            places.push(records.put_entry(key, value)?);
+            places.push(self.changes.put(key, value, old_places.get(key), records)?);
         }
 
         records.remove_entries_except(places);
@@ -67,9 +89,12 @@ impl<K: Key, V: Storable> DurableMap<K, V> {
 
     fn save_entry(&mut self, touched: &K, records: &FieldRecords<'_>) -> Result<()> {
         let entry = self.entries.get_key_value(touched);
-        let place = entry.map(|(key, value)| records.put_entry(key, value)).transpose()?;
+        let old_place = self.changes.old_places.remove(touched);
+        let place = entry
+            .map(|(key, value)| self.changes.put(key, value, old_place.as_ref(), records))
+            .transpose()?;
 
-        let former_place = match (self.changes.old_places.remove(touched), &place) {
+        let former_place = match (old_place, &place) {
             (Some(old_place), _) => Some(old_place),
             (None, Some(place)) if records.is_place_of(place, touched) => None,
             // A key that can have no place has no record either.
@@ -108,8 +133,7 @@ impl<K: Key, V: Storable> Field for DurableMap<K, V> {
     }
 
     fn save(&mut self, records: &FieldRecords<'_>) -> Result<()> {
-        if mem::take(&mut self.changes.is_all_touched) {
-            self.changes.clear();
+        if self.changes.is_all_touched {
             return self.save_all(records);
         }
 
@@ -133,10 +157,13 @@ impl<K: Key, V: Storable> MapField for DurableMap<K, V> {
     fn load_entry(&mut self, place: &Arc<str>, value: &Json, records: &FieldRecords<'_>) -> Result<()> {
         let key: K = records.key_at(place)?;
 
-        if !records.is_place_of(place, &key) {
-            records.note_foreign();
-            self.changes.old_places.insert(key.clone(), Arc::clone(place));
+        if records.is_place_of(place, &key) {
+            return self.add_loaded(key, records.decode(place, place, value)?);
         }
-        self.add_loaded(key, records.decode(value)?)
+
+        // A key that can't be written may still be read or removed.
+        let own_place = records.place_of(&key).unwrap_or_default();
+        self.changes.old_places.insert(key.clone(), Arc::clone(place));
+        self.add_loaded(key, records.decode(place, &own_place, value)?)
     }
 }

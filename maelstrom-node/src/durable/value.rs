@@ -59,7 +59,7 @@ impl<T: Storable> Field for Durable<T> {
     }
 
     fn load(&mut self, value: &Json, records: &FieldRecords<'_>) -> Result<()> {
-        self.value = records.decode(value)?;
+        self.value = records.decode_value(value)?;
         self.is_touched = false;
         Ok(())
     }

@@ -1,13 +1,19 @@
 //! The records of one durable field. They are what [`Storage::put`] or a typed map would write under its name.
+//!
+//! A record is written only if its value has changed. A *foreign* record, which another version has written differently, may hold
+//! more than this version reads. So its value is compared with what was loaded, not with the stored text.
 
 use std::{
     any::type_name,
     cell::{Cell, RefCell},
+    collections::BTreeMap,
     fmt,
+    hash::Hash,
     sync::Arc,
 };
 
 use serde::{Serialize, de::DeserializeOwned};
+use siphasher::sip128::{Hasher128, SipHasher13};
 
 use super::{
     Json, Record, Storage,
@@ -29,6 +35,8 @@ pub(crate) struct FieldHome {
     buffer: RefCell<Vec<u8>>,
     /// Whether the field is known to determine its records. One that another version has written may have further content.
     mirrors_field: Cell<bool>,
+    /// By the place of each foreign record, the [`digest`] of the record that this version would write for it.
+    foreign: RefCell<BTreeMap<Arc<str>, u128>>,
 }
 
 /// Reads and writes the records of a field.
@@ -45,6 +53,7 @@ impl FieldHome {
             prefix: Prefix::of(name),
             buffer: RefCell::default(),
             mirrors_field: Cell::new(checks_mirroring),
+            foreign: RefCell::default(),
         }
     }
 
@@ -85,18 +94,30 @@ impl FieldRecords<'_> {
         self.home.prefix.key(place)
     }
 
-    pub(crate) fn decode<V: Serialize + DeserializeOwned>(&self, stored: &Json) -> Result<V> {
-        let value = stored.read()?;
-
-        if self.home.mirrors_field() && !Json::of(&value).is_ok_and(|json| has_same_bytes(&json, stored)) {
-            self.note_foreign();
-        }
-        Ok(value)
+    pub(crate) fn decode_value<V: Serialize + DeserializeOwned>(&self, stored: &Json) -> Result<V> {
+        self.decode(&self.home.name, &self.home.name, stored)
     }
 
-    /// Notes that a record is not what this version would write.
-    pub(crate) fn note_foreign(&self) {
-        self.home.mirrors_field.set(false);
+    /// Reads the value of the record at `place`, which this version would write at `own_place`.
+    pub(crate) fn decode<V: Serialize + DeserializeOwned>(
+        &self,
+        place: &Arc<str>,
+        own_place: &str,
+        stored: &Json,
+    ) -> Result<V> {
+        let value = stored.read()?;
+        let is_in_place = **place == *own_place;
+
+        let is_mirrored = self.with_text("", &value, |text| {
+            if !is_in_place || text != stored.as_str() {
+                self.home.foreign.borrow_mut().insert(Arc::clone(place), digest(own_place, text));
+            }
+            Ok(self.home.mirrors_field() && is_in_place && has_same_bytes(text, stored.as_str()))
+        });
+
+        // A value that can't be written may still be read, replaced or removed.
+        self.home.mirrors_field.set(is_mirrored.unwrap_or(false));
+        Ok(value)
     }
 
     /// Notes whether the single value could be read, and adds its name and the file to an error.
@@ -110,21 +131,20 @@ impl FieldRecords<'_> {
     }
 
     pub(crate) fn put_value<V: Serialize + DeserializeOwned + PartialEq>(&self, value: &V) -> Result<()> {
-        self.put(&self.home.name, value)
+        self.put(&self.home.name, &self.home.name, value).map(drop)
     }
 
-    /// Stores an entry, and returns its place.
-    pub(crate) fn put_entry<K, V>(&self, key: &K, value: &V) -> Result<Arc<str>>
+    /// Stores an entry, and returns its place. An unchanged one stays at the `old_place` where another version has written it.
+    pub(crate) fn put_entry<K, V>(&self, key: &K, value: &V, old_place: Option<&Arc<str>>) -> Result<Arc<str>>
     where
         K: Serialize + DeserializeOwned + Ord,
         V: Serialize + DeserializeOwned + PartialEq,
     {
         let place = self.place_of(key).map_err(|error| error.context("a key"))?;
 
-        self.put(&place, value).map_err(|error| {
+        self.put(&place, old_place.unwrap_or(&place), value).cloned().map_err(|error| {
             error.context(format_args!("at the key {}", shortened(self.home.prefix.key_text(&place))))
-        })?;
-        Ok(place)
+        })
     }
 
     /// Returns the place of a key, unless a restart would read another key there.
@@ -142,6 +162,7 @@ impl FieldRecords<'_> {
     }
 
     pub(crate) fn remove(&self, key: &str) {
+        self.home.foreign.borrow_mut().remove(key);
         self.storage.remove(key);
     }
 
@@ -155,20 +176,33 @@ impl FieldRecords<'_> {
         drop(snapshot);
 
         for key in others {
-            self.storage.write(Record::Remove { key });
+            self.remove(&key);
         }
     }
 
-    fn put<V: Serialize + DeserializeOwned + PartialEq>(&self, key: &Arc<str>, value: &V) -> Result<()> {
+    /// Writes a value at `place`, unless it is as it was loaded from `old_place`. Returns where it is now.
+    fn put<'p, V>(&self, place: &'p Arc<str>, old_place: &'p Arc<str>, value: &V) -> Result<&'p Arc<str>>
+    where
+        V: Serialize + DeserializeOwned + PartialEq,
+    {
         self.with_text("", value, |text| {
             // Also if the text is the stored one: the change may be in a part of the value that is not written.
             read_back(text, |read: &V| read == value)?;
-
-            if self.storage.snapshot().get(key).map(Json::as_str) != Some(text) {
-                self.storage.write(Record::Put { key: Arc::clone(key), value: Json::from_text(text) });
-            }
-            Ok(())
+            Ok(self.put_text(place, old_place, text))
         })
+    }
+
+    fn put_text<'p>(&self, place: &'p Arc<str>, old_place: &'p Arc<str>, text: &str) -> &'p Arc<str> {
+        let mut foreign = self.home.foreign.borrow_mut();
+        if foreign.get(old_place).is_some_and(|loaded| *loaded == digest(place, text)) {
+            return old_place;
+        }
+
+        foreign.remove(place);
+        if self.storage.snapshot().get(place).map(Json::as_str) != Some(text) {
+            self.storage.write(Record::Put { key: Arc::clone(place), value: Json::from_text(text) });
+        }
+        place
     }
 
     /// Passes the JSON of a value to `work`, after a prefix.
@@ -214,10 +248,18 @@ fn not_read_back(text: &str, type_name: &str, error: Option<serde_json::Error>) 
     Error::crash(format_args!("it is written as {}, which a restart {outcome}", shortened(text)))
 }
 
+/// It has 128 bits, because a change with the same digest would not be written.
+fn digest(place: &str, text: &str) -> u128 {
+    let mut hasher = SipHasher13::new();
+
+    (place, text).hash(&mut hasher);
+    hasher.finish128().as_u128()
+}
+
 /// Whether two texts are equal but for their order, which differs between two equal `HashSet`s.
-fn has_same_bytes(one: &Json, other: &Json) -> bool {
-    let sorted = |json: &Json| {
-        let mut bytes = json.as_str().as_bytes().to_vec();
+fn has_same_bytes(one: &str, other: &str) -> bool {
+    let sorted = |text: &str| {
+        let mut bytes = text.as_bytes().to_vec();
         bytes.sort_unstable();
         bytes
     };

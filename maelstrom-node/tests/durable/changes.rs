@@ -43,7 +43,7 @@ pub(crate) struct Change {
 }
 
 impl Change {
-    const WAYS: u8 = 34;
+    const WAYS: u8 = 35;
 
     pub(crate) fn draw(rng: &mut ChaCha8Rng) -> Self {
         // Most ways remove something.
@@ -62,6 +62,17 @@ pub(crate) struct Plain {
     pub(crate) right: BTreeMap<Key, u32>,
     pub(crate) one: Box<u32>,
     pub(crate) two: Box<u32>,
+}
+
+/// Gives a plain map the method of a durable one.
+pub(crate) trait RemoveWhere {
+    fn remove_where(&mut self, condition: impl Fn(&Key, &u32) -> bool);
+}
+
+impl RemoveWhere for BTreeMap<Key, u32> {
+    fn remove_where(&mut self, condition: impl Fn(&Key, &u32) -> bool) {
+        self.retain(|key, value| !condition(key, value));
+    }
 }
 
 /// Applies changes to a struct with the fields of [`Plain`].
@@ -125,6 +136,7 @@ macro_rules! apply {
                 31 => mem::swap(&mut **number, &mut **other_number),
                 32 => *other_number = mem::take(number),
                 33 => number.clone_from(other_number),
+                34 => map.remove_where(|_, old| old % 4 == value),
                 _ => unreachable!(),
             }
         }

@@ -11,7 +11,7 @@ use maelstrom::{
 use serde_json::json;
 
 use crate::{
-    changes::{Change, Key, Plain, apply, shown},
+    changes::{Change, Key, Plain, RemoveWhere, apply, shown},
     support::Machine,
 };
 

@@ -4,6 +4,7 @@
 
 mod changes;
 mod events;
+mod foreign;
 mod generated;
 mod refusals;
 mod start;

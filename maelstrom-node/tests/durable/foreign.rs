@@ -1,0 +1,101 @@
+//! An old version runs on the records of a newer one, and writes only what it changes. `CASES` sets the number of cases.
+
+use std::collections::{BTreeMap, HashSet};
+
+use maelstrom::{
+    Durable, DurableMap,
+    rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::support::{Machine, disk};
+
+const IDS: u8 = 6;
+const WAYS: u8 = 10;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Id {
+    id: u8,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct User {
+    visits: u8,
+    /// Two equal sets are written in different orders.
+    roles: HashSet<u8>,
+}
+
+/// A change has to be stored even if this does not see it.
+impl PartialEq for User {
+    fn eq(&self, other: &Self) -> bool {
+        self.roles == other.roles
+    }
+}
+
+#[derive(Default)]
+struct Old {
+    users: DurableMap<Id, User>,
+    admin: Durable<User>,
+}
+
+#[maelstrom::node(durable(users, admin))]
+impl Old {
+    #[rpc]
+    fn act(&mut self, way: u8, id: Id) {
+        match way {
+            0 => self.users.retain(|_, _| true),
+            1 => self.users.retain(|other, _| *other != id),
+            2 => self.users.remove_where(|other, _| *other == id),
+            3 => self.users.values_mut().for_each(|user| user.visits += 0),
+            4 => _ = self.users.get_mut(&id),
+            5 => _ = self.users.entry(id).or_default(),
+            6 => self.users.entry(id).or_default().visits ^= 1,
+            7 => self.admin.visits += 0,
+            8 => self.admin = self.admin.clone(),
+            _ => self.admin.visits ^= 1,
+        }
+    }
+
+    /// The administrator has the last id.
+    fn visits(&self) -> BTreeMap<u8, u8> {
+        self.users.iter().map(|(key, user)| (key.id, user.visits)).chain([(IDS, self.admin.visits)]).collect()
+    }
+}
+
+/// The newer version has a further field in some keys.
+fn newer_place(id: u8) -> String {
+    match id {
+        IDS => "admin".to_owned(),
+        ..3 => format!(r#"$map/"users"/{{"id":{id},"region":1}}"#),
+        _ => format!(r#"$map/"users"/{{"id":{id}}}"#),
+    }
+}
+
+#[test]
+fn a_record_stays_as_it_is_until_its_value_changes() {
+    let newer_user =
+        |id: u8| json!({"visits": 0, "roles": Vec::from_iter(0..id % 2 * 5), "email": "a@example.org"});
+    let records: Vec<_> = (0..=IDS).map(|id| json!(["put", newer_place(id), newer_user(id)])).collect();
+    let newer = disk(&json!(records).to_string());
+
+    for seed in 0..std::env::var("CASES").map_or(100, |cases| cases.parse().unwrap()) {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let mut machine = Machine::started::<Old>(&newer);
+        let mut unchanged = Vec::from_iter(0..=IDS);
+
+        for _ in 0..20 {
+            let (way, id) = (rng.random_range(0..WAYS), rng.random_range(0..IDS));
+            machine.receive(json!({"type": "act", "way": way, "id": {"id": id}}));
+            assert_eq!(machine.flush()[0]["type"], "act_ok");
+
+            let visits = machine.node::<Old>().visits();
+            assert_eq!(Machine::started::<Old>(&machine.disk).node::<Old>().visits(), visits, "case {seed}");
+
+            unchanged.retain(|id| visits.get(id) == Some(&0));
+            for place in unchanged.iter().copied().map(newer_place) {
+                assert_eq!(machine.disk.get(&place), newer.get(&place), "case {seed}");
+            }
+        }
+    }
+}

@@ -283,7 +283,7 @@ impl<K, V> Default for DurableMap<K, V> {
 
 impl<K: Clone, V: Clone> Clone for DurableMap<K, V> {
     fn clone(&self) -> Self {
-        Self::from(self.entries.clone())
+        Self { entries: self.entries.clone(), changes: Changes::new(Tag::of_clone::<Self>()) }
     }
 }
 

@@ -36,7 +36,7 @@ struct Label {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Status {
-    /// It comes from outside of the node, as a configuration or in a message.
+    /// It is unchanged, and is a clone or comes from outside of the node, as a configuration or in a message.
     Unseen,
     /// A node knows of it, and does not store it.
     Loose,
@@ -54,6 +54,14 @@ impl Tag {
     /// Returns a tag that is noted only at its first change. A caller that gets a field as a reply does not mean to store it.
     pub(super) fn unseen<T>() -> Self {
         Self::with_status(type_name::<T>(), Status::Unseen)
+    }
+
+    /// Returns the tag of a clone, which is noted now and again at its first change.
+    pub(super) fn of_clone<T>() -> Self {
+        let tag = Self::new::<T>();
+
+        tag.0.status.set(Status::Unseen);
+        tag
     }
 
     fn with_status(type_name: &'static str, status: Status) -> Self {
@@ -98,6 +106,10 @@ impl Noted {
         if let Some(label) = self.0.upgrade() {
             Tag(label).note();
         }
+    }
+
+    pub(crate) fn is_unchanged_clone(&self) -> bool {
+        self.0.upgrade().is_some_and(|label| label.status.get() == Status::Unseen)
     }
 
     /// Returns the complaint about a value that still exists, outside of all listed fields.

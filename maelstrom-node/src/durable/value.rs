@@ -90,7 +90,7 @@ impl<T: Default> Default for Durable<T> {
 
 impl<T: Clone> Clone for Durable<T> {
     fn clone(&self) -> Self {
-        Self::new(self.value.clone())
+        Self { value: self.value.clone(), is_touched: false, tag: Tag::of_clone::<Self>() }
     }
 }
 

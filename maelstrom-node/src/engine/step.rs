@@ -116,7 +116,13 @@ impl AnyEngine {
         if !has_tasks && !self.frame.was_lent {
             return Err(Error::crash(complaint));
         }
-        self.runtime().warn(complaint);
+
+        // A task may well keep a clone to read it.
+        if let Some(complaint) =
+            noted.iter().filter(|noted| !noted.is_unchanged_clone()).find_map(Noted::complaint)
+        {
+            self.runtime().warn(complaint);
+        }
         Ok(())
     }
 

@@ -60,6 +60,7 @@ impl Careless {
             "remove" => _ = ctx.storage().map::<Lossy, f64>("map").remove(&Lossy::default())?,
             "new" => self.spare = Some(Durable::new(1)),
             "clone" => self.spare = Some(self.count.clone()),
+            "change spare" => **self.spare.as_mut().unwrap() += 1,
             "take" => self.spare = Some(mem::take(&mut self.count)),
             _ => unreachable!(),
         }
@@ -141,7 +142,7 @@ fn looking_at_a_key_that_is_written_like_another_removes_nothing() {
 
 #[test]
 fn a_value_that_a_task_may_have_is_logged_once() {
-    for way in ["new", "clone", "take"] {
+    for way in ["new", "take"] {
         let mut node = TestNode::<Careless>::new("n1", ["n1", "n2"]);
         node.start_request("c1", json!({"type": "wait"}));
         node.request(change(way)).unwrap();
@@ -150,6 +151,17 @@ fn a_value_that_a_task_may_have_is_logged_once() {
         let logs = node.logs();
         assert_eq!(logs.len(), 1, "{way}");
         assert!(logs[0].starts_with("a durable value is not stored: a `Durable<u64>`"), "{logs:?}");
+    }
+}
+
+#[test]
+fn a_clone_that_a_task_may_have_is_logged_only_when_it_changes() {
+    let mut node = TestNode::<Careless>::new("n1", ["n1", "n2"]);
+    node.start_request("c1", json!({"type": "wait"}));
+
+    for (way, logs) in [("clone", 0), ("change spare", 1), ("change spare", 0)] {
+        node.request(change(way)).unwrap();
+        assert_eq!(node.logs().len(), logs, "{way}");
     }
 }
 

@@ -49,6 +49,8 @@ use super::{map_records::Changes, tag::Tag};
 /// An entry is touched when you get it mutably. After the handler it is encoded, and written if it has changed. So
 /// [`retain`](Self::retain) or an assignment to the whole field encodes every entry. To sweep a large map, use
 /// [`remove_where`](Self::remove_where).
+// See `Messages::has_unlisted_field`.
+#[repr(align(16))]
 pub struct DurableMap<K, V> {
     pub(super) entries: BTreeMap<K, V>,
     pub(super) changes: Changes<K>,

@@ -20,6 +20,8 @@ use crate::{
 };
 
 #[doc = include_str!("../../docs/durable.md")]
+// See `Messages::has_unlisted_field`.
+#[repr(align(16))]
 pub struct Durable<T> {
     value: T,
     is_touched: bool,

@@ -81,6 +81,8 @@ use crate::{
 /// See the [guide](crate::guide::parts).
 ///
 #[doc = include_str!("../../docs/part.md")]
+// See `Messages::has_unlisted_field`.
+#[repr(align(16))]
 pub struct Part<P: Node>(Rc<Inner<P>>);
 
 struct Inner<P: Node> {

@@ -125,3 +125,25 @@ fn a_model_check_is_refused_with_advice() {
 
     test.every_order(Bounds::default()).assert_valid();
 }
+
+#[derive(Default)]
+struct Wide {
+    total: maelstrom::Durable<u128>,
+    names: maelstrom::DurableMap<u8, u8>,
+}
+
+#[maelstrom::node(durable(total, names))]
+impl Wide {
+    #[rpc(reply(total))]
+    fn add(&mut self) -> String {
+        *self.total += 1 << 64;
+        self.total.to_string()
+    }
+}
+
+#[test]
+fn a_wide_number_beside_a_map_is_replicated() {
+    let mut node = TestNode::<Replicated<Wide>>::new("n0", ["n0"]);
+
+    assert_eq!(node.run(async |wide| wide.add().await).unwrap(), "18446744073709551616");
+}

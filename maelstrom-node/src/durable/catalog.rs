@@ -1,58 +1,125 @@
 //! The stored names of the durable fields that a node or a part has had.
 //!
-//! They tell an emptied map from a new one, which gets its first values, and they reveal a field that has lost its name.
+//! They tell an emptied map from a new one, which gets its first values, and from one whose data another version has moved away.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{engine::Runtime, error::Result, part::Messages, storage::FieldHome};
+use crate::{
+    engine::Runtime,
+    error::Result,
+    storage::{FieldHome, Storage},
+};
 
 /// The part of the storage that has a catalog under the name of each other part.
 pub(super) const CATALOGS: &str = "$durable";
+/// The same for the names whose data has no owner.
+const OWNERLESS: &str = "$durable/ownerless";
+
+/// The keys of a catalog with moved fields.
+const FIELDS: &str = "fields";
+const MOVED_VALUES: &str = "moved_values";
+const MOVED_MAPS: &str = "moved_maps";
+
+type Names = BTreeSet<String>;
 
 pub(crate) struct Catalog {
-    names: BTreeSet<String>,
-    /// Those that had no data before `#[init]`. If `#[init]` removes a field's data, it may have made the first values of it.
-    empty: BTreeSet<String>,
+    pub(super) part: String,
+    pub(super) names: Names,
+    /// Former fields whose data is still there, which has been logged.
+    pub(super) ownerless: Names,
+    moved_values: Names,
+    moved_maps: Names,
+    /// The fields that had data when it was read.
+    found: Vec<(String, Shape)>,
+    /// The [additions](crate::storage::Store::additions) until then.
+    pub(super) additions: u64,
+}
+
+/// How a field is stored. A value and a map of the same name have different records.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Shape {
+    Value,
+    Map,
 }
 
 impl Catalog {
     pub(crate) fn read(runtime: &Runtime, part: &str) -> Result<Self> {
-        let names: BTreeSet<String> = runtime.storage().part(CATALOGS).get(part)?.unwrap_or_default();
-        let empty = names.iter().filter(|name| !has_data(runtime, part, name)).cloned().collect();
-
-        Ok(Self { names, empty })
-    }
-
-    pub(super) fn is_stored_empty(&self, name: &str) -> bool {
-        self.empty.contains(name)
-    }
-
-    /// Stores it with the present fields, and logs those that are gone although they have data.
-    pub(super) fn update(mut self, runtime: &Runtime, part: &str, node: &Messages) -> Result<()> {
-        let is_ownerless = |name: &str| {
-            has_data(runtime, part, name) && node.durable.iter().all(|listed| listed.name != name)
+        let storage = runtime.storage();
+        let mut lists: BTreeMap<String, Names> = match storage.part(CATALOGS).get(part) {
+            Ok(names) => [(FIELDS.to_owned(), names.unwrap_or_default())].into(),
+            Err(_) => storage.part(CATALOGS).get(part)?.unwrap_or_default(),
         };
+        let mut list = |key| lists.remove(key).unwrap_or_default();
 
-        let ownerless: Vec<String> = self.names.iter().filter(|name| is_ownerless(name)).cloned().collect();
-        for name in ownerless {
-            runtime.log(format_args!(
-                "stored data has no owner: `{}` no longer has the durable field `{name}`. If you have renamed it, write \
-                 `durable(new_name(rename = {name:?}))`. The data is kept",
-                node.name
-            ));
+        let names = list(FIELDS);
+        let ownerless: Names = storage.part(OWNERLESS).get(part)?.unwrap_or_default();
+        let found = names
+            .union(&ownerless)
+            .flat_map(|name| [(name.clone(), Shape::Value), (name.clone(), Shape::Map)])
+            .filter(|(name, shape)| shape.has_data(storage.part(part), name))
+            .collect();
 
-            // The node may now use the name through `ctx.storage()`, so this is said once.
-            self.names.remove(&name);
+        let (moved_values, moved_maps) = (list(MOVED_VALUES), list(MOVED_MAPS));
+        Ok(Self {
+            part: part.to_owned(),
+            names,
+            ownerless,
+            moved_values,
+            moved_maps,
+            found,
+            additions: runtime.store.additions(),
+        })
+    }
+
+    pub(super) fn write(&self, runtime: &Runtime) -> Result<()> {
+        let storage = runtime.storage();
+        if self.ownerless.is_empty() {
+            storage.part(OWNERLESS).remove(&self.part);
+        } else {
+            storage.part(OWNERLESS).put(&self.part, &self.ownerless)?;
         }
 
-        self.names.extend(node.durable.iter().map(|listed| listed.name.to_owned()));
-        runtime.storage().part(CATALOGS).put(part, &self.names)
+        if self.moved_values.is_empty() && self.moved_maps.is_empty() {
+            return storage.part(CATALOGS).put(&self.part, &self.names);
+        }
+
+        // A release that knows nothing of moved fields can't read this form, so it does not start either.
+        let lists =
+            [(FIELDS, &self.names), (MOVED_VALUES, &self.moved_values), (MOVED_MAPS, &self.moved_maps)];
+        storage.part(CATALOGS).put(&self.part, &BTreeMap::from(lists))
+    }
+
+    /// Whether a field had data when the catalog was read.
+    pub(super) fn has_found(&self, name: &str) -> bool {
+        self.found.iter().any(|(found, _)| found == name)
+    }
+
+    /// Not so if `#[init]` has removed the field's data, since it may have made the first values of it.
+    pub(super) fn is_stored_empty(&self, name: &str) -> bool {
+        self.names.contains(name) && !self.has_found(name)
+    }
+
+    /// Returns the fields that have lost all their data since the catalog was read.
+    pub(super) fn emptied(&self, runtime: &Runtime) -> impl Iterator<Item = &(String, Shape)> {
+        self.found.iter().filter(|(name, shape)| !shape.has_data(runtime.storage().part(&self.part), name))
+    }
+
+    pub(super) fn moved(&mut self, shape: Shape) -> &mut Names {
+        match shape {
+            Shape::Value => &mut self.moved_values,
+            Shape::Map => &mut self.moved_maps,
+        }
     }
 }
 
-fn has_data(runtime: &Runtime, part: &str, name: &str) -> bool {
-    let home = FieldHome::new(name, false);
-    let records = home.records(runtime.storage().part(part));
+impl Shape {
+    fn has_data(self, storage: Storage<'_>, name: &str) -> bool {
+        let home = FieldHome::new(name, false);
+        let records = home.records(storage);
 
-    records.value().is_some() || records.has_entries()
+        match self {
+            Self::Value => records.value().is_some(),
+            Self::Map => records.has_entries(),
+        }
+    }
 }

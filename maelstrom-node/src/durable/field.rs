@@ -30,6 +30,9 @@ pub trait Field {
     /// Replaces its content by one stored value.
     fn load(&mut self, value: &Json, records: &FieldRecords<'_>) -> Result<()>;
 
+    /// Whether it is empty or zero, and so holds no data of another field.
+    fn is_blank(&self) -> bool;
+
     /// Makes the next [`save`](Self::save) assume nothing about the storage.
     fn touch_all(&mut self);
 

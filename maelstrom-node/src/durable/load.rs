@@ -6,7 +6,8 @@
 use std::{any::Any, future::poll_fn, mem, sync::Arc, task::Poll};
 
 use super::{
-    catalog::Catalog,
+    catalog::{Catalog, Shape},
+    conversion::refuse_lost_conversion,
     field::Field,
     generated::Listed,
     registry::{Group, Slot},
@@ -29,37 +30,59 @@ pub(crate) async fn load(
     runtime: &Runtime,
     part: &str,
     node: &Messages,
-    catalog: Catalog,
+    mut catalog: Catalog,
     state: &mut dyn Any,
 ) -> Result<Loaded> {
+    refuse_lost_conversion(runtime, node, &catalog, state)?;
     let mut slots = Vec::new();
 
     for listed in node.durable {
         let home = FieldHome::new(listed.name, runtime.fingerprints().is_some());
         let records = home.records(runtime.storage().part(part));
 
-        let loaded = load_field(runtime, listed, state, &records, &catalog).await;
-        loaded
-            .map_err(|error| error.context(format_args!("loading the durable field `{}`", listed.field)))?;
+        let named =
+            |error: Error| error.context(format_args!("loading the durable field `{}`", listed.field));
+        let shape = listed
+            .with(state, |field| Ok(field.as_map().map_or(Shape::Value, |_| Shape::Map)))
+            .map_err(named)?;
+
+        refuse_moved(&mut catalog, listed.name, shape, &records).map_err(named)?;
+        load_field(runtime, listed, shape, state, &records, &catalog).await.map_err(named)?;
+        catalog.ownerless.remove(listed.name);
+        catalog.names.insert(listed.name.to_owned());
 
         let value = listed.with(state, |field| Ok(field.tag().adopt()))?;
-        slots.push(Slot { listed, home, value });
+        slots.push(Slot { listed, home, shape, value });
     }
 
-    catalog.update(runtime, part, node)?;
+    catalog.write(runtime)?;
     runtime.store.note_part_read(part);
-    Ok(Loaded(Group::new(part, slots, runtime)))
+    Ok(Loaded(Group::new(part, node.name, slots, runtime)))
+}
+
+/// Fails if the field is [moved](super::former). Once it has data again, it no longer is.
+fn refuse_moved(catalog: &mut Catalog, name: &str, shape: Shape, records: &FieldRecords<'_>) -> Result<()> {
+    let was_moved = catalog.moved(shape).remove(name);
+    if !was_moved || records.has_data() || catalog.has_found(name) {
+        return Ok(());
+    }
+
+    Err(Error::crash(format_args!(
+        "another version has moved or removed the data of {name:?}: run that version, or restore a backup. If this is a new \
+         field, give it another name with `rename`"
+    )))
 }
 
 async fn load_field(
     runtime: &Runtime,
     listed: &Listed,
+    shape: Shape,
     state: &mut dyn Any,
     records: &FieldRecords<'_>,
     catalog: &Catalog,
 ) -> Result<()> {
     let name = listed.name;
-    let is_map = listed.with(state, |field| Ok(field.as_map().is_some()))?;
+    let is_map = shape == Shape::Map;
     let has_entries = records.has_entries();
 
     match records.value() {

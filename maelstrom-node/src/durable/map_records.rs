@@ -128,6 +128,10 @@ impl<K: Key, V: Storable> Field for DurableMap<K, V> {
         entries.into_inner().into_iter().try_for_each(|(key, value)| self.add_loaded(key, value))
     }
 
+    fn is_blank(&self) -> bool {
+        self.entries.is_empty()
+    }
+
     fn touch_all(&mut self) {
         self.changes.is_all_touched = true;
     }

@@ -4,7 +4,9 @@
 //! [`Registry`] has a slot for each listed field, and after every step it makes the storage equal to whatever is in that field.
 
 mod catalog;
+mod conversion;
 mod field;
+mod former;
 pub(crate) mod generated;
 mod load;
 mod map;
@@ -15,6 +17,7 @@ mod value;
 
 pub(crate) use self::{
     catalog::Catalog,
+    former::FoundFields,
     load::{Loaded, load},
     registry::{PartState, Registry},
     tag::{Noted, Watch},

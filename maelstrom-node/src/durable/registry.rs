@@ -7,7 +7,12 @@ use std::{
     num::NonZeroUsize,
 };
 
-use super::{Loaded, catalog::CATALOGS, generated::Listed, tag::Noted};
+use super::{
+    Loaded,
+    catalog::{CATALOGS, Shape},
+    generated::Listed,
+    tag::Noted,
+};
 use crate::{
     engine::Runtime,
     error::{Error, Result},
@@ -28,6 +33,8 @@ pub(crate) struct Registry {
 pub(super) struct Group {
     /// The name of their storage.
     part: String,
+    /// The name of the type that has them.
+    node: &'static str,
     slots: Vec<Slot>,
     /// `None` for the node itself, whose state the engine has.
     state: Option<PartState>,
@@ -38,6 +45,7 @@ pub(super) struct Group {
 pub(super) struct Slot {
     pub(super) listed: &'static Listed,
     pub(super) home: FieldHome,
+    pub(super) shape: Shape,
     /// The value that was in the field when it was last saved.
     pub(super) value: Noted,
 }
@@ -49,6 +57,19 @@ impl Registry {
 
     pub(crate) fn clear(&self) {
         self.groups.take();
+    }
+
+    /// Returns the name of the type whose durable fields are stored in a part.
+    pub(super) fn node_of(&self, part: &str) -> Option<&'static str> {
+        self.groups.borrow().iter().find(|group| group.part == part).map(|group| group.node)
+    }
+
+    /// Returns the shape of the field that is stored under a name, if there is one.
+    pub(super) fn shape_of(&self, part: &str, name: &str) -> Option<Shape> {
+        let groups = self.groups.borrow();
+        let mut slots = groups.iter().filter(|group| group.part == part).flat_map(|group| &group.slots);
+
+        slots.find(|slot| slot.listed.name == name).map(|slot| slot.shape)
     }
 
     /// Makes the storage equal to all fields, after a step whose records begin with this number.
@@ -103,8 +124,8 @@ impl Registry {
 }
 
 impl Group {
-    pub(super) fn new(part: &str, slots: Vec<Slot>, runtime: &Runtime) -> Self {
-        Self { part: part.to_owned(), slots, state: None, first_record: runtime.store.next_record() }
+    pub(super) fn new(part: &str, node: &'static str, slots: Vec<Slot>, runtime: &Runtime) -> Self {
+        Self { part: part.to_owned(), node, slots, state: None, first_record: runtime.store.next_record() }
     }
 
     /// The field would not see such a write, so one of the two would be lost.

@@ -11,6 +11,7 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{
+    conversion::is_blank,
     field::{Field, Storable},
     tag::Tag,
 };
@@ -64,6 +65,10 @@ impl<T: Storable> Field for Durable<T> {
         self.value = records.decode_value(value)?;
         self.is_touched = false;
         Ok(())
+    }
+
+    fn is_blank(&self) -> bool {
+        Json::of(&self.value).and_then(|json| json.read()).is_ok_and(|value| is_blank(&value))
     }
 
     fn touch_all(&mut self) {

@@ -15,6 +15,7 @@ use serde_json::json;
 use super::any_engine::{AnyEngine, Phase, TaskResult};
 use crate::{
     any_node::AnyNode,
+    durable::FoundFields,
     error::{Error, Result},
     logging::Scope,
     part::{self, FoundData, Started},
@@ -45,6 +46,7 @@ impl AnyEngine {
         let state = self.run_hook("init", "handling `init`", |_| {
             let (messages, runtime) = (node.messages, Rc::clone(ctx.runtime()));
             let found = FoundData::watch(&runtime);
+            let found_fields = FoundFields::read(&runtime);
 
             let state = part::init(&ctx, node);
             Box::pin(async move {
@@ -53,6 +55,7 @@ impl AnyEngine {
                     runtime.durable.add(fields, None);
                 }
 
+                found_fields?.mark_former(&runtime)?;
                 found.warn_of_ownerless(messages, &runtime);
                 timers.start(state.timers())?;
                 Ok(state)

@@ -78,6 +78,10 @@ impl FieldRecords<'_> {
         self.storage.snapshot().get(&self.home.name).cloned()
     }
 
+    pub(crate) fn has_data(&self) -> bool {
+        self.value().is_some() || self.has_entries()
+    }
+
     pub(crate) fn has_entries(&self) -> bool {
         self.storage.snapshot().places(&self.home.prefix).next().is_some()
     }

@@ -21,6 +21,7 @@ pub(crate) struct Store {
     writes_len: Cell<usize>,
     /// The number of records that were written since the start.
     next_record: Cell<u64>,
+    additions: Cell<u64>,
     has_discarded: Cell<bool>,
     /// The parts whose data has not been read yet. Empty once the node has started.
     unread_parts: RefCell<BTreeSet<String>>,
@@ -60,6 +61,11 @@ impl Store {
     #[inline]
     pub(crate) fn next_record(&self) -> u64 {
         self.next_record.get()
+    }
+
+    /// Returns how many of the records since the start have stored a value or a log entry.
+    pub(crate) fn additions(&self) -> u64 {
+        self.additions.get()
     }
 
     /// Returns the writes from the record with this number on. None of them has been taken yet.
@@ -113,6 +119,7 @@ impl Store {
         self.snapshot.borrow_mut().apply_record(&record);
 
         self.writes_len.set(self.writes_len.get() + record.size());
+        self.additions.set(self.additions() + u64::from(is_addition(&record)));
         self.writes.borrow_mut().push(record);
         self.next_record.set(self.next_record() + 1);
     }
@@ -144,6 +151,14 @@ impl Store {
             failed_reads.entry(place(part, what)).or_insert_with(|| shortened(error.text()));
         }
         error
+    }
+}
+
+fn is_addition(record: &Record) -> bool {
+    match record {
+        Record::Put { .. } | Record::Append { .. } => true,
+        Record::Part { record, .. } => is_addition(record),
+        Record::Remove { .. } | Record::Truncate { .. } | Record::DropPrefix { .. } => false,
     }
 }
 

@@ -6,6 +6,7 @@ mod changes;
 mod events;
 mod foreign;
 mod generated;
+mod migrations;
 mod refusals;
 mod start;
 mod support;

@@ -1,0 +1,57 @@
+//! What a start does about the durable fields that only other versions of the node have.
+//!
+//! If the start removes all data of such a field, the field is marked as *moved*. A version that has the field then refuses to start,
+//! because it would serve the field as empty. If the start leaves the data, it logs once that the data has no owner.
+
+use super::catalog::{CATALOGS, Catalog};
+use crate::{engine::Runtime, error::Result};
+
+/// The catalogs of the node and all its parts, present or not, before `#[init]`.
+pub(crate) struct FoundFields(Vec<Catalog>);
+
+impl FoundFields {
+    pub(crate) fn read(runtime: &Runtime) -> Result<Self> {
+        let parts = runtime.storage().part(CATALOGS).keys();
+
+        parts.iter().map(|part| Catalog::read(runtime, part)).collect::<Result<_>>().map(Self)
+    }
+
+    /// Updates the catalogs, once the node and all its parts have started.
+    pub(crate) fn mark_former(self, runtime: &Runtime) -> Result<()> {
+        for before in self.0 {
+            let mut catalog = Catalog::read(runtime, &before.part)?;
+
+            mark_moved(runtime, &before, &mut catalog);
+            mark_ownerless(runtime, &mut catalog);
+            catalog.write(runtime)?;
+        }
+        Ok(())
+    }
+}
+
+fn mark_moved(runtime: &Runtime, before: &Catalog, catalog: &mut Catalog) {
+    for (name, shape) in before.emptied(runtime) {
+        if runtime.durable.shape_of(&before.part, name) != Some(*shape) {
+            catalog.ownerless.remove(name);
+            catalog.moved(*shape).insert(name.clone());
+        }
+    }
+}
+
+fn mark_ownerless(runtime: &Runtime, catalog: &mut Catalog) {
+    // A node without durable fields may use all these names through `ctx.storage()`.
+    let Some(node) = runtime.durable.node_of(&catalog.part) else { return };
+
+    for name in catalog.names.clone() {
+        if catalog.has_found(&name) && runtime.durable.shape_of(&catalog.part, &name).is_none() {
+            runtime.log(format_args!(
+                "stored data has no owner: `{node}` no longer has the durable field `{name}`. If you have renamed it, write \
+                 `durable(new_name(rename = {name:?}))`. The data is kept"
+            ));
+
+            // Any other node may do so too, so this is said once.
+            catalog.names.remove(&name);
+            catalog.ownerless.insert(name);
+        }
+    }
+}

@@ -19,6 +19,7 @@ use test_support::measure::{is_smoke_run, median, option, own_cpu};
 const INIT: &str =
     r#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
 const ROUNDS: usize = 21;
+const SWEEPS: u32 = 10;
 
 fn main() {
     // Memory is measured in a process for each node.
@@ -48,9 +49,12 @@ fn compare_changes(keys: usize, requests: u32) {
     let mut by_hand = start::<ByHand>(disk(keys));
     let mut rng = ChaCha8Rng::seed_from_u64(0);
 
-    for (kind, what) in
-        [("restock", "a random entry"), ("sell", "a number"), ("rate", "a list of 100 numbers")]
-    {
+    for (kind, what, requests) in [
+        ("restock", "a random entry", requests),
+        ("sell", "a number", requests),
+        ("rate", "a list of 100 numbers", requests),
+        ("sweep", "a number after a sweep of all entries", SWEEPS),
+    ] {
         let mut rounds = Vec::new();
         for _ in 0..ROUNDS {
             let lines: Vec<String> =

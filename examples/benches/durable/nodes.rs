@@ -30,6 +30,12 @@ impl WithFields {
         self.ratings.resize(RATINGS, 1_000);
         self.ratings[0] += 1;
     }
+
+    #[rpc]
+    fn sweep(&mut self) {
+        self.stock.remove_where(|_, count| *count == u64::MAX);
+        self.sell();
+    }
 }
 
 pub(crate) struct ByHand {
@@ -67,5 +73,12 @@ impl ByHand {
         self.ratings.resize(RATINGS, 1_000);
         self.ratings[0] += 1;
         ctx.storage().put("ratings", &self.ratings)
+    }
+
+    /// No count is that high, so there is no removal to store.
+    #[rpc]
+    fn sweep(&mut self, ctx: &Context<Self>) -> Result<()> {
+        self.stock.retain(|_, count| *count != u64::MAX);
+        self.sell(ctx)
     }
 }

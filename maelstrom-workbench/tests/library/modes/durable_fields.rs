@@ -84,6 +84,74 @@ fn states_merge_like_those_of_plain_fields() {
     assert_eq!(Shop::test().every_order(bounds()).states, Plain::test().every_order(bounds()).states);
 }
 
+/// It replies first, and counts in an event.
+#[derive(Debug, Default, Hash)]
+struct Indirect {
+    count: Durable<u64>,
+}
+
+#[maelstrom::node(durable(count))]
+impl Indirect {
+    #[rpc]
+    fn add(ctx: &Context<Self>, delay_ms: Option<u64>) {
+        match delay_ms {
+            Some(delay_ms) => _ = ctx.after(Duration::from_millis(delay_ms), IndirectEvent::Count),
+            None => ctx.callback(|()| IndirectEvent::Count)(()),
+        }
+    }
+
+    #[event]
+    fn count(&mut self) {
+        *self.count += 1;
+    }
+
+    #[rpc(reply(count))]
+    fn read(&self) -> u64 {
+        *self.count
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Direct {
+    count: u64,
+}
+
+#[maelstrom::node]
+impl Direct {
+    #[rpc]
+    fn add(&mut self) {
+        self.count += 1;
+    }
+
+    #[rpc(reply(count))]
+    fn read(&self) -> u64 {
+        self.count
+    }
+}
+
+#[test]
+fn all_modes_agree_on_whether_an_event_belongs_to_its_handlers_step() {
+    for (delay_ms, verdict) in
+        [(None, Verdict::Valid), (Some(0), Verdict::Valid), (Some(50), Verdict::Invalid)]
+    {
+        let test = || {
+            Simulation::<Indirect>::model::<Direct>()
+                .load(move |node, random| match random.below(2) {
+                    0 => node.add(delay_ms).into(),
+                    _ => node.read().into(),
+                })
+                .nodes(1)
+                .clients_per_node(3)
+                .rate(20.0)
+        };
+        assert_eq!(test().survives([Nemesis::kills()]).find(20).verdict(), verdict, "{delay_ms:?}");
+
+        let checked = test().every_order(Bounds::default().operations(2).kills(1));
+        assert_eq!(checked.verdict(), verdict, "{checked}");
+        assert!(!checked.to_string().contains("without a delay"), "{checked}");
+    }
+}
+
 #[derive(Debug, Default)]
 struct Unordered {
     seen: Durable<HashSet<u64>>,

@@ -135,7 +135,7 @@ impl<const LIES: bool> Register<LIES> {
         match source {
             Source::Storage => ctx.storage().put("value", &new)?,
             Source::Map => ctx.storage().map::<u64, u64>("values").put(&0, &new)?,
-            Source::Timer => drop(ctx.after(Duration::ZERO, RegisterEvent::Expire)),
+            Source::Timer => drop(ctx.after(Duration::from_millis(1), RegisterEvent::Expire)),
             Source::Task => drop(ctx.spawn(async |_, ctx| {
                 ctx.sleep(Duration::from_millis(1)).await;
                 Ok(())

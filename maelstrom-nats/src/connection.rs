@@ -5,12 +5,13 @@
 
 use std::{
     future::ready,
-    sync::{Mutex, PoisonError},
+    net::IpAddr,
+    sync::{Arc, Mutex, PoisonError, atomic::Ordering},
     time::Duration,
 };
 
 use async_nats::{
-    ConnectErrorKind, ConnectOptions, HeaderMap, ReconnectToServer, Server, Subject, Subscriber,
+    ConnectErrorKind, ConnectOptions, HeaderMap, ReconnectToServer, Server, ServerAddr, Subject, Subscriber,
     client::PublishErrorKind, connection::State,
 };
 use bytes::Bytes;
@@ -20,9 +21,9 @@ use tokio::time::timeout;
 use crate::options::Options;
 
 /// The server counts as gone after three times this without a word.
-const PING_INTERVAL: Duration = Duration::from_millis(500);
+pub(crate) const PING_INTERVAL: Duration = Duration::from_millis(500);
 /// The time for the handshake with one server.
-const CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
+pub(crate) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
 /// With the times above, these end well within the minute that a key leaves for the way to its node.
 const RECONNECTS: usize = 10;
@@ -30,7 +31,18 @@ const RECONNECTS: usize = 10;
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
-pub(crate) struct Connection(pub(crate) async_nats::Client);
+pub(crate) struct Connection {
+    client: async_nats::Client,
+    /// The server of the latest attempt, unless the library has chosen that.
+    chosen: Arc<Mutex<Option<ServerAddr>>>,
+}
+
+/// The server that a connection uses.
+pub(crate) struct Endpoint {
+    pub(crate) address: ServerAddr,
+    /// The name that its certificate must have.
+    pub(crate) tls_name: String,
+}
 
 /// A message to publish.
 pub(crate) struct Outgoing {
@@ -63,32 +75,70 @@ impl Connection {
 
     async fn connect(options: &Options, settings: ConnectOptions) -> Result<Self> {
         let last = Mutex::new(None);
+        let chosen = Arc::new(Mutex::new(None));
+        let choice = Arc::clone(&chosen);
+        let choose = move |servers: Vec<Server>, _| {
+            let next = next_server(&servers, &last);
+
+            *choice.lock().unwrap_or_else(PoisonError::into_inner) =
+                next.as_ref().map(|next| next.addr.clone());
+            ready(next)
+        };
+
         let settings = settings
             .ping_interval(PING_INTERVAL)
             .connection_timeout(CONNECTION_TIMEOUT)
             .reconnect_delay_callback(|attempt| if attempt <= 2 { Duration::ZERO } else { RECONNECT_PAUSE })
-            .reconnect_to_server_callback(move |servers, _| ready(next_server(&servers, &last)))
+            .reconnect_to_server_callback(choose)
             .max_reconnects(RECONNECTS);
 
-        settings.connect(options.addresses()?).await.map(Self).map_err(|error| match error.kind() {
+        let client = settings.connect(options.addresses()?).await.map_err(|error| match error.kind() {
             ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => Error::abort(
                 "NATS refuses the credentials: check `NATS_USER` and `NATS_PASSWORD`, or `NATS_CREDS`",
             ),
             _ => Error::temporarily_unavailable(format_args!("can't connect to NATS: {error}")),
-        })
+        })?;
+        Ok(Self { client, chosen })
     }
 
     pub(crate) fn is_up(&self) -> bool {
-        self.0.connection_state() == State::Connected
+        self.client.connection_state() == State::Connected
+    }
+
+    /// Returns a number that changes with each reconnection, or `None` while it is down.
+    pub(crate) fn session(&self) -> Option<u64> {
+        self.is_up().then(|| self.client.statistics().connects.load(Ordering::Relaxed))
+    }
+
+    /// Waits until it is up. Returns `None` if it gives up.
+    pub(crate) async fn endpoint(&self) -> Option<Endpoint> {
+        let servers = self.client.server_pool().await.ok()?;
+        let chosen = self.chosen.lock().unwrap_or_else(PoisonError::into_inner).clone();
+
+        let used = || servers.iter().filter(|server| server.did_connect);
+        let server = used().find(|server| Some(&server.addr) == chosen.as_ref()).or_else(|| used().next())?;
+
+        // As in the library, an advertised IP address stands for the name that was given.
+        let is_nameless = server.is_discovered && server.addr.host().parse::<IpAddr>().is_ok();
+        let named = if is_nameless { servers.iter().find(|server| !server.is_discovered)? } else { server };
+
+        Some(Endpoint { address: server.addr.clone(), tls_name: named.addr.host().to_owned() })
+    }
+
+    pub(crate) fn new_inbox(&self) -> String {
+        self.client.new_inbox()
     }
 
     pub(crate) fn max_payload(&self) -> usize {
-        self.0.max_payload()
+        self.client.max_payload()
     }
 
     /// The subscription ends when the connection gives up.
     pub(crate) async fn subscribe(&self, subject: String) -> Result<Subscriber> {
-        self.0.subscribe(subject).await.map_err(|error| Error::crash(format_args!("subscribing: {error}")))
+        self.client
+            .subscribe(subject)
+            .await
+            .map_err(|error| Error::crash(format_args!("subscribing: {error}")))
     }
 
     /// After an error, which is definite, the message never leaves.
@@ -104,11 +154,11 @@ impl Connection {
         let bytes = payload.len();
         let queued = async {
             match (reply, headers) {
-                (None, None) => self.0.publish(subject, payload).await,
-                (None, Some(headers)) => self.0.publish_with_headers(subject, headers, payload).await,
-                (Some(reply), None) => self.0.publish_with_reply(subject, reply, payload).await,
+                (None, None) => self.client.publish(subject, payload).await,
+                (None, Some(headers)) => self.client.publish_with_headers(subject, headers, payload).await,
+                (Some(reply), None) => self.client.publish_with_reply(subject, reply, payload).await,
                 (Some(reply), Some(headers)) => {
-                    self.0.publish_with_reply_and_headers(subject, reply, headers, payload).await
+                    self.client.publish_with_reply_and_headers(subject, reply, headers, payload).await
                 }
             }
         };
@@ -130,7 +180,7 @@ impl Connection {
     /// Waits a while for the published messages to leave the process.
     pub(crate) async fn flush(&self) {
         if self.is_up() {
-            timeout(PUBLISH_TIMEOUT, self.0.flush()).await.ok();
+            timeout(PUBLISH_TIMEOUT, self.client.flush()).await.ok();
         }
     }
 }

@@ -23,6 +23,15 @@ pub struct Options {
     pub(crate) key: Option<PathBuf>,
 }
 
+/// What a connection logs in with.
+#[derive(Clone)]
+pub(crate) struct Login {
+    pub(crate) user_and_password: Option<(String, String)>,
+    pub(crate) token: Option<String>,
+    /// The text of a `.creds` file.
+    pub(crate) credentials: Option<String>,
+}
+
 impl Options {
     /// Returns options for these servers, whose URLs are separated by commas.
     pub fn new(servers: impl Into<String>) -> Self {
@@ -95,26 +104,44 @@ impl Options {
         (1..).zip(self.servers.as_deref().unwrap_or(DEFAULT_SERVER).split(',')).map(parse).collect()
     }
 
-    /// Returns the credentials and the settings of TLS. `default_user` is the user in `nats.conf`.
-    pub(crate) fn identity(&self, default_user: &str) -> Result<ConnectOptions> {
-        let mut options = ConnectOptions::new();
+    /// `default_user` is the user in `nats.conf`.
+    pub(crate) fn login(&self, default_user: &str) -> Result<Login> {
         let addresses = self.addresses()?;
         let in_url = addresses.iter().find(|address| address.has_user_pass());
 
         let user = self.user.as_deref().or(in_url.and_then(ServerAddr::username));
-        match (user, self.password.as_deref().or(in_url.and_then(ServerAddr::password))) {
-            (user, Some(password)) => {
-                options =
-                    options.user_and_password(user.unwrap_or(default_user).to_owned(), password.to_owned());
-            }
-            // As in NATS's own tools.
-            (Some(token), None) => options = options.token(token.to_owned()),
-            (None, None) => {}
-        }
+        let password = self.password.as_deref().or(in_url.and_then(ServerAddr::password));
 
-        if let Some(file) = &self.credentials {
+        Ok(Login {
+            user_and_password: password
+                .map(|password| (user.unwrap_or(default_user).to_owned(), password.to_owned())),
+            // As in NATS's own tools.
+            token: user.filter(|_| password.is_none()).map(str::to_owned),
+            credentials: self.credentials.as_ref().map(read).transpose()?,
+        })
+    }
+
+    /// Whether a file or any of the URLs asks for TLS. That holds for all servers, as it does in the library.
+    pub(crate) fn requires_tls(&self) -> bool {
+        self.ca.is_some()
+            || self.certificate.is_some()
+            || self.addresses().iter().flatten().any(ServerAddr::tls_required)
+    }
+
+    /// Returns the [login](Self::login) and the settings of TLS, for the library.
+    pub(crate) fn identity(&self, default_user: &str) -> Result<ConnectOptions> {
+        let mut options = ConnectOptions::new();
+        let Login { user_and_password, token, credentials } = self.login(default_user)?;
+
+        if let Some((user, password)) = user_and_password {
+            options = options.user_and_password(user, password);
+        }
+        if let Some(token) = token {
+            options = options.token(token);
+        }
+        if let Some((file, text)) = self.credentials.as_ref().zip(credentials) {
             options = options
-                .credentials(&read(file)?)
+                .credentials(&text)
                 .map_err(|error| invalid(format_args!("the credentials in {}: {error}", file.display())))?;
         }
         self.add_tls(options)

@@ -39,7 +39,7 @@ pub(crate) async fn publish(connection: &Connection, message: Outgoing) -> Resul
     }
 
     let Outgoing { subject, reply, payload, .. } = message;
-    let id = connection.0.new_inbox();
+    let id = connection.new_inbox();
     let pieces = payload.chunks(connection.max_payload().saturating_sub(HEADER_BYTES).max(1));
     let count = pieces.len();
 

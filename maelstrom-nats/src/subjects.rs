@@ -13,10 +13,14 @@
 
 use maelstrom::{Error, Result};
 
+use crate::random_number;
+
 /// Clients receive replies on subjects that begin with this.
 pub(crate) const INBOX: &str = "_INBOX.";
 /// What the server replaces such a subject with if the client has another account.
 const FOREIGN_INBOX: &str = "_R_.";
+/// The inboxes of hosts and operators begin with this. A client in their account could otherwise have its reply sent to one.
+const RESERVED_INBOX: &str = "_INBOX.$reserved-";
 
 /// The type of a request that any one host answers with its offer. It is for a client that may publish only requests.
 pub(crate) const DISCOVERY: &str = "$service";
@@ -85,6 +89,34 @@ impl Subjects {
 /// Returns whether a subject is one for replies. The runtime knows a client by such a name.
 pub(crate) fn is_inbox(subject: &str) -> bool {
     subject.starts_with(INBOX) || subject.starts_with(FOREIGN_INBOX)
+}
+
+/// Returns whether a client's reply may go to a subject. With any other, a client could make a host write to a node, a host or an
+/// operator, or pass for a node.
+pub(crate) fn is_client_inbox(subject: &str) -> bool {
+    is_inbox(subject)
+        && !subject.starts_with(RESERVED_INBOX)
+        && is_printable(subject)
+        && !subject.contains(' ')
+}
+
+/// Returns an inbox for a host or an operator.
+pub(crate) fn new_reserved_inbox() -> String {
+    format!("{RESERVED_INBOX}{:016x}{:016x}", random_number(), random_number())
+}
+
+/// Returns whether a part of a subject has arrived as UTF-8, and has no control characters.
+pub(crate) fn is_printable(text: &str) -> bool {
+    !text.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER)
+}
+
+/// Returns whether a subscription to the pattern covers a subject.
+pub(crate) fn matches(pattern: &str, subject: &str) -> bool {
+    let mut words = subject.split('.');
+    let has_all =
+        pattern.split('.').all(|wanted| words.next().is_some_and(|word| ["*", ">", word].contains(&wanted)));
+
+    has_all && (pattern.ends_with('>') || words.next().is_none())
 }
 
 /// Fails if a node's id can't be the end of its subject, or would be taken for a client.

@@ -67,7 +67,7 @@ impl Transport {
     }
 
     async fn new(options: Options, connection: Connection) -> Result<Self> {
-        let inbox = connection.0.new_inbox();
+        let inbox = connection.new_inbox();
         let replies = connection.subscribe(format!("{inbox}.*")).await?;
         let subjects = options.subjects()?;
 

@@ -6,14 +6,17 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-/// How long further lines of a [`Rare`] kind are left out.
+/// Within this time, a [`Rare`] kind repeats no line,
 const QUIET_TIME: Duration = Duration::from_secs(10);
+/// and has at most this many.
+const MAX_RECENT_LINES: usize = 10;
+const MAX_RARE_LINE_CHARS: usize = 1_000;
 
-/// A kind of line that could come with each message.
+/// A kind of line that could come with each message, and quote it.
 #[derive(Default)]
 pub(super) struct Rare {
-    /// The last line that was written, and when.
-    last: Option<(String, Instant)>,
+    /// The lines that were written lately, and when.
+    recent: Vec<(String, Instant)>,
 }
 
 /// Unlike `eprintln!`, it does not panic if stderr is closed.
@@ -34,13 +37,30 @@ pub(super) fn log_of_node(line: &str) {
 }
 
 impl Rare {
-    /// Writes a line, unless it repeats a recent one.
+    /// Writes a line, unless it repeats a recent one, or there were too many.
     pub(super) fn log(&mut self, text: impl fmt::Display) {
-        let text = text.to_string();
+        self.recent.retain(|(_, time)| time.elapsed() < QUIET_TIME);
+        if self.recent.len() == MAX_RECENT_LINES {
+            return;
+        }
 
-        if !self.last.as_ref().is_some_and(|(last, time)| *last == text && time.elapsed() < QUIET_TIME) {
-            log(&text);
-            self.last = Some((text, Instant::now()));
+        let line = escape(&text.to_string());
+        if self.recent.iter().all(|(recent, _)| *recent != line) {
+            log(&line);
+            self.recent.push((line, Instant::now()));
         }
     }
+}
+
+/// Returns the beginning of a text, in a form that a terminal only displays.
+fn escape(text: &str) -> String {
+    let mut line = String::new();
+
+    for letter in text.chars().take(MAX_RARE_LINE_CHARS) {
+        match letter {
+            '"' | '\'' | '\\' => line.push(letter),
+            _ => line.extend(letter.escape_debug()),
+        }
+    }
+    line
 }

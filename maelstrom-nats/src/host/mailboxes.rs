@@ -1,19 +1,27 @@
-//! A host's connection, and all that it subscribes to.
+//! A host's two connections, and all that it subscribes to.
+//!
+//! One carries the messages of members and operators, and the other those of clients. A message's connection and its subject decide what
+//! it is. The subscription on which it arrives does not: a sender can make the library mistake that.
 
 use std::{
-    pin::Pin,
-    task::{Context, Poll},
+    future::pending,
+    time::{Duration, Instant},
 };
 
 use async_nats::{Event, Message, Subscriber};
-use futures_util::{Stream, StreamExt};
+use futures_util::{StreamExt, stream::SelectAll};
 use maelstrom::{Error, Result};
+use tokio::select;
 
-use super::{log::log, service_api};
+use super::{
+    client_connection::{ClientConnection, Handshake},
+    log::{Rare, log},
+    service_api,
+};
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
-    subjects::Subjects,
+    subjects::{Subjects, is_client_inbox, matches, new_reserved_inbox},
 };
 
 pub(super) const USER: &str = "node";
@@ -21,32 +29,54 @@ pub(super) const USER: &str = "node";
 pub(super) const QUEUE_GROUP: &str = "nodes";
 /// The host empties its subscriptions at once, so these are only for a burst.
 const CAPACITY: usize = 16_384;
+/// The least time between two attempts to open the clients' connection.
+const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy)]
 pub(super) enum Mail {
+    Member(MemberMail),
+    Client(ClientMail),
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum MemberMail {
     FromPeer,
-    /// From the queue group.
-    Request,
-    DirectRequest,
-    CallForOffers,
     Operation,
     RollCall,
     /// The answer to this host's roll call.
     Report,
+}
+
+/// Its number is the id of its subscription.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ClientMail {
+    /// From the queue group.
+    Request,
+    DirectRequest,
+    CallForOffers,
+    /// A server may let any tool ask for this.
     ServiceApi,
 }
 
 pub(super) struct Mailboxes {
-    pub(super) connection: Connection,
+    pub(super) members: Connection,
+    /// These end only when that connection gives up.
+    subscribers: SelectAll<Subscriber>,
+    member_subjects: [(MemberMail, String); 4],
+    clients: Option<Clients>,
+    client_subjects: [(ClientMail, String); 4],
+    handshake: Handshake,
+    last_attempt: Option<Instant>,
+    failures: Rare,
     subjects: Subjects,
     inbox: String,
-    /// These end only when the connection gives up.
-    lasting: Vec<(Mail, Subscriber)>,
-    requests: Option<Subscriber>,
-    /// If this is false, `requests` only gives out what has arrived.
+}
+
+struct Clients {
+    connection: ClientConnection,
+    /// The [session](Connection::session) of the members' connection that this one follows.
+    session: u64,
     takes_requests: bool,
-    /// Rotates, so that no subscription starves another.
-    first_polled: usize,
 }
 
 impl Mailboxes {
@@ -60,91 +90,152 @@ impl Mailboxes {
                 }
             });
 
-        let connection = Connection::begin(options, settings).await?;
+        let members = Connection::begin(options, settings).await?;
         let subjects = options.subjects()?;
-        let inbox = connection.0.new_inbox();
+        let inbox = new_reserved_inbox();
 
-        let mut lasting = Vec::new();
-        for (mail, subject) in [
-            (Mail::FromPeer, subjects.node(id)),
-            (Mail::DirectRequest, subjects.direct(host, ">")),
-            (Mail::CallForOffers, subjects.hosts()),
-            (Mail::Operation, subjects.operation("*", id)),
-            (Mail::RollCall, subjects.roll_call()),
-            (Mail::Report, inbox.clone()),
-            (Mail::ServiceApi, service_api::SUBJECTS.to_owned()),
-        ] {
-            lasting.push((mail, connection.subscribe(subject).await?));
+        let member_subjects = [
+            (MemberMail::FromPeer, subjects.node(id)),
+            (MemberMail::Operation, subjects.operation("*", id)),
+            (MemberMail::RollCall, subjects.roll_call()),
+            (MemberMail::Report, inbox.clone()),
+        ];
+        let client_subjects = [
+            (ClientMail::Request, subjects.request(">")),
+            (ClientMail::DirectRequest, subjects.direct(host, ">")),
+            (ClientMail::CallForOffers, subjects.hosts()),
+            (ClientMail::ServiceApi, service_api::SUBJECTS.to_owned()),
+        ];
+
+        let mut subscribers = SelectAll::new();
+        for (_, subject) in &member_subjects {
+            subscribers.push(members.subscribe(subject.clone()).await?);
         }
+
+        let handshake = Handshake {
+            members: members.clone(),
+            options: options.clone(),
+            login: options.login(USER)?,
+            name: format!("{id} for clients"),
+        };
         Ok(Self {
-            connection,
+            members,
+            subscribers,
+            member_subjects,
+            clients: None,
+            client_subjects,
+            handshake,
+            last_attempt: None,
+            failures: Rare::default(),
             subjects,
             inbox,
-            lasting,
-            requests: None,
-            takes_requests: false,
-            first_polled: 0,
         })
     }
 
+    /// Returns `None` when the members' connection gives up. Dropping the future loses nothing.
+    pub(super) async fn next(&mut self) -> Option<(Mail, Message)> {
+        loop {
+            let (mail, message) = select! {
+                message = self.subscribers.next() => {
+                    let message = message?;
+                    (classify(&self.member_subjects, &message).map(Mail::Member), message)
+                }
+                message = next_of_clients(&mut self.clients, &mut self.failures) => {
+                    (classify(&self.client_subjects, &message).map(Mail::Client), message)
+                }
+            };
+
+            if let Some(mail) = mail {
+                return Some((mail, message));
+            }
+        }
+    }
+
+    /// Keeps the clients' connection at the server of the members' one, and closed while that is down.
+    pub(super) fn connect_clients_if_due(&mut self) {
+        let session = self.members.session();
+        self.clients.take_if(|clients| Some(clients.session) != session);
+
+        let is_due =
+            self.clients.is_none() && self.last_attempt.is_none_or(|time| time.elapsed() >= ATTEMPT_INTERVAL);
+        let Some(session) = session.filter(|_| is_due) else { return };
+
+        let connection = ClientConnection::begin(self.handshake.clone());
+        for (mail, subject) in self.client_subjects.iter().filter(|(mail, _)| *mail != ClientMail::Request) {
+            connection.subscribe(*mail as usize, subject, None);
+        }
+
+        self.clients = Some(Clients { connection, session, takes_requests: false });
+        self.last_attempt = Some(Instant::now());
+    }
+
     pub(super) fn takes_requests(&self) -> bool {
-        self.takes_requests
+        self.clients.as_ref().is_some_and(|clients| clients.takes_requests && clients.connection.is_up())
     }
 
     /// Joins or leaves the queue group.
-    pub(super) async fn take_requests(&mut self, is_wanted: bool) -> Result<()> {
-        // Without a server, the command could wait for long.
-        if is_wanted == self.takes_requests || !self.connection.is_up() {
-            return Ok(());
-        }
+    pub(super) fn take_requests(&mut self, is_wanted: bool) {
+        let Some(clients) = self.clients.as_mut().filter(|clients| clients.takes_requests != is_wanted)
+        else {
+            return;
+        };
 
+        let id = ClientMail::Request as usize;
         if is_wanted {
-            let joining =
-                self.connection.0.queue_subscribe(self.subjects.request(">"), QUEUE_GROUP.to_owned());
-            self.requests = Some(joining.await.map_err(Error::crash)?);
-        } else if let Some(requests) = &mut self.requests {
-            requests.drain().await.map_err(Error::crash)?;
+            clients.connection.subscribe(id, &self.subjects.request(">"), Some(QUEUE_GROUP));
+        } else {
+            clients.connection.unsubscribe(id);
+        }
+        clients.takes_requests = is_wanted;
+    }
+
+    /// A client may use any library, so it gets no pieces. The errors are indefinite, because the node may have handled the request.
+    pub(super) fn reply_to_client(&self, inbox: &str, payload: &[u8]) -> Result<()> {
+        // A node may have taken the name from a payload.
+        if !is_client_inbox(inbox) {
+            return Err(Error::crash("its receiver is no client's inbox"));
         }
 
-        self.takes_requests = is_wanted;
-        Ok(())
+        let (bytes, limit) = (payload.len(), self.members.max_payload());
+        if bytes > limit {
+            return Err(Error::crash(format_args!(
+                "the reply has {bytes} bytes, but the server's max_payload is {limit}"
+            )));
+        }
+
+        let clients =
+            self.clients.as_ref().ok_or_else(|| Error::timeout("there is no connection to NATS"))?;
+        clients.connection.publish(inbox, payload)
     }
 
     pub(super) async fn call_the_roll(&self) -> Result<()> {
-        self.connection
-            .publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(self.inbox.as_str()))
-            .await
+        self.members.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(self.inbox.as_str())).await
     }
 
-    fn poll_requests(&mut self, cx: &mut Context<'_>) -> Option<Message> {
-        let Poll::Ready(request) = self.requests.as_mut()?.poll_next_unpin(cx) else { return None };
+    /// Waits a while for the published messages to leave.
+    pub(super) async fn close(self) {
+        self.members.flush().await;
 
-        if request.is_none() {
-            self.requests = None;
+        if let Some(clients) = self.clients {
+            clients.connection.close().await;
         }
-        request
     }
 }
 
-/// It ends when the connection gives up.
-impl Stream for Mailboxes {
-    type Item = (Mail, Message);
+fn classify<M: Copy>(subjects: &[(M, String)], message: &Message) -> Option<M> {
+    subjects.iter().find(|(_, pattern)| matches(pattern, &message.subject)).map(|(mail, _)| *mail)
+}
 
-    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        let count = self.lasting.len() + 1;
-        self.first_polled = (self.first_polled + 1) % count;
-
-        for offset in 0..count {
-            let position = (self.first_polled + offset) % count;
-
-            if let Some((mail, subscriber)) = self.lasting.get_mut(position) {
-                if let Poll::Ready(message) = subscriber.poll_next_unpin(cx) {
-                    return Poll::Ready(message.map(|message| (*mail, message)));
-                }
-            } else if let Some(request) = self.poll_requests(cx) {
-                return Poll::Ready(Some((Mail::Request, request)));
+/// Forgets a connection that has ended, and then waits for ever.
+async fn next_of_clients(clients: &mut Option<Clients>, failures: &mut Rare) -> Message {
+    while let Some(Clients { connection, .. }) = clients {
+        match connection.next().await {
+            Some(Ok(message)) => return message,
+            Some(Err(error)) => {
+                failures.log(format_args!("NATS: the connection for clients: {}", error.text()));
             }
+            None => *clients = None,
         }
-        Poll::Pending
     }
+    pending().await
 }

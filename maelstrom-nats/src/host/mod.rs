@@ -2,6 +2,7 @@
 //!
 //! One loop owns everything. `routing.rs` handles its messages, and its ticks look after the node.
 
+mod client_connection;
 mod lines;
 mod log;
 mod mailboxes;
@@ -23,7 +24,6 @@ use std::{
 
 use async_nats::Message;
 use bytes::Bytes;
-use futures_util::StreamExt;
 use maelstrom::{Error, NodeId, Result};
 use tokio::{
     select,
@@ -92,6 +92,8 @@ struct Host {
     last_event: SystemTime,
     stopping: Option<Stopping>,
     complaints: Rare,
+    /// Apart from the others, so that a client can't crowd those out of the log.
+    complaints_about_clients: Rare,
     connection_failures: Arc<Mutex<Rare>>,
 }
 
@@ -173,6 +175,7 @@ impl Host {
             last_event: SystemTime::now(),
             stopping: None,
             complaints: Rare::default(),
+            complaints_about_clients: Rare::default(),
             connection_failures: Arc::default(),
             hosting,
             options,
@@ -206,7 +209,7 @@ impl Host {
         self.node.kind() == Kind::Replicated && gap.max(self.node.silence()) > STALL_TIME
     }
 
-    /// Ends the node and the connection, with all that waits in them. A client may have repeated those requests elsewhere.
+    /// Ends the node and the connections, with all that waits in them. A client may have repeated those requests elsewhere.
     async fn drop_stale_messages(&mut self) -> Result<()> {
         log(format_args!(
             "{} has stalled for over {STALL_TIME:?}, so its requests are dropped",
@@ -232,12 +235,13 @@ impl Host {
     }
 
     async fn bury_node(&mut self) -> Result<()> {
-        self.mailboxes.take_requests(false).await.ok();
-        self.fail_open_requests().await;
+        self.mailboxes.take_requests(false);
+        self.fail_open_requests();
         self.node.bury(&self.hosting).await
     }
 
     async fn tick(&mut self) -> Result<()> {
+        self.mailboxes.connect_clients_if_due();
         self.call_the_roll_if_due().await;
 
         let report = self.report();
@@ -249,9 +253,8 @@ impl Host {
             self.tend_node()?;
         }
 
-        // It fails only if the connection has given up, and the next one begins without requests.
         let is_wanted = self.should_take_requests(&report);
-        self.mailboxes.take_requests(is_wanted).await.ok();
+        self.mailboxes.take_requests(is_wanted);
         Ok(())
     }
 
@@ -379,8 +382,8 @@ impl Host {
             };
             timeout(STOP_TIME, farewell).await.ok();
 
-            self.fail_open_requests().await;
-            self.mailboxes.connection.flush().await;
+            self.fail_open_requests();
+            self.mailboxes.close().await;
             log(format_args!("{} has stopped ({})", self.hosting.id, process.end().await?));
         }
         self.stopping.map_or(Ok(()), |stopping| stopping.outcome)

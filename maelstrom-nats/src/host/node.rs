@@ -138,6 +138,10 @@ impl Node {
         }
     }
 
+    pub(super) fn check_room_for_client(&self) -> Result<()> {
+        self.life.as_ref().map_or(Ok(()), |life| life.process.check_room_for_client())
+    }
+
     /// After an error, the node never gets the line.
     pub(super) fn send(&self, message: impl Into<Bytes>) -> Result<()> {
         let life = self.life.as_ref().ok_or_else(|| Error::temporarily_unavailable("the node is down"))?;

@@ -23,8 +23,10 @@ use tokio::{
 use super::{Hosting, log::log_of_node};
 use crate::pieces::MAX_LINE_BYTES;
 
-/// While this much input waits for a busy node, it gets no more.
-const MAX_WAITING_BYTES: usize = 32 << 20;
+/// While this much input waits for a busy node, it gets no more,
+const MAX_WAITING_BYTES: usize = 64 << 20;
+/// and from this much on no requests of clients. So they leave room for its peers.
+const MAX_WAITING_BYTES_FOR_CLIENTS: usize = 32 << 20;
 /// What a waiting line takes besides its text.
 const BYTES_PER_LINE: usize = 256;
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
@@ -69,14 +71,23 @@ impl Process {
         Ok(Self { child, input: Some(input), waiting_bytes, output, logging })
     }
 
-    /// After an error, the node never gets the line.
-    pub(super) fn send(&self, line: Bytes) -> Result<()> {
-        if self.waiting_bytes.load(Ordering::Relaxed) >= MAX_WAITING_BYTES {
+    pub(super) fn check_room_for_client(&self) -> Result<()> {
+        self.check_room(MAX_WAITING_BYTES_FOR_CLIENTS)
+    }
+
+    fn check_room(&self, limit: usize) -> Result<()> {
+        if self.waiting_bytes.load(Ordering::Relaxed) >= limit {
             return Err(Error::temporarily_unavailable(format_args!(
                 "the node is a slow consumer, for which {} MiB of messages wait",
-                MAX_WAITING_BYTES >> 20
+                limit >> 20
             )));
         }
+        Ok(())
+    }
+
+    /// After an error, the node never gets the line.
+    pub(super) fn send(&self, line: Bytes) -> Result<()> {
+        self.check_room(MAX_WAITING_BYTES)?;
 
         self.waiting_bytes.fetch_add(line.len() + BYTES_PER_LINE, Ordering::Relaxed);
         let sent = self.input.as_ref().and_then(|input| input.send(line).ok());

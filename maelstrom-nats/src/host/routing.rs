@@ -7,7 +7,7 @@ use maelstrom::{__private::once::KEYED, Error, Result};
 use super::{
     Host,
     lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line},
-    mailboxes::Mail,
+    mailboxes::{ClientMail, Mail, MemberMail},
     node::Kind,
     service_api,
 };
@@ -15,7 +15,7 @@ use crate::{
     connection::Outgoing,
     pieces::{self, MAX_LINE_BYTES},
     report::{Offer, Report, Role},
-    subjects::{DISCOVERY, INBOX, is_inbox},
+    subjects::{DISCOVERY, INBOX, is_client_inbox, is_inbox, is_printable},
 };
 
 /// What an operator may ask of a replicated node. The other types of `$replicated` are for its peers.
@@ -24,8 +24,15 @@ const OPERATIONS: [&str; 7] =
 
 impl Host {
     pub(super) async fn receive(&mut self, mail: Mail, message: Message) {
-        if let Err(error) = self.dispatch(mail, &message).await {
-            self.complaints.log(format_args!("{}: {}", self.hosting.id, error.text()));
+        let (outcome, complaints) = match mail {
+            Mail::Member(mail) => (self.receive_from_member(mail, &message).await, &mut self.complaints),
+            Mail::Client(mail) => {
+                (self.receive_from_client(mail, &message), &mut self.complaints_about_clients)
+            }
+        };
+
+        if let Err(error) = outcome {
+            complaints.log(format_args!("{}: {}", self.hosting.id, error.text()));
         }
     }
 
@@ -33,33 +40,27 @@ impl Host {
     pub(super) async fn send(&mut self, line: Bytes) {
         // Without a connection everything is dropped, which its own line of the log says.
         if let Err(error) = self.route(&line).await
-            && self.mailboxes.connection.is_up()
+            && self.mailboxes.members.is_up()
         {
             self.complaints.log(format_args!("{}: a message was dropped: {}", self.hosting.id, error.text()));
         }
     }
 
     /// Answers the requests of a node that has ended, so that their clients need not wait.
-    pub(super) async fn fail_open_requests(&mut self) {
+    pub(super) fn fail_open_requests(&mut self) {
         let error = Error::timeout("the node has ended, and the request may have taken effect");
 
         for inbox in self.requests.open_inboxes() {
-            self.answer_client(&inbox, error_body(&error).into(), Some(error.clone())).await.ok();
+            self.answer_client(&inbox, &error_body(&error), Some(error.clone())).ok();
         }
     }
 
-    async fn dispatch(&mut self, mail: Mail, message: &Message) -> Result<()> {
+    async fn receive_from_member(&mut self, mail: MemberMail, message: &Message) -> Result<()> {
         match mail {
-            Mail::FromPeer => self.receive_from_peer(message),
-            Mail::Request => self.receive_request(message, true).await,
-            Mail::DirectRequest => {
-                let is_retiring = self.stopping.as_ref().is_some_and(|stopping| stopping.outcome.is_ok());
-                self.receive_request(message, self.mailboxes.takes_requests() || is_retiring).await
-            }
-            Mail::CallForOffers => self.make_offer(message).await,
-            Mail::Operation => self.receive_operation(message).await,
-            Mail::RollCall => self.answer(message, serde_json::to_vec(&self.report())?).await,
-            Mail::Report => {
+            MemberMail::FromPeer => self.receive_from_peer(message),
+            MemberMail::Operation => self.receive_operation(message).await,
+            MemberMail::RollCall => self.answer(message, serde_json::to_vec(&self.report())?).await,
+            MemberMail::Report => {
                 // The server answers too, if nobody else does.
                 if let Ok(report) = serde_json::from_slice::<Report>(&message.payload)
                     && report.host != self.id
@@ -68,9 +69,33 @@ impl Host {
                 }
                 Ok(())
             }
-            Mail::ServiceApi => {
+        }
+    }
+
+    fn receive_from_client(&mut self, mail: ClientMail, message: &Message) -> Result<()> {
+        let kind = self.subjects.type_of(&message.subject).unwrap_or(&message.subject);
+        let inbox = inbox_of(message, kind)?;
+        if !is_client_inbox(inbox) {
+            return Err(Error::malformed_request(format_args!(
+                "ignored a `{kind:.100}` whose reply subject is reserved, or not printable"
+            )));
+        }
+
+        match mail {
+            ClientMail::Request => self.receive_request(inbox, kind, &message.payload, true),
+            ClientMail::DirectRequest => {
+                let is_retiring = self.stopping.as_ref().is_some_and(|stopping| stopping.outcome.is_ok());
+                self.receive_request(
+                    inbox,
+                    kind,
+                    &message.payload,
+                    self.mailboxes.takes_requests() || is_retiring,
+                )
+            }
+            ClientMail::CallForOffers => self.make_offer(inbox),
+            ClientMail::ServiceApi => {
                 match service_api::answer(&message.subject, &self.subjects, &self.report(), &self.requests) {
-                    Some(answer) => self.answer(message, answer.to_string()).await,
+                    Some(answer) => self.mailboxes.reply_to_client(inbox, answer.to_string().as_bytes()),
                     None => Ok(()),
                 }
             }
@@ -87,39 +112,38 @@ impl Host {
         self.node.send(line).map_err(|error| error.context("a message to it was dropped"))
     }
 
-    async fn receive_request(&mut self, request: &Message, is_welcome: bool) -> Result<()> {
-        let kind = self.subjects.type_of(&request.subject).unwrap_or_default();
-        let inbox = inbox_of(request, kind)?;
-
+    fn receive_request(&mut self, inbox: &str, kind: &str, payload: &[u8], is_welcome: bool) -> Result<()> {
         if kind == DISCOVERY {
-            return self.make_offer(request).await;
+            return self.make_offer(inbox);
         }
 
         self.requests.begin(inbox);
-        let line = self
-            .admit(kind, is_welcome)
-            .and_then(|()| request_line(inbox, &self.hosting.id, kind, &request.payload));
+        let line =
+            self.admit(kind, is_welcome).and_then(|()| request_line(inbox, &self.hosting.id, kind, payload));
 
         match line.and_then(|line| self.node.send(line)) {
             Ok(()) => Ok(()),
-            Err(error) => self.answer_client(inbox, error_body(&error).into(), Some(error)).await,
+            Err(error) => self.answer_client(inbox, &error_body(&error), Some(error)),
         }
     }
 
     fn admit(&self, kind: &str, is_welcome: bool) -> Result<()> {
         match (kind, self.node.kind()) {
             _ if !is_welcome => Err(Error::temporarily_unavailable("this host takes no requests now")),
+            _ if !is_printable(kind) => {
+                Err(Error::malformed_request("a type must be UTF-8 without control characters"))
+            }
             // A node on another runtime might take a second one.
             ("init", _) => Err(Error::not_supported("only the host sends `init`")),
             (KEYED, Kind::Unknown) => Err(Error::temporarily_unavailable("the node is starting")),
             (KEYED, Kind::Plain) if self.hosting.node_ids.len() > 1 => Err(Error::not_supported(
                 "an idempotency key needs a replicated service or a single node: a retry could reach another node, and run again",
             )),
-            _ => Ok(()),
+            _ => self.node.check_room_for_client(),
         }
     }
 
-    async fn make_offer(&self, request: &Message) -> Result<()> {
+    fn make_offer(&self, inbox: &str) -> Result<()> {
         // A client must not take a member that is starting for a plain node.
         if self.node.kind() == Kind::Unknown {
             return Ok(());
@@ -131,7 +155,7 @@ impl Host {
             is_replicated: self.node.kind() == Kind::Replicated,
             leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
         };
-        self.answer(request, serde_json::to_vec(&offer)?).await
+        self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?)
     }
 
     async fn receive_operation(&mut self, request: &Message) -> Result<()> {
@@ -169,44 +193,34 @@ impl Host {
         }
 
         let line = Line::read(text)?;
-        let body_bytes = || line.body().map(|body| text.slice_ref(body.as_bytes()));
-
         let message = match line.receiver() {
             Receiver::Client => {
-                return self.answer_client(&line.dest, body_bytes()?, error_of(line.body()?)).await;
+                return self.answer_client(&line.dest, line.body()?, error_of(line.body()?));
             }
             Receiver::Watcher => return self.node.take_status(line.body()?),
-            Receiver::Operator { inbox } => Outgoing::new(inbox, body_bytes()?),
+            Receiver::Operator { inbox } => Outgoing::new(inbox, text.slice_ref(line.body()?.as_bytes())),
             Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => {
                 return Ok(());
             }
             Receiver::Node => Outgoing::new(self.subjects.node(&line.dest), text.clone()),
         };
-        pieces::publish(&self.mailboxes.connection, message).await
+        pieces::publish(&self.mailboxes.members, message).await
     }
 
-    /// A client may use any library, so it gets no pieces.
-    async fn answer_client(&mut self, inbox: &str, body: Bytes, error: Option<Error>) -> Result<()> {
-        let connection = &self.mailboxes.connection;
-        let (bytes, limit) = (body.len(), connection.max_payload());
+    /// If the reply can't be sent, the client gets the reason in its place.
+    fn answer_client(&mut self, inbox: &str, body: &str, error: Option<Error>) -> Result<()> {
+        let outcome = self.mailboxes.reply_to_client(inbox, body.as_bytes());
+        self.requests.end(inbox, outcome.clone().err().or(error));
 
-        if bytes <= limit {
-            self.requests.end(inbox, error);
-            return connection.publish(Outgoing::new(inbox, body)).await;
+        if let Err(failure) = &outcome {
+            self.mailboxes.reply_to_client(inbox, error_body(failure).as_bytes())?;
         }
-
-        // Indefinite, because the node has handled the request.
-        let error = Error::crash(format_args!(
-            "the reply has {bytes} bytes, but the server's max_payload is {limit}"
-        ));
-        self.requests.end(inbox, Some(error.clone()));
-        connection.publish(Outgoing::new(inbox, error_body(&error))).await?;
-        Err(error)
+        outcome
     }
 
     async fn answer(&self, request: &Message, payload: impl Into<Bytes>) -> Result<()> {
         let inbox = inbox_of(request, &request.subject)?;
-        self.mailboxes.connection.publish(Outgoing::new(inbox, payload)).await
+        self.mailboxes.members.publish(Outgoing::new(inbox, payload)).await
     }
 }
 
@@ -214,7 +228,7 @@ impl Host {
 fn inbox_of<'r>(request: &'r Message, what: &str) -> Result<&'r str> {
     request.reply.as_deref().filter(|reply| is_inbox(reply)).ok_or_else(|| {
         Error::malformed_request(format_args!(
-            "ignored a `{what}` whose reply subject does not begin with `{INBOX}`"
+            "ignored a `{what:.100}` whose reply subject does not begin with `{INBOX}`"
         ))
     })
 }

@@ -42,10 +42,11 @@ pub(super) fn answer(
         }
         "STATS" => {
             let nanos = u64::try_from(requests.processing_time.as_nanos()).unwrap_or(u64::MAX);
+            // It may quote a request of any size.
             let last_error = requests
                 .last_error
                 .as_ref()
-                .map(|error| format!("{}:{}", error.code().number(), error.text()));
+                .map(|error| format!("{}:{:.1000}", error.code().number(), error.text()));
             let started = UNIX_EPOCH + Duration::from_millis(report.started);
 
             endpoint["num_requests"] = requests.count.into();

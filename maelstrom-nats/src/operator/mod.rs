@@ -23,7 +23,7 @@ use crate::{
     options::Options,
     pieces::{self, Joiner},
     report::{MemberStatus, Report, Role},
-    subjects::Subjects,
+    subjects::{Subjects, new_reserved_inbox},
 };
 
 /// How long a roll call waits for a host that is known,
@@ -55,7 +55,7 @@ impl Operator {
 
     /// Fails if nobody answers.
     async fn call_the_roll(&self) -> Result<Roll> {
-        let inbox = self.connection.0.new_inbox();
+        let inbox = new_reserved_inbox();
         let mut answers = self.connection.subscribe(inbox.clone()).await?;
         self.connection.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(inbox)).await?;
 
@@ -83,7 +83,7 @@ impl Operator {
 
     /// Returns the body of the reply.
     async fn ask(&self, node: &NodeId, operation: &str, fields: &impl Serialize) -> Result<Bytes> {
-        let inbox = self.connection.0.new_inbox();
+        let inbox = new_reserved_inbox();
         let mut answers = self.connection.subscribe(inbox.clone()).await?;
         let request = Outgoing::new(self.subjects.operation(operation, node), serde_json::to_vec(fields)?);
         pieces::publish(&self.connection, request.reply_to(inbox)).await?;

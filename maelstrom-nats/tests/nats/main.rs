@@ -12,6 +12,7 @@ macro_rules! trials {
 }
 
 mod accounts;
+mod any_bytes;
 mod backups;
 mod clients;
 mod history;
@@ -21,6 +22,7 @@ mod machines;
 mod nodes;
 mod operators;
 mod payloads;
+mod raw_client;
 mod security;
 mod service;
 mod support;
@@ -35,6 +37,7 @@ fn main() -> maelstrom::Result<()> {
 
     let trials = [
         accounts::trials(),
+        any_bytes::trials(),
         backups::trials(),
         clients::trials(),
         hosts::trials(),

@@ -10,11 +10,12 @@ use serde_json::{Value, json};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::{
-    nodes::Store,
+    nodes::{self, Store},
+    raw_client::RawClient,
     service::{Service, increment},
     support::{
-        CLIENT_PASSWORD, CONFIGURATION, OPERATOR_PASSWORD, Server, client_options, empty_directory,
-        free_port, until_logged,
+        CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OPERATOR_PASSWORD, Server, client_options,
+        empty_directory, free_port, until_logged,
     },
 };
 
@@ -24,6 +25,8 @@ trials![
     tls_works_and_a_wrong_authority_is_refused,
     a_file_of_credentials_works,
     a_host_and_a_client_go_on_with_another_server,
+    a_host_goes_on_with_an_advertised_server_over_tls,
+    a_host_logs_a_refused_connection_for_clients_and_tries_again,
 ];
 
 async fn the_server_keeps_each_user_to_its_subjects() {
@@ -117,7 +120,7 @@ async fn no_type_or_field_makes_a_client_a_peer_or_an_operator() {
 }
 
 /// Writes `NAME-ca.pem`, and `NAME.pem` with `NAME.key` for a server or a client on loopback.
-fn write_certificates(directory: &Path, name: &str) {
+fn write_certificates(directory: &Path, name: &str, host: &str) {
     let mut authority = rcgen::CertificateParams::new([]).unwrap();
     authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     authority.distinguished_name.push(rcgen::DnType::CommonName, name);
@@ -126,7 +129,7 @@ fn write_certificates(directory: &Path, name: &str) {
 
     let key = rcgen::KeyPair::generate().unwrap();
     let certificate =
-        rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap().signed_by(&key, &authority).unwrap();
+        rcgen::CertificateParams::new([host.to_owned()]).unwrap().signed_by(&key, &authority).unwrap();
 
     for (suffix, pem) in
         [("-ca.pem", authority.pem()), (".pem", certificate.pem()), (".key", key.serialize_pem())]
@@ -137,8 +140,8 @@ fn write_certificates(directory: &Path, name: &str) {
 
 async fn tls_works_and_a_wrong_authority_is_refused() {
     let directory = empty_directory("tls");
-    write_certificates(&directory, "right");
-    write_certificates(&directory, "wrong");
+    write_certificates(&directory, "right", "127.0.0.1");
+    write_certificates(&directory, "wrong", "127.0.0.1");
 
     let [ca, certificate, key, wrong_ca] = ["right-ca.pem", "right.pem", "right.key", "wrong-ca.pem"]
         .map(|file| directory.join(file).display().to_string());
@@ -237,4 +240,55 @@ async fn a_host_and_a_client_go_on_with_another_server() {
         assert_eq!(increment(&client).await, total);
         server.restart();
     }
+}
+
+async fn a_host_goes_on_with_an_advertised_server_over_tls() {
+    let directory = empty_directory("advertised");
+    // The servers advertise IP addresses, which this does not cover.
+    write_certificates(&directory, "right", "localhost");
+
+    let [ca, certificate, key] =
+        ["right-ca.pem", "right.pem", "right.key"].map(|file| directory.join(file).display().to_string());
+    let tls = format!(r#"tls {{ cert_file: "{certificate}", key_file: "{key}", timeout: 30 }}"#);
+    let ports = [free_port(), free_port()];
+    let routes = ports.map(|port| format!("\"nats://127.0.0.1:{port}\"")).join(", ");
+    let start = |port| {
+        let cluster = format!("cluster {{ name: test, listen: \"127.0.0.1:{port}\", routes: [{routes}] }}");
+        Server::in_directory(directory.clone(), &format!("{CONFIGURATION}\n{tls}\n{cluster}"))
+    };
+    let by_name = |server: &Server| server.url.replace("127.0.0.1", "localhost");
+
+    let first = start(ports[0]);
+    let mut service = Service::new(&by_name(&first), &directory);
+    service.variables.extend([("NATS_CA", ca.clone()), (nodes::VARIABLE, "bare".to_owned())]);
+    service.start("n1", "n1");
+    service.until_healthy().await;
+
+    // Only now, because the library ignores what a server advertises before TLS begins.
+    let second = start(ports[1]);
+    service.variables.insert("NATS_URL", by_name(&second));
+    service.until_healthy().await;
+
+    drop(first);
+    service.until_healthy().await;
+    assert_eq!(increment(&Client::connect(service.options().ca(ca)).await.unwrap()).await, 1);
+}
+
+async fn a_host_logs_a_refused_connection_for_clients_and_tries_again() {
+    let configuration = CONFIGURATION.replace("\"1s\"", "\"1h\"") + "max_connections: 5";
+    let server = Server::with_configuration("connections", &configuration);
+
+    let mut others = Vec::new();
+    for _ in 0..4 {
+        others.push(RawClient::connect(&server, "node", NODE_PASSWORD).await);
+    }
+
+    let mut service = Service::new(&server.url, &server.directory);
+    service.variables.insert(nodes::VARIABLE, "bare".to_owned());
+    service.start("n1", "n1");
+    until_logged(&service.log("n1"), "the connection for clients: ").await;
+
+    drop(others);
+    service.until_healthy().await;
+    assert_eq!(increment(&service.client().await).await, 1);
 }

@@ -25,7 +25,7 @@ pub(crate) const OTHER_PASSWORD: &str = "654321";
 pub(crate) const OPERATOR_PASSWORD: &str = "7e7e7e";
 
 /// Only a test that fails waits this long.
-const PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Ends with the test.
 pub(crate) struct Program(pub(crate) Child);

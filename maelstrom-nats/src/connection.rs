@@ -73,7 +73,8 @@ impl Connection {
         Self::connect(options, settings.retry_on_initial_connect()).await
     }
 
-    async fn connect(options: &Options, settings: ConnectOptions) -> Result<Self> {
+    /// Like [`open`](Self::open), with the settings of [`begin`](Self::begin).
+    pub(crate) async fn connect(options: &Options, settings: ConnectOptions) -> Result<Self> {
         let last = Mutex::new(None);
         let chosen = Arc::new(Mutex::new(None));
         let choice = Arc::clone(&chosen);

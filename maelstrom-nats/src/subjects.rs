@@ -9,7 +9,7 @@
 //! | `operator.status` | none; each host answers with its [`Report`](crate::report::Report) | an operator or a host |
 //! | `operator.OPERATION.ID` | the fields of the request `$replicated.OPERATION` | an operator |
 //!
-//! Those of a service with a name begin with `service.NAME.`.
+//! Those of a service with a name begin with `service.NAME.`. A request with an idempotency key has the payload `[KEY, FIELDS]`.
 
 use maelstrom::{Error, Result};
 
@@ -78,6 +78,13 @@ impl Subjects {
     pub(crate) fn type_of<'s>(&self, subject: &'s str) -> Option<&'s str> {
         let subject = subject.strip_prefix(&self.prefix)?;
         subject.strip_prefix("request.").or_else(|| Some(subject.strip_prefix("direct.")?.split_once('.')?.1))
+    }
+
+    /// Returns a subject as a permission names it. The id of a host is random, so there it is a wildcard.
+    pub(crate) fn for_any_host(&self, subject: &str) -> String {
+        let direct =
+            subject.strip_prefix(&self.prefix).and_then(|rest| rest.strip_prefix("direct.")?.split_once('.'));
+        direct.map_or_else(|| subject.to_owned(), |(_, kind)| self.direct("*", kind))
     }
 
     /// The inverse of [`operation`](Self::operation).

@@ -107,6 +107,11 @@ impl Caller {
                 self.transport.renew_offers().await;
             }
 
+            // Sending may have taken a while, and a call whose reply has come must not time out.
+            if let Some(reply) = self.transport.next_reply().now_or_never().flatten() {
+                self.receive_replies(reply);
+            }
+
             for job in jobs.drain(..) {
                 job(&self.ctx, Rc::clone(&self.finished));
             }

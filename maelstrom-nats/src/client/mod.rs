@@ -1,6 +1,7 @@
 //! [`Client`], with which an ordinary async program calls a service.
 
 mod caller;
+mod permissions;
 mod transport;
 
 use std::{fmt, marker::PhantomData, sync::Arc, thread};
@@ -28,7 +29,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     ///
     /// # Errors
     /// Code 11 if no server can be reached, or no host of the service answers within 10 s. Code 14 if the credentials are refused,
-    /// and 12 if an option is wrong.
+    /// 10 if the user may not ask for the hosts, and 12 if an option is wrong.
     pub async fn connect(options: Options) -> Result<Self> {
         let (jobs, queue) = mpsc::unbounded_channel();
         let (outcome, connected) = oneshot::channel();
@@ -64,7 +65,8 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     /// effect. A one-way message may be lost without an error. Dropping the future does not cancel a function that has begun.
     ///
     /// # Errors
-    /// Those of the function, and error 13 if it panics.
+    /// Those of the function, and error 13 if it panics. A request fails with error 10 if the server does not
+    /// [permit its type](crate#permissions-by-type).
     pub async fn call<T, E, F>(&self, function: F) -> Result<T, E>
     where
         F: AsyncFnOnce(P::Client<'_, NodeId>) -> Result<T, E> + Send + 'static,

@@ -2,6 +2,8 @@
 //!
 //! The queue group would do, except that a server keeps a silent host in it for seconds, and `nats-server` 2.9 for as long as it has
 //! something to send there. It also knows no leader, to which a follower has to forward each request.
+//!
+//! So a request has several possible subjects, and takes the first that the server permits.
 
 use std::{
     collections::BTreeMap,
@@ -11,14 +13,16 @@ use std::{
 
 use async_nats::{Message, StatusCode, Subscriber};
 use futures_util::{FutureExt, StreamExt};
-use maelstrom::{Error, RawPayload, Result};
-use tokio::time::timeout;
+use maelstrom::{__private::once::KEYED, Error, RawPayload, Result};
+use serde::Serialize;
+use tokio::{select, task::yield_now, time::timeout};
 
+use super::permissions::{Permission, Permissions};
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
     report::Offer,
-    subjects::{DISCOVERY, Subjects},
+    subjects::{DISCOVERY, INBOX, Subjects},
 };
 
 const USER: &str = "client";
@@ -27,6 +31,8 @@ const OFFER_INTERVAL: Duration = Duration::from_millis(250);
 /// and for how long one holds. Without any, requests go to the queue group.
 const OFFER_LIFE: Duration = Duration::from_millis(550);
 const DISCOVERY_TIME: Duration = Duration::from_secs(10);
+/// How long the first message on a subject waits for its refusal, if no host answers.
+const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 
 // The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
 const OF_OFFER: &str = "offer";
@@ -37,6 +43,7 @@ pub(super) struct Transport {
     options: Options,
     subjects: Subjects,
     connection: Connection,
+    permissions: Permissions,
     inbox: String,
     replies: Subscriber,
     /// By host, with their times.
@@ -55,18 +62,22 @@ pub(super) struct Reply {
 
 impl Transport {
     pub(super) async fn connect(options: Options) -> Result<Self> {
-        let connection = Connection::open(&options, USER).await?;
-        Self::new(options, connection).await
+        let permissions = Permissions::new(options.subjects()?);
+        let connection = Connection::connect(&options, permissions.observe(options.identity(USER)?)).await?;
+
+        Self::new(options, connection, permissions).await
     }
 
     pub(super) async fn reconnect(&mut self) -> Result<()> {
-        let connection = Connection::begin(&self.options, self.options.identity(USER)?).await?;
+        let settings = self.permissions.observe(self.options.identity(USER)?);
+        let connection = Connection::begin(&self.options, settings).await?;
 
-        *self = Self::new(self.options.clone(), connection).await?;
+        let new = Self::new(self.options.clone(), connection, self.permissions.clone()).await?;
+        *self = Self { has_had_offers: self.has_had_offers, ..new };
         Ok(())
     }
 
-    async fn new(options: Options, connection: Connection) -> Result<Self> {
+    async fn new(options: Options, connection: Connection, permissions: Permissions) -> Result<Self> {
         let inbox = connection.new_inbox();
         let replies = connection.subscribe(format!("{inbox}.*")).await?;
         let subjects = options.subjects()?;
@@ -75,6 +86,7 @@ impl Transport {
             options,
             subjects,
             connection,
+            permissions,
             inbox,
             replies,
             offers: BTreeMap::new(),
@@ -92,6 +104,13 @@ impl Transport {
             self.look_for_hosts().await;
             if let Ok(is_replicated) = timeout(OFFER_INTERVAL, self.next_discovery()).await {
                 return Ok(is_replicated);
+            }
+
+            if self.permissions.is_inbox_refused() {
+                return Err(not_permitted("subscribe", &format!("{INBOX}>")));
+            }
+            if self.is_refused(&self.subjects.hosts()) && self.is_refused(&self.subjects.request(DISCOVERY)) {
+                return Err(not_permitted("publish", &self.subjects.hosts()));
             }
 
             // An earlier configuration of the server lets a client publish only requests.
@@ -134,14 +153,21 @@ impl Transport {
     /// A host wants a subject for the reply even of a one-way message, since that is the sender's name.
     pub(super) async fn send(&mut self, msg_id: Option<u64>, payload: &RawPayload<'_>) -> Result<()> {
         self.attempts = self.attempts.wrapping_add(1);
-
-        let subject = match self.best_host() {
-            Some(host) => self.subjects.direct(host, payload.kind()),
-            None => self.subjects.request(payload.kind()),
-        };
         let inbox = msg_id.map_or_else(|| self.inbox_for(OF_ONE_WAY), |id| self.inbox_for(id));
 
-        self.connection.publish(Outgoing::new(subject, serde_json::to_vec(payload)?).reply_to(inbox)).await
+        if self.send_if_permitted(payload.kind(), payload, &inbox).await? {
+            return Ok(());
+        }
+        if payload.kind() != KEYED {
+            return Err(self.refusal(payload.kind()));
+        }
+
+        // `$once` comes first, because earlier hosts know only that. But it carries any type, so not every user may send it.
+        let (key, request): (_, RawPayload<'_>) = (payload.str_field("key")?, payload.field("request")?);
+        if self.send_if_permitted(request.kind(), &(key, &request), &inbox).await? {
+            return Ok(());
+        }
+        Err(self.refusal(request.kind()))
     }
 
     /// Returns `None` when the connection has given up. Dropping the future loses nothing.
@@ -158,6 +184,70 @@ impl Transport {
 
     pub(super) async fn flush(&self) {
         self.connection.flush().await;
+    }
+
+    /// Returns `false` if the server refuses the subjects of this type, so that no host gets the message.
+    async fn send_if_permitted(&self, kind: &str, payload: &impl Serialize, inbox: &str) -> Result<bool> {
+        let direct = self.best_host().map(|host| self.subjects.direct(host, kind));
+
+        for subject in direct.into_iter().chain([self.subjects.request(kind)]) {
+            let permission = self.permissions.of(&subject);
+            if permission == Permission::Refused {
+                continue;
+            }
+
+            let message = Outgoing::new(subject.as_str(), serde_json::to_vec(payload)?).reply_to(inbox);
+            self.connection.publish(message).await?;
+
+            if permission == Permission::Assumed || !self.wait_for_refusal(&subject).await {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns whether the server refuses the first message on a subject. A refusal names only the subject, so no other message may
+    /// leave meanwhile. The server works in order: once a later question has its answer, no refusal comes any more.
+    async fn wait_for_refusal(&self, subject: &str) -> bool {
+        let round_trip = async {
+            let question =
+                if self.has_had_offers { self.subjects.hosts() } else { self.subjects.request(DISCOVERY) };
+            let inbox = self.connection.new_inbox();
+            let mut answers = self.connection.subscribe(inbox.clone()).await.ok()?;
+
+            self.connection.publish(Outgoing::new(question, "{}").reply_to(inbox)).await.ok()?;
+            answers.next().await
+        };
+
+        select! {
+            () = self.permissions.until_refused(subject) => {}
+            // The library reports a refusal from another task.
+            _ = timeout(REFUSAL_TIMEOUT, round_trip) => yield_now().await,
+        }
+
+        let is_refused = self.is_refused(subject);
+        if !is_refused {
+            self.permissions.assume(subject);
+        }
+        is_refused
+    }
+
+    fn is_refused(&self, subject: &str) -> bool {
+        self.permissions.of(subject) == Permission::Refused
+    }
+
+    /// Returns the error for a type that was not sent.
+    fn refusal(&self, kind: &str) -> Error {
+        let error = not_permitted("publish", &self.subjects.request(kind));
+
+        // The user may be limited to `direct`, which needs an offer.
+        if self.has_had_offers && !self.is_refused(&self.subjects.direct("*", kind)) {
+            return Error::temporarily_unavailable(format_args!(
+                "no host offers to take requests, and {}",
+                error.text()
+            ));
+        }
+        error
     }
 
     async fn next_discovery(&mut self) -> bool {
@@ -200,7 +290,12 @@ impl Transport {
 
     /// A question that is lost is asked again soon.
     async fn ask(&self, subject: String, purpose: &str) {
-        self.connection.publish(Outgoing::new(subject, "{}").reply_to(self.inbox_for(purpose))).await.ok();
+        if !self.is_refused(&subject) {
+            self.connection
+                .publish(Outgoing::new(subject, "{}").reply_to(self.inbox_for(purpose)))
+                .await
+                .ok();
+        }
     }
 
     fn inbox_for(&self, purpose: impl std::fmt::Display) -> String {
@@ -216,6 +311,11 @@ impl Reply {
         serde_json::from_slice(&self.message.payload)
             .map_err(|error| Error::crash(format_args!("the reply is unreadable: {error}")))
     }
+}
+
+/// Its code ends the retries, and says nothing about earlier attempts.
+fn not_permitted(action: &str, subject: &str) -> Error {
+    Error::not_supported(format_args!("the NATS server does not permit this user to {action} to `{subject}`"))
 }
 
 fn purpose_of(reply: &Message) -> &str {

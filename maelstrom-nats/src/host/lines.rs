@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
-use maelstrom::{Error, Result};
+use maelstrom::{__private::once::KEYED, Error, Result};
 use serde::Deserialize;
 use serde_json::{
     json,
@@ -62,18 +62,7 @@ impl<'l> Line<'l> {
 /// Clients must not be able to send what only nodes may send. So the host chooses the sender; the message is no reply; its type
 /// is that of the subject, which the server can restrict; and the result is a single line.
 pub(super) fn request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String> {
-    let read = || {
-        require_object(payload)?;
-        Ok(serde_json::from_slice::<Fields<'_>>(payload)?)
-    };
-    let mut body = read().map_err(|error: Error| {
-        Error::malformed_request(format_args!("the payload must be a JSON object: {}", error.text()))
-    })?;
-
-    // The JSON of some languages ignores case.
-    let header = ["type", "msg_id", "in_reply_to"];
-    body.retain(|name, _| !header.iter().any(|own| name.eq_ignore_ascii_case(own)));
-
+    let mut body = read_fields(payload)?;
     let (kind, msg_id) = (to_raw_value(kind)?, to_raw_value(&1)?);
     body.insert("type".into(), &kind);
     body.insert("msg_id".into(), &msg_id);
@@ -87,6 +76,23 @@ pub(super) fn request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -
         *byte = b' ';
     }
     String::from_utf8(line).map_err(Error::crash)
+}
+
+/// Returns the type and the payload that a node gets for a client's request. `[KEY, FIELDS]` becomes a `$once`, whose request has the
+/// type of the subject.
+///
+/// An earlier host refuses an array. It would ignore a key in a field or a header, and run each attempt.
+pub(super) fn wrap_if_keyed<'r>(kind: &'r str, payload: &'r [u8]) -> Result<(&'r str, Cow<'r, [u8]>)> {
+    let is_array = payload.trim_ascii_start().starts_with(b"[");
+    let pair = is_array.then(|| serde_json::from_slice::<[&RawValue; 2]>(payload));
+    let Some(Ok([key, fields])) = pair else { return Ok((kind, payload.into())) };
+
+    let kind = to_raw_value(kind)?;
+    let mut request = read_fields(fields.get().as_bytes())?;
+    request.insert("type".into(), &kind);
+
+    let keyed = format!(r#"{{"key":{key},"request":{}}}"#, serde_json::to_string(&request)?);
+    Ok((KEYED, keyed.into_bytes().into()))
 }
 
 /// Returns the body of an error, as a node would write it.
@@ -105,6 +111,22 @@ pub(super) fn error_of(body: &str) -> Option<Error> {
 
     let is_error = serde_json::from_str(body).is_ok_and(|Typed { kind }| kind == "error");
     is_error.then(|| serde_json::from_str(body).unwrap_or_else(Error::from))
+}
+
+/// Returns the fields of a request, without those that only the host sets.
+fn read_fields(payload: &[u8]) -> Result<Fields<'_>> {
+    let read = || {
+        require_object(payload)?;
+        Ok(serde_json::from_slice::<Fields<'_>>(payload)?)
+    };
+    let mut fields = read().map_err(|error: Error| {
+        Error::malformed_request(format_args!("the payload must be a JSON object: {}", error.text()))
+    })?;
+
+    // The JSON of some languages ignores case.
+    let header = ["type", "msg_id", "in_reply_to"];
+    fields.retain(|name, _| !header.iter().any(|own| name.eq_ignore_ascii_case(own)));
+    Ok(fields)
 }
 
 fn require_object(json: &[u8]) -> Result<()> {

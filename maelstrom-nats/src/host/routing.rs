@@ -6,7 +6,7 @@ use maelstrom::{__private::once::KEYED, Error, Result};
 
 use super::{
     Host,
-    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line},
+    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line, wrap_if_keyed},
     mailboxes::{ClientMail, Mail, MemberMail},
     node::Kind,
     service_api,
@@ -118,8 +118,13 @@ impl Host {
         }
 
         self.requests.begin(inbox);
-        let line =
-            self.admit(kind, is_welcome).and_then(|()| request_line(inbox, &self.hosting.id, kind, payload));
+        let line = self.admit(kind, is_welcome).and_then(|()| {
+            let (kind, payload) = wrap_if_keyed(kind, payload)?;
+            if kind == KEYED {
+                self.admit_key()?;
+            }
+            request_line(inbox, &self.hosting.id, kind, &payload)
+        });
 
         match line.and_then(|line| self.node.send(line)) {
             Ok(()) => Ok(()),
@@ -128,18 +133,24 @@ impl Host {
     }
 
     fn admit(&self, kind: &str, is_welcome: bool) -> Result<()> {
-        match (kind, self.node.kind()) {
+        match kind {
             _ if !is_welcome => Err(Error::temporarily_unavailable("this host takes no requests now")),
             _ if !is_printable(kind) => {
                 Err(Error::malformed_request("a type must be UTF-8 without control characters"))
             }
             // A node on another runtime might take a second one.
-            ("init", _) => Err(Error::not_supported("only the host sends `init`")),
-            (KEYED, Kind::Unknown) => Err(Error::temporarily_unavailable("the node is starting")),
-            (KEYED, Kind::Plain) if self.hosting.node_ids.len() > 1 => Err(Error::not_supported(
+            "init" => Err(Error::not_supported("only the host sends `init`")),
+            _ => self.node.check_room_for_client(),
+        }
+    }
+
+    fn admit_key(&self) -> Result<()> {
+        match self.node.kind() {
+            Kind::Unknown => Err(Error::temporarily_unavailable("the node is starting")),
+            Kind::Plain if self.hosting.node_ids.len() > 1 => Err(Error::not_supported(
                 "an idempotency key needs a replicated service or a single node: a retry could reach another node, and run again",
             )),
-            _ => self.node.check_room_for_client(),
+            _ => Ok(()),
         }
     }
 

@@ -122,6 +122,7 @@ fn payload(rng: &mut Rng) -> Vec<u8> {
         0 => noise(rng),
         1 => format!("{fields}\r\nMSG node.n1 1 {}\r\n{REMOVAL}", REMOVAL.len()).into(),
         2 => format!(r#"{{"key":"{}","request":{fields}}}"#, rng.u64(..)).into(),
+        3 => format!(r#"["{}",{fields}]"#, rng.u64(..)).into(),
         _ => fields.into(),
     }
 }
@@ -241,7 +242,9 @@ fn is_ordinary(message: &Publication) -> bool {
 /// Whether a node's line is a client's request, of exactly the type that the server has permitted.
 fn is_request(line: &str, message: &Publication, host: &str) -> bool {
     let RawMessage { src, dest, body } = RawMessage::from_line(line).unwrap();
-    let kind = body.payload.kind();
+    let has_key = message.payload.starts_with(b"[");
+    let request = if has_key { body.payload.field("request").unwrap() } else { body.payload };
+    let kind = request.kind();
 
     let subjects = [format!("request.{kind}"), format!("direct.{host}.{kind}")];
     subjects.map(String::into_bytes).contains(&message.subject)

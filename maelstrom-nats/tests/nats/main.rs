@@ -22,6 +22,7 @@ mod machines;
 mod nodes;
 mod operators;
 mod payloads;
+mod permissions;
 mod raw_client;
 mod security;
 mod service;
@@ -45,6 +46,7 @@ fn main() -> maelstrom::Result<()> {
         machines::trials(),
         operators::trials(),
         payloads::trials(),
+        permissions::trials(),
         security::trials(),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()

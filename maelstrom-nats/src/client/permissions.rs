@@ -1,0 +1,96 @@
+//! What the client has learned of its user's permissions. A server lists none: it only reports each subject that it has refused.
+
+use std::{
+    collections::HashMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use async_nats::{ConnectOptions, Event, ServerError};
+use tokio::sync::watch;
+
+use crate::subjects::Subjects;
+
+/// After this time a refused subject is tried again, since permissions can change. Each try is a line in the server's log.
+const REFUSAL_LIFE: Duration = Duration::from_secs(60);
+
+// The errors of NATS's protocol have no codes. A subject in quotes follows these.
+const PUBLISH_VIOLATION: &str = "Permissions Violation for Publish to ";
+const SUBSCRIPTION_VIOLATION: &str = "Permissions Violation for Subscription to ";
+
+#[derive(Clone)]
+pub(super) struct Permissions {
+    subjects: Subjects,
+    known: Arc<watch::Sender<Known>>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// The subjects that were used, with the time of their last refusal. They are as many as the program's types.
+    used: HashMap<String, Option<Instant>>,
+    is_inbox_refused: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Permission {
+    Unknown,
+    /// The subject was used, and no refusal has come.
+    Assumed,
+    Refused,
+}
+
+impl Permissions {
+    pub(super) fn new(subjects: Subjects) -> Self {
+        Self { subjects, known: Arc::default() }
+    }
+
+    /// Lets a connection report its server's refusals here.
+    pub(super) fn observe(&self, settings: ConnectOptions) -> ConnectOptions {
+        let permissions = self.clone();
+
+        settings.event_callback(move |event| {
+            if let Event::ServerError(ServerError::Other(error)) = event {
+                permissions.note_error(&error);
+            }
+            async {}
+        })
+    }
+
+    pub(super) fn of(&self, subject: &str) -> Permission {
+        match self.known.borrow().used.get(&self.subjects.for_any_host(subject)) {
+            Some(None) => Permission::Assumed,
+            Some(Some(time)) if time.elapsed() < REFUSAL_LIFE => Permission::Refused,
+            _ => Permission::Unknown,
+        }
+    }
+
+    pub(super) fn is_inbox_refused(&self) -> bool {
+        self.known.borrow().is_inbox_refused
+    }
+
+    pub(super) fn assume(&self, subject: &str) {
+        self.note(subject, None);
+    }
+
+    pub(super) async fn until_refused(&self, subject: &str) {
+        let mut changes = self.known.subscribe();
+
+        while self.of(subject) != Permission::Refused {
+            changes.changed().await.expect("this has the sender");
+        }
+    }
+
+    fn note_error(&self, error: &str) {
+        if error.starts_with(SUBSCRIPTION_VIOLATION) {
+            self.known.send_modify(|known| known.is_inbox_refused = true);
+        } else if let Some(Ok(subject)) =
+            error.strip_prefix(PUBLISH_VIOLATION).map(serde_json::from_str::<String>)
+        {
+            self.note(&subject, Some(Instant::now()));
+        }
+    }
+
+    fn note(&self, subject: &str, refusal: Option<Instant>) {
+        self.known.send_modify(|known| _ = known.used.insert(self.subjects.for_any_host(subject), refusal));
+    }
+}

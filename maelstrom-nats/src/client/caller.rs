@@ -1,17 +1,12 @@
 //! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
 //! attempt becomes one request of NATS.
 
-use std::{
-    cell::RefCell,
-    rc::Rc,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{cell::RefCell, rc::Rc, sync::Arc, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
-    __private::once::retry_with_keys,
-    Backoff, Body, Context, Message, RawMessage, Result,
+    __private::once::{KEYED, retry_with_keys},
+    Backoff, Body, Context, Error, Message, RawMessage, Result,
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
 };
@@ -22,7 +17,10 @@ use tokio::{
     time::sleep,
 };
 
-use super::transport::{Reply, Transport};
+use super::{
+    clock::Clock,
+    transport::{Reply, Transport},
+};
 use crate::{options::Options, random_number};
 
 /// The engine's name for whichever node gets a request.
@@ -35,6 +33,8 @@ const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 /// The timeout if there is no second attempt.
 const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
+/// An attempt that has waited for this long in the client is not sent, since it could outlast its key.
+const MAX_SEND_DELAY: Duration = Duration::from_secs(20);
 
 /// Starts the task of a call. Only the function is `Send`, since generated clients are not.
 pub(super) type Job = Box<dyn FnOnce(&Context<Participant>, Finished) + Send>;
@@ -45,10 +45,12 @@ pub(super) struct Caller {
     transport: Transport,
     engine: Engine<Participant>,
     ctx: Context<Participant>,
-    started: Instant,
+    clock: Clock,
     woken: Arc<Notify>,
     finished: Finished,
     output: Output,
+    /// The time of the engine's first step since its output was taken.
+    output_since: Option<Duration>,
 }
 
 impl Caller {
@@ -73,10 +75,11 @@ impl Caller {
             transport,
             engine,
             ctx,
-            started: Instant::now(),
+            clock: Clock::start(),
             woken,
             finished: Rc::default(),
             output: Output::default(),
+            output_since: None,
         })
     }
 
@@ -88,7 +91,7 @@ impl Caller {
             // Only a call has a deadline, so an idle client sends nothing.
             let mut pause = Duration::MAX;
             if let Some(due) = self.engine.deadline() {
-                pause = due.saturating_sub(self.started.elapsed()).min(self.transport.look_for_hosts().await);
+                pause = due.saturating_sub(self.clock.now()).min(self.transport.look_for_hosts().await);
             }
 
             select! {
@@ -115,7 +118,9 @@ impl Caller {
             for job in jobs.drain(..) {
                 job(&self.ctx, Rc::clone(&self.finished));
             }
-            self.engine.advance(self.started.elapsed());
+
+            let now = self.begin_step();
+            self.engine.advance(now);
             self.send_output().await;
         }
     }
@@ -137,19 +142,20 @@ impl Caller {
         let mut output = std::mem::take(&mut self.output);
         let mut has_one_way = false;
 
-        loop {
+        while let Some(since) = self.output_since.take() {
             self.engine.take_output(&mut output);
-            if output.lines.is_empty() {
-                break;
-            }
 
             for (_, line) in output.messages() {
                 let Ok(RawMessage { body, .. }) = RawMessage::from_line(line) else { continue };
                 has_one_way |= body.msg_id.is_none();
 
-                if let (Err(error), Some(msg_id)) =
-                    (self.transport.send(body.msg_id, &body.payload).await, body.msg_id)
-                {
+                let outcome = if body.payload.kind() == KEYED && self.clock.now() > since + MAX_SEND_DELAY {
+                    Err(Error::temporarily_unavailable("the client has stalled"))
+                } else {
+                    self.transport.send(body.msg_id, &body.payload).await
+                };
+
+                if let (Err(error), Some(msg_id)) = (outcome, body.msg_id) {
                     self.answer(msg_id, &error.context("the request was not sent"));
                 }
             }
@@ -169,6 +175,15 @@ impl Caller {
         let reply = Message { src: SERVICE.into(), dest: self.ctx.id().clone(), body };
 
         let line = serde_json::to_string(&reply).expect("it is an error, or was read from JSON");
-        self.engine.receive_str(self.started.elapsed(), &line);
+        let now = self.begin_step();
+        self.engine.receive_str(now, &line);
+    }
+
+    /// Returns the time for a step of the engine.
+    fn begin_step(&mut self) -> Duration {
+        let now = self.clock.now();
+
+        self.output_since.get_or_insert(now);
+        now
     }
 }

@@ -1,6 +1,7 @@
 //! [`Client`], with which an ordinary async program calls a service.
 
 mod caller;
+mod clock;
 mod permissions;
 mod transport;
 

@@ -115,6 +115,13 @@ pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
 
     let mut terminations = signal(SignalKind::terminate())?;
     let mut interrupts = signal(SignalKind::interrupt())?;
+    let mut next_signal = async || {
+        select! {
+            _ = terminations.recv() => {}
+            _ = interrupts.recv() => {}
+        }
+    };
+
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
@@ -124,12 +131,11 @@ pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
             mail = host.mailboxes.next() => Event::Mail(mail),
             line = host.node.next_line() => Event::Line(line),
             _ = ticks.tick() => Event::Tick,
-            _ = terminations.recv() => Event::Signal,
-            _ = interrupts.recv() => Event::Signal,
+            () = next_signal() => Event::Signal,
         };
         host.handle(event).await?;
     }
-    host.finish_stop().await
+    host.finish_stop(next_signal()).await
 }
 
 impl Hosting {
@@ -371,7 +377,12 @@ impl Host {
     }
 
     /// Ends the node's input, and passes on its last messages. A leader hands over with those.
-    async fn finish_stop(mut self) -> Result<()> {
+    async fn finish_stop(mut self, next_signal: impl Future<Output = ()>) -> Result<()> {
+        let outcome = self.stopping.take().map_or(Ok(()), |stopping| stopping.outcome);
+
+        // A node may store its state as it ends, but a member has stored all that counts. After a conflict, nobody would end the wait.
+        let waits_for_node = outcome.is_ok() && self.node.kind() != Kind::Replicated;
+
         if let Some(mut process) = self.node.take_process() {
             process.end_input();
 
@@ -384,8 +395,19 @@ impl Host {
 
             self.fail_open_requests();
             self.mailboxes.close().await;
+
+            if waits_for_node && timeout(STOP_TIME, process.wait()).await.is_err() {
+                log(format_args!(
+                    "waiting for {} to end; another SIGTERM or SIGINT kills it",
+                    self.hosting.id
+                ));
+                select! {
+                    () = process.wait() => {}
+                    () = next_signal => process.kill(),
+                }
+            }
             log(format_args!("{} has stopped ({})", self.hosting.id, process.end().await?));
         }
-        self.stopping.map_or(Ok(()), |stopping| stopping.outcome)
+        outcome
     }
 }

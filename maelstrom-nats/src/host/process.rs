@@ -15,6 +15,7 @@ use maelstrom::{Error, Result};
 use tokio::{
     io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader, BufWriter},
     process::{Child, ChildStdin, Command},
+    select,
     sync::mpsc,
     task::JoinHandle,
     time::timeout,
@@ -107,6 +108,16 @@ impl Process {
     pub(super) fn kill(&mut self) {
         // It fails only if the program has ended.
         self.child.start_kill().ok();
+    }
+
+    /// Waits for the program's end without a limit, and drops its further output.
+    pub(super) async fn wait(&mut self) {
+        loop {
+            select! {
+                _ = self.child.wait() => return,
+                Some(_) = self.output.recv() => {}
+            }
+        }
     }
 
     /// Waits for the program's end, and kills it if that takes too long.

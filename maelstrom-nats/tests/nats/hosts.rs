@@ -24,6 +24,8 @@ trials![
     a_client_hears_at_once_that_its_node_has_crashed,
     a_second_host_with_the_same_id_ends,
     sigterm_answers_open_requests_and_stops_the_node_cleanly,
+    a_slow_shutdown_is_not_cut_short,
+    a_second_signal_kills_a_node_that_does_not_end,
     a_burst_of_requests_is_answered,
 ];
 
@@ -151,6 +153,32 @@ async fn sigterm_answers_open_requests_and_stops_the_node_cleanly() {
     assert_eq!(reply.unwrap().payload, r#"{"type":"read_ok"}"#);
     assert!(host.exit().await.success());
     until_logged(&log, "n1 has stopped (exit status: 0)").await;
+}
+
+async fn a_slow_shutdown_is_not_cut_short() {
+    let server = Server::start("slow-shutdown");
+    // Its last output fills more than a pipe.
+    let (mut host, log) = start(&server, "n1", "cat >/dev/null; sleep 10; seq 50000 && echo stored >&2");
+
+    until_logged(&log, "started n1").await;
+    host.signal("TERM");
+    assert!(host.exit().await.success());
+
+    let log = fs::read_to_string(log).unwrap();
+    assert!(log.contains("stored\n") && log.contains("n1 has stopped (exit status: 0)"), "{log}");
+}
+
+async fn a_second_signal_kills_a_node_that_does_not_end() {
+    let server = Server::start("no-shutdown");
+    let (mut host, log) = start(&server, "n1", "while kill -0 $PPID 2>/dev/null; do sleep 1; done");
+
+    for line in ["started n1", "waiting for n1 to end"] {
+        until_logged(&log, line).await;
+        host.signal("TERM");
+    }
+
+    host.exit().await;
+    until_logged(&log, "n1 has stopped (signal: 9").await;
 }
 
 async fn a_burst_of_requests_is_answered() {

@@ -106,6 +106,11 @@ impl Node {
                 hosting.id,
                 stamp::path(&hosting.data).display()
             ));
+        } else if kind == Kind::Unknown && self.starts == 1 {
+            log(format_args!(
+                "{} has not accepted `init`; if it refuses unknown fields, let it ignore `$deployment`",
+                hosting.id
+            ));
         }
 
         if began.elapsed() > STEADY_LIFE {

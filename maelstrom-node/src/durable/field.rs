@@ -14,7 +14,8 @@ use crate::{
 /// could be tracked.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be kept in a durable field",
-    label = "this field cannot be stored",
+    label = "its content needs `Serialize`, `Deserialize`, `PartialEq` and `Sync`",
+    note = "give a type parameter the bounds `serde::Serialize + serde::de::DeserializeOwned + PartialEq + Sync`, not the private `Storable`",
     note = "add `#[derive(PartialEq, serde::Serialize, serde::Deserialize)]` to your types within it",
     note = "it must not contain a `Cell`, `RefCell`, `Rc`, lock or atomic, whose changes cannot be tracked, or another durable value"
 )]

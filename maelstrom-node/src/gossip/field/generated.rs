@@ -68,7 +68,7 @@ impl<T: Merge> Field for RefCell<Gossip<T>> {
     }
 }
 
-impl<T: Merge> SharedField for RefCell<Gossip<T>> {
+impl<T: 'static> SharedField for RefCell<Gossip<T>> {
     fn lend(&self) -> Rc<Part<Gossiper>> {
         Rc::clone(self.try_borrow_mut().expect(BORROWED).lend())
     }

@@ -5,6 +5,7 @@
 
 pub(crate) mod generated;
 pub(crate) mod options;
+mod unordered;
 
 use std::{
     any::{Any, type_name},
@@ -63,7 +64,8 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 ///
 /// If you write a fingerprint for the model checker, hash the `Gossip` itself and not only its state. Its `Hash` also
 /// covers what the peers have acknowledged.
-pub struct Gossip<T: Merge> {
+// `Merge` is required only where it is used. Here, it would repeat the error for a wrong `T` at each use of the field.
+pub struct Gossip<T> {
     /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.
     state: OnceCell<Rc<T>>,
     /// `None` until the node's `#[init]` has returned.
@@ -78,7 +80,7 @@ struct Whole<'c, T, G> {
     state: PhantomData<T>,
 }
 
-impl<T: Merge> Gossip<T> {
+impl<T: 'static> Gossip<T> {
     /// Returns a field for the node's `#[init]` that is changed at each start, after a durable state has been loaded.
     ///
     /// ```
@@ -97,7 +99,10 @@ impl<T: Merge> Gossip<T> {
     ///
     /// assert!(TestNode::<Roll>::new("n1", ["n1"]).state().members.contains("n1"));
     /// ```
-    pub fn starting_with(edit: impl FnOnce(Edit<'_, T>) + 'static) -> Self {
+    pub fn starting_with(edit: impl FnOnce(Edit<'_, T>) + 'static) -> Self
+    where
+        T: Merge,
+    {
         let first_edit: FirstEdit =
             Box::new(|gossiper, ctx| edit(Edit::new(Whole { gossiper, ctx, state: PhantomData })));
 
@@ -110,7 +115,10 @@ impl<T: Merge> Gossip<T> {
     /// If the field is not declared, or the node's `#[init]` has not returned. A change panics if its delta is no JSON that can be
     /// read back, such as NaN, and then changes nothing.
     #[track_caller]
-    pub fn edit(&mut self) -> Edit<'_, T> {
+    pub fn edit(&mut self) -> Edit<'_, T>
+    where
+        T: Merge,
+    {
         let part = self.lend();
         Edit::new(Whole { gossiper: part.borrow_mut(), ctx: part.ctx(), state: PhantomData })
     }
@@ -200,7 +208,10 @@ impl<T: Merge> Gossip<T> {
     }
 
     /// Makes the part, which the node starts next.
-    pub(crate) fn prepare(&mut self, options: Options, on_change: Option<OnChange>) {
+    pub(crate) fn prepare(&mut self, options: Options, on_change: Option<OnChange>)
+    where
+        T: Merge,
+    {
         let view = self.state.take().expect("a field is prepared once");
         let setup = Setup { view, options, on_change, first_edit: self.first_edit.take() };
 
@@ -260,13 +271,13 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
     }
 }
 
-impl<T: Merge> Default for Gossip<T> {
+impl<T: Default> Default for Gossip<T> {
     fn default() -> Self {
         Self { state: OnceCell::from(Rc::default()), part: None, first_edit: None }
     }
 }
 
-impl<T: Merge> Deref for Gossip<T> {
+impl<T: 'static> Deref for Gossip<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
@@ -278,7 +289,7 @@ impl<T: Merge> Deref for Gossip<T> {
 }
 
 /// Formats the state. The flag `-` adds a hash of what the protocol remembers, by which the model checker tells states apart.
-impl<T: Merge + fmt::Debug> fmt::Debug for Gossip<T> {
+impl<T: fmt::Debug + 'static> fmt::Debug for Gossip<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let state: &T = self;
         let Some(part) = self.part.as_ref().filter(|_| f.sign_minus()) else { return state.fmt(f) };
@@ -291,7 +302,7 @@ impl<T: Merge + fmt::Debug> fmt::Debug for Gossip<T> {
 }
 
 /// Hashes the state, and what the protocol remembers.
-impl<T: Merge + Hash> Hash for Gossip<T> {
+impl<T: Hash + 'static> Hash for Gossip<T> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         T::hash(self, hasher);
 

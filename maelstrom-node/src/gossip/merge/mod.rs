@@ -69,7 +69,8 @@ use crate::gossip::types::nesting::Nesting;
 #[diagnostic::on_unimplemented(
     message = "`{Self}` can't be merged",
     label = "does not implement `maelstrom::gossip::Merge`",
-    note = "use a set, a map or a type of `maelstrom::gossip`, or add `#[derive(Merge)]` to a struct of these"
+    note = "use a `BTreeSet`, a type of `maelstrom::gossip`, a `BTreeMap` of these, or a struct of these with `#[derive(Merge)]`",
+    note = "replace a `HashSet` with a `BTreeSet`, and a `HashMap` with a `BTreeMap`"
 )]
 pub trait Merge: Default + 'static {
     /// One small change, such as an element of a set. It is never split between messages.

@@ -1,0 +1,24 @@
+//! Keeps a `Gossip` of a hash set or a hash map at one compile error, that of `gossip(field)`.
+
+use std::{
+    collections::{HashMap, HashSet},
+    ops::DerefMut,
+};
+
+use super::Gossip;
+
+/// A collection that does not implement `Merge`, because its order differs from run to run.
+trait Unordered: 'static {}
+
+impl<T: 'static, S: 'static> Unordered for HashSet<T, S> {}
+impl<K: 'static, V: 'static, S: 'static> Unordered for HashMap<K, V, S> {}
+
+/// Only for `HashSet` and `HashMap`, which can't gossip. Without it, each `insert` would add a misleading error to the one that says so.
+impl<T: Unordered> DerefMut for Gossip<T> {
+    #[track_caller]
+    fn deref_mut(&mut self) -> &mut T {
+        panic!(
+            "use a `BTreeSet` or a `BTreeMap` in this `Gossip`, and declare it with `#[maelstrom::node(gossip(field))]`"
+        )
+    }
+}

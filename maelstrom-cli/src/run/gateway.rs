@@ -58,6 +58,16 @@ impl Gateway {
             CallOutcome::Reply { body, is_peers_only: true, .. } => {
                 Answer { status: "403 Forbidden", json: body }
             }
+            // Sending it again without the key would let a retry take effect twice.
+            CallOutcome::Reply { body, error: Some(ErrorCode::NotSupported), .. }
+                if key.is_some() && !self.is_known_to_take_keys(node) =>
+            {
+                let text = format!(
+                    "{node} may not know idempotency keys: build it with this release, or leave out the header \
+                     `Idempotency-Key`. It replied {body}"
+                );
+                Answer::error(ErrorCode::NotSupported, text)
+            }
             CallOutcome::Reply { body, error, .. } => {
                 Answer { status: error.map_or("200 OK", status_of), json: body }
             }
@@ -80,6 +90,11 @@ impl Gateway {
                 Answer::error(ErrorCode::Timeout, text)
             }
         }
+    }
+
+    /// Our runtime got idempotency keys and the status file in the same release.
+    fn is_known_to_take_keys(&self, node: &str) -> bool {
+        self.statuses.join(node).exists()
     }
 }
 

@@ -19,6 +19,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         each_error_has_its_status_and_json,
         a_request_with_a_key_runs_once_and_is_one_operation,
         a_key_that_cannot_work_is_refused,
+        only_the_refusal_of_a_node_without_keys_names_the_header,
         foreign_and_malformed_http_is_refused,
         each_legal_spelling_of_a_request_is_served,
         a_body_arrives_however_it_is_framed,
@@ -48,8 +49,12 @@ fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
 }
 
 fn post_with_key(live: &Live, kind: &str, key: &str, body: &str) -> u16 {
+    response_with_key(live, kind, key, body).0
+}
+
+fn response_with_key(live: &Live, kind: &str, key: &str, body: &str) -> (u16, String) {
     let headers = format!("Host: localhost\r\nidempotency-key: {key}\r\nContent-Length: {}", body.len());
-    live.connect().send(&format!("POST /n0/{kind} HTTP/1.1\r\n{headers}\r\n\r\n{body}")).response().0
+    live.connect().send(&format!("POST /n0/{kind} HTTP/1.1\r\n{headers}\r\n\r\n{body}")).response()
 }
 
 fn a_request_with_a_key_runs_once_and_is_one_operation() {
@@ -80,6 +85,17 @@ fn a_key_that_cannot_work_is_refused() {
     assert_eq!(post_with_key(&live, "forget", "a", ""), 400);
     assert_eq!(post_with_key(&live, "vote", "a", ""), 403);
     assert_eq!(post_with_key(&live, "init", "a", ""), 403);
+}
+
+fn only_the_refusal_of_a_node_without_keys_names_the_header() {
+    for (node, cause, names_header) in [("puppet", "no such type", true), ("register", "whoami", false)] {
+        let sandbox = sandbox_with(node);
+        let (status, body) = response_with_key(&start(&sandbox, ""), "whoami", "a", "");
+
+        assert_eq!(status, 501);
+        assert_has(&body, cause);
+        assert_eq!(body.contains("leave out the header `Idempotency-Key`"), names_header, "{body}");
+    }
 }
 
 fn a_node_that_declares_no_requests_is_suggested_none() {

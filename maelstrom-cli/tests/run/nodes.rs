@@ -82,6 +82,7 @@ pub(crate) fn puppet() {
             "init" => reply = r#""type":"init_ok""#.into(),
             "whoami" => reply = format!(r#""type":"whoami_ok","src":{},"id":{}"#, asker.0, asker.1),
             "fail" => reply = format!(r#""type":"error","code":{}"#, field("code")),
+            "$once" => reply = r#""type":"error","code":10,"text":"no such type""#.into(),
             "relay" => {
                 let mut request: Value = field("body").parse().unwrap();
                 request["msg_id"] = asker.1.parse().unwrap();

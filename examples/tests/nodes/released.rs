@@ -94,7 +94,11 @@ fn tours_and_traces_are_replayed_to_their_end() {
     }
 
     // Their tours are those of a8dd321f.
-    for (release, run) in [("895d0435", "20261228T134313.174Z"), ("a4f57fb6", "20261230T010527.510Z")] {
+    for (release, run) in [
+        ("895d0435", "20261228T134313.174Z"),
+        ("a4f57fb6", "20261230T010527.510Z"),
+        ("4a5c8abb", "20261231T071115.733Z"),
+    ] {
         let trace = format!("{release}/store/broadcast/{run}/steps.txt");
         assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
     }
@@ -149,7 +153,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 
 #[test]
 fn maelstrom_data_names_the_storage_of_any_release() {
-    for release in ["bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6"] {
+    for release in ["bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6", "4a5c8abb"] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
 

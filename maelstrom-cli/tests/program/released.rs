@@ -19,9 +19,11 @@ const RUN_WITH_BYTES: &str = "store/lin-kv/20261228T134313.190Z";
 const THIRD_TRACE_RUN: &str = "store/broadcast/20261228T134313.174Z";
 const RUN_WITH_KILLS: &str = "store/lin-kv/20261230T010526.798Z";
 const FOURTH_TRACE_RUN: &str = "store/broadcast/20261230T010527.510Z";
+const SECOND_RUN_WITH_KILLS: &str = "store/lin-kv/20261231T071115.442Z";
+const FIFTH_TRACE_RUN: &str = "store/broadcast/20261231T071115.733Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 9] = [
+const RUNS: [(&str, &str, &str); 11] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
@@ -31,6 +33,8 @@ const RUNS: [(&str, &str, &str); 9] = [
     ("895d0435", THIRD_TRACE_RUN, "invalid"),
     ("a4f57fb6", RUN_WITH_KILLS, "valid"),
     ("a4f57fb6", FOURTH_TRACE_RUN, "invalid"),
+    ("4a5c8abb", SECOND_RUN_WITH_KILLS, "valid"),
+    ("4a5c8abb", FIFTH_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -219,6 +223,7 @@ fn aborted_runs_have_a_report_and_their_command() {
         ("a8dd321f", DISK_LOSS_RUN, "2345255906"),
         ("895d0435", RUN_WITH_BYTES, "2345255906"),
         ("a4f57fb6", RUN_WITH_KILLS, "1"),
+        ("4a5c8abb", SECOND_RUN_WITH_KILLS, "1"),
     ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
@@ -258,10 +263,12 @@ fn sweeps_give_their_table() {
 
 #[test]
 fn a_sweep_with_bytes_gives_its_table() {
-    let table = sandbox_of("a4f57fb6").run("test --table sweep.jsonl").stdout;
-    let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
+    for (release, bytes) in [("a4f57fb6", 510), ("4a5c8abb", 546)] {
+        let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
+        let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
 
-    assert_eq!(row.join(" "), "g-set 5 5 0 ms 3 of 3 100.0 % 3.68 510 0.0 / 0.0 0.8 / 3.7");
+        assert_eq!(row.join(" "), format!("g-set 5 5 0 ms 3 of 3 100.0 % 3.68 {bytes} 0.0 / 0.0 0.8 / 3.7"));
+    }
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The API of release 895d0435, to which a4f57fb6 adds nothing. If this fails, a release is broken: fix the library, and leave
-//! this file as it is.
+//! The API of release 895d0435, to which a4f57fb6 and 4a5c8abb add nothing. If this fails, a release is broken: fix the library,
+//! and leave this file as it is.
 
 use std::{
     fmt::Debug,

@@ -76,6 +76,7 @@ def freeze(commit: str) -> None:
         sys.exit(f"{release} exists, and a release is frozen only once")
 
     crates = document(ALL_FEATURES)
+    crates += document(NATS, dependencies=crates)
     tokio = document(TOKIO, dependencies=crates)
 
     # Unlike the rules, the programs use nearly all of the format, and nothing would show what they have left out.

@@ -57,6 +57,8 @@ class Printer:
         if not definition or crate in [ours.name for ours in (self.crate, *self.crate.dependencies)]:
             raise Unnameable(path["path"])
 
+        if definition.startswith("alloc::collections::btree::map::") and rest[-1] != "BTreeMap":
+            return f"std::collections::btree_map::{rest[-1]}"
         if crate in ("core", "alloc", "std"):
             return rest[-1] if rest[-1] in PRELUDE else f"std::{rest[0]}::{rest[-1]}"
         return definition.replace("serde_core", "serde")

@@ -55,6 +55,12 @@ class Freezing(unittest.TestCase):
 
         self.assertEqual(added, {"a_api.rs": ["fn f(a0: impl Into<u8>) { a::f(a0) }"], "paths.txt": []})
 
+    def test_an_entry_of_a_map_has_its_public_path(self) -> None:
+        entry = "std::collections::btree_map::Entry<'static, u8, u8>"
+        added = added_by(FIRST.replace("_: u8", f"_: {entry}"))
+
+        self.assertEqual(added["a_api.rs"], [f"fn f(a0: {entry}) {{ a::f(a0) }}"])
+
     def test_a_check_that_only_has_another_number_is_not_added(self) -> None:
         default = "impl<X: Default> Default for S<X> { fn default() -> Self { loop {} } }"
         second = FIRST.replace("impl<X: Clone>", f"{default} impl<X: Clone>")

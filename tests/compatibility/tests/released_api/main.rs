@@ -4,6 +4,7 @@
 #![allow(warnings, clippy::all)]
 
 mod r34b5fda;
+mod r4a5c8abb;
 mod r895d0435;
 mod ra4f57fb6;
 mod ra8dd321f;

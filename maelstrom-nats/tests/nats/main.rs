@@ -24,6 +24,7 @@ mod operators;
 mod payloads;
 mod permissions;
 mod raw_client;
+mod released;
 mod security;
 mod service;
 mod support;
@@ -47,6 +48,7 @@ fn main() -> maelstrom::Result<()> {
         operators::trials(),
         payloads::trials(),
         permissions::trials(),
+        released::trials(),
         security::trials(),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()

@@ -1,0 +1,89 @@
+//! What release 4a5c8abb has promised. If one of these tests fails, a release is broken: fix the product.
+
+// These two are frozen, so they can't follow deprecations or new lints.
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[rustfmt::skip]
+#[path = "../../../../tests/compatibility/tests/released_api/r4a5c8abb/maelstrom_nats_api.rs"]
+mod api;
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[path = "../../../../tests/compatibility/tests/released_api/r4a5c8abb/store.rs"]
+mod store;
+
+mod commands;
+mod data;
+mod subjects;
+
+use std::{
+    env, fs,
+    path::{Path, PathBuf},
+    process,
+};
+
+use async_nats::{Client, ConnectOptions};
+use libtest_mimic::Trial;
+use maelstrom_replicated::Replicated;
+use serde_json::Value;
+
+use crate::{
+    nodes,
+    service::Service,
+    support::{Server, until},
+};
+
+/// With this variable, the test program is the node that wrote the release's data.
+const NODE_VARIABLE: &str = "TEST_RELEASED_NODE";
+
+pub(crate) fn trials() -> Vec<Trial> {
+    if env::var_os(NODE_VARIABLE).is_some() {
+        maelstrom::run::<Replicated<store::Store>>().unwrap();
+        process::exit(0);
+    }
+
+    [commands::trials(), data::trials(), subjects::trials()].into_iter().flatten().collect()
+}
+
+fn released_file(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data/4a5c8abb/nats").join(name)
+}
+
+/// Returns a server with the release's configuration, and a service of the release's node, without hosts.
+fn deployment(test: &str) -> (Server, Service) {
+    let configuration = fs::read_to_string(released_file("nats.conf")).unwrap();
+    let server = Server::with_configuration(&format!("released-{test}"), &configuration);
+
+    let mut service = Service::new(&server.url, &server.directory);
+    service.variables.remove(nodes::VARIABLE);
+    service.variables.insert(NODE_VARIABLE, "1".to_owned());
+    (server, service)
+}
+
+async fn connect(server: &Server, user: &str, password: &str) -> Client {
+    let options = ConnectOptions::with_user_and_password(user.to_owned(), password.to_owned());
+    options.connect(&server.url).await.unwrap()
+}
+
+/// Returns the first answer. The request is repeated while there is no leader.
+async fn request(client: &Client, subject: &str, payload: &str) -> Value {
+    until(&format!("{subject} is served"), async || {
+        let answer = client.request(subject.to_owned(), payload.to_owned().into()).await.ok()?;
+        let answer: Value = serde_json::from_slice(&answer.payload).unwrap();
+
+        (!matches!(answer["code"].as_u64(), Some(0 | 11))).then_some(answer)
+    })
+    .await
+}
+
+/// Later releases may add fields.
+#[track_caller]
+fn assert_has(actual: &Value, fields: Value) {
+    for (name, value) in fields.as_object().unwrap() {
+        assert_eq!(actual.get(name), Some(value), "`{name}` of {actual}");
+    }
+}
+
+#[track_caller]
+fn assert_types(actual: &Value, names: &[&str], has_type: fn(&Value) -> bool) {
+    for name in names {
+        assert!(actual.get(name).is_some_and(has_type), "`{name}` of {actual}");
+    }
+}

@@ -75,14 +75,14 @@ fn newer_place(id: u8) -> String {
 #[test]
 fn a_record_stays_as_it_is_until_its_value_changes() {
     let newer_user =
-        |id: u8| json!({"visits": 0, "roles": Vec::from_iter(0..id % 2 * 5), "email": "a@example.org"});
+        |id: u8| json!({"visits": 0, "roles": (0..id % 2 * 5).collect::<Vec<_>>(), "email": "a@example.org"});
     let records: Vec<_> = (0..=IDS).map(|id| json!(["put", newer_place(id), newer_user(id)])).collect();
     let newer = disk(&json!(records).to_string());
 
     for seed in 0..std::env::var("CASES").map_or(100, |cases| cases.parse().unwrap()) {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut machine = Machine::started::<Old>(&newer);
-        let mut unchanged = Vec::from_iter(0..=IDS);
+        let mut unchanged: Vec<_> = (0..=IDS).collect();
 
         for _ in 0..20 {
             let (way, id) = (rng.random_range(0..WAYS), rng.random_range(0..IDS));

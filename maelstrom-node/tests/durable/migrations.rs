@@ -34,7 +34,7 @@ struct New<const IN_INIT: bool> {
 #[maelstrom::node(durable(items))]
 impl<const IN_INIT: bool> New<IN_INIT> {
     #[init]
-    fn new(ctx: &Context<Self>) -> Result<Self> {
+    fn start(ctx: &Context<Self>) -> Result<Self> {
         Ok(if IN_INIT { Self { items: take_stock(ctx)?.into_iter().collect() } } else { Self::default() })
     }
 

@@ -64,6 +64,7 @@ pub struct CheckResult {
     warnings: Vec<Warning>,
     assumptions: Vec<String>,
     maelstrom_would: Vec<Divergence>,
+    fails_assertion: bool,
 }
 
 /// The cause of a verdict, for code that depends on it. Causes that only people need are in the explanation alone.
@@ -103,14 +104,15 @@ impl CheckResult {
             warnings: Vec::new(),
             assumptions: Vec::new(),
             maelstrom_would: Vec::new(),
+            fails_assertion: false,
         }
     }
 
     /// Creates the result of a checker that can't judge the history: its verdict is unknown.
     pub fn failed(error: impl Into<CheckError>) -> Self {
-        let CheckError { text, operation } = error.into();
+        let CheckError { text, operation, fails_assertion } = error.into();
         let evidence = operation.map(|index| Evidence::of([index])).unwrap_or_default();
-        Self::new(Verdict::Unknown, [("error", text.as_str().into())])
+        Self { fails_assertion, ..Self::new(Verdict::Unknown, [("error", text.as_str().into())]) }
             .explain(Some(text))
             .caused_by(Some(Cause::CheckerFailed))
             .prove(evidence)
@@ -210,6 +212,11 @@ impl CheckResult {
         self.cause
     }
 
+    /// Whether Maelstrom's checker fails an assertion on the history.
+    pub(crate) fn fails_assertion(&self) -> bool {
+        self.fails_assertion
+    }
+
     /// The evidence for the explanation. Empty if there is no explanation.
     pub fn evidence(&self) -> &Evidence {
         &self.evidence
@@ -242,12 +249,18 @@ pub struct CheckError {
     pub(super) text: String,
     /// The index of the malformed operation, if there is one.
     operation: Option<usize>,
+    fails_assertion: bool,
 }
 
 impl CheckError {
     /// Creates the error for an operation that the workload does not have, given by its index in the history.
     pub fn malformed(operation: usize, text: impl Into<String>) -> Self {
-        Self { text: text.into(), operation: Some(operation) }
+        Self { text: text.into(), operation: Some(operation), fails_assertion: false }
+    }
+
+    /// Marks it as a failed assertion of Maelstrom's checker. Unlike an exception, that ends Maelstrom's whole analysis.
+    pub(super) fn into_assertion(self) -> Self {
+        Self { fails_assertion: true, ..self }
     }
 
     /// Creates the error for an entry whose value does not have the `expected` shape.
@@ -282,7 +295,7 @@ impl CheckError {
 
 impl<T: Into<String>> From<T> for CheckError {
     fn from(text: T) -> Self {
-        Self { text: text.into(), operation: None }
+        Self { text: text.into(), operation: None, fails_assertion: false }
     }
 }
 

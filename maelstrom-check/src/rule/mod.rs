@@ -1,7 +1,7 @@
 //! The rule for verdicts: invalid needs a witness, valid needs evidence, and anything else is unknown.
 //!
 //! A workload's checker looks for anomalies, and finds none in a history in which nothing happened. This module
-//! adds whether there was enough to check. With [`Options::compat`] it changes no result.
+//! adds whether there was enough to check. With [`Options::compat`] it only composes the checkers as Maelstrom does.
 
 mod gaps;
 mod recorded;
@@ -35,10 +35,15 @@ pub fn judge_run(
     options: &Options,
 ) -> Vec<(String, CheckResult)> {
     let is_valid = own.verdict() == Verdict::Valid;
+    let loses_results = options.compat && own.fails_assertion();
     let mut results = vec![("workload".to_owned(), own)];
 
     for (name, checker) in COMMON_CHECKERS {
         let mut result = checker(history, options);
+        if loses_results && result.verdict() == Verdict::Invalid {
+            let text = format!("Maelstrom loses the result of `{name}` when a checker fails an assertion");
+            result = CheckResult::new(Verdict::Unknown, result.result().clone()).explain(Some(text));
+        }
         if name == STATS && !options.compat {
             let tally = Tally::of_workload(Workload::find(workload), history);
             let gaps = gaps_of_run(workload, history, &tally, options);

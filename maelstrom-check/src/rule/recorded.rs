@@ -1,7 +1,8 @@
 //! The verdict on a recorded history, of which nothing else is known.
 
 use super::{
-    Gap, STATS, Tally, apply, divergences, is_undisturbed, tally::Outcome, unobserved::unobserved, warning,
+    Gap, STATS, Tally, apply, divergences, is_undisturbed, judge_run, tally::Outcome, unobserved::unobserved,
+    warning,
 };
 use crate::{
     UnknownName, check,
@@ -33,7 +34,7 @@ pub(crate) fn judge_recorded(
 ) -> CheckResult {
     let is_of_maelstrom = !workload.is_only_of_jepsen();
     if options.compat && is_of_maelstrom {
-        return own;
+        return merged(&judge_run(workload.name(), own, history, options), "");
     }
 
     let name = workload.name();
@@ -64,14 +65,20 @@ pub(crate) fn judge_recorded(
         ("availability".to_owned(), check_availability(history, options)),
     ];
 
-    // Of equal verdicts the last counts, which is the workload's own.
-    let all = results.iter().rev().map(|(_, result)| result);
-    let worst = all.max_by_key(|result| result.verdict()).expect("there are three");
-    let (_, own) = &results[0];
-
     // Knossos calls such a history valid, so its owner may wonder.
     let is_idle = own.verdict() == Verdict::Valid && !tally.total().has_success();
     let remark = if is_idle { "; the checker by itself found nothing wrong" } else { "" };
+
+    merged(&results, remark).diverge(divergences(&results).into_iter().filter(|_| is_of_maelstrom).cloned())
+}
+
+/// Returns the first result, which is the workload's own, with the verdict and the explanation of the worst.
+fn merged(results: &[(String, CheckResult)], remark: &str) -> CheckResult {
+    let (_, own) = &results[0];
+
+    // Of equal verdicts the last counts, which is the workload's own.
+    let all = results.iter().rev().map(|(_, result)| result);
+    let worst = all.max_by_key(|result| result.verdict()).unwrap_or(own);
 
     CheckResult::new(worst.verdict(), own.result().clone())
         .explain(worst.explanation().map(|text| format!("{text}{remark}")))
@@ -79,7 +86,6 @@ pub(crate) fn judge_recorded(
         .prove(worst.evidence().clone())
         .warn(own.warnings().iter().cloned())
         .assume(own.assumptions().iter().cloned())
-        .diverge(divergences(&results).into_iter().filter(|_| is_of_maelstrom).cloned())
 }
 
 /// Returns the result of `stats` by the gaps. In a file it says where a final operation or a wrong reply is.

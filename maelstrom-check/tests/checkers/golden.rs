@@ -1,7 +1,7 @@
 //! Histories with the verdicts of Maelstrom's own checkers. `tests/golden/README.md` says where they are from.
 
 use maelstrom_check::{
-    Quirk, Value, check,
+    HistoryFile, Quirk, Value, check,
     checker::{CheckResult, Options, RequiredAvailability, Verdict},
     history::History,
 };
@@ -116,6 +116,33 @@ fn with_compat_every_field_is_that_of_maelstrom() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn with_compat_a_file_also_has_to_pass_stats_and_availability() {
+    let mut failed_by_others = 0;
+
+    let of_workloads = FILES.into_iter().filter(|(file, _)| *file != "stats-availability");
+    for case in of_workloads.flat_map(|(file, _)| cases(file)) {
+        let mut text = Vec::new();
+        case.history.write(&mut text).unwrap();
+        let error = case.expected.get("error").and_then(Value::as_str).unwrap_or_default();
+
+        for availability in [None, Some(RequiredAvailability::Total)] {
+            let options = case.options.compat(true).availability(availability);
+            let fails = |name| check(name, &case.history, &options).unwrap().verdict() == Verdict::Invalid;
+
+            let mut expected = case.expected["valid?"].clone();
+            if (fails("stats") || fails("availability")) && !error.contains("AssertionError") {
+                failed_by_others += usize::from(expected == true.into());
+                expected = false.into();
+            }
+
+            let result = HistoryFile::read(&text[..]).unwrap().check(&case.workload, &options).unwrap();
+            assert_eq!(result.result()["valid?"], expected, "{}", case.name);
+        }
+    }
+    assert!(failed_by_others > 20, "{failed_by_others}");
 }
 
 #[test]

@@ -270,3 +270,38 @@ fn a_request_nearly_always_fails_if_five_do_and_at_most_one_in_five_is_served() 
     );
     assert_eq!([warned(2, 7, ""), warned(1, 4, ""), warned(2, 8, "nemesis info kill")].concat(), [""; 0]);
 }
+
+#[test]
+fn with_compat_runs_and_files_get_the_verdict_over_all_of_maelstroms_checkers() {
+    let failed_write = "0 invoke write [0,2]\n0 fail write [0,2]";
+    let failed_cas = "0 invoke cas [0,[2,3]]\n0 fail cas [0,[2,3]]";
+    let failed_add = "0 invoke add 1\n0 fail add 1";
+    let mixed_ids = "0 invoke generate\n0 ok generate 1\n0 invoke generate\n0 ok generate \"a\"";
+    let phantom = "0 invoke txn [[\"r\",1,null]]\n0 ok txn [[\"r\",1,[9]]]";
+    let nine_of_ten = [vec![WRITE; 9], vec![failed_write]].concat();
+
+    for (workload, lines, availability, expected) in [
+        ("lin-kv", &[failed_write][..], "0", Invalid),
+        ("lin-kv", &[WRITE, failed_cas], "0", Invalid),
+        ("lin-kv", &[WRITE, failed_write], "0.5", Valid),
+        ("lin-kv", &[WRITE, failed_write], "total", Invalid),
+        ("lin-kv", &nine_of_ten, "0.9", Invalid),
+        // An exception leaves the other checkers their verdicts.
+        ("unique-ids", &[mixed_ids], "total", Unknown),
+        ("unique-ids", &[mixed_ids, "1 invoke generate"], "total", Invalid),
+        // A failed assertion does not.
+        ("pn-counter", &[failed_add, "0 invoke read!\n0 ok read! 0.5"], "0", Unknown),
+        ("txn-list-append", &[phantom, "1 invoke txn []"], "total", Unknown),
+    ] {
+        let history = history(&lines.join("\n"));
+        let options = Options::default().compat(true).availability(Some(availability.parse().unwrap()));
+
+        let own = check(workload, &history, &options).unwrap();
+        assert_eq!(verdict(&rule::judge_run(workload, own, &history, &options)), expected, "{lines:?}");
+        assert_eq!(
+            rule::judge_history(workload, &history, &options).unwrap().verdict(),
+            expected,
+            "{lines:?}"
+        );
+    }
+}

@@ -205,7 +205,15 @@ fn check_prints_maelstroms_results_for_recorded_histories() {
             let outcome =
                 sandbox.run(&format!("check -w {workload} --maelstrom-compat {availability} history"));
             let result: Value = outcome.stdout.parse().unwrap();
-            let (name, expected) = (field("name"), field("expected"));
+            let name = field("name");
+            let Value::Object(mut expected) = field("expected").clone() else { panic!("{name}") };
+
+            // The recorded result is that of one checker, and a workload also has to pass `stats`.
+            if file != "stats-availability" && sandbox.run("check -w stats history").status == 1 {
+                expected.insert("valid?".to_owned(), false.into());
+            }
+
+            let expected = Value::Object(expected);
             let status = match expected.get("valid?").unwrap() {
                 Value::Bool(true) => 0,
                 Value::Bool(false) => 1,
@@ -214,7 +222,7 @@ fn check_prints_maelstroms_results_for_recorded_histories() {
             assert_eq!(outcome.status, status, "{name}");
             // If Maelstrom's checker threw, only the verdict counts. Errors of echo have no order.
             if expected.get("error").is_none() && workload != "echo" {
-                assert_eq!(result, *expected, "{name}");
+                assert_eq!(result, expected, "{name}");
             }
         }
     }

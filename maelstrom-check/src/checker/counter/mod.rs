@@ -76,7 +76,7 @@ impl<'h> FinalReads<'h> {
             let sum = read.value.as_integer().ok_or_else(|| {
                 let (process, value) = (history.describe_process(read.process), format::value(&read.value));
                 let text = format!("the final read of {process} is {value}, which is not an integer");
-                CheckError::malformed(read.index, text)
+                CheckError::malformed(read.index, text).into_assertion()
             })?;
             if !sum.as_i128().is_some_and(|sum| sums.contains(sum)) {
                 wrong.push((*read, sum));

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     Quirk,
-    checker::{CheckResult, Options, Verdict},
+    checker::{CheckError, CheckResult, Options, Verdict},
     history::History,
 };
 
@@ -17,6 +17,9 @@ pub(super) fn check(shape: Shape, history: &History, options: &Options) -> Check
         return CheckResult::failed("Maelstrom takes the list of consistency models for the name of one");
     }
     let cases = match analyse(shape, history, options) {
+        Ok(Analysis { elle_error: Some(error), .. }) if shape.has_lists => {
+            return CheckResult::failed(CheckError::from(error).into_assertion());
+        }
         Ok(Analysis { elle_error: Some(error), .. }) => return CheckResult::failed(error),
         Ok(Analysis { cases, .. }) => cases,
         Err(error) => return CheckResult::failed(error),

@@ -47,8 +47,12 @@ impl Assessment {
     }
 
     pub(super) fn in_short(&self) -> String {
-        let missed = if self.verdict == Some(Verdict::Invalid) { "MISSED: " } else { "" };
-        format!("{missed}{}", self.short)
+        let status = match self.verdict {
+            Some(Verdict::Invalid) => "MISSED: ",
+            Some(Verdict::Unknown) => "open: ",
+            Some(Verdict::Valid) | None => "",
+        };
+        format!("{status}{}", self.short)
     }
 }
 
@@ -173,7 +177,17 @@ mod tests {
     fn without_a_figure_the_criterion_is_open() {
         let assessment = MEDIAN.below(None, 400.0);
         assert_eq!(assessment.verdict, Some(Verdict::Unknown));
-        assert_eq!(assessment.in_short(), "median not measured (below 400)");
+        assert_eq!(assessment.in_short(), "open: median not measured (below 400)");
+    }
+
+    #[test]
+    fn only_a_valid_run_reads_correct() {
+        let in_short = |verdict| Assessment::of_correctness("correct", verdict, String::new()).in_short();
+
+        assert_eq!(
+            [Verdict::Valid, Verdict::Unknown, Verdict::Invalid].map(in_short),
+            ["correct", "open: correct", "MISSED: correct"]
+        );
     }
 
     #[test]
@@ -187,6 +201,6 @@ mod tests {
         let alone = MESSAGES.compare(Some(9.5), "5b", None);
         assert_eq!(alone.verdict, Some(Verdict::Unknown));
         assert!(alone.remark.contains("`challenge 5b`"), "{}", alone.remark);
-        assert_eq!(alone.in_short(), "9.50 messages/op");
+        assert_eq!(alone.in_short(), "open: 9.50 messages/op");
     }
 }

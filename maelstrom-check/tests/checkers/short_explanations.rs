@@ -43,7 +43,7 @@ fn chain(key: usize, length: usize) -> Vec<String> {
 fn a_stale_read_is_a_cycle_of_two_also_at_the_end_of_a_chain_of_dependencies() {
     let result = file(&chain(0, 26)).check(LISTS, &options("strict-serializable")).unwrap();
 
-    expect!["G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 25 from line 51 to line 52 and T2 is that of process 0 from line 1 to line 2: T1 came before T2, as T1 read key 0 as [], without the 1 that T2 appended next; T2 came before T1, as T2 was over when T1 began; there is G-single-item as well"].assert_eq(result.explanation().unwrap());
+    expect!["G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 25 from line 51 to line 52 and T2 is that of process 0 from line 1 to line 2: T1 came before T2, as T1 read key 0 as [], without the 1 that T2 appended next; T2 came before T1, as T2 was over when T1 began; there is G-single-item as well; checked against the consistency model strict-serializable"].assert_eq(result.explanation().unwrap());
 }
 
 #[test]
@@ -180,13 +180,13 @@ fn a_long_list_is_cut_to_what_matters() {
     };
 
     expect![[r#"
-        phantom-read: process 1 from line 3 to line 4 read […,48,49,777,…] from key 1, but no transaction wrote 777
-        duplicate-elements: process 1 from line 3 to line 4 read […,48,49,3,…] from key 1, which has 3 more than once
-        incompatible-order: key 1 was read as […,48,49,51,…] by process 2 from line 5 to line 6 and as […,48,49,50,…] by process 1 from line 3 to line 4, and neither is a prefix of the other
-        G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 1 from line 3 to line 4 and T2 is that of process 3 from line 7 to line 8: T1 came before T2, as T1 was over when T2 began; T2 came before T1, as T2 read key 1 as […,97,98,99], without the 100 that T1 appended next
-        internal: process 1 from line 3 to line 4 read […,97,98,99] from key 1, which had to end with [100,101] by its own earlier operations
-        internal: process 1 from line 3 to line 4 read […,97,98,99] from key 1, which had to be […,98,99,100] by its own earlier operations
-        future-read: process 1 from line 3 to line 4 read […,98,99,100] from key 1, but it wrote 100 only later
-        lost-update: process 1 from line 3 to line 4 and process 2 from line 5 to line 6 both read […,97,98,99] from key 1 and then wrote to it, so that one write ignores another; 8 other transactions did so too; there is G2-item as well
+        phantom-read: process 1 from line 3 to line 4 read […,48,49,777,…] from key 1, but no transaction wrote 777; checked against the consistency model strict-serializable
+        duplicate-elements: process 1 from line 3 to line 4 read […,48,49,3,…] from key 1, which has 3 more than once; checked against the consistency model strict-serializable
+        incompatible-order: key 1 was read as […,48,49,51,…] by process 2 from line 5 to line 6 and as […,48,49,50,…] by process 1 from line 3 to line 4, and neither is a prefix of the other; checked against the consistency model strict-serializable
+        G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 1 from line 3 to line 4 and T2 is that of process 3 from line 7 to line 8: T1 came before T2, as T1 was over when T2 began; T2 came before T1, as T2 read key 1 as […,97,98,99], without the 100 that T1 appended next; checked against the consistency model strict-serializable
+        internal: process 1 from line 3 to line 4 read […,97,98,99] from key 1, which had to end with [100,101] by its own earlier operations; checked against the consistency model strict-serializable
+        internal: process 1 from line 3 to line 4 read […,97,98,99] from key 1, which had to be […,98,99,100] by its own earlier operations; checked against the consistency model strict-serializable
+        future-read: process 1 from line 3 to line 4 read […,98,99,100] from key 1, but it wrote 100 only later; checked against the consistency model strict-serializable
+        lost-update: process 1 from line 3 to line 4 and process 2 from line 5 to line 6 both read […,97,98,99] from key 1 and then wrote to it, so that one write ignores another; 8 other transactions did so too; there is G2-item as well; checked against the consistency model strict-serializable
     "#]].assert_eq(&cases.map(explain).concat());
 }

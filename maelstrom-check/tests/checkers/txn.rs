@@ -16,7 +16,7 @@ fn a_read_of_a_value_that_was_never_written_is_a_phantom_read() {
         0 ok txn [["r", 1, [1, 9]]]"#;
     let check_result = judge("txn-list-append", lists);
     assert_eq!(check_result.verdict(), Verdict::Invalid);
-    expect!["phantom-read: process 0 from 20 ms to 30 ms read [1,9] from key 1, but no transaction wrote 9"]
+    expect!["phantom-read: process 0 from 20 ms to 30 ms read [1,9] from key 1, but no transaction wrote 9; checked against the consistency model strict-serializable"]
         .assert_eq(check_result.explanation().unwrap());
     expect!["Maelstrom would say unknown: its checker fails (No transaction wrote 1 9) (quirk Q-26)"]
         .assert_eq(&maelstrom_would(&check_result).join("\n"));
@@ -125,7 +125,7 @@ fn a_cycle_is_explained_by_its_transactions_and_the_reasons_of_its_edges() {
         2 invoke txn [["r", 1, null], ["r", 2, null]]
         2 ok txn [["r", 1, [1]], ["r", 2, [1]]]"#,
     );
-    expect!["G2-item: 2 transactions form a cycle; T1 is that of process 0 from 0 ms to 20 ms and T2 is that of process 1 from 10 ms to 30 ms: T1 came before T2, as T1 read key 1 as null, without the 1 that T2 appended next; T2 came before T1, as T2 read key 2 as null, without the 1 that T1 appended next"].assert_eq(check_result.explanation().unwrap());
+    expect!["G2-item: 2 transactions form a cycle; T1 is that of process 0 from 0 ms to 20 ms and T2 is that of process 1 from 10 ms to 30 ms: T1 came before T2, as T1 read key 1 as null, without the 1 that T2 appended next; T2 came before T1, as T2 read key 2 as null, without the 1 that T1 appended next; checked against the consistency model strict-serializable"].assert_eq(check_result.explanation().unwrap());
     let cycles = check_result.result()["cycles"].get("G2-item").and_then(Value::as_list).unwrap();
     let ops: Vec<_> = cycles[0]
         .get("txns")
@@ -204,7 +204,7 @@ fn a_stale_read_of_a_register_is_invalid_under_real_time_models() {
         0 invoke txn [["r", 1, null]]
         0 ok txn [["r", 1, 1]]"#;
     let check_result = judge("txn-rw-register", lines);
-    expect!["G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 0 from 20 ms to 30 ms and T2 is that of process 0 from 40 ms to 50 ms: T1 came before T2, as T1 was over 10 ms before T2 began; T2 came before T1, as T2 read 1 from key 1, which T1 overwrote with 2 (1 was written before 2, as process 0 from 0 ms to 10 ms was over 10 ms before T1 began)"].assert_eq(check_result.explanation().unwrap());
+    expect!["G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 0 from 20 ms to 30 ms and T2 is that of process 0 from 40 ms to 50 ms: T1 came before T2, as T1 was over 10 ms before T2 began; T2 came before T1, as T2 read 1 from key 1, which T1 overwrote with 2 (1 was written before 2, as process 0 from 0 ms to 10 ms was over 10 ms before T1 began); checked against the consistency model strict-serializable"].assert_eq(check_result.explanation().unwrap());
     expect!["Maelstrom would say valid: it does not search for an order of a register's values that explains all reads (quirk orders-of-versions)"].assert_eq(&maelstrom_would(&check_result).join("\n"));
     let serializable = Options::default().consistency_models("serializable".parse().unwrap());
     let check_result = check("txn-rw-register", &history(lines), &serializable).unwrap();

@@ -186,7 +186,7 @@ fn an_operation_of_a_file_is_explained_by_the_number_that_explanations_give_it()
     let said = [(SKEW, ""), (SKEW, "4"), (&in_one_line, "4"), (SKEW, "1"), (SKEW, "2s")];
     expect![[r#"
         txn-list-append  invalid
-        because          G2-item: 2 transactions form a cycle; T1 is that of process 0 from line 2 to line 4 and T2 is that of process 1 from line 3 to line 5: T1 came before T2, as T1 read key 1 as null, without the 1 that T2 appended next; T2 came before T1, as T2 read key 2 as null, without the 1 that T1 appended next
+        because          G2-item: 2 transactions form a cycle; T1 is that of process 0 from line 2 to line 4 and T2 is that of process 1 from line 3 to line 5: T1 came before T2, as T1 read key 1 as null, without the 1 that T2 appended next; T2 came before T1, as T2 read key 2 as null, without the 1 that T1 appended next; checked against the consistency model strict-serializable
         assumed          the workload is txn-list-append, by the history's operations; -w names another
                          the consistency model is strict-serializable; --consistency-models names another
         history          2 operations: ok 2, failed 0, indeterminate 0

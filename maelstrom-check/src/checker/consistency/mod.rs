@@ -13,7 +13,9 @@ use self::{
     anomaly::{Anomalies, Anomaly},
     table::{MODELS, Model},
 };
-use crate::checker::compact::CompactCollect;
+use crate::checker::{compact::CompactCollect, format};
+
+const DEFAULT: &str = "strict-serializable";
 
 /// A set of consistency models that transactions have to satisfy. The default is strict serializability.
 ///
@@ -38,6 +40,17 @@ impl ConsistencyModels {
         self.places().map(friendly).collect()
     }
 
+    /// Names them in a sentence: `the consistency model read-committed`.
+    pub(super) fn describe(self) -> String {
+        // Elle's results have another name for the default than the options do.
+        let name = |model| if model == place(DEFAULT) { DEFAULT } else { friendly(model) };
+
+        match &self.places().map(name).collect::<Vec<_>>()[..] {
+            [only] => format!("the consistency model {only}"),
+            several => format!("the consistency models {}", format::list(several, "and")),
+        }
+    }
+
     /// Returns all anomalies that they prohibit, also by the models that they imply.
     pub(super) fn prohibited(self) -> Anomalies {
         self.places().flat_map(|model| &PROHIBITED[model]).copied().collect()
@@ -55,7 +68,7 @@ impl ConsistencyModels {
 
 impl Default for ConsistencyModels {
     fn default() -> Self {
-        Self { models: 1 << place("strict-serializable"), is_known_to_maelstrom: true }
+        Self { models: 1 << place(DEFAULT), is_known_to_maelstrom: true }
     }
 }
 

@@ -10,7 +10,12 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{CheckResult, Evidence, Options, Verdict, compact::CompactSort, consistency::Boundary, format},
+    checker::{
+        CheckResult, Evidence, Options, Verdict,
+        compact::CompactSort,
+        consistency::{Boundary, ConsistencyModels},
+        format,
+    },
 };
 
 /// How many cases of an anomaly are listed.
@@ -120,6 +125,7 @@ pub(super) struct Outcome {
     pub(super) reported: Anomalies,
     /// The anomalies that the consistency models prohibit.
     pub(super) bad: Anomalies,
+    models: ConsistencyModels,
 }
 
 impl Outcome {
@@ -135,7 +141,7 @@ impl Outcome {
             (true, false) => Verdict::Unknown,
             (false, _) => Verdict::Invalid,
         };
-        Self { verdict, reported, bad }
+        Self { verdict, reported, bad, models: options.consistency_models }
     }
 
     pub(super) fn check_result(&self, all: &AnomalyCases, witness: Option<Witness>) -> CheckResult {
@@ -177,7 +183,7 @@ impl Outcome {
         all.witness(first.or_else(|| candidates.first().copied())?)
     }
 
-    /// Explains a case, and names the other anomalies.
+    /// Explains a case, and names the other anomalies and the models that were to hold.
     fn explanation(&self, Witness { anomaly: first, text, mut evidence }: Witness) -> (String, Evidence) {
         let others: Vec<_> = self.reported.iter().filter(|anomaly| **anomaly != first).collect();
         let others = if others.is_empty() {
@@ -185,11 +191,16 @@ impl Outcome {
         } else {
             format!("; there is {} as well", format::list(&others, "and"))
         };
+        let models = if self.bad.is_empty() {
+            String::new()
+        } else {
+            format!("; checked against {}", self.models.describe())
+        };
 
         if evidence.headline.is_none() && !self.bad.is_empty() {
             evidence.headline = Some(headline(first, &evidence));
         }
-        (format!("{first}: {text}{others}"), evidence.of_anomaly(first.name()))
+        (format!("{first}: {text}{others}{models}"), evidence.of_anomaly(first.name()))
     }
 }
 

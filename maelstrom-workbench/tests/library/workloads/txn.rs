@@ -178,3 +178,10 @@ fn a_reply_that_does_not_match_its_request_is_an_anomaly_that_maelstrom_does_not
     assert!(text.starts_with("response-mismatch: process "), "{text}");
     assert!(text.contains(" as operation 1 of its transaction, and the reply has [\""), "{text}");
 }
+
+#[test]
+#[should_panic = "; checked against the consistency models read-committed and strict-serializable"]
+fn a_failed_test_names_its_consistency_models() {
+    let models = "strict-serializable , read-committed";
+    simulation(TxnListAppend::default(), Fault::ReadsStale, models).run().assert_valid();
+}

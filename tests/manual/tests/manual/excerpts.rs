@@ -1,4 +1,4 @@
-//! Blocks marked `rust,ignore` are excerpts from a side workspace, which compiles and tests them.
+//! Blocks marked `rust,ignore` are excerpts from an example or a side workspace, which compiles and tests them.
 
 use std::fs;
 

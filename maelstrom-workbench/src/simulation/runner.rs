@@ -1,7 +1,6 @@
 //! Running a simulation: all seeds, one seed, or a search.
 
 use std::{
-    convert::Infallible,
     fmt, io,
     ops::ControlFlow,
     rc::Rc,
@@ -12,7 +11,7 @@ use maelstrom::{
     Node,
     engine::{EngineOptions, Stopwatch},
 };
-use maelstrom_check::__private::CompactSort;
+use maelstrom_check::__private::{Cause, CompactSort};
 
 use super::{
     Operations, Simulation, TestDefinition,
@@ -46,7 +45,7 @@ use crate::{
 
 impl<N: Node> Simulation<N> {
     /// Runs all seeds. Of ten or more, it repeats the beginning of the first, and warns if that differs: then the nodes are not
-    /// deterministic.
+    /// deterministic. If the first seed shows that the [model](Self::model) is at fault, the report has only that run.
     ///
     /// # Panics
     /// If there is a [`schedule`](Self::schedule) with nodes of another role, or if a test in the
@@ -125,12 +124,15 @@ impl TestDefinition {
         let count = self.seeds.end.saturating_sub(self.seeds.start);
         let ended = Mutex::new(EndedRuns::default());
 
-        let ControlFlow::<Infallible>::Continue(()) = for_each(self.seeds.clone(), |seed| {
+        let flow = for_each(self.seeds.clone(), |seed| {
             let (mut run, transcript) = self.run_checked(self.config_of(seed, self.config.recorded.journal));
             run.warnings.extend(self.unused_options_of_search());
 
-            // The other cores have work meanwhile.
             if seed == self.seeds.start {
+                if self.has_unfit_model(&run) {
+                    return ControlFlow::Break((run, transcript));
+                }
+                // The other cores have work meanwhile.
                 self.spot_check(&mut run, &transcript, count);
             }
 
@@ -138,6 +140,9 @@ impl TestDefinition {
             ended.lock().unwrap_or_else(PoisonError::into_inner).add(run, transcript);
             ControlFlow::Continue(())
         });
+        if let ControlFlow::Break((run, transcript)) = flow {
+            return self.report(vec![run], transcript, None);
+        }
 
         let EndedRuns { mut runs, first_failure } =
             ended.into_inner().unwrap_or_else(PoisonError::into_inner);
@@ -177,6 +182,12 @@ impl TestDefinition {
     pub(super) fn sometimes_properties(&self) -> Vec<String> {
         let sometimes = self.properties.iter().filter(|property| property.when == When::Sometimes);
         sometimes.map(|property| property.name.to_string()).collect()
+    }
+
+    /// Whether the model could not judge a run, as when it sets a timer. More seeds would only delay that message.
+    fn has_unfit_model(&self, run: &RunRecord) -> bool {
+        let mut results = run.check_results.iter().map(|(_, result)| result);
+        self.specification.is_some() && results.any(|result| Cause::CheckerFailed.explains(result))
     }
 
     /// Repeats a valid run that is one of many, and adds a warning to it if the rerun differs.

@@ -142,7 +142,10 @@ impl<M: Model> ModelNode<M> {
         }
 
         if let Some(flaw) = self.flaw {
-            return Err(format!("the model {flaw}, but its replies have to follow from the requests alone"));
+            return Err(format!(
+                "the model {flaw}, but its replies have to follow from the requests alone: write a separate model \
+                 without that, or begin with `Simulation::without_model()` and state properties"
+            ));
         }
 
         let mut bodies = self.output.messages().filter_map(|(_, line)| body_of(line));

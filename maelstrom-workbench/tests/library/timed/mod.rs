@@ -10,5 +10,6 @@ mod long_reads;
 mod ordered_links;
 mod silence;
 mod simulation;
+mod unfit_models;
 mod unknown_seeds;
 mod unused;

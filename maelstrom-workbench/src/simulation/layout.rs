@@ -14,7 +14,10 @@ use crate::{
         input::listed,
         layout::{Layout, NodeChange},
     },
-    harness::{nemesis::FaultKind, record::Warning},
+    harness::{
+        nemesis::FaultKind,
+        record::{RunRecord, Warning, WarningKind},
+    },
 };
 
 impl<N: Node> Simulation<N> {
@@ -162,8 +165,9 @@ impl TestDefinition {
         }
     }
 
-    /// Returns a warning if the test declares versions or spare nodes, and has nothing that could use them.
-    pub(super) fn unused_declarations(&self) -> impl Iterator<Item = Warning> {
+    /// Returns a warning if the test declares versions or spare nodes, and has nothing that uses them. A nemesis that
+    /// has no effect warns by itself.
+    pub(super) fn unused_declarations(&self, run: &RunRecord) -> Vec<Warning> {
         let has_versions = self.roles.iter().any(|role| role.versions.len() > 1);
         let has_spares = self.roles.iter().any(|role| role.spares > 0);
         let declarations = [
@@ -177,13 +181,25 @@ impl TestDefinition {
 
         let can_happen = |change| {
             let mut nemeses = self.config.nemeses.iter().chain(&self.search.survives);
-            let is_scripted = !self.scripts.is_empty() || self.config.schedule.is_some();
-            is_scripted || nemeses.any(|nemesis| nemesis.kind == FaultKind::Node(change))
+            let has_happened = run.faults.changes.iter().any(|event| event.change == change);
+            // A problem may have ended a scenario before its change.
+            let is_cut_short = !self.scripts.is_empty() && !run.problems.is_empty();
+
+            has_happened
+                || is_cut_short
+                || self.config.schedule.is_some()
+                || nemeses.any(|nemesis| nemesis.kind == FaultKind::Node(change))
         };
+        let of_scenario = if self.scripts.is_empty() { "" } else { " in which that happens" };
         let unused = declarations
             .into_iter()
             .filter(move |(is_declared, change, _)| *is_declared && !can_happen(*change));
-        unused.map(|(.., warning)| Warning::remark(warning))
+        unused
+            .map(|(.., text)| Warning {
+                text: format!("{text}{of_scenario}"),
+                kind: WarningKind::UnusedChange,
+            })
+            .collect()
     }
 
     pub(super) fn set_nodes(&mut self, count: usize) {

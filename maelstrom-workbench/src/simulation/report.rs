@@ -51,8 +51,8 @@ pub struct Report {
     failure: Option<(RunRecord, Transcript)>,
     /// The warnings of the first run that has any to print, with its seed.
     warnings: Option<(u64, Vec<String>)>,
-    /// The gaps of all runs, each with the first seed that has it.
-    gaps: BTreeMap<String, u64>,
+    /// The warnings that also show if cargo captures the output, each with the first seed that has it.
+    visible_warnings: BTreeMap<String, u64>,
     /// The properties that have to hold in one of the runs.
     sometimes: Vec<String>,
     searched: Option<Searched>,
@@ -99,11 +99,7 @@ impl Report {
                 .iter()
                 .map(|run| (run.seed, other_warnings(run, &unused_faults, has_all_operations)))
                 .find(|(_, texts)| !texts.is_empty()),
-            gaps: runs
-                .iter()
-                .rev()
-                .flat_map(|run| run.gaps().map(|gap| (gap.text.clone(), run.seed)))
-                .collect(),
+            visible_warnings: visible_warnings(&runs, &unused_faults),
             bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
@@ -204,8 +200,8 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             }
         }
         // Before the diagnosis, which takes long for a node that never waits.
-        for (gap, seed) in &self.gaps {
-            warn_of_seed(*seed, gap);
+        for (warning, seed) in &self.visible_warnings {
+            warn_of_seed(*seed, warning);
         }
         if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {
             panic!("{}", harmless(&self.describe_failure(run, transcript, caller)));
@@ -401,10 +397,25 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     }
 }
 
-/// Returns the warnings of a run, except that it does not repeat, which is shown at once, its gaps, and those that its failure names.
+/// Returns the warnings without which a pass would mislead, each with the first seed that has it.
+fn visible_warnings(runs: &[RunRecord], unused_faults: &UnusedFaults) -> BTreeMap<String, u64> {
+    let mut visible = BTreeMap::new();
+
+    for run in runs {
+        for warning in run.warnings.iter().filter(|warning| unused_faults.confirm(warning)) {
+            if matches!(warning.kind, WarningKind::Gap | WarningKind::UnusedChange) {
+                visible.entry(warning.text.clone()).or_insert(run.seed);
+            }
+        }
+    }
+    visible
+}
+
+/// Returns the warnings of a run, except that it does not repeat, which is shown at once, the visible ones, and those that its
+/// failure names.
 fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operations: bool) -> Vec<String> {
     let others = run.warnings.iter().filter(|warning| match warning.kind {
-        WarningKind::DoesNotRepeat | WarningKind::Gap => false,
+        WarningKind::DoesNotRepeat | WarningKind::Gap | WarningKind::UnusedChange => false,
         WarningKind::UnseenError => run.verdict() == Verdict::Valid,
         _ => unused_faults.confirm(warning),
     });

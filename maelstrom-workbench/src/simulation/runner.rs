@@ -295,7 +295,7 @@ impl TestDefinition {
         let mut run = test.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
         run.warnings.extend(test.lookups.warnings(Some(&run)).into_iter().map(Warning::remark));
-        run.warnings.extend(self.unused_declarations());
+        run.warnings.extend(self.unused_declarations(&run));
         run.warnings.extend(self.unused_options());
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
         if self.checks().may_fail && run.verdict() == Verdict::Valid {

@@ -119,6 +119,8 @@ pub enum WarningKind {
     Gap,
     /// A fault that the test asked for had no effect. Of several runs, that is worth showing only if it holds for all.
     UnusedFault,
+    /// Like an unused fault, for a change of nodes, such as an upgrade. Then a test has missed what it is for.
+    UnusedChange,
     /// A property had nothing to check. The same goes for that.
     HollowProperty,
     /// It is only shown.

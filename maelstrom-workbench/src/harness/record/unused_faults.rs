@@ -17,7 +17,10 @@ impl UnusedFaults {
 
     /// Whether a warning of one run is worth showing for all of them.
     pub(crate) fn confirm(&self, warning: &Warning) -> bool {
-        let may_be_bad_luck = matches!(warning.kind, WarningKind::UnusedFault | WarningKind::HollowProperty);
+        let may_be_bad_luck = matches!(
+            warning.kind,
+            WarningKind::UnusedFault | WarningKind::UnusedChange | WarningKind::HollowProperty
+        );
         !may_be_bad_luck || self.common.iter().flatten().any(|it| it == warning)
     }
 }

@@ -291,6 +291,25 @@ fn versions_that_nothing_uses_cause_a_warning() {
 }
 
 #[test]
+fn a_passing_test_shows_that_nothing_was_upgraded() {
+    let Some(shown) = crate::support::captured::visible_warnings(|| {
+        let test = || with_three_versions(under_load()).seeds(0..2);
+
+        test().run().assert_valid();
+        test().find(2).assert_valid();
+        test().scenario(async |_| Ok(())).run().assert_valid();
+        test().nemesis(Nemesis::upgrades().interval(Duration::from_secs(100_000))).run().assert_valid();
+        test().nemesis(Nemesis::upgrades().interval(Duration::from_millis(100))).run().assert_valid();
+    }) else {
+        return;
+    };
+
+    let forgotten = "no node is upgraded: add `Nemesis::upgrades()`, or a scenario";
+    let too_late = "the fault `upgrade=100000` had no effect: it changed no node before the load ended";
+    assert_eq!(shown, [forgotten, forgotten, &format!("{forgotten} in which that happens"), too_late]);
+}
+
+#[test]
 #[should_panic(expected = "\"all agree\" would not see nodes that are upgraded to `Gossip`")]
 fn a_property_has_to_see_upgraded_nodes() {
     under_load().eventually("all agree", |nodes| nodes.is_empty()).upgrade::<Set, Gossip>().run();

@@ -113,13 +113,14 @@ fn each_role_has_to_be_hit() {
 
 #[test]
 fn a_partition_of_few_members_blocks_a_link() {
-    let few = [echo(2), echo(3), echo(2).spare_nodes("n", 5).scenario(async |_| Ok(()))];
+    let few = [echo(2), echo(3), echo(2).spare_nodes("n", 5)];
 
     for test in few {
         let test = test.time_limit(Duration::from_secs(1)).nemeses([Nemesis::partitions(), Nemesis::holds()]);
         let report = test.seeds(0..30).run();
-        let mut warnings = report.runs().iter().flat_map(|run| &run.warnings);
-        assert!(warnings.all(|warning| warning.ends_with("a link that it blocked")));
+        let warnings = report.runs().iter().flat_map(|run| &run.warnings);
+        let mut of_faults = warnings.filter(|warning| !warning.starts_with("no spare node joins"));
+        assert!(of_faults.all(|warning| warning.ends_with("a link that it blocked")));
     }
 }
 

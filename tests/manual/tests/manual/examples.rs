@@ -183,6 +183,24 @@ mod async_handlers {
 
 mod replication {
     page!("docs/guide/replication.md");
+
+    #[test]
+    fn the_recipe_for_an_upgrade_upgrades_every_member() {
+        use maelstrom_workbench::{Simulation, nemesis::Nemesis};
+
+        let report = Simulation::<Replicated<Shop>>::model::<Shop>()
+            .load(|shop, random| shop.restock(format!("item {}", random.below(5)), 1).into())
+            .independent_by("item")
+            .nodes(3)
+            .nemeses([Nemesis::partitions(), Nemesis::kills()])
+            .upgrade::<Replicated<Shop>, Replicated<Shop>>()
+            .nemesis(Nemesis::upgrades())
+            .run();
+        report.assert_valid();
+
+        let schedule = report.runs()[0].schedule.to_string();
+        assert_eq!(schedule.matches("upgrade").count(), 3, "{schedule}");
+    }
 }
 
 mod storage {

@@ -70,7 +70,11 @@ impl FaultEffects {
         // A schedule takes the place of the nemeses.
         for nemesis in config.nemeses.iter().filter(|_| config.schedule.is_none()) {
             if let Some(reason) = self.why_unused(nemesis.kind, nemesis.aimed_at(), roster, network) {
-                warnings.push(no_effect(&format!("the fault `{}`", nemesis.short_name()), reason));
+                warnings.push(no_effect(
+                    nemesis.kind,
+                    &format!("the fault `{}`", nemesis.short_name()),
+                    reason,
+                ));
             }
         }
 
@@ -79,7 +83,7 @@ impl FaultEffects {
             let has_nemesis = config.nemeses.iter().any(|nemesis| nemesis.kind == *kind);
 
             if !has_hit_message && !has_nemesis {
-                warnings.push(no_effect(&describe_step(*kind, nodes, &config.nodes), miss(*kind)));
+                warnings.push(no_effect(*kind, &describe_step(*kind, nodes, &config.nodes), miss(*kind)));
             }
         }
         warnings
@@ -117,8 +121,12 @@ fn may_have_state(run: &RunRecord, has_idled: bool) -> bool {
         || run.history.outline().client_operations().any(|(_, entry)| entry.kind == Kind::Ok)
 }
 
-fn no_effect(fault: &str, reason: &str) -> Warning {
-    Warning { text: format!("{fault} had no effect: {reason}"), kind: WarningKind::UnusedFault }
+fn no_effect(kind: FaultKind, fault: &str, reason: &str) -> Warning {
+    let kind = match kind {
+        FaultKind::Node(_) => WarningKind::UnusedChange,
+        _ => WarningKind::UnusedFault,
+    };
+    Warning { text: format!("{fault} had no effect: {reason}"), kind }
 }
 
 /// Names a step: ``one `pause` of n1``.

@@ -30,6 +30,7 @@ pub use crate::{
     },
     rule::{
         self,
+        stall::stall,
         tally::{Asked, Outcome, Outcomes, Tally},
         unobserved::unobserved,
     },

@@ -5,6 +5,7 @@
 
 mod gaps;
 mod recorded;
+pub(crate) mod stall;
 pub(crate) mod tally;
 pub(crate) mod unobserved;
 

@@ -1,8 +1,8 @@
 //! The verdict on a recorded history, of which nothing else is known.
 
 use super::{
-    Gap, STATS, Tally, apply, divergences, is_undisturbed, judge_run, tally::Outcome, unobserved::unobserved,
-    warning,
+    Gap, STATS, Tally, apply, divergences, is_undisturbed, judge_run, stall::stall, tally::Outcome,
+    unobserved::unobserved, warning,
 };
 use crate::{
     UnknownName, check,
@@ -57,6 +57,7 @@ pub(crate) fn judge_recorded(
     }
     if own.verdict() == Verdict::Valid && is_undisturbed(history, options) {
         warnings.extend(tally.rarely_served());
+        warnings.extend(stall(history, options));
     }
 
     let results = [

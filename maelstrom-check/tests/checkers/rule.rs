@@ -1,12 +1,13 @@
 //! Invalid needs a witness, valid needs evidence, and anything else is unknown.
 
 use maelstrom_check::{
-    check,
+    __private::stall,
+    Value, check,
     checker::{
         CheckResult, Options, RequiredAvailability,
         Verdict::{self, *},
     },
-    history::{History, Kind, Operation},
+    history::{History, Kind, Operation, Process},
     rule,
 };
 use test_support::histories::{history, maelstrom_would, warnings};
@@ -303,5 +304,42 @@ fn with_compat_runs_and_files_get_the_verdict_over_all_of_maelstroms_checkers() 
             expected,
             "{lines:?}"
         );
+    }
+}
+
+#[test]
+fn a_history_without_faults_that_ends_in_timeouts_has_a_warning() {
+    // An operation is its function and its node. It times out if `?` follows.
+    let stalled = |operations: &str, faults: &str| {
+        let mut history = history(faults);
+
+        for (number, word) in (0..).zip(operations.split(' ')) {
+            let process = Process::Client(if word.contains('0') { 2 * number } else { 2 * number + 1 });
+            let end = if word.ends_with('?') { Kind::Info } else { Kind::Ok };
+
+            for kind in [Kind::Invoke, end] {
+                let mut entry = Operation::new(history.len(), 0, process, kind, &word[..1], Value::Null);
+                entry.error = (kind == Kind::Info).then(|| "net-timeout".into());
+                history.push(entry).unwrap();
+            }
+        }
+
+        let history = history.with_nodes_of_clients(["n0", "n1"].map(str::to_owned));
+        let warning = stall(&history, &Options::default())?;
+        Some(warning.text.split_once(" all timed out").unwrap().0.to_owned())
+    };
+
+    for (operations, expected) in [
+        ("w0 w1 w0? w1?", Some("the last 2 operations")),
+        ("w0 w1 w0? r0 w1? r1", Some("the last 2 `w` operations")),
+        ("w0 w1 w1? r1? w0 r0", Some("the last 2 operations at n1")),
+        ("w0 w1 w1? w1? r1 w0", Some("the last 2 `w` operations at n1")),
+        ("w0? w0? w0? w0? w0 w0? w0? w0? w0? w0?", Some("the last 5 operations")),
+        ("w0 w0?", None),
+        ("w0 w0? w0? w0", None),
+        ("w0? w0 w0? w0?", None),
+    ] {
+        assert_eq!(stalled(operations, "").as_deref(), expected, "{operations}");
+        assert_eq!(stalled(operations, "nemesis info kill"), None, "{operations}");
     }
 }

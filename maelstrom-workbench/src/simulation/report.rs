@@ -408,6 +408,11 @@ fn visible_warnings(runs: &[RunRecord], unused_faults: &UnusedFaults) -> BTreeMa
             }
         }
     }
+
+    // The texts of stalls differ from run to run.
+    let first_stall =
+        runs.iter().find_map(|run| Some((run.warning(WarningKind::Stall)?.to_string(), run.seed)));
+    visible.extend(first_stall);
     visible
 }
 
@@ -415,7 +420,9 @@ fn visible_warnings(runs: &[RunRecord], unused_faults: &UnusedFaults) -> BTreeMa
 /// failure names.
 fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operations: bool) -> Vec<String> {
     let others = run.warnings.iter().filter(|warning| match warning.kind {
-        WarningKind::DoesNotRepeat | WarningKind::Gap | WarningKind::UnusedChange => false,
+        WarningKind::DoesNotRepeat | WarningKind::Gap | WarningKind::UnusedChange | WarningKind::Stall => {
+            false
+        }
         WarningKind::UnseenError => run.verdict() == Verdict::Valid,
         _ => unused_faults.confirm(warning),
     });

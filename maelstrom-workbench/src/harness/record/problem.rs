@@ -123,6 +123,8 @@ pub enum WarningKind {
     UnusedChange,
     /// A property had nothing to check. The same goes for that.
     HollowProperty,
+    /// A run without faults has ended with nothing but timeouts. One such run among many is worth showing.
+    Stall,
     /// It is only shown.
     Remark,
 }

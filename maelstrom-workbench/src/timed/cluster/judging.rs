@@ -1,6 +1,9 @@
 //! The check of a run that has ended. It takes the cluster apart, and collects what each part has to report.
 
-use maelstrom_check::{__private::take_warnings, Quirk};
+use maelstrom_check::{
+    __private::{stall, take_warnings},
+    Quirk,
+};
 
 use super::{
     Cluster,
@@ -76,6 +79,10 @@ impl RunRecord {
         }
         if !checks.compat {
             warnings.extend(take_warnings_about_requests(&mut check_results));
+        }
+        if has_passed && was_undisturbed {
+            let stall = stall(&run.history, &checks);
+            warnings.extend(stall.map(|stall| Warning { text: stall.text, kind: WarningKind::Stall }));
         }
         if is_valid {
             warnings.extend(missed_message_fault(&config, run).map(Warning::remark));

@@ -28,7 +28,7 @@ use crate::{
         checker::{Verdict, format::count},
         nemesis::Nemesis,
         panics::without_messages,
-        record::{RunRecord, UnusedFaults, Warning},
+        record::{RunRecord, UnusedFaults, Warning, WarningKind},
     },
     timed::{
         config::RunConfig,
@@ -104,6 +104,8 @@ enum Rank {
     Failure,
     /// The run has failed, perhaps because of the load.
     Doubtful,
+    /// The run has the options as given, and warns of a stall.
+    Stalled,
     ValidAsGiven,
     /// The run's warning would be wrong if another run has these operations.
     LacksOperations,
@@ -156,6 +158,9 @@ impl Findings {
                 self.has_success = self.has_success || !run.tally().total().lacks_success();
 
                 match run.verdict() {
+                    Verdict::Valid if is_as_given && run.warning(WarningKind::Stall).is_some() => {
+                        Rank::Stalled
+                    }
                     Verdict::Valid if is_as_given && run.lacks_operations() => Rank::LacksOperations,
                     Verdict::Valid if is_as_given => Rank::ValidAsGiven,
                     Verdict::Valid => Rank::ValidVaried,
@@ -169,7 +174,7 @@ impl Findings {
         if let Some(excuse) = excuse {
             self.coverage.add_excused(excuse.expectation);
         }
-        if let (Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
+        if let (Rank::Stalled | Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
             self.unused_faults.add(run);
         }
         if rank == Rank::Unknown && [PLAIN, SWARM].contains(&strategy) && !is_excused {

@@ -10,6 +10,7 @@ mod long_reads;
 mod ordered_links;
 mod silence;
 mod simulation;
+mod stalls;
 mod unfit_models;
 mod unknown_seeds;
 mod unused;

@@ -101,7 +101,7 @@ fn searched<R: Rules>() -> Simulation<KvNode<R>> {
 
 /// Searches a node with a bug. Checks that the run repeats by its seed, and that the paper's rules pass the same search.
 fn search<R: Rules>() -> Run {
-    let report = searched::<R>().find(1_300);
+    let report = searched::<R>().find(1_420);
     let run = report.first_failure().expect("the search finds a failure");
     assert_eq!(run.verdict(), Verdict::Invalid);
 

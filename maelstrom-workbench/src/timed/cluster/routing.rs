@@ -237,6 +237,15 @@ impl Cluster<'_> {
         }
     }
 
+    /// Notes that a node has begun to sync its disk, and that these messages wait for that.
+    pub(crate) fn sync_began<'l>(&mut self, node: usize, mut unsent: impl Iterator<Item = &'l str>) {
+        if self.main_phase.has_strategy() {
+            // Parsing each message would slow a search down, and a wrong guess only moves a kill.
+            let holds_reply = unsent.any(|line| line.contains("\"in_reply_to\""));
+            self.tell_strategy(Stimulus::Sync { node, holds_reply });
+        }
+    }
+
     fn tell_strategy(&mut self, event: Stimulus<'_>) {
         if let Some((reactor, run)) = self.strategy() {
             reactor.react(event, run);

@@ -529,6 +529,7 @@ impl<'h> Host<'h> {
         let hosted = &mut self.nodes[node];
         if !hosted.disk.is_synced() && hosted.sync_end.is_none() {
             hosted.sync_end = Some(self.now + hosted.disk.sync_time());
+            self.cluster.sync_began(node, hosted.unsent.iter().map(|(_, line, _)| line.as_str()));
         }
         let deadline = hosted.next_deadline();
         if deadline != hosted.deadline {

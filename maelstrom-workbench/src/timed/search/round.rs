@@ -11,14 +11,14 @@ use crate::{
     timed::{
         config::RunConfig,
         strategy::{
-            self, AFTER_ACK, AMNESIA, Conditions, GAPS, LATE_COPIES, LATE_MESSAGE, LONE_WRITES, NEW_LEADER,
-            Named, PLAIN, PRIORITIES, SWARM, Test,
+            self, AFTER_ACK, AMNESIA, BEFORE_REPLY, Conditions, GAPS, LATE_COPIES, LATE_MESSAGE, LONE_WRITES,
+            NEW_LEADER, Named, PLAIN, PRIORITIES, SWARM, Test,
         },
     },
 };
 
 /// The runs of a round that are not plain. Those that don't suit a test are left out.
-const VARIED: [&Named; 12] = [
+const VARIED: [&Named; 13] = [
     SWARM,
     AFTER_ACK,
     PRIORITIES,
@@ -31,6 +31,7 @@ const VARIED: [&Named; 12] = [
     GAPS,
     PRIORITIES,
     AMNESIA,
+    BEFORE_REPLY,
 ];
 
 /// The maximum number of runs in a round, in which each strategy has its turn.
@@ -74,6 +75,7 @@ impl<'o> Rounds<'o> {
             nodes: given.nodes.len(),
             has_ordered_links: given.layout.ordered_links,
             is_scripted: given.scenario || given.schedule.is_some(),
+            has_schedule: given.schedule.is_some(),
         };
 
         let mut rounds = Self { given, test, places: Vec::new(), listed: VARIED.to_vec() };
@@ -127,8 +129,7 @@ impl<'o> Rounds<'o> {
         let round = number / self.places.len() as u64;
         let offset = count(self.strategy_of(number), &self.places[..self.place_of(number)]);
 
-        // No strategy has more runs than the first.
-        let earlier_seeds = round.wrapping_mul(self.runs_per_round(self.places[0]) as u64);
+        let earlier_seeds = round.wrapping_mul(self.seeds_per_round(self.strategy_of(number)) as u64);
         self.given.seed.wrapping_add(earlier_seeds).wrapping_add(offset as u64)
     }
 
@@ -162,6 +163,16 @@ impl<'o> Rounds<'o> {
         // One history with many indeterminate operations could take as long as a thousand runs.
         config.experiment.quick_checks |= strategy != PLAIN;
         config
+    }
+
+    /// Returns by how much a strategy's seeds grow from round to round. No strategy has more runs than the first.
+    fn seeds_per_round(&self, strategy: &Named) -> usize {
+        // Users' tests rely on the runs of released searches, so the plain run that came with `before-reply` shifts no others.
+        let places = match &self.places[..] {
+            [released @ .., _, last] if *last == BEFORE_REPLY && strategy != PLAIN => released,
+            all => all,
+        };
+        count(self.places[0], places)
     }
 
     fn place_of(&self, number: u64) -> usize {
@@ -232,6 +243,20 @@ mod tests {
                 assert!(runs[..plain_runs * 9 / 4].contains(&("plain", seed)), "{seed} in {runs:?}");
             }
             assert_eq!(BTreeSet::from_iter(&runs).len(), runs.len(), "a run is made twice");
+        });
+    }
+
+    #[test]
+    fn a_search_has_the_runs_that_it_would_have_without_aimed_kills() {
+        for_many_tests(|given, survives| {
+            let runs = runs_of_search(given, survives, 160);
+
+            let mut released = Rounds::new(given, survives);
+            released.places = with_plain_runs(&released.suitable(&VARIED[..12]));
+            for number in 0..100 {
+                let run = (released.strategy_of(number).name, released.seed_of(number));
+                assert!(runs.contains(&run), "{run:?} in {runs:?}");
+            }
         });
     }
 

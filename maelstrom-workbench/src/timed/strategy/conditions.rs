@@ -23,6 +23,8 @@ pub(crate) struct Test {
     pub(crate) has_ordered_links: bool,
     /// Whether a scenario or a schedule gives the times of operations.
     pub(crate) is_scripted: bool,
+    /// Whether a schedule gives the faults, too.
+    pub(crate) has_schedule: bool,
 }
 
 /// The options that differ between the runs of a search. Times are whole seconds and milliseconds, so that the command line
@@ -85,7 +87,8 @@ impl Test {
         Conditions { rate: (2.0 * self.given.rate).min(MAX_RATE), ..self.under_strategy(strategy) }
     }
 
-    fn under_strategy(&self, strategy: &'static Named) -> Conditions {
+    /// Returns the conditions for a strategy that causes all faults itself, under the test's own load.
+    pub(super) fn under_strategy(&self, strategy: &'static Named) -> Conditions {
         let steering = Steering { strategy, faults: self.tolerance.faults().to_vec() };
         Conditions { nemeses: Vec::new(), steering: Some(steering), ..self.given }
     }

@@ -10,6 +10,7 @@
 //! A steps file names a run by its strategy and its seed, so such files rely on what each strategy draws.
 
 mod after_ack;
+mod before_reply;
 mod conditions;
 mod controls;
 mod handover;
@@ -24,6 +25,7 @@ mod swarm;
 use self::controls::Controls;
 pub(crate) use self::{
     after_ack::AFTER_ACK,
+    before_reply::BEFORE_REPLY,
     conditions::{Conditions, Test},
     handover::{AMNESIA, GAPS, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS},
     late_copies::LATE_COPIES,
@@ -82,6 +84,8 @@ pub(crate) enum Stimulus<'m> {
     Message { node: usize, peer: usize, line: &'m str },
     /// A message of another node has reached a node.
     Arrival { node: usize, peer: usize, line: &'m str },
+    /// A node has begun to sync its disk. A reply to a client or a node may wait for that.
+    Sync { node: usize, holds_reply: bool },
 }
 
 /// An operation that is due.
@@ -121,7 +125,7 @@ impl PartialEq for Named {
 impl Eq for Named {}
 
 /// All strategies, also the retired ones.
-pub(crate) const ALL: [&Named; 13] = [
+pub(crate) const ALL: [&Named; 14] = [
     PLAIN,
     SWARM,
     AFTER_ACK,
@@ -133,6 +137,7 @@ pub(crate) const ALL: [&Named; 13] = [
     RIVALS,
     MIXED,
     AMNESIA,
+    BEFORE_REPLY,
     GAPS,
     PRIORITIES,
 ];

@@ -88,7 +88,10 @@ impl Strategy for NewLeader {
                 self.awaits_success = false;
                 controls.cut(node, MAX_CUT, FaultKind::Partition);
             }
-            Stimulus::Success { .. } | Stimulus::Denial { .. } | Stimulus::Request { .. } => {}
+            Stimulus::Success { .. }
+            | Stimulus::Denial { .. }
+            | Stimulus::Request { .. }
+            | Stimulus::Sync { .. } => {}
         }
     }
 

@@ -91,7 +91,7 @@ impl Strategy for Priorities {
             }
             Stimulus::Success { node, is_write } => self.serve(node, is_write, controls),
             Stimulus::Denial { node } => self.serve(node, false, controls),
-            Stimulus::Alarm | Stimulus::Request { .. } => {}
+            Stimulus::Alarm | Stimulus::Request { .. } | Stimulus::Sync { .. } => {}
         }
     }
 

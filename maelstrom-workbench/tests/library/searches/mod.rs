@@ -2,6 +2,7 @@
 
 mod excuses;
 mod handler_coverage;
+mod lost_replies;
 mod overload;
 mod search;
 mod tolerance;

@@ -359,7 +359,8 @@ impl MainPhase {
     }
 
     fn next_reaction(&self) -> Option<Duration> {
-        self.reactor.as_ref()?.deadline()
+        // A scenario can end the phase earlier than the strategy expects.
+        self.reactor.as_ref()?.deadline().filter(|due| *due < self.time_limit)
     }
 
     fn next_fault(&self) -> Option<Duration> {

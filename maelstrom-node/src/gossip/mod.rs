@@ -14,8 +14,8 @@
 //! 5. A node tells the cluster which of its peers do not answer. The nodes take turns probing the members that they
 //!    can no longer reach. An answered probe opens an extra link, which closes when it is no longer needed.
 //!
-//! A node that shuts down cleanly sends its last changes once. They do not reach a peer that is down, nor one that has
-//! just restarted if the state fills more than four messages.
+//! A node that shuts down cleanly sends its last changes once, including those of handlers that finish during the shutdown.
+//! They do not reach a peer that is down, nor one that has just restarted if the state fills more than four messages.
 //!
 //! This is delta-state anti-entropy (Almeida, Shoker and Baquero, 2018), with the two optimisations of Enes and others
 //! (2019).

@@ -12,6 +12,7 @@
 mod catch_up;
 mod receiving;
 mod sending;
+mod stopping;
 pub(crate) mod waiters;
 
 use std::{collections::BTreeMap, mem, rc::Rc};
@@ -22,6 +23,7 @@ use maelstrom::{Context, NodeId, Result, rand::Rng as _};
 use self::{
     catch_up::CatchUp,
     sending::Acks,
+    stopping::Stopping,
     waiters::{Goal, Waiters},
 };
 use crate::gossip::{
@@ -74,6 +76,8 @@ pub(crate) struct Memory {
     pub(crate) recall: Recall,
     pub(crate) packer: Packer,
     pub(crate) chosen_peers: Option<Vec<NodeId>>,
+    /// `None` until the node shuts down.
+    stopping: Option<Stopping>,
     is_flush_set: bool,
     is_hurry_set: bool,
     is_round_set: bool,
@@ -101,6 +105,7 @@ impl Gossiper {
             recall: Recall::default(),
             packer: Packer::new(options.message_bytes),
             chosen_peers: ctx.storage().get(CHOSEN_PEERS)?.filter(|_| options.peers == Peers::Topology),
+            stopping: None,
             is_flush_set: false,
             is_hurry_set: false,
             is_round_set: true,
@@ -213,6 +218,7 @@ impl Gossiper {
         if merged.is_new {
             self.memory.recall.request();
             self.set_flush(ctx);
+            self.send_late_change(ctx);
         }
         Ok(merged.is_visible)
     }

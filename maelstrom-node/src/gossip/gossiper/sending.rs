@@ -5,8 +5,7 @@ use maelstrom::{Context, NodeId};
 use super::{Gossiper, Memory};
 use crate::gossip::{
     Replica,
-    link::{Link, window::MAX_FULL_MESSAGES},
-    merge::delta::{Delta, total_bytes},
+    link::Link,
     wire::{
         Content, Receipt, Reports, UNTRACKED,
         header::{Header, Reach},
@@ -22,7 +21,7 @@ pub(crate) enum Acks {
 
 /// What the header of one link says about all of them.
 #[derive(Clone, Copy)]
-struct Survey {
+pub(super) struct Survey {
     /// The number of peers to which deltas are on their way.
     behind: usize,
     /// The least and the second least that the peers have delivered.
@@ -79,37 +78,6 @@ impl Gossiper {
         has_sent_news
     }
 
-    /// Sends each peer all that it may lack, once, for a node that stops and can't wait for answers.
-    pub(crate) fn send_pending(&mut self, ctx: &Context<Self>) {
-        let survey = self.survey();
-        let mut whole = None;
-
-        for node in &self.linked_nodes() {
-            let header = self.header(node, survey);
-            let Memory { state, links, .. } = &mut self.memory;
-            let link = &links[node];
-
-            let known = link.outbox.known();
-            let changes = state.log.covers(known).then(|| state.changes_since(known, link.peer.as_ref()));
-            if link.is_idle() || changes.as_ref().is_some_and(Vec::is_empty) {
-                continue;
-            }
-
-            // A peer that has restarted unnoticed can take only the whole state.
-            let whole = whole.get_or_insert_with(|| state.store.compact());
-            let is_small = total_bytes(whole) <= MAX_FULL_MESSAGES * self.options.message_bytes;
-            let changes = changes.filter(|_| known > 0);
-            let needs_whole = is_small || changes.is_none();
-
-            if let Some(changes) = changes {
-                self.send_last_group(ctx, node, header, changes);
-            }
-            if needs_whole {
-                self.send_last_group(ctx, node, Header { your_incarnation: None, ..header }, whole.clone());
-            }
-        }
-    }
-
     /// Probes the unreachable members whose turn it is. An answer makes a spare link, which routing then finds.
     pub(crate) fn search(&mut self, ctx: &Context<Self>) {
         for node in self.memory.search.next_turn() {
@@ -134,19 +102,13 @@ impl Gossiper {
         link.is_in_use() && link.has_news(&self.memory.state.log)
     }
 
-    fn send_last_group(&mut self, ctx: &Context<Self>, to: &NodeId, header: Header, deltas: Vec<Delta>) {
-        for piece in self.memory.packer.pack(deltas, 0, header.head) {
-            self.transmit(ctx, to, header, Receipt::default(), piece.to_content(UNTRACKED));
-        }
-    }
-
     /// Sends a probe that needs no link, and is not sent again.
     fn greet(&self, ctx: &Context<Self>, to: &NodeId, reports: Reports) {
         let header = Header { incarnation: self.memory.me.incarnation(), ..Header::default() };
         self.transmit(ctx, to, header, Receipt::default(), Content { reports, ..Content::probe(UNTRACKED) });
     }
 
-    fn linked_nodes(&self) -> Vec<NodeId> {
+    pub(super) fn linked_nodes(&self) -> Vec<NodeId> {
         self.memory.links.keys().cloned().collect()
     }
 
@@ -164,7 +126,7 @@ impl Gossiper {
         self.transmit(ctx, to, header, receipt, content);
     }
 
-    fn transmit(
+    pub(super) fn transmit(
         &self,
         ctx: &Context<Self>,
         to: &NodeId,
@@ -179,7 +141,7 @@ impl Gossiper {
         ctx.peer(to).gossip(header, acks, merged, batch, group, question, answer, roster, reports, has);
     }
 
-    fn header(&mut self, to: &NodeId, survey: Survey) -> Header {
+    pub(super) fn header(&mut self, to: &NodeId, survey: Survey) -> Header {
         let offered = self.offered_reach(&self.memory.links[to], survey);
 
         let Memory { me, state, roster, links, waiters, .. } = &mut self.memory;
@@ -218,7 +180,7 @@ impl Gossiper {
         from_others.passed_on()
     }
 
-    fn survey(&self) -> Survey {
+    pub(super) fn survey(&self) -> Survey {
         let Memory { state, links, .. } = &self.memory;
 
         let received = links.values().filter(|link| link.is_in_use()).map(|link| link.received);

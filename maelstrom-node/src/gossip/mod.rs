@@ -11,8 +11,9 @@
 //! 3. After a restart, on a new link, or when the log has dropped deltas that a peer needs, the two nodes compare
 //!    compact summaries of their states, and send only the difference.
 //! 4. The peer merges such a repair, or the changes of an interval, only when all of it and all before it has arrived.
-//! 5. A node tells the cluster which of its peers do not answer. The nodes take turns probing the members that they
-//!    can no longer reach. An answered probe opens an extra link, which closes when it is no longer needed.
+//! 5. A node tells the cluster which of its peers do not answer, keep restarting, or keep missing its changes. The nodes
+//!    take turns probing the members that they can no longer reach. An answered probe opens an extra link, which closes
+//!    when it is no longer needed.
 //!
 //! A node that shuts down cleanly sends its last changes once, including those of handlers that finish during the shutdown.
 //! They do not reach a peer that is down, nor one that has just restarted if the state fills more than four messages.

@@ -51,15 +51,15 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a node ignores that its peer has restarted",
-        right: "self.peer.as_ref().is_some_and(|peer| peer != sender)",
+        right: "peer != sender",
         wrong: "false",
         found_by: "an_empty_node_gets_everything_back_in_every_order",
         symptom: Symptom::Divergence,
     },
     Mistake {
         name: "a late message of an earlier life has the last word",
-        right: "*self = Self { mine: self.mine, ..Self::new(new_outbox()) };\n            self.outbox.window.probe()",
-        wrong: "*self = Self { mine: self.mine, ..Self::new(new_outbox()) }",
+        right: "*self = Self { mine: self.mine, setbacks: Some(setbacks), ..Self::new(new_outbox()) };\n            self.outbox.window.probe()",
+        wrong: "*self = Self { mine: self.mine, setbacks: Some(setbacks), ..Self::new(new_outbox()) }",
         found_by: "a_late_message_of_an_earlier_life_does_no_harm_in_every_order",
         symptom: Symptom::Divergence,
     },

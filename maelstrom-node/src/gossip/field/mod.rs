@@ -183,7 +183,7 @@ impl<T: 'static> Gossip<T> {
     }
 
     /// Returns the members that this replica knows no working path to. With `Peers::All` and `Peers::Topology`, these are its own
-    /// peers that do not answer.
+    /// peers to which the link does not work. A link to a peer that answers, but keeps restarting or missing changes, does not work.
     ///
     /// A silent cluster notices nothing. A node is away about 2.5 times the option `timeout` after the first change that it misses.
     ///

@@ -13,7 +13,7 @@ pub struct Options {
     pub field: &'static str,
     /// The least time between two batches of new deltas.
     pub interval: Duration,
-    /// The least time until a batch is sent again.
+    /// How long a batch waits for its acknowledgement.
     pub timeout: Duration,
     /// Who talks to whom.
     pub peers: Peers,

@@ -28,7 +28,11 @@ pub(crate) struct CatchUp {
 #[derive(Hash)]
 enum FirstCopy {
     Wanted,
-    ComingFrom(NodeId),
+    /// The others wait only as long as this copy makes progress.
+    Coming {
+        source: NodeId,
+        idle_rounds: u8,
+    },
     NotNeeded,
 }
 
@@ -63,6 +67,10 @@ impl CatchUp {
 
     pub(crate) fn next_round(&mut self) {
         self.listening_rounds = self.listening_rounds.saturating_sub(1);
+
+        if let FirstCopy::Coming { idle_rounds, .. } = &mut self.first_copy {
+            *idle_rounds = idle_rounds.saturating_add(1);
+        }
     }
 
     pub(crate) fn update(&mut self, links: &BTreeMap<NodeId, Link>, search: &Search) {
@@ -70,8 +78,10 @@ impl CatchUp {
             return;
         }
 
-        if let FirstCopy::ComingFrom(source) = &self.first_copy
-            && !links.get(source).is_some_and(|link| link.awaits(Reach::SENDER))
+        if let FirstCopy::Coming { source, idle_rounds } = &self.first_copy
+            && !links
+                .get(source)
+                .is_some_and(|link| link.awaits(Reach::SENDER) && *idle_rounds < link.outbox.window.patience)
         {
             self.first_copy = FirstCopy::NotNeeded;
         }
@@ -88,14 +98,23 @@ impl CatchUp {
     /// Returns whether a peer may compare its state with this replica's now.
     pub(crate) fn admit_question(&mut self, peer: &NodeId) -> bool {
         if matches!(self.first_copy, FirstCopy::Wanted) {
-            self.first_copy = FirstCopy::ComingFrom(peer.clone());
+            self.first_copy = FirstCopy::Coming { source: peer.clone(), idle_rounds: 0 };
         }
-        !matches!(&self.first_copy, FirstCopy::ComingFrom(source) if source != peer)
+        !matches!(&self.first_copy, FirstCopy::Coming { source, .. } if source != peer)
     }
 
-    /// Notes that a group of a peer was merged. Returns whether that was the first copy of the state.
-    pub(crate) fn note_group(&mut self, peer: &NodeId) -> bool {
-        let is_first_copy = matches!(&self.first_copy, FirstCopy::ComingFrom(source) if source == peer);
+    /// Notes that a question or a piece of a peer's state has arrived.
+    pub(crate) fn note_progress(&mut self, peer: &NodeId) {
+        if let FirstCopy::Coming { source, idle_rounds } = &mut self.first_copy
+            && source == peer
+        {
+            *idle_rounds = 0;
+        }
+    }
+
+    /// Stops waiting for a peer that has delivered a group or has restarted. Returns whether the first copy was to come from it.
+    pub(crate) fn end_first_copy(&mut self, peer: &NodeId) -> bool {
+        let is_first_copy = matches!(&self.first_copy, FirstCopy::Coming { source, .. } if source == peer);
         if is_first_copy {
             self.first_copy = FirstCopy::NotNeeded;
         }

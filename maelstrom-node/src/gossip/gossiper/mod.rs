@@ -29,7 +29,7 @@ use self::{
 use crate::gossip::{
     Peers, Replica,
     field::options::Options,
-    link::{Link, piece::Packer},
+    link::{Link, Status, piece::Packer},
     merge::delta::Delta,
     routing::{detours::Search, recall::Recall, roster::Roster},
     state::{OnChange, State, log::Position, replicated::Replicated},
@@ -198,6 +198,7 @@ impl Gossiper {
         if self.age_links(ctx) {
             self.choose_links(ctx);
         }
+        self.unblock_links(ctx);
         self.send_to_all(ctx, Acks::Alone);
 
         self.memory.links.retain(|_, link| !link.is_unwanted());
@@ -256,17 +257,17 @@ impl Gossiper {
 }
 
 impl Gossiper {
-    /// Lets a round pass on all links. Returns whether a peer is newly suspected.
+    /// Lets a round pass on all links. Returns whether that matters for routing.
     fn age_links(&mut self, ctx: &Context<Self>) -> bool {
         let Memory { state, links, catch_up, .. } = &mut self.memory;
-        let mut has_lost_a_peer = false;
+        let mut has_changed = false;
 
         for (node, link) in links {
-            let was_suspected = link.is_suspected();
+            let before = link.status();
             link.next_round(&state.log, catch_up.needed());
 
-            let is_lost = link.is_suspected() && !was_suspected;
-            has_lost_a_peer |= is_lost;
+            let is_lost = link.is_suspected() && before != Status::Suspected;
+            has_changed |= link.status() != before;
 
             if is_lost
                 && link.role() == LinkRole::Neighbour
@@ -279,7 +280,22 @@ impl Gossiper {
                 ));
             }
         }
-        has_lost_a_peer
+        has_changed
+    }
+
+    fn unblock_links(&mut self, ctx: &Context<Self>) {
+        let Memory { state, links, .. } = &mut self.memory;
+
+        for (node, link) in links {
+            if let Some(bytes) = link.outbox.unblock(state) {
+                ctx.log(format_args!(
+                    "gossip of `{}`: a message with {bytes} bytes of changes does not reach {node}, although smaller ones do, and \
+                     later changes wait for it; if the transport limits the size of messages, overwrite or remove the large \
+                     value, or lower the option `message_bytes`",
+                    self.options.field
+                ));
+            }
+        }
     }
 
     pub(crate) fn set_flush(&mut self, ctx: &Context<Self>) {

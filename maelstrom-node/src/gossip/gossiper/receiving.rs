@@ -5,7 +5,10 @@ use maelstrom::{Context, Error, Result};
 use super::{Gossiper, Memory};
 use crate::gossip::{
     Replica,
-    link::{outbox::Outbox, window::MAX_BATCHES},
+    link::{
+        outbox::Outbox,
+        window::{MAX_BATCHES, MAX_FULL_MESSAGES, OVERTAKES_TO_RESEND},
+    },
     merge::delta::{Delta, total_bytes},
     routing::roster::MAX_STRANGERS,
     wire::{Answer, Batch, Content, Packet, PlaceInGroup, Question, Reports, header::Header},
@@ -23,6 +26,7 @@ impl Gossiper {
         let Packet { header, roster, content, .. } = packet;
         let has_roster_changed = self.merge_roster(ctx, roster, content.reports);
         if has_restarted {
+            self.memory.catch_up.end_first_copy(ctx.sender());
             self.announce_restart(ctx);
         }
         if has_roster_changed || has_link_changed || has_restarted {
@@ -32,10 +36,17 @@ impl Gossiper {
             self.memory.recall.request();
         }
 
+        if content.question.is_some() || content.group.is_some_and(|place| place.group.is_independent()) {
+            self.memory.catch_up.note_progress(ctx.sender());
+        }
+
         let mut is_due = has.is_some();
         if let Some(batch) = content.batch {
             is_due |= self.owe_ack(ctx, &batch) || header.is_urgent;
             self.merge_batch(ctx, &header, content.group, batch.deltas);
+
+            // These acknowledgements show the sender that a piece is lost.
+            is_due |= self.open_link(ctx.sender()).inbox.waiting_groups() >= OVERTAKES_TO_RESEND;
         }
         let answer = content.question.map(|question| self.answer(ctx, question));
 
@@ -76,7 +87,7 @@ impl Gossiper {
 
         let Memory { me, state, roster, links, .. } = &mut self.memory;
         let link = links.get_mut(sender.node()).expect("it was opened");
-        link.meet(sender, || Outbox::new(&state.log, roster, &self.options));
+        link.meet(sender, &state.log, || Outbox::new(&state.log, roster, &self.options));
         link.hear(packet, me.incarnation());
 
         link.status() != before
@@ -130,13 +141,16 @@ impl Gossiper {
             None => deltas,
         };
 
+        let max_bytes = self.options.buffer_bytes.max(MAX_FULL_MESSAGES * self.options.message_bytes);
+        self.open_link(ctx.sender()).inbox.trim(max_bytes);
+
         let Memory { state, links, catch_up, recall, chosen_peers, .. } = &mut self.memory;
         if !state.receive(ctx, ready, &Replica::new(ctx.sender(), header.incarnation)) {
             return;
         }
 
         // The other peers most likely have this state too, so a comparison is cheaper than passing it on.
-        if catch_up.note_group(ctx.sender()) && links.len() > 1 {
+        if catch_up.end_first_copy(ctx.sender()) && links.len() > 1 {
             state.log.clear();
         }
 

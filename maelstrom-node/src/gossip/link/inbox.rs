@@ -7,20 +7,28 @@
 use std::{collections::BTreeMap, mem};
 
 use crate::gossip::{
-    merge::delta::Delta,
+    merge::delta::{Delta, total_bytes},
     state::log::Position,
     wire::{Group, Number, PlaceInGroup, Receipt},
 };
 
-/// It may be dropped at any time. The sender learns of that from the next receipt.
+/// It may be dropped at any time, and so may any group that it holds. The sender learns of that from the next receipt.
 #[derive(Default, Hash)]
 pub(crate) struct Inbox {
     /// The batches that have arrived since the last message to the peer.
     pub(crate) acks: Vec<Number>,
     /// The latest position of the peer whose whole state this replica has.
     merged: Position,
-    /// The pieces that wait for others, by their index. They are on their way into the state, and like it have no limit.
-    held: BTreeMap<Group, BTreeMap<u64, Vec<Delta>>>,
+    /// The groups that can't be merged yet. At most one is independent, and may be as large as the peer's state.
+    held: BTreeMap<Group, Held>,
+}
+
+/// What has arrived of a group.
+#[derive(Default, Hash)]
+struct Held {
+    /// By their index.
+    pieces: BTreeMap<u64, Vec<Delta>>,
+    bytes: usize,
 }
 
 impl Inbox {
@@ -30,11 +38,16 @@ impl Inbox {
         PlaceInGroup { group, index }: PlaceInGroup,
         deltas: Vec<Delta>,
     ) -> Vec<Delta> {
-        self.held.entry(group).or_default().insert(index, deltas);
+        let held = self.held.entry(group).or_default();
+        held.pieces.entry(index).or_insert_with(|| {
+            held.bytes += total_bytes(&deltas);
+            deltas
+        });
+
         let mut ready = Vec::new();
 
         // Groups are sorted by the position that they wait for, so one pass finds all that are ready.
-        for (group, pieces) in &mut self.held {
+        for (group, Held { pieces, .. }) in &mut self.held {
             let is_whole = pieces.len() as u64 == group.batches;
 
             if is_whole && group.after <= self.merged && self.merged < group.end {
@@ -46,6 +59,26 @@ impl Inbox {
         // Duplicates go too, and the pieces of a group that a later one has made needless.
         self.held.retain(|group, _| self.merged < group.end);
         ready
+    }
+
+    /// Drops the groups that the peer has replaced, and those that wait for others if they exceed `max_bytes`.
+    pub(crate) fn trim(&mut self, max_bytes: usize) {
+        let independent = self.held.keys().filter(|group| group.is_independent());
+
+        if let Some(&latest) = independent.max_by_key(|group| group.number) {
+            self.held
+                .retain(|group, _| *group == latest || !group.is_independent() && latest.end < group.end);
+        }
+
+        let dependent = self.held.iter().filter(|(group, _)| !group.is_independent());
+        if dependent.map(|(_, held)| held.bytes).sum::<usize>() > max_bytes {
+            self.held.retain(|group, _| group.is_independent());
+        }
+    }
+
+    /// Returns the number of groups that wait for an earlier one.
+    pub(crate) fn waiting_groups(&self) -> usize {
+        self.held.keys().filter(|group| self.merged < group.after).count()
     }
 
     pub(crate) fn take_receipt(&mut self) -> Receipt {

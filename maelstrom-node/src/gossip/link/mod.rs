@@ -6,15 +6,17 @@
 //! | new | a message names the peer's incarnation | *met*: a repair can begin |
 //! | met | the peer acknowledges a batch | *confirmed*: the link has worked both ways |
 //! | any | an acknowledgement is overdue for some rounds | *suspected*: the peer gets only probes, until it acknowledges one |
+//! | any | batches keep timing out, or the peer keeps restarting | *stalled*: changes flow, but routing finds another way until they arrive |
 //! | any | a message names another incarnation | met, with an empty inbox and outbox |
 //! | any | neither end has a [`LinkRole`] that needs it | no link |
 
 mod inbox;
 pub(crate) mod outbox;
 pub(crate) mod piece;
+mod setbacks;
 pub(crate) mod window;
 
-use self::{inbox::Inbox, outbox::Outbox};
+use self::{inbox::Inbox, outbox::Outbox, setbacks::Setbacks};
 use crate::gossip::{
     Replica,
     state::log::{Log, Position},
@@ -30,7 +32,7 @@ const QUIET_ROUNDS: u8 = 3;
 
 #[derive(Hash)]
 pub(crate) struct Link {
-    /// The replica at the other end, once it was heard. All below but `mine` is about that replica only.
+    /// The replica at the other end, once it was heard. All below but `mine` and `setbacks` is about that replica only.
     pub(crate) peer: Option<Replica>,
     pub(crate) outbox: Outbox,
     pub(crate) inbox: Inbox,
@@ -49,6 +51,7 @@ pub(crate) struct Link {
     legacy: LegacyPeer,
     needs_watching: bool,
     quiet_rounds: u8,
+    setbacks: Option<Setbacks>,
 }
 
 /// All that routing needs to know of a link.
@@ -56,6 +59,8 @@ pub(crate) struct Link {
 pub(crate) enum Status {
     /// The peer has acknowledged nothing for a while.
     Suspected,
+    /// The peer answers, but changes do not get through.
+    Stalled,
     /// The link works both ways, and is no part of the graph. So it can serve as a detour.
     Spare {
         is_wanted: bool,
@@ -79,6 +84,7 @@ impl Link {
             legacy: LegacyPeer::default(),
             needs_watching: false,
             quiet_rounds: 0,
+            setbacks: None,
         }
     }
 
@@ -97,6 +103,8 @@ impl Link {
     pub(crate) fn status(&self) -> Status {
         if self.is_suspected() {
             Status::Suspected
+        } else if self.setbacks.is_some_and(Setbacks::is_stalled) {
+            Status::Stalled
         } else if self.is_confirmed && self.mine != LinkRole::Neighbour {
             Status::Spare { is_wanted: self.is_in_use() }
         } else {
@@ -108,9 +116,14 @@ impl Link {
         self.outbox.window.is_suspected()
     }
 
+    /// Whether routing has to find another way.
+    pub(crate) fn is_broken(&self) -> bool {
+        matches!(self.status(), Status::Suspected | Status::Stalled)
+    }
+
     /// Whether all changes flow on it: one end wants that, and the peer is not suspected.
     pub(crate) fn is_in_use(&self) -> bool {
-        (self.mine.is_route() || self.theirs.is_route()) && !self.is_suspected()
+        self.is_route() && !self.is_suspected()
     }
 
     /// Whether the peer can count as a replica for which handlers wait.
@@ -146,9 +159,12 @@ impl Link {
     /// Begins again if a message comes from another replica than the last. That one may lack what the last acknowledged.
     ///
     /// A late message of an earlier replica causes this too. Then the answer to the probe comes from the living one.
-    pub(crate) fn meet(&mut self, sender: &Replica, new_outbox: impl FnOnce() -> Outbox) {
-        if self.peer.as_ref().is_some_and(|peer| peer != sender) {
-            *self = Self { mine: self.mine, ..Self::new(new_outbox()) };
+    pub(crate) fn meet(&mut self, sender: &Replica, log: &Log, new_outbox: impl FnOnce() -> Outbox) {
+        if let Some(former) = self.peer.take_if(|peer| peer != sender) {
+            let mut setbacks = self.setbacks.unwrap_or(Setbacks::new(log.head()));
+            setbacks.note_restart(former.incarnation(), sender.incarnation());
+
+            *self = Self { mine: self.mine, setbacks: Some(setbacks), ..Self::new(new_outbox()) };
             self.outbox.window.probe();
         }
 
@@ -175,6 +191,7 @@ impl Link {
                 self.outbox.acknowledge(receipt, packet.answer());
             }
         }
+        self.clear_past_setbacks();
     }
 
     /// Returns whose states the peer has got from here. `offered` tells whose this replica has now.
@@ -202,6 +219,14 @@ impl Link {
     /// `needed` is what this replica has to receive to catch up.
     pub(crate) fn next_round(&mut self, log: &Log, needed: Reach) {
         self.outbox.next_round(log);
+
+        if self.outbox.window.is_overdue() {
+            self.setbacks
+                .get_or_insert(Setbacks::new(log.head()))
+                .note_overdue_round(self.outbox.window.patience);
+        }
+        self.clear_past_setbacks();
+
         if self.outbox.window.is_waiting() {
             return;
         }
@@ -230,10 +255,22 @@ impl Link {
         self.is_in_use() && self.outbox.known() < log.head()
     }
 
+    /// Whether one end wants all changes to flow on it.
+    fn is_route(&self) -> bool {
+        self.mine.is_route() || self.theirs.is_route()
+    }
+
+    fn clear_past_setbacks(&mut self) {
+        let is_route = self.is_route();
+        let has_relayed = self.received == Reach::All;
+
+        self.setbacks.take_if(|setbacks| !is_route || setbacks.are_over(self.outbox.known(), has_relayed));
+    }
+
     /// Whether silence could hide something that this end has to act on.
     fn is_watched(&self) -> bool {
         // Only a neighbour greets after a restart.
         let may_be_forgotten = self.mine == LinkRole::Neighbour && self.theirs != LinkRole::Neighbour;
-        may_be_forgotten || self.needs_watching
+        may_be_forgotten || self.needs_watching || self.status() == Status::Stalled
     }
 }

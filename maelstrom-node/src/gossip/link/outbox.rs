@@ -23,6 +23,11 @@ use crate::gossip::{
     wire::{Answer, Receipt},
 };
 
+/// The rounds between two checks whether an undeliverable piece is still needed. Each takes a pass over the state.
+const ROUNDS_TO_CHECK: u8 = 4;
+/// The rounds after which an undeliverable piece is given up in any case. The peer may have got it from another node.
+const ROUNDS_TO_GIVE_UP: u8 = 40;
+
 #[derive(Hash)]
 pub(crate) struct Outbox {
     pub(crate) window: Window,
@@ -38,6 +43,10 @@ pub(crate) struct Outbox {
     missing: VecDeque<Piece>,
     /// The nodes whose latest report is in no batch yet.
     pub(crate) unreported: BTreeSet<NodeId>,
+    /// The rounds for which a piece has been undeliverable.
+    blocked_rounds: u8,
+    /// The size of the last such piece, so that it is logged once.
+    blocked_bytes: usize,
 }
 
 /// The positions that a peer has before and after a group.
@@ -58,6 +67,8 @@ impl Outbox {
             repair: None,
             missing: VecDeque::new(),
             unreported: roster.reported().cloned().collect(),
+            blocked_rounds: 0,
+            blocked_bytes: 0,
         }
     }
 
@@ -141,18 +152,22 @@ impl Outbox {
     /// A question is acknowledged at once, with its answer. So no message acknowledges two.
     pub(crate) fn acknowledge(&mut self, receipt: &Receipt, answer: &Answer) {
         for &number in &receipt.acks {
-            if let Some(Load::Question(slice, _)) = self.window.acknowledge(number) {
+            if let Some(Load::Question(slice, _)) = self.window.acknowledge(number, receipt.merged) {
                 self.repair.as_mut().expect("its questions end with a repair").learn(slice, answer);
             }
         }
 
-        while let Some(&Span { end, .. }) = self.unmerged.front() {
+        loop {
+            // First, since a needless piece would pass for a repair that is under way.
+            self.window.drop_needless(self.known());
+
+            let Some(&Span { end, .. }) = self.unmerged.front() else { break };
             let has_arrived = !self.is_on_its_way(end);
 
             if receipt.merged >= Some(end) || has_arrived && receipt.ignores_groups() {
                 self.unmerged.pop_front();
-            } else if has_arrived {
-                // The peer has dropped its end of the link, with the pieces that it held.
+            } else if has_arrived && !self.is_repairing() {
+                // The peer has dropped pieces that it held, and no repair is about to make up for them.
                 self.rewind();
             } else {
                 break;
@@ -170,6 +185,33 @@ impl Outbox {
         if self.window.is_suspected() && self.covered_cursor(log).is_none() {
             self.rewind();
         }
+    }
+
+    /// Lets a round pass for undeliverable pieces, which hold up all later changes. Returns the size of one that has just become so.
+    ///
+    /// Once such a piece is outdated, a repair takes the place of all groups. The log would not do, since the change that has
+    /// replaced the value may have come from this peer.
+    pub(crate) fn unblock(&mut self, state: &mut State) -> Option<usize> {
+        let largest = self.window.undeliverable().max_by_key(|piece| piece.bytes);
+        let Some(piece) = largest.filter(|_| !self.window.is_suspected()) else {
+            self.blocked_rounds = 0;
+            return None;
+        };
+
+        let rounds = self.blocked_rounds;
+        let bytes = piece.bytes;
+        self.blocked_rounds += 1;
+
+        if rounds.is_multiple_of(ROUNDS_TO_CHECK) && !state.has_all(&piece.deltas)
+            || rounds == ROUNDS_TO_GIVE_UP
+        {
+            self.rewind();
+            self.cursor = None;
+
+            // The answer starts the repair.
+            self.window.probe();
+        }
+        (mem::replace(&mut self.blocked_bytes, bytes) != bytes).then_some(bytes)
     }
 
     fn next_for_repair(&mut self, packer: &mut Packer) -> Option<Load> {
@@ -190,7 +232,7 @@ impl Outbox {
 
         // An empty group is needed only if later changes wait for it.
         if deltas.is_empty() && self.unmerged.back().is_some_and(|last| last.end == end) {
-            self.unmerged.pop_back();
+            self.unmerged.clear();
         } else {
             self.missing = packer.pack(deltas, 0, end);
         }

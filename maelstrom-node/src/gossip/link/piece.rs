@@ -3,7 +3,7 @@
 use std::{collections::VecDeque, mem};
 
 use crate::gossip::{
-    merge::delta::Delta,
+    merge::delta::{Delta, total_bytes},
     state::log::Position,
     wire::{Batch, Content, Group, Number, PlaceInGroup, UNTRACKED},
 };
@@ -12,6 +12,8 @@ use crate::gossip::{
 pub(crate) struct Piece {
     pub(crate) place: PlaceInGroup,
     pub(crate) deltas: Vec<Delta>,
+    /// The size of the deltas.
+    pub(crate) bytes: usize,
 }
 
 /// Hands out the numbers of a replica's batches and groups, and cuts groups into pieces.
@@ -46,7 +48,11 @@ impl Packer {
 
         (0..)
             .zip(batches)
-            .map(|(index, deltas)| Piece { place: PlaceInGroup { group, index }, deltas })
+            .map(|(index, deltas)| Piece {
+                place: PlaceInGroup { group, index },
+                bytes: total_bytes(&deltas),
+                deltas,
+            })
             .collect()
     }
 

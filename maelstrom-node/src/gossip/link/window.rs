@@ -1,9 +1,11 @@
 //! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is suspected.
 
+use std::mem;
+
 use super::piece::{Packer, Piece};
 use crate::gossip::{
-    merge::delta::total_bytes,
     repair::snapshot::Slice,
+    state::log::Position,
     wire::{Content, Number, Question, Reports},
 };
 
@@ -11,6 +13,13 @@ use crate::gossip::{
 const ROUNDS_TO_RESEND: u8 = 3;
 /// A peer is suspected after this many rounds without an acknowledgement. So one lost message does not suffice.
 const ROUNDS_TO_SUSPECT: u8 = 5;
+
+/// A piece is sent again at once when this many pieces of later groups have arrived before it, as in TCP's fast retransmit.
+pub(crate) const OVERTAKES_TO_RESEND: usize = 2;
+/// Limits the cost of a piece that never arrives.
+const MAX_FAST_RESENDS: u8 = 3;
+/// An overdue piece is undeliverable after this many rounds in which later batches have arrived, and all of them were smaller.
+const ROUNDS_TO_UNDELIVERABLE: u8 = 5;
 
 /// A lane is full with this many batches, or with as many bytes as this many full messages have.
 /// A larger delta counts as one of these.
@@ -53,6 +62,15 @@ struct Sent {
     load: Load,
     rounds_left: u8,
     is_overdue: bool,
+    /// The latest batch at the time of its last fast resend, or else this one.
+    latest_before: Number,
+    /// The pieces of later groups that were sent after that, and wait for this one at the peer.
+    overtakes: usize,
+    fast_resends: u8,
+    /// Whether a later, smaller batch was acknowledged in this round, while this one was overdue.
+    is_passed_over: bool,
+    /// The number of such rounds since a batch of its size last arrived.
+    rounds_passed_over: u8,
 }
 
 impl Window {
@@ -69,6 +87,19 @@ impl Window {
         self.must_probe || !self.unacknowledged.is_empty()
     }
 
+    /// Whether a batch has timed out.
+    pub(crate) fn is_overdue(&self) -> bool {
+        self.unacknowledged.iter().any(|sent| sent.is_overdue)
+    }
+
+    /// Returns the pieces that seem to be too large for the transport.
+    pub(crate) fn undeliverable(&self) -> impl Iterator<Item = &Piece> {
+        self.unacknowledged
+            .iter()
+            .filter(|sent| sent.rounds_passed_over >= ROUNDS_TO_UNDELIVERABLE)
+            .filter_map(|sent| sent.load.piece())
+    }
+
     fn loads(&self, lane: Lane) -> impl Iterator<Item = &Load> {
         self.unacknowledged.iter().map(|sent| &sent.load).filter(move |load| load.lane() == lane)
     }
@@ -82,10 +113,7 @@ impl Window {
     }
 
     pub(crate) fn has_room(&self, lane: Lane, message_bytes: usize) -> bool {
-        let sizes = self
-            .loads(lane)
-            .filter_map(Load::piece)
-            .map(|piece| total_bytes(&piece.deltas).min(message_bytes));
+        let sizes = self.loads(lane).map(|load| load.bytes().min(message_bytes));
 
         !self.is_suspected()
             && self.loads(lane).count() < MAX_BATCHES
@@ -94,12 +122,17 @@ impl Window {
 
     pub(crate) fn add(&mut self, load: Load, packer: &mut Packer) {
         let number = packer.next_number();
-        self.unacknowledged.push(Sent { number, load, rounds_left: 0, is_overdue: false });
+        self.unacknowledged.push(Sent::new(number, load));
         self.must_probe = false;
     }
 
     pub(crate) fn clear(&mut self, lane: Lane) {
         self.unacknowledged.retain(|sent| sent.load.lane() != lane);
+    }
+
+    /// Drops the overdue pieces that the peer no longer needs. A repair may have replaced one that never arrives.
+    pub(crate) fn drop_needless(&mut self, known: Position) {
+        self.unacknowledged.retain(|sent| !sent.is_overdue || sent.end().is_none_or(|end| known < end));
     }
 
     pub(crate) fn probe(&mut self) {
@@ -116,7 +149,7 @@ impl Window {
     }
 
     /// Returns what the batch with this number has carried, unless it was acknowledged before.
-    pub(crate) fn acknowledge(&mut self, number: Number) -> Option<Load> {
+    pub(crate) fn acknowledge(&mut self, number: Number, merged: Option<Position>) -> Option<Load> {
         let index = self.unacknowledged.iter().position(|sent| sent.number == number)?;
         let sent = self.unacknowledged.remove(index);
 
@@ -124,6 +157,10 @@ impl Window {
             self.patience = ROUNDS_TO_SUSPECT;
         } else if self.is_suspected() {
             self.patience = self.patience.saturating_mul(2);
+        }
+
+        for other in &mut self.unacknowledged {
+            other.note_arrival_of(&sent, merged);
         }
 
         self.waited = 0;
@@ -136,22 +173,35 @@ impl Window {
         }
 
         self.waited = self.patience.min(self.waited.saturating_add(1));
+
+        // If a piece that was sent twice has no answer, a probe shows whether smaller messages arrive.
+        let misses_piece = self.unacknowledged.iter().any(|sent| sent.is_overdue && sent.load.bytes() > 0);
+        self.must_probe |= (misses_piece || self.is_suspected()) && self.is_empty(Lane::Probes);
+
         for sent in &mut self.unacknowledged {
             sent.rounds_left = sent.rounds_left.saturating_sub(1);
             sent.is_overdue |= sent.rounds_left == 0;
-        }
 
-        self.must_probe |= self.is_suspected() && self.is_empty(Lane::Probes);
+            if mem::take(&mut sent.is_passed_over) {
+                sent.rounds_passed_over = sent.rounds_passed_over.saturating_add(1);
+            }
+        }
     }
 
     /// Returns the batches to send now. A suspected peer gets only a probe.
     pub(crate) fn take_due(&mut self) -> Vec<Content> {
         let is_suspected = self.is_suspected();
+        let Some(latest) = self.unacknowledged.last().map(|sent| sent.number) else { return Vec::new() };
         let mut due = Vec::new();
 
         for sent in &mut self.unacknowledged {
             if sent.rounds_left == 0 && (sent.load.lane() == Lane::Probes || !is_suspected) {
                 sent.rounds_left = ROUNDS_TO_RESEND;
+                due.push(sent.content());
+            } else if sent.overtakes >= OVERTAKES_TO_RESEND && sent.fast_resends < MAX_FAST_RESENDS {
+                sent.fast_resends += 1;
+                sent.overtakes = 0;
+                sent.latest_before = latest;
                 due.push(sent.content());
             }
         }
@@ -167,6 +217,11 @@ impl Load {
         }
     }
 
+    /// Returns the size of its deltas.
+    fn bytes(&self) -> usize {
+        self.piece().map_or(0, |piece| piece.bytes)
+    }
+
     fn lane(&self) -> Lane {
         match self {
             Self::Probe => Lane::Probes,
@@ -178,6 +233,41 @@ impl Load {
 }
 
 impl Sent {
+    fn new(number: Number, load: Load) -> Self {
+        Self {
+            number,
+            load,
+            rounds_left: 0,
+            is_overdue: false,
+            latest_before: number,
+            overtakes: 0,
+            fast_resends: 0,
+            is_passed_over: false,
+            rounds_passed_over: 0,
+        }
+    }
+
+    /// Notes that the peer has acknowledged another batch, and has merged the state up to `merged`.
+    fn note_arrival_of(&mut self, other: &Self, merged: Option<Position>) {
+        let Some(end) = self.end().filter(|end| merged < Some(*end)) else { return };
+
+        // The pieces of one group leave together, so any jitter reorders them.
+        if other.number > self.latest_before && other.end() > Some(end) {
+            self.overtakes += 1;
+        }
+
+        if other.load.bytes() >= self.load.bytes() {
+            self.rounds_passed_over = 0;
+        } else {
+            self.is_passed_over |= self.is_overdue && other.number > self.number;
+        }
+    }
+
+    /// Returns the end of its group.
+    fn end(&self) -> Option<Position> {
+        self.load.piece().map(|piece| piece.place.group.end)
+    }
+
     fn content(&self) -> Content {
         let probe = Content::probe(self.number);
 

@@ -104,7 +104,7 @@ impl Map<'_> {
 
     fn works(&self, edge: Edge, down: &BTreeSet<usize>) -> bool {
         if let Some(peer) = edge.other_end(self.me) {
-            return !self.is_suspected(peer);
+            return !self.is_broken(peer);
         }
 
         let Edge(one, other) = edge;
@@ -133,8 +133,8 @@ impl Map<'_> {
         self.roster.report(&self.members[node]).is_some_and(|report| !report.suspected.is_empty())
     }
 
-    fn is_suspected(&self, node: usize) -> bool {
-        self.links.get(&self.members[node]).is_some_and(Link::is_suspected)
+    fn is_broken(&self, node: usize) -> bool {
+        self.links.get(&self.members[node]).is_some_and(Link::is_broken)
     }
 
     fn suspects(&self, reporter: usize, node: usize) -> bool {

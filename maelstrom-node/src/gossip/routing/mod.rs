@@ -89,7 +89,7 @@ impl Gossiper {
         if self.options.peers.heals() {
             self.memory.search.unreachable.iter().rev().cloned().collect()
         } else {
-            self.peers_with(Link::is_suspected)
+            self.peers_with(Link::is_broken)
         }
     }
 
@@ -131,7 +131,7 @@ impl Gossiper {
 
     fn report(&mut self, ctx: &Context<Self>) {
         if self.options.peers.heals() {
-            let suspected = self.peers_with(|link| link.role() == LinkRole::Neighbour && link.is_suspected());
+            let suspected = self.peers_with(|link| link.role() == LinkRole::Neighbour && link.is_broken());
             let detours = self.peers_with(|link| link.status() == Status::Spare { is_wanted: true });
 
             self.memory.roster.publish(ctx.id(), suspected, detours);
@@ -153,6 +153,12 @@ impl Gossiper {
             let detours = Map { me, members: &members, roster, links }.route(&graph, search);
             let neighbours = graph.iter().filter_map(|edge| edge.other_end(me));
 
+            // A stalled detour stays. Otherwise the search would find it again, and take it for a working one.
+            let stalled = links
+                .iter()
+                .filter(|(_, link)| link.role() == LinkRole::Detour && link.status() == Status::Stalled);
+
+            roles.extend(stalled.map(|(node, _)| (node.clone(), LinkRole::Detour)));
             roles.extend(detours.into_iter().map(|node| (node, LinkRole::Detour)));
             roles.extend(neighbours.map(|node| (members[node].clone(), LinkRole::Neighbour)));
         } else {

@@ -32,7 +32,7 @@ pub struct Report {
     /// Rises when the node is forgotten, and when it returns. So it is even for a member.
     term: u64,
     version: u64,
-    /// The neighbours that do not answer the node.
+    /// The neighbours that do not answer the node, or to which its link is stalled.
     pub(crate) suspected: Vec<NodeId>,
     /// The other ends of its working links outside the graph.
     pub(crate) detours: Vec<NodeId>,

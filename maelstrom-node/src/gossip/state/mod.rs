@@ -147,6 +147,14 @@ impl State {
         Rc::clone(&cached.snapshot)
     }
 
+    /// Returns whether no change has replaced any of these deltas. No later snapshot is older than the state that it looks at.
+    pub(crate) fn has_all(&mut self, deltas: &[Delta]) -> bool {
+        self.cached.take_if(|cached| cached.snapshot.position < self.log.head());
+
+        let snapshot = self.snapshot();
+        deltas.iter().all(|delta| snapshot.ids.binary_search(&delta.id()).is_ok())
+    }
+
     /// Drops a snapshot that was not used in the last round.
     pub(crate) fn next_round(&mut self) {
         self.cached.take_if(|cached| !mem::take(&mut cached.is_in_use));

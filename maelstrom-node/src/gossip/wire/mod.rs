@@ -17,6 +17,7 @@
 //! - `group` comes with deltas, as `[after, end]`. They may be merged once the sender's position `after` is, and bring
 //!   the receiver to the position `end`. A group of several batches adds its number, the index of this batch, and
 //!   their count. It is merged when all have arrived. A group for another incarnation of the receiver is ignored.
+//!   A receiver may drop batches that it has acknowledged but not merged. The sender sees that in `merged`, and begins again.
 //! - `question` comes with a probe. It has the first and last id of a range, and the sum of the sender's ids in that
 //!   range, modulo 2⁶⁴.
 //! - `answer` comes with the probe's acknowledgement. It has the number of ids in the range, and a sketch of them as in
@@ -129,6 +130,13 @@ pub enum Answer {
     },
     /// The receiver is just getting the state from another peer.
     Later,
+}
+
+impl Group {
+    /// Whether it has all that the receiver lacks up to its end, and so waits for no other group.
+    pub(crate) fn is_independent(self) -> bool {
+        self.after == 0
+    }
 }
 
 impl Content {

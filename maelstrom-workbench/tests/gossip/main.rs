@@ -8,6 +8,7 @@ mod generated;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
 mod network;
+mod progress;
 mod rename;
 mod upgrades;
 mod verbatim;

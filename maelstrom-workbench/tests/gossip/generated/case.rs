@@ -105,7 +105,7 @@ impl Tuning {
     }
 }
 
-pub(super) fn one_of<T: Clone>(random: &mut Stream, all: &[T]) -> T {
+pub(crate) fn one_of<T: Clone>(random: &mut Stream, all: &[T]) -> T {
     all[random.index(all.len())].clone()
 }
 

@@ -8,7 +8,7 @@
 //!
 //! `failure` lists the rules. `CASES` and `FIRST_CASE` select the cases of the deep test. A single case is printed with its steps.
 
-mod case;
+pub(crate) mod case;
 mod change;
 mod cluster;
 mod failure;
@@ -44,11 +44,15 @@ fn what_was_written_arrives() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_what_was_written_arrives() {
+    check(&deep_seeds());
+}
+
+pub(crate) fn deep_seeds() -> Vec<u64> {
     let first = variable("FIRST_CASE").unwrap_or(0);
     let count = variable("CASES").unwrap_or(DEEP_CASES);
 
     println!("checking {count} cases");
-    check(&(first..first + count).collect::<Vec<_>>());
+    (first..first + count).collect()
 }
 
 fn check(seeds: &[u64]) {

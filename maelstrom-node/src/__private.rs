@@ -92,6 +92,21 @@ pub mod gossip {
     pub use crate::gossip::field::generated::*;
 }
 
+/// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
+pub mod steps {
+    use crate::{context::Context, node::Node};
+
+    /// Brings an event after the input that the host already has.
+    pub fn in_next_step<N: Node>(ctx: &Context<N>, event: N::Event) {
+        ctx.in_next_step(event);
+    }
+
+    /// Notes that the running handler has had an effect.
+    pub fn note_effect<N: Node>(ctx: &Context<N>) {
+        ctx.runtime().note_effect();
+    }
+}
+
 /// What `#[derive(Merge)]` needs to pass on to the fields what a map with removal asks.
 pub mod nesting {
     pub use serde_json::value::RawValue;

@@ -38,7 +38,7 @@
 //!   of a register, or a subtraction that makes a count negative.
 //! - Recursive structs can't derive `Merge`.
 
-// This folder uses only the public API of the rest of the crate, by the name `maelstrom`.
+// This folder uses only the public API of the rest of the crate and `__private::steps`, by the name `maelstrom`.
 // The engine does not know gossip. So the workbench's `tests/gossip` can compile a copy of this folder, with planted mistakes.
 
 pub(crate) mod field;

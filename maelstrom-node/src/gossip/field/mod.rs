@@ -18,7 +18,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{Context, NodeId, Part, Result};
+use maelstrom::{__private::steps::note_effect, Context, NodeId, Part, Result};
 
 use self::options::Options;
 use crate::gossip::{
@@ -247,7 +247,7 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
     }
 
     fn apply(&mut self, delta: T::Delta) -> bool {
-        self.ctx.runtime().note_effect();
+        note_effect(self.ctx);
 
         // It is merged from its JSON, so this replica gets exactly what the others get.
         let written = Delta::checked(&delta)

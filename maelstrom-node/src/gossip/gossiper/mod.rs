@@ -18,7 +18,7 @@ pub(crate) mod waiters;
 use std::{collections::BTreeMap, mem, rc::Rc};
 
 use futures_channel::oneshot;
-use maelstrom::{Context, NodeId, Result, rand::Rng as _};
+use maelstrom::{__private::steps::in_next_step, Context, NodeId, Result, rand::Rng as _};
 
 use self::{
     catch_up::CatchUp,
@@ -300,7 +300,7 @@ impl Gossiper {
 
     pub(crate) fn set_flush(&mut self, ctx: &Context<Self>) {
         if !mem::replace(&mut self.memory.is_flush_set, true) {
-            ctx.in_next_step(GossiperEvent::Flush);
+            in_next_step(ctx, GossiperEvent::Flush);
         }
     }
 
@@ -315,7 +315,7 @@ impl Gossiper {
             && links.values().any(|link| link.holds_up(awaited) && link.has_news(&state.log))
             && !mem::replace(is_hurry_set, true)
         {
-            ctx.in_next_step(GossiperEvent::Hurry);
+            in_next_step(ctx, GossiperEvent::Hurry);
         }
 
         if *is_round_set {

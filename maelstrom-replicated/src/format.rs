@@ -26,18 +26,19 @@ pub(crate) type InstanceId = u64;
 
 pub(crate) type Raw = Box<RawValue>;
 
-/// What all members know of their cluster's founding. It never changes.
+/// What all members know of their cluster's bootstrap. It never changes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Cluster {
     pub(crate) id: u64,
     pub(crate) founders: BTreeMap<MemberId, NodeId>,
-    /// `None` if its nodes have founded it by themselves, as in a test.
-    pub(crate) charter: Option<Charter>,
+    /// `None` if its nodes have bootstrapped it by themselves, as in a test.
+    #[serde(rename = "charter")]
+    pub(crate) options: Option<BootstrapOptions>,
 }
 
-/// What an operator has founded a cluster with.
+/// An operator's options for a new cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Charter {
+pub(crate) struct BootstrapOptions {
     /// Greater for a later cluster. Hosts compare it.
     pub(crate) generation: u64,
     /// The checksum of the backup that has to be loaded before the service runs.
@@ -46,7 +47,7 @@ pub(crate) struct Charter {
 
 /// A place in the log. Several members can stand in one term, so the leader is a part of it.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) struct Position {
+pub(crate) struct LogId {
     pub(crate) term: u64,
     pub(crate) leader: MemberId,
     pub(crate) index: u64,
@@ -61,7 +62,7 @@ pub(crate) struct Vote {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Entry {
-    pub(crate) at: Position,
+    pub(crate) at: LogId,
     pub(crate) content: Content,
 }
 
@@ -106,16 +107,16 @@ pub(crate) enum Command {
 /// The state that follows from the log, apart from the service's storage.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Header {
-    pub(crate) applied: Option<Position>,
+    pub(crate) applied: Option<LogId>,
     pub(crate) members: Members,
-    pub(crate) members_since: Option<Position>,
+    pub(crate) members_since: Option<LogId>,
     /// The names that may be members, once an operator has added or removed one.
     pub(crate) chosen: Option<BTreeSet<NodeId>>,
     /// The number of chunks of a backup, and whether those were all.
     pub(crate) loaded_chunks: u64,
     pub(crate) is_loaded: bool,
     /// The last [`Command::Begin`], and the number of batches since.
-    pub(crate) begun: Option<Position>,
+    pub(crate) begun: Option<LogId>,
     pub(crate) batches: u64,
 }
 

@@ -17,7 +17,7 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(50);
 /// The longest is also the leader's lease, which has to outlast two round trips: that of a heartbeat, and that of the next one.
 pub(crate) const ELECTION_MILLIS: std::ops::Range<u64> = 250..450;
 /// How long a member waits for the reply to a short message.
-pub(crate) const REPLY_TIME: Duration = Duration::from_millis(350);
+pub(crate) const RPC_TIMEOUT: Duration = Duration::from_millis(350);
 
 /// The limits that tests have set, by the type of the service.
 static OF_TESTS: Mutex<BTreeMap<TypeId, Limits>> = Mutex::new(BTreeMap::new());

@@ -20,8 +20,8 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     format::{Cluster, MemberId, VERSION},
-    limits::REPLY_TIME,
-    wire::{Card, Envelope, HELLO, Route, Ticket},
+    limits::RPC_TIMEOUT,
+    wire::{Envelope, HELLO, Hello, Route, Ticket},
 };
 
 /// A long message may take as long as at 2 MB/s.
@@ -123,16 +123,16 @@ impl Link {
         bytes: usize,
     ) -> Result<R> {
         let request = Envelope { kind, version: VERSION, route: self.route(to), content };
-        let timeout = REPLY_TIME + TIME_PER_BYTE * u32::try_from(bytes).unwrap_or(u32::MAX);
+        let timeout = RPC_TIMEOUT + TIME_PER_BYTE * u32::try_from(bytes).unwrap_or(u32::MAX);
         let line = wrapper::call(&self.node, &to.name, &request, timeout).await?;
 
         self.answered.borrow_mut().insert(to.id, self.node.now());
         content_of(&line)
     }
 
-    pub(crate) async fn exchange_cards(&self, to: &NodeId, own: &Card) -> Result<Card> {
+    pub(crate) async fn exchange_hellos(&self, to: &NodeId, own: &Hello) -> Result<Hello> {
         let request = Envelope { kind: HELLO, version: VERSION, route: None, content: own };
-        content_of(&wrapper::call(&self.node, to, &request, REPLY_TIME).await?)
+        content_of(&wrapper::call(&self.node, to, &request, RPC_TIMEOUT).await?)
     }
 
     fn route(&self, to: &Peer) -> Option<Route> {

@@ -239,7 +239,7 @@ mod tests {
     use maelstrom::{engine::EngineOptions, testing::Participant};
 
     use super::*;
-    use crate::{format::Position, wire::payload};
+    use crate::{format::LogId, wire::payload};
 
     #[test]
     fn only_the_next_batch_of_the_latest_instance_counts() {
@@ -261,7 +261,7 @@ mod tests {
             write(4, 0, "second"),
         ];
         for (index, command) in (0..).zip(commands) {
-            let at = Position { term: 1, leader: 0, index };
+            let at = LogId { term: 1, leader: 0, index };
             replica.apply(Entry { at, content: Content::Command(command) }).unwrap();
         }
 

@@ -10,17 +10,17 @@ use std::collections::BTreeSet;
 use maelstrom::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::format::{Cluster, Entry, Header, InstanceId, MemberId, Position, Raw, Vote};
+use crate::format::{Cluster, Entry, Header, InstanceId, LogId, MemberId, Raw, Vote};
 
 /// What all these types begin with.
 pub(crate) const PREFIX: &str = "$replicated.";
 pub(crate) const OK: &str = "$replicated.ok";
 
-/// A [`Card`], answered with the receiver's. It alone has no [`Route`].
+/// A [`Hello`], answered with the receiver's. It alone has no [`Route`].
 pub(crate) const HELLO: &str = "$replicated.hello";
 /// An [`Append`], answered with [`Appended`].
 pub(crate) const APPEND: &str = "$replicated.append";
-/// A [`Candidacy`], answered with a [`Ballot`].
+/// A [`VoteRequest`], answered with a [`VoteResponse`].
 pub(crate) const VOTE: &str = "$replicated.vote";
 pub(crate) const PRE_VOTE: &str = "$replicated.pre_vote";
 /// A [`Chunk`], answered with `null`.
@@ -53,46 +53,46 @@ pub(crate) struct Route {
 
 /// Who a node is, and whom it knows.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Card {
+pub(crate) struct Hello {
     pub(crate) id: MemberId,
     pub(crate) cluster: Option<Cluster>,
-    /// Without a cluster, those with whom it would found one. Otherwise the members.
+    /// Without a cluster, those with whom it would bootstrap one. Otherwise the members.
     pub(crate) names: BTreeSet<NodeId>,
 }
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Append {
     pub(crate) vote: Vote,
-    pub(crate) previous: Option<Position>,
+    pub(crate) previous: Option<LogId>,
     pub(crate) entries: Vec<Entry>,
-    pub(crate) committed: Option<Position>,
+    pub(crate) committed: Option<LogId>,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Appended {
-    Until(Option<Position>),
+    Until(Option<LogId>),
     /// With some places of the follower's log.
     Conflict {
-        at: Position,
-        samples: Option<Vec<Position>>,
+        at: LogId,
+        samples: Option<Vec<LogId>>,
     },
     HigherVote(Vote),
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Candidacy {
+pub(crate) struct VoteRequest {
     pub(crate) vote: Vote,
-    pub(crate) last: Option<Position>,
+    pub(crate) last: Option<LogId>,
     /// The leader that has asked for this election.
     pub(crate) handover: Option<Vote>,
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Ballot {
+pub(crate) struct VoteResponse {
     pub(crate) vote: Vote,
     pub(crate) is_granted: bool,
-    pub(crate) last: Option<Position>,
+    pub(crate) last: Option<LogId>,
 }
 
 /// Names the transfer of one snapshot. A later one is greater.
@@ -121,8 +121,9 @@ pub(crate) struct Install {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Handover {
     pub(crate) vote: Vote,
-    pub(crate) heir: MemberId,
-    pub(crate) last: Option<Position>,
+    #[serde(rename = "heir")]
+    pub(crate) transferee: MemberId,
+    pub(crate) last: Option<LogId>,
 }
 
 /// The number of a member's start, and a count since. It never repeats, and only grows.

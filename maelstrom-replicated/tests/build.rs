@@ -13,7 +13,7 @@ const ADAPTATIONS: [(&str, &str); 4] = [
     ("#![doc = ", "// "),
     ("#[cfg(test)]", "#[cfg(any())]"),
     // A member forgets the requests that it has sent, and one mistake needs them.
-    ("struct Desk {", "struct Desk { payloads: BTreeMap<Ticket, Raw>,"),
+    ("struct PendingRequests {", "struct PendingRequests { payloads: BTreeMap<Ticket, Raw>,"),
 ];
 
 fn main() {

@@ -201,7 +201,7 @@ impl Host {
             Event::Mail(Some((mail, message))) => self.receive(mail, message).await,
             Event::Mail(None) => self.reconnect().await?,
             Event::Line(Some(line)) => self.send(line).await,
-            Event::Line(None) => self.bury_node().await?,
+            Event::Line(None) => self.reap_node().await?,
             Event::Tick => self.tick().await?,
         }
         Ok(())
@@ -222,7 +222,7 @@ impl Host {
             self.hosting.id
         ));
         self.node.kill();
-        self.bury_node().await?;
+        self.reap_node().await?;
         self.reconnect().await
     }
 
@@ -240,10 +240,10 @@ impl Host {
         Ok(())
     }
 
-    async fn bury_node(&mut self) -> Result<()> {
+    async fn reap_node(&mut self) -> Result<()> {
         self.mailboxes.take_requests(false);
         self.fail_open_requests();
-        self.node.bury(&self.hosting).await
+        self.node.reap(&self.hosting).await
     }
 
     async fn tick(&mut self) -> Result<()> {

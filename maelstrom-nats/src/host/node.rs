@@ -96,7 +96,7 @@ impl Node {
     }
 
     /// Waits for the end of a node whose output has ended, and plans its restart.
-    pub(super) async fn bury(&mut self, hosting: &Hosting) -> Result<()> {
+    pub(super) async fn reap(&mut self, hosting: &Hosting) -> Result<()> {
         let Some(Life { process, began, is_on_copy, kind, .. }) = self.life.take() else { return Ok(()) };
         let status = process.end().await?;
 

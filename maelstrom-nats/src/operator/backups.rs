@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 
 use super::{
-    Operator, PATIENCE,
+    Operator, RETRY_TIMEOUT,
     backup_file::{Header, Reader, Summary, Writer},
-    members::Charter,
-    persist,
+    members::BootstrapOptions,
+    retry,
 };
 use crate::report::unix_millis;
 
@@ -50,7 +50,7 @@ impl Operator {
         Writer::check_is_free(path)?;
 
         // A failover costs the chunks so far, since another member has no copy of that moment.
-        persist(PATIENCE, async || {
+        retry(RETRY_TIMEOUT, async || {
             let leader = self.leader().await?.node;
             let begun: Begun = serde_json::from_slice(&self.ask(&leader, "begin_backup", &json!({})).await?)?;
             let mut file = Writer::create(path, &Header::new(self.subjects.service(), begun.generation))?;
@@ -69,19 +69,19 @@ impl Operator {
         .await
     }
 
-    /// Founds a cluster with the data of a file, or goes on with an interrupted restoration of the same file.
+    /// Bootstraps a cluster with the data of a file, or goes on with an interrupted restoration of the same file.
     pub(crate) async fn restore(&self, path: &Path) -> Result<(Summary, Vec<NodeId>)> {
         let (header, summary) = Reader::verify(path)?;
         // Chunks are known by their numbers, so their size belongs to the name.
         let backup = format!("{}-{}-{CHUNK_BYTES}", summary.crc32, summary.records);
 
-        let roll = persist(PATIENCE, async || self.call_the_roll().await).await?;
+        let roll = retry(RETRY_TIMEOUT, async || self.call_the_roll().await).await?;
         let awaited = roll.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref());
 
         if awaited != Some(&backup) {
             // The clock orders two restorations of one file.
             let generation = unix_millis().max(header.generation.saturating_add(1));
-            self.found(&Charter { generation, backup: Some(backup.clone()) }).await?;
+            self.bootstrap(&BootstrapOptions { generation, backup: Some(backup.clone()) }).await?;
         }
 
         let loaded = self.load(path, &backup, &summary).await;
@@ -101,7 +101,7 @@ impl Operator {
             }
 
             let request = Load { chunk: Chunk { backup, number, records, is_last: end.is_some() } };
-            persist(PATIENCE, async || {
+            retry(RETRY_TIMEOUT, async || {
                 let reply = self.ask(&leader, "load_backup", &request).await;
                 if reply.is_err() {
                     leader = self.leader().await?.node;

@@ -1,6 +1,6 @@
-//! Founds a cluster, and changes its members.
+//! Bootstraps a cluster, and changes its members.
 //!
-//! Only an operator founds a cluster. Nodes with empty disks can't tell their first start from the loss of all their data.
+//! Only an operator bootstraps a cluster. Nodes with empty disks can't tell their first start from the loss of all their data.
 
 use std::time::Duration;
 
@@ -8,23 +8,23 @@ use maelstrom::{Error, NodeId, RawPayload, Result};
 use serde::Serialize;
 use serde_json::json;
 
-use super::{Operator, PATIENCE, Roll, persist};
+use super::{Operator, RETRY_TIMEOUT, Roll, retry};
 use crate::{report::unix_millis, subjects::check_id};
 
 /// A new member has to copy all data first.
 const CHANGE_TIME: Duration = Duration::from_secs(600);
 
-/// What a cluster is founded with. The rustdoc of `maelstrom-replicated` explains it.
+/// The options of a new cluster. The rustdoc of `maelstrom-replicated` explains them.
 #[derive(Serialize)]
-pub(super) struct Charter {
+pub(super) struct BootstrapOptions {
     pub(super) generation: u64,
     pub(super) backup: Option<String>,
 }
 
 impl Operator {
-    /// Founds an empty cluster. Returns its members.
+    /// Bootstraps an empty cluster. Returns its members.
     pub(crate) async fn init(&self) -> Result<Vec<NodeId>> {
-        self.found(&Charter { generation: unix_millis(), backup: None }).await?;
+        self.bootstrap(&BootstrapOptions { generation: unix_millis(), backup: None }).await?;
         self.members_once_serving().await
     }
 
@@ -32,7 +32,7 @@ impl Operator {
         check_id(node)?;
 
         // A misspelt name would be waited for until the end.
-        persist(PATIENCE, async || {
+        retry(RETRY_TIMEOUT, async || {
             let roll = self.call_the_roll().await?;
             roll.require_replicated()?;
             roll.of(node).and_then(|report| report.member.as_ref()).map(drop).ok_or_else(|| {
@@ -59,15 +59,15 @@ impl Operator {
         self.change("remove_member", node).await
     }
 
-    /// Founds a cluster, if all hosts run and none has data.
-    pub(super) async fn found(&self, charter: &Charter) -> Result<()> {
-        let first = persist(PATIENCE, async || self.call_the_roll().await?.first_founder()).await?;
-        self.ask(&first, "found", &json!({"charter": charter})).await.map(drop)
+    /// Bootstraps a cluster, if all hosts run and none has data.
+    pub(super) async fn bootstrap(&self, options: &BootstrapOptions) -> Result<()> {
+        let first = retry(RETRY_TIMEOUT, async || self.call_the_roll().await?.first_founder()).await?;
+        self.ask(&first, "found", &json!({"charter": options})).await.map(drop)
     }
 
     /// Returns the voters, once the leader runs the service.
     pub(super) async fn members_once_serving(&self) -> Result<Vec<NodeId>> {
-        persist(CHANGE_TIME, async || {
+        retry(CHANGE_TIME, async || {
             let roll = self.call_the_roll().await?;
 
             if roll
@@ -89,7 +89,7 @@ impl Operator {
     async fn change(&self, operation: &str, node: &NodeId) -> Result<Vec<NodeId>> {
         let mut leader = self.leader().await?;
 
-        persist(CHANGE_TIME, async || {
+        retry(CHANGE_TIME, async || {
             let reply = self.ask(&leader.node, operation, &json!({"node": node})).await;
             if reply.is_err() {
                 leader = self.leader().await?;

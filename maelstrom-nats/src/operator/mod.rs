@@ -33,7 +33,7 @@ const STRANGER_TIME: Duration = Duration::from_millis(100);
 /// A member gives up a little earlier, and says why.
 const REPLY_TIME: Duration = Duration::from_secs(12);
 /// How long a command waits for hosts that are starting, or for an election.
-const PATIENCE: Duration = Duration::from_secs(15);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(200);
 
 pub(crate) struct Operator {
@@ -112,7 +112,7 @@ impl Operator {
 
     /// Returns the report of the leader, once there is one.
     async fn leader(&self) -> Result<Report> {
-        persist(PATIENCE, async || {
+        retry(RETRY_TIMEOUT, async || {
             let roll = self.call_the_roll().await?;
             roll.require_replicated()?;
             roll.leader()
@@ -162,14 +162,14 @@ impl Roll {
 }
 
 /// Repeats work that is safe to repeat, for as long as its error may pass.
-async fn persist<T>(patience: Duration, mut work: impl AsyncFnMut() -> Result<T>) -> Result<T> {
+async fn retry<T>(limit: Duration, mut work: impl AsyncFnMut() -> Result<T>) -> Result<T> {
     let began = Instant::now();
 
     loop {
         match work().await {
             Err(error)
                 if matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
-                    && began.elapsed() < patience => {}
+                    && began.elapsed() < limit => {}
             result => return result,
         }
         sleep(PAUSE).await;

@@ -1,6 +1,6 @@
 //! The member's side of a backup, and of its restoration.
 //!
-//! A backup is the leader's replica at one place in the log, which an operator fetches in chunks. A restoration founds a new cluster
+//! A backup is the leader's replica at one place in the log, which an operator fetches in chunks. A restoration bootstraps a new cluster
 //! that runs no instance until all chunks have gone through its log. So it survives a failover, and can be resumed.
 
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// How long a backup is kept after its operator has last asked for it.
-const KEEPING_TIME: Duration = Duration::from_secs(30);
+const BACKUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) struct Backup {
     id: u64,
@@ -84,12 +84,12 @@ impl Member {
     }
 
     pub(super) fn drop_abandoned_backup(&self) {
-        self.backup.borrow_mut().take_if(|backup| backup.last_use + KEEPING_TIME < self.node.now());
+        self.backup.borrow_mut().take_if(|backup| backup.last_use + BACKUP_TIMEOUT < self.node.now());
     }
 
     /// Returns once the chunk is committed. A repeated chunk has no effect.
     pub(super) async fn load_backup(&self, Load { backup, number, records, is_last }: Load) -> Result<()> {
-        if self.founding_backup() != Some(&backup) {
+        if self.bootstrap_backup() != Some(&backup) {
             return Err(Error::precondition_failed("this cluster was not founded from that backup"));
         }
 
@@ -114,18 +114,18 @@ impl Member {
     }
 
     pub(super) fn is_restoring(&self) -> bool {
-        self.founding_backup().is_some() && !self.replica.header().is_loaded
+        self.bootstrap_backup().is_some() && !self.replica.header().is_loaded
     }
 
-    pub(super) fn founding_backup(&self) -> Option<&String> {
-        self.link.cluster()?.charter.as_ref()?.backup.as_ref()
+    pub(super) fn bootstrap_backup(&self) -> Option<&String> {
+        self.link.cluster()?.options.as_ref()?.backup.as_ref()
     }
 
     pub(super) fn generation(&self) -> u64 {
         self.link
             .cluster()
-            .and_then(|cluster| cluster.charter.as_ref())
-            .map_or(0, |charter| charter.generation)
+            .and_then(|cluster| cluster.options.as_ref())
+            .map_or(0, |options| options.generation)
     }
 
     fn require_leadership(&self) -> Result<()> {

@@ -1,7 +1,7 @@
-//! How a node finds its cluster, by exchanging cards with all nodes that it knows.
+//! How a node finds its cluster, by exchanging hellos with all nodes that it knows.
 //!
 //! A node without a cluster takes the first one that it hears of. Only if *all* founders answer that they have none, the first of
-//! them founds one. Nodes that have all lost their disks look like new ones, so on real machines an operator has to ask for that.
+//! them bootstraps one. Nodes that have all lost their disks look like new ones, so on real machines an operator has to ask for that.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,20 +12,20 @@ use maelstrom::{__private::wrapper, Error, NodeId, Result, future::join_all};
 
 use super::Member;
 use crate::{
-    format::{Charter, Cluster, MemberId},
-    limits::{PAUSE, REPLY_TIME},
+    format::{BootstrapOptions, Cluster, MemberId},
+    limits::{PAUSE, RPC_TIMEOUT},
     link::{Link, random_id},
     raft::Role,
-    wire::Card,
+    wire::Hello,
 };
 
 /// How long a member is without a leader before it asks around. It may have been replaced meanwhile.
-const LONELINESS: Duration = Duration::from_secs(1);
+const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the same trouble is logged.
 const COMPLAINT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// `None` for a node that has not answered.
-type Cards = BTreeMap<NodeId, Option<Card>>;
+type Hellos = BTreeMap<NodeId, Option<Hello>>;
 
 /// The nodes that a member has heard of since its start. Only peers can add to them.
 pub(super) struct Contacts {
@@ -43,7 +43,7 @@ impl Contacts {
         let others: BTreeSet<NodeId> =
             node.others().filter(|name| name.role() == own.role()).cloned().collect();
 
-        // Each of `alpha`, `beta` and `gamma` would found a service of its own.
+        // Each of `alpha`, `beta` and `gamma` would bootstrap a service of its own.
         if others.is_empty() && node.others().next().is_some() && link.cluster().is_none() {
             return Err(Error::crash(format_args!(
                 "no other node has the role of {own}: give the members of a service names that differ only in a number at their end"
@@ -66,76 +66,76 @@ impl Member {
         }
         // A sole founder has nobody to ask, but members that have joined it are calling.
         if self.contacts.borrow().others.is_empty() {
-            self.node.sleep(REPLY_TIME + 3 * PAUSE).await;
+            self.node.sleep(RPC_TIMEOUT + 3 * PAUSE).await;
         }
 
         while self.link.cluster().is_none() {
-            let cards = self.greet_all().await;
+            let hellos = self.greet_all().await;
 
             if wrapper::deployment(&self.node).is_some() {
-                self.node.sleep(LONELINESS / 4).await;
+                self.node.sleep(LEADERLESS_TIMEOUT / 4).await;
                 continue;
             }
-            if self.may_found(&cards) {
-                self.found(&cards, None).await;
+            if self.may_bootstrap(&hellos) {
+                self.bootstrap(&hellos, None).await;
             }
             self.node.sleep(PAUSE).await;
         }
 
         loop {
-            if self.raft.role() == Role::Learner || self.raft.silence() > LONELINESS {
+            if self.raft.role() == Role::Learner || self.raft.silence() > LEADERLESS_TIMEOUT {
                 self.greet_all().await;
             }
-            self.node.sleep(LONELINESS / 2).await;
+            self.node.sleep(LEADERLESS_TIMEOUT / 2).await;
 
             // The first founder may have failed before it has passed on the first entry.
-            self.write_first_entry().await;
+            self.bootstrap_log().await;
         }
     }
 
-    /// Founds a cluster for an operator.
-    pub(super) async fn found_with(&self, charter: Charter) -> Result<()> {
-        let cards = self.greet_all().await;
+    /// Bootstraps a cluster for an operator.
+    pub(super) async fn bootstrap_with(&self, options: BootstrapOptions) -> Result<()> {
+        let hellos = self.greet_all().await;
         let refuse =
             |reason: &str| Error::precondition_failed(format_args!("no cluster was founded: {reason}"));
 
         if self.link.cluster().is_some() || self.is_called() {
             return Err(refuse("this node belongs to one, or a member of one has called it"));
         }
-        if let Some((name, obstacle)) = self.obstacles(&cards).first() {
+        if let Some((name, obstacle)) = self.obstacles(&hellos).first() {
             return Err(refuse(&format!("{name} {obstacle}")));
         }
         if !self.is_first_founder() {
             return Err(refuse("only the first of the founders can do that"));
         }
 
-        self.found(&cards, Some(charter)).await;
+        self.bootstrap(&hellos, Some(options)).await;
         Ok(())
     }
 
-    pub(super) fn card(&self) -> Card {
+    pub(super) fn hello(&self) -> Hello {
         let names = match self.link.cluster() {
             Some(_) => self.raft.members().names.values().map(NodeId::from).collect(),
             None => self.contacts.borrow().founders.clone(),
         };
-        Card { id: self.link.id, cluster: self.link.cluster().cloned(), names }
+        Hello { id: self.link.id, cluster: self.link.cluster().cloned(), names }
     }
 
-    pub(super) fn meet(&self, name: &NodeId, card: &Card) {
-        let Some(cluster) = &card.cluster else { return };
+    pub(super) fn meet(&self, name: &NodeId, hello: &Hello) {
+        let Some(cluster) = &hello.cluster else { return };
         if name.role() != self.node.id().role() || !self.link.adopt(cluster) {
             return self.complain_of(name, "its data belongs to another cluster");
         }
 
         let mut contacts = self.contacts.borrow_mut();
-        contacts.others.extend(card.names.iter().chain([name]).cloned());
+        contacts.others.extend(hello.names.iter().chain([name]).cloned());
         if self.raft.role() == Role::Leader {
-            contacts.applicants.insert(name.clone(), card.id);
+            contacts.applicants.insert(name.clone(), hello.id);
         }
     }
 
-    pub(super) async fn greet(&self, name: &NodeId) -> Option<Card> {
-        self.link.exchange_cards(name, &self.card()).await.ok().inspect(|card| self.meet(name, card))
+    pub(super) async fn greet(&self, name: &NodeId) -> Option<Hello> {
+        self.link.exchange_hellos(name, &self.hello()).await.ok().inspect(|hello| self.meet(name, hello))
     }
 
     pub(super) fn complain_of(&self, name: &NodeId, reason: &str) {
@@ -148,22 +148,22 @@ impl Member {
         }
     }
 
-    async fn greet_all(&self) -> Cards {
-        let mut names = self.card().names;
+    async fn greet_all(&self) -> Hellos {
+        let mut names = self.hello().names;
         names.extend(self.contacts.borrow().others.iter().cloned());
         names.remove(self.node.id());
 
-        let cards = join_all(names.iter().map(|name| self.greet(name))).await;
-        names.into_iter().zip(cards).collect()
+        let hellos = join_all(names.iter().map(|name| self.greet(name))).await;
+        names.into_iter().zip(hellos).collect()
     }
 
-    fn may_found(&self, cards: &Cards) -> bool {
+    fn may_bootstrap(&self, hellos: &Hellos) -> bool {
         if self.link.cluster().is_some() || self.contacts.borrow().founders.is_empty() || self.is_called() {
             return false;
         }
 
-        let obstacles = self.obstacles(cards);
-        if self.node.now() > 5 * LONELINESS {
+        let obstacles = self.obstacles(hellos);
+        if self.node.now() > 5 * LEADERLESS_TIMEOUT {
             for (name, obstacle) in &obstacles {
                 self.complain_of(name, &format!("it {obstacle}"));
             }
@@ -177,38 +177,38 @@ impl Member {
         !contacts.others.is_subset(&contacts.founders)
     }
 
-    /// If any founder could found a cluster, two could do so at once.
+    /// If any founder could bootstrap a cluster, two could do so at once.
     fn is_first_founder(&self) -> bool {
         self.contacts.borrow().founders.first() == Some(self.node.id())
     }
 
-    /// Returns the nodes that keep a cluster from being founded, and how.
-    fn obstacles<'c>(&self, cards: &'c Cards) -> Vec<(&'c NodeId, &'static str)> {
-        let obstacle = |card: &Option<Card>| match card {
-            Some(card) if card.names == self.contacts.borrow().founders => None,
+    /// Returns the nodes that keep a cluster from being bootstrapped, and how.
+    fn obstacles<'c>(&self, hellos: &'c Hellos) -> Vec<(&'c NodeId, &'static str)> {
+        let obstacle = |hello: &Option<Hello>| match hello {
+            Some(hello) if hello.names == self.contacts.borrow().founders => None,
             Some(_) => Some("has other `node_ids`"),
             None => Some("does not answer, and a new cluster needs all its founders"),
         };
-        cards.iter().filter_map(|(name, card)| Some((name, obstacle(card)?))).collect()
+        hellos.iter().filter_map(|(name, hello)| Some((name, obstacle(hello)?))).collect()
     }
 
-    async fn found(&self, cards: &Cards, charter: Option<Charter>) {
-        let others = cards.iter().filter_map(|(name, card)| Some((card.as_ref()?.id, name.clone())));
+    async fn bootstrap(&self, hellos: &Hellos, options: Option<BootstrapOptions>) {
+        let others = hellos.iter().filter_map(|(name, hello)| Some((hello.as_ref()?.id, name.clone())));
         let founders = others.chain([(self.link.id, self.node.id().clone())]).collect();
 
-        self.link.adopt(&Cluster { id: random_id(&self.node), founders, charter });
+        self.link.adopt(&Cluster { id: random_id(&self.node), founders, options });
         self.greet_all().await;
-        self.write_first_entry().await;
+        self.bootstrap_log().await;
     }
 
-    /// It names the same members at all founders, so any of them may write it.
-    async fn write_first_entry(&self) {
+    /// Writes the initial membership. Any founder may do so, because all write an identical entry.
+    async fn bootstrap_log(&self) {
         if let Some(cluster) =
             self.link.cluster().filter(|cluster| cluster.founders.contains_key(&self.link.id))
             && self.raft.members().names.is_empty()
         {
             // It fails if this member has voted, and then the candidate has that entry.
-            self.raft.found(cluster).await.ok();
+            self.raft.bootstrap(cluster).await.ok();
         }
     }
 }

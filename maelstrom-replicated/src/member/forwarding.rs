@@ -21,15 +21,15 @@ use crate::{
 };
 
 /// How long a request waits for a leader. It covers two elections.
-const PATIENCE: Duration = Duration::from_secs(2);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same, once the member has had no leader for that long. It ends before a caller's default timeout, which is indefinite.
-const SHORT_PATIENCE: Duration = Duration::from_millis(500);
+const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
 /// After this time, a request without a reply makes room for a new one. The network may have lost it.
-const STALE: Duration = Duration::from_secs(10);
+const EVICTION_AGE: Duration = Duration::from_secs(10);
 
 /// The requests that this member has received, and not answered.
 #[derive(Default)]
-pub(super) struct Desk {
+pub(super) struct PendingRequests {
     waiting: VecDeque<(Client, Raw)>,
     waiting_bytes: usize,
     /// All of these were sent to `instance`.
@@ -43,7 +43,7 @@ struct Client {
     since: Duration,
 }
 
-impl Desk {
+impl PendingRequests {
     fn pop_waiting(&mut self) -> Option<(Client, Raw)> {
         self.waiting.pop_front().inspect(|(_, payload)| self.waiting_bytes -= payload.get().len())
     }
@@ -65,21 +65,21 @@ impl Member {
         }
 
         let request = payload(&message.body.payload);
-        let mut desk = self.desk.borrow_mut();
-        self.make_room(&mut desk, request.get().len())?;
+        let mut pending = self.pending.borrow_mut();
+        self.make_room(&mut pending, request.get().len())?;
 
         let client =
             Client { name: message.src.clone(), msg_id: message.body.msg_id, since: self.node.now() };
-        desk.waiting_bytes += request.get().len();
-        desk.waiting.push_back((client, request));
-        self.desk_bell.raise();
+        pending.waiting_bytes += request.get().len();
+        pending.waiting.push_back((client, request));
+        self.request_arrived.raise();
         Ok(())
     }
 
     pub(super) fn relay(&self, replies: Vec<Reply>) {
         for Reply { ticket, payload } in replies {
             if let Some(Client { name, msg_id: Some(msg_id), .. }) =
-                self.desk.borrow_mut().sent.remove(&ticket)
+                self.pending.borrow_mut().sent.remove(&ticket)
             {
                 wrapper::reply(&self.node, &name, msg_id, &payload);
             }
@@ -88,10 +88,10 @@ impl Member {
 
     pub(super) async fn forward(&self) {
         loop {
-            if self.desk.borrow().waiting.is_empty() && self.desk.borrow().sent.is_empty() {
-                self.desk_bell.wait().await;
+            if self.pending.borrow().waiting.is_empty() && self.pending.borrow().sent.is_empty() {
+                self.request_arrived.wait().await;
             } else {
-                select(self.desk_bell.wait(), self.node.sleep(PAUSE / 5)).await;
+                select(self.request_arrived.wait(), self.node.sleep(PAUSE / 5)).await;
             }
 
             // The requests that were read together travel together.
@@ -100,13 +100,13 @@ impl Member {
             self.fail_those_of_ended_instance();
             match self.address() {
                 Some((leader, instance)) => self.send_waiting(&leader, instance),
-                None => self.refuse_waiting(self.patience(), self.why_unavailable()),
+                None => self.refuse_waiting(self.leader_timeout(), self.why_unavailable()),
             }
         }
     }
 
     /// Answers all requests, because this member stops.
-    pub(super) fn close_desk(&self) {
+    pub(super) fn fail_pending_requests(&self) {
         self.refuse_waiting(Duration::ZERO, "this member is stopping");
         self.fail_sent("this member has stopped");
     }
@@ -138,17 +138,22 @@ impl Member {
         }
     }
 
-    fn patience(&self) -> Duration {
-        if self.raft.silence().min(self.node.now()) > PATIENCE { SHORT_PATIENCE } else { PATIENCE }
+    fn leader_timeout(&self) -> Duration {
+        if self.raft.silence().min(self.node.now()) > LEADER_TIMEOUT {
+            SHORT_LEADER_TIMEOUT
+        } else {
+            LEADER_TIMEOUT
+        }
     }
 
-    fn make_room(&self, desk: &mut Desk, bytes: usize) -> Result<()> {
+    fn make_room(&self, pending: &mut PendingRequests, bytes: usize) -> Result<()> {
         let limits = &self.replica.limits;
-        let is_full = |desk: &Desk| desk.waiting.len() + desk.sent.len() >= limits.requests;
+        let is_full =
+            |pending: &PendingRequests| pending.waiting.len() + pending.sent.len() >= limits.requests;
 
-        if is_full(desk)
+        if is_full(pending)
             && let Some(oldest) =
-                desk.sent.first_entry().filter(|sent| sent.get().since + STALE < self.node.now())
+                pending.sent.first_entry().filter(|sent| sent.get().since + EVICTION_AGE < self.node.now())
         {
             self.fail(
                 &oldest.remove(),
@@ -156,7 +161,7 @@ impl Member {
             );
         }
 
-        if is_full(desk) || desk.waiting_bytes + bytes > limits.waiting_bytes {
+        if is_full(pending) || pending.waiting_bytes + bytes > limits.waiting_bytes {
             return Err(Error::temporarily_unavailable(format_args!(
                 "there is no room for this request; a member holds {} requests and {} bytes",
                 limits.requests, limits.waiting_bytes
@@ -166,7 +171,7 @@ impl Member {
     }
 
     fn send_waiting(&self, leader: &Peer, instance: InstanceId) {
-        while !self.desk.borrow().waiting.is_empty() {
+        while !self.pending.borrow().waiting.is_empty() {
             let packet = Packet { instance, number: self.link.next_ticket(), requests: self.take_packet() };
 
             if leader.id == self.link.id {
@@ -178,24 +183,24 @@ impl Member {
     }
 
     fn take_packet(&self) -> Vec<Request> {
-        let mut desk = self.desk.borrow_mut();
+        let mut pending = self.pending.borrow_mut();
         let (mut requests, mut bytes) = (Vec::new(), 0);
 
         while bytes < self.replica.limits.message_bytes
-            && let Some((client, payload)) = desk.pop_waiting()
+            && let Some((client, payload)) = pending.pop_waiting()
         {
             let ticket = client.msg_id.map(|_| self.link.next_ticket());
             bytes += payload.get().len() + client.name.len();
 
             requests.push(Request { ticket, sender: client.name.clone(), payload });
-            desk.sent.extend(ticket.map(|ticket| (ticket, client)));
+            pending.sent.extend(ticket.map(|ticket| (ticket, client)));
         }
         requests
     }
 
     fn fail_those_of_ended_instance(&self) {
         let current = self.replica.header().instance();
-        let former = std::mem::replace(&mut self.desk.borrow_mut().instance, current);
+        let former = std::mem::replace(&mut self.pending.borrow_mut().instance, current);
 
         if former != current {
             self.fail_sent("the service has restarted");
@@ -205,17 +210,17 @@ impl Member {
     fn fail_sent(&self, reason: &str) {
         let error = Error::timeout(format_args!("{reason}, and the request may have taken effect"));
 
-        for client in std::mem::take(&mut self.desk.borrow_mut().sent).values() {
+        for client in std::mem::take(&mut self.pending.borrow_mut().sent).values() {
             self.fail(client, &error);
         }
     }
 
     /// Refuses the requests that have waited for this long.
     fn refuse_waiting(&self, time: Duration, reason: &str) {
-        let mut desk = self.desk.borrow_mut();
+        let mut pending = self.pending.borrow_mut();
 
-        while desk.waiting.front().is_some_and(|(client, _)| client.since + time <= self.node.now())
-            && let Some((client, _)) = desk.pop_waiting()
+        while pending.waiting.front().is_some_and(|(client, _)| client.since + time <= self.node.now())
+            && let Some((client, _)) = pending.pop_waiting()
         {
             self.fail(&client, &Error::temporarily_unavailable(reason));
         }

@@ -17,14 +17,14 @@ use maelstrom::{
 use super::Member;
 use crate::{
     format::{Command, InstanceId, Raw},
-    limits::{PAUSE, REPLY_TIME},
+    limits::{PAUSE, RPC_TIMEOUT},
     link::Peer,
     service::{Held, Instance, NAME},
     wire::{Packet, REPLIES, Reply, payload},
 };
 
 /// An instance ends when its leader has not heard from a majority for this long. By then another one may run.
-const ISOLATION: Duration = Duration::from_secs(1);
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Member {
     pub(super) async fn lead(self: &Rc<Self>) {
@@ -66,8 +66,8 @@ impl Member {
             if self.instance.take().is_some_and(|instance| instance.has_failed_to_start()) {
                 self.report_unfit(&error);
 
-                // Meanwhile the slower members catch up, one of which may be the only fit heir.
-                self.node.sleep(REPLY_TIME).await;
+                // Meanwhile the slower members catch up, one of which may be the only fit transferee.
+                self.node.sleep(RPC_TIMEOUT).await;
                 self.hand_over().await;
             } else {
                 self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
@@ -78,9 +78,9 @@ impl Member {
 
     async fn isolation(&self) -> Result<Infallible> {
         loop {
-            self.node.sleep(ISOLATION / 2).await;
+            self.node.sleep(QUORUM_TIMEOUT / 2).await;
 
-            if self.raft.silence() > ISOLATION {
+            if self.raft.silence() > QUORUM_TIMEOUT {
                 return Err(Error::timeout("it can't reach a majority"));
             }
         }
@@ -173,7 +173,7 @@ impl Member {
             |instance: &Instance| instance.id == id && wrapper::awaits_reply(&instance.engine, msg_id);
         let given_up = pin!(async {
             while self.instance.borrow().as_ref().is_some_and(is_awaited) {
-                self.node.sleep(ISOLATION).await;
+                self.node.sleep(QUORUM_TIMEOUT).await;
             }
         });
 

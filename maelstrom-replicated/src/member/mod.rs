@@ -2,7 +2,7 @@
 //!
 //! | File | Duty |
 //! | --- | --- |
-//! | `enrolling.rs` | found a cluster, or join one |
+//! | `enrolling.rs` | bootstrap a cluster, or join one |
 //! | `forwarding.rs` | take requests to the leader, and replies back |
 //! | `hosting.rs` | as the leader, run the service and commit its output |
 //! | `roster.rs` | as the leader, add and remove members |
@@ -35,7 +35,7 @@ use maelstrom::{
     future::{FutureExt, LocalBoxFuture},
 };
 
-use self::{backups::Backup, enrolling::Contacts, forwarding::Desk};
+use self::{backups::Backup, enrolling::Contacts, forwarding::PendingRequests};
 use crate::{
     limits::Limits,
     link::Link,
@@ -53,8 +53,8 @@ pub(crate) struct Member {
     service: Service,
     /// Only a leader has one.
     instance: RefCell<Option<Instance>>,
-    desk: RefCell<Desk>,
-    desk_bell: Signal,
+    pending: RefCell<PendingRequests>,
+    request_arrived: Signal,
     contacts: RefCell<Contacts>,
     /// The one that an operator is fetching.
     backup: RefCell<Option<Backup>>,
@@ -88,8 +88,8 @@ impl Member {
             replica,
             service,
             instance: RefCell::default(),
-            desk: RefCell::default(),
-            desk_bell: Signal::default(),
+            pending: RefCell::default(),
+            request_arrived: Signal::default(),
             contacts: RefCell::new(contacts),
             backup: RefCell::default(),
             known_commit: Cell::default(),
@@ -108,13 +108,13 @@ impl Member {
     /// Hands the leadership over, and stops the node.
     pub(crate) fn stop(self: &Rc<Self>) {
         /// Long enough for openraft's tasks to send their messages.
-        const FAREWELL: Duration = Duration::from_millis(10);
+        const STOP_DELAY: Duration = Duration::from_millis(10);
 
         self.spawn(async |member| {
             member.hand_over().await;
-            member.node.sleep(FAREWELL).await;
+            member.node.sleep(STOP_DELAY).await;
 
-            member.close_desk();
+            member.fail_pending_requests();
             wrapper::halt(&member.node, member.replica.store());
         });
     }

@@ -10,13 +10,13 @@ use serde_json::{Value, json};
 
 use super::{Member, backups::Load};
 use crate::{
-    format::{Charter, Command, Raw},
+    format::{BootstrapOptions, Command, Raw},
     limits::PAUSE,
     wire::payload,
 };
 
 const STATUS: &str = "$replicated.status";
-const FOUND: &str = "$replicated.found";
+const BOOTSTRAP: &str = "$replicated.found";
 const MEMBERS: &str = "$replicated.members";
 const ADD_MEMBER: &str = "$replicated.add_member";
 const REMOVE_MEMBER: &str = "$replicated.remove_member";
@@ -25,11 +25,11 @@ const READ_BACKUP: &str = "$replicated.read_backup";
 const LOAD_BACKUP: &str = "$replicated.load_backup";
 
 /// How long an operator waits. A change that takes longer may still happen.
-const PATIENCE: Duration = Duration::from_secs(10);
+const OPERATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) enum Operation {
     Status,
-    Found(Charter),
+    Bootstrap(BootstrapOptions),
     Members(OfMembers),
     BeginBackup,
     ReadBackup { backup: u64, number: usize },
@@ -51,7 +51,7 @@ impl Operation {
 
         Ok(Some(match payload.kind() {
             STATUS => Self::Status,
-            FOUND => Self::Found(payload.field("charter")?),
+            BOOTSTRAP => Self::Bootstrap(payload.field("charter")?),
             MEMBERS => of_members(MEMBERS, None),
             ADD_MEMBER => of_members(ADD_MEMBER, Some(payload.field("node")?)),
             REMOVE_MEMBER => of_members(REMOVE_MEMBER, Some(payload.field("node")?)),
@@ -71,7 +71,7 @@ impl Member {
         let work = async {
             Ok(match operation {
                 Operation::Status => reply(STATUS, self.status()),
-                Operation::Found(charter) => reply(FOUND, self.found_with(charter).await?),
+                Operation::Bootstrap(options) => reply(BOOTSTRAP, self.bootstrap_with(options).await?),
                 Operation::Members(request) => payload(&self.serve_members(request).await?),
                 Operation::BeginBackup => reply(BEGIN_BACKUP, self.begin_backup().await?),
                 Operation::ReadBackup { backup, number } => {
@@ -80,7 +80,7 @@ impl Member {
                 Operation::LoadBackup(chunk) => reply(LOAD_BACKUP, self.load_backup(chunk).await?),
             })
         };
-        self.node.within(PATIENCE, work).await
+        self.node.within(OPERATION_TIMEOUT, work).await
     }
 
     async fn serve_members(&self, request: OfMembers) -> Result<Value> {
@@ -89,7 +89,7 @@ impl Member {
 
         // It can't go in a circle, since each member passes it to the leader of a later election.
         if leader.id != self.link.id {
-            return self.node.rpc(leader.name, &request).timeout(PATIENCE).await;
+            return self.node.rpc(leader.name, &request).timeout(OPERATION_TIMEOUT).await;
         }
 
         match &request.node {

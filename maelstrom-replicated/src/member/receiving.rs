@@ -42,7 +42,7 @@ impl Member {
 
         if message.kind() == HELLO {
             self.meet(&message.src, &payload.field("content")?);
-            self.answer_member(message, async |member| Ok(member.card()));
+            self.answer_member(message, async |member| Ok(member.hello()));
             return Ok(());
         }
 
@@ -58,12 +58,12 @@ impl Member {
                 self.answer_member(message, async |member| member.raft.on_append(append).await);
             }
             VOTE => {
-                let candidacy = payload.field("content")?;
-                self.answer_member(message, async |member| member.raft.on_vote(candidacy).await);
+                let request = payload.field("content")?;
+                self.answer_member(message, async |member| member.raft.on_vote(request).await);
             }
             PRE_VOTE => {
-                let candidacy = payload.field("content")?;
-                self.answer_member(message, async |member| member.raft.on_pre_vote(candidacy).await);
+                let request = payload.field("content")?;
+                self.answer_member(message, async |member| member.raft.on_pre_vote(request).await);
             }
             HANDOVER => {
                 let handover = payload.field("content")?;
@@ -93,7 +93,7 @@ impl Member {
             }
             Some(_) if to == self.link.id => Ok(Peer { id: from, name: message.src.clone() }),
             _ => {
-                // It has lost its disk, or has not heard of the founding yet.
+                // It has lost its disk, or has not heard of the bootstrap yet.
                 self.contacts.borrow_mut().add(&message.src);
                 Err(Error::abort("this node is not that member"))
             }

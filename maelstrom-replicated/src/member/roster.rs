@@ -12,13 +12,13 @@ use maelstrom::{NodeId, rand::seq::IndexedRandom};
 use super::Member;
 use crate::{
     format::{Cluster, MemberId, Members},
-    limits::{PAUSE, REPLY_TIME},
+    limits::{PAUSE, RPC_TIMEOUT},
     link::Peer,
     raft::Change,
 };
 
 /// After this time without an answer, a member that the cluster can spare is removed. If it returns, it joins again.
-const ABSENCE: Duration = Duration::from_secs(3);
+const ABSENCE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Absent voters are removed only down to this number, or to that of the founders.
 const MIN_VOTERS: usize = 3;
 
@@ -56,16 +56,16 @@ impl Member {
 
     /// Asks a voter with the longest log to take over, if this member leads.
     pub(super) async fn hand_over(&self) {
-        let mut heirs: Vec<MemberId> = self.raft.members().voters.pop().into_iter().flatten().collect();
-        heirs.retain(|id| *id != self.link.id && self.is_answering(*id));
+        let mut transferees: Vec<MemberId> = self.raft.members().voters.pop().into_iter().flatten().collect();
+        transferees.retain(|id| *id != self.link.id && self.is_answering(*id));
 
-        let longest = heirs.iter().filter_map(|id| self.raft.matched(*id)).max();
-        heirs.retain(|id| longest.is_some() && self.raft.matched(*id) == longest);
+        let longest = transferees.iter().filter_map(|id| self.raft.matched(*id)).max();
+        transferees.retain(|id| longest.is_some() && self.raft.matched(*id) == longest);
 
         // By chance, or two members that can't start the service could pass it back and forth.
-        let heir = heirs.choose(&mut self.node.rng());
-        if let Some(heir) = heir {
-            self.raft.hand_over(*heir).await.ok();
+        let transferee = transferees.choose(&mut self.node.rng());
+        if let Some(transferee) = transferee {
+            self.raft.hand_over(*transferee).await.ok();
         }
     }
 
@@ -78,7 +78,7 @@ impl Member {
     pub(super) fn is_wanted(&self, name: &str) -> bool {
         match (&self.replica.header().chosen, self.link.cluster()) {
             (Some(chosen), _) => chosen.contains(name),
-            (None, Some(Cluster { founders, charter: Some(_), .. })) => {
+            (None, Some(Cluster { founders, options: Some(_), .. })) => {
                 founders.values().any(|founder| founder == name)
             }
             (None, _) => true,
@@ -86,7 +86,7 @@ impl Member {
     }
 
     fn is_answering(&self, member: MemberId) -> bool {
-        self.link.last_answer(member).is_some_and(|time| self.node.now() <= time + 2 * REPLY_TIME)
+        self.link.last_answer(member).is_some_and(|time| self.node.now() <= time + 2 * RPC_TIMEOUT)
     }
 
     fn next_change(&self, members: &Members, watch: &Watch) -> Option<Change> {
@@ -107,7 +107,7 @@ impl Member {
     fn change_of(&self, id: MemberId, name: &str, members: &Members, watch: &Watch) -> Option<Change> {
         let voters = members.voters.last()?;
         let last_sign = self.link.last_answer(id).max(watch.listed_since.get(&id).copied())?;
-        let is_absent = last_sign + ABSENCE < self.node.now();
+        let is_absent = last_sign + ABSENCE_TIMEOUT < self.node.now();
         let is_excluded = !self.is_wanted(name);
 
         if voters.contains(&id) {

@@ -45,8 +45,8 @@ impl Member {
             is_fit: self.is_tried.get().then(|| !self.is_unfit.get()),
             cluster: self.link.cluster().map(|cluster| cluster.id),
             generation: self.generation(),
-            is_restored: self.founding_backup().is_some(),
-            awaited_backup: self.founding_backup().filter(|_| self.is_restoring()).cloned(),
+            is_restored: self.bootstrap_backup().is_some(),
+            awaited_backup: self.bootstrap_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
         }
     }

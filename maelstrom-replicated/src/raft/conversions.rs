@@ -5,27 +5,24 @@ use std::collections::BTreeMap;
 use openraft::{
     BasicNode, EntryPayload, Membership, StoredMembership,
     impls::leader_id_adv::LeaderId,
-    raft::{
-        AppendEntriesRequest, AppendError, AppendResult, ConflictHint, TransferLeaderRequest, VoteRequest,
-        VoteResponse,
-    },
+    raft::{self, AppendEntriesRequest, AppendError, AppendResult, ConflictHint, TransferLeaderRequest},
     type_config::alias::{EntryOf, LogIdOf, SnapshotMetaOf, VoteOf},
 };
 
 use super::Types;
 use crate::{
-    format::{Content, Entry, Header, MemberId, Members, Position, Vote},
-    wire::{Append, Appended, Ballot, Candidacy, Handover},
+    format::{Content, Entry, Header, LogId, MemberId, Members, Vote},
+    wire::{Append, Appended, Handover, VoteRequest, VoteResponse},
 };
 
-impl From<LogIdOf<Types>> for Position {
+impl From<LogIdOf<Types>> for LogId {
     fn from(id: LogIdOf<Types>) -> Self {
         Self { term: id.leader_id.term, leader: id.leader_id.node_id, index: id.index }
     }
 }
 
-impl From<Position> for LogIdOf<Types> {
-    fn from(Position { term, leader, index }: Position) -> Self {
+impl From<LogId> for LogIdOf<Types> {
+    fn from(LogId { term, leader, index }: LogId) -> Self {
         Self::new(LeaderId { term, node_id: leader }, index)
     }
 }
@@ -80,8 +77,7 @@ impl From<Entry> for EntryOf<Types> {
 
 impl From<&Header> for SnapshotMetaOf<Types> {
     fn from(header: &Header) -> Self {
-        let members =
-            |since: Position| StoredMembership::new(Some(since.into()), header.members.clone().into());
+        let members = |since: LogId| StoredMembership::new(Some(since.into()), header.members.clone().into());
 
         Self {
             last_log_id: header.applied.map(Into::into),
@@ -137,8 +133,8 @@ impl From<Appended> for AppendResult<Types> {
     }
 }
 
-impl From<VoteRequest<Types>> for Candidacy {
-    fn from(request: VoteRequest<Types>) -> Self {
+impl From<raft::VoteRequest<Types>> for VoteRequest {
+    fn from(request: raft::VoteRequest<Types>) -> Self {
         Self {
             vote: request.vote.into(),
             last: request.last_log_id.map(Into::into),
@@ -147,8 +143,8 @@ impl From<VoteRequest<Types>> for Candidacy {
     }
 }
 
-impl From<Candidacy> for VoteRequest<Types> {
-    fn from(Candidacy { vote, last, handover }: Candidacy) -> Self {
+impl From<VoteRequest> for raft::VoteRequest<Types> {
+    fn from(VoteRequest { vote, last, handover }: VoteRequest) -> Self {
         Self {
             vote: vote.into(),
             last_log_id: last.map(Into::into),
@@ -157,8 +153,8 @@ impl From<Candidacy> for VoteRequest<Types> {
     }
 }
 
-impl From<VoteResponse<Types>> for Ballot {
-    fn from(response: VoteResponse<Types>) -> Self {
+impl From<raft::VoteResponse<Types>> for VoteResponse {
+    fn from(response: raft::VoteResponse<Types>) -> Self {
         Self {
             vote: response.vote.into(),
             is_granted: response.vote_granted,
@@ -167,8 +163,8 @@ impl From<VoteResponse<Types>> for Ballot {
     }
 }
 
-impl From<Ballot> for VoteResponse<Types> {
-    fn from(Ballot { vote, is_granted, last }: Ballot) -> Self {
+impl From<VoteResponse> for raft::VoteResponse<Types> {
+    fn from(VoteResponse { vote, is_granted, last }: VoteResponse) -> Self {
         Self { vote: vote.into(), vote_granted: is_granted, last_log_id: last.map(Into::into) }
     }
 }
@@ -177,15 +173,15 @@ impl From<TransferLeaderRequest<Types>> for Handover {
     fn from(request: TransferLeaderRequest<Types>) -> Self {
         Self {
             vote: (*request.from_leader()).into(),
-            heir: *request.to_node_id(),
+            transferee: *request.to_node_id(),
             last: request.last_log_id().copied().map(Into::into),
         }
     }
 }
 
 impl From<Handover> for TransferLeaderRequest<Types> {
-    fn from(Handover { vote, heir, last }: Handover) -> Self {
-        Self::new(vote.into(), heir, last.map(Into::into))
+    fn from(Handover { vote, transferee, last }: Handover) -> Self {
+        Self::new(vote.into(), transferee, last.map(Into::into))
     }
 }
 

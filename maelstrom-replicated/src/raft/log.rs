@@ -12,7 +12,7 @@ use openraft::{
 };
 
 use super::{Types, conversions::all_into};
-use crate::format::{Entry, Position, Vote};
+use crate::format::{Entry, LogId, Vote};
 
 /// The part with the entries. Their indices in its log are Raft's.
 pub(crate) const LOG: &str = "$replicated/log";
@@ -69,7 +69,7 @@ impl RaftLogStorage<Types> for Log {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
-        let purged: Option<Position> = self.values().get("purged").map_err(io::Error::other)?;
+        let purged: Option<LogId> = self.values().get("purged").map_err(io::Error::other)?;
         let last = self.entry(self.entries().log_len().saturating_sub(1))?.map(|entry| entry.at);
 
         Ok(LogState {
@@ -119,6 +119,6 @@ impl RaftLogStorage<Types> for Log {
 
     async fn purge(&mut self, last: LogIdOf<Types>) -> io::Result<()> {
         self.entries().drop_prefix(last.index + 1);
-        self.values().put("purged", &Position::from(last)).map_err(io::Error::other)
+        self.values().put("purged", &LogId::from(last)).map_err(io::Error::other)
     }
 }

@@ -27,12 +27,12 @@ use self::{
     network::Network,
 };
 use crate::{
-    format::{Cluster, Command, MemberId, Members, Position, Vote},
+    format::{Cluster, Command, LogId, MemberId, Members, Vote},
     limits::{ELECTION_MILLIS, PAUSE},
     link::{Link, Peer},
     replica::{Replica, Staged},
     runtime::{Runtime, quietly},
-    wire::{Append, Appended, Ballot, Candidacy, Handover, Install},
+    wire::{Append, Appended, Handover, Install, VoteRequest, VoteResponse},
 };
 
 openraft::declare_raft_types!(pub(crate) Types: D = Command, R = (), AsyncRuntime = Runtime);
@@ -150,14 +150,14 @@ impl Consensus {
     }
 
     /// Writes the first entry, unless this member has one or has voted.
-    pub(crate) async fn found(&self, cluster: &Cluster) -> Result<()> {
+    pub(crate) async fn bootstrap(&self, cluster: &Cluster) -> Result<()> {
         let founders: BTreeMap<_, _> =
             cluster.founders.iter().map(|(id, name)| (*id, BasicNode::new(name))).collect();
         ask(self.0.initialize(founders)).await
     }
 
     /// Returns once the command has been applied here.
-    pub(crate) async fn write(&self, command: Command) -> Result<Position> {
+    pub(crate) async fn write(&self, command: Command) -> Result<LogId> {
         Ok(ask(self.0.client_write(command)).await?.log_id.into())
     }
 
@@ -177,8 +177,8 @@ impl Consensus {
         ask(self.0.change_membership(change, false)).await.map(drop)
     }
 
-    pub(crate) async fn hand_over(&self, heir: MemberId) -> Result<()> {
-        ask(self.0.trigger().transfer_leader(heir)).await
+    pub(crate) async fn hand_over(&self, transferee: MemberId) -> Result<()> {
+        ask(self.0.trigger().transfer_leader(transferee)).await
     }
 
     /// Asks for the log to be removed up to an index. That may take a second call, once openraft knows that the replica has it.
@@ -191,12 +191,12 @@ impl Consensus {
         ask(self.0.append_entries(append.into())).await.map(Appended::from)
     }
 
-    pub(crate) async fn on_vote(&self, candidacy: Candidacy) -> Result<Ballot> {
-        ask(self.0.vote(candidacy.into())).await.map(Ballot::from)
+    pub(crate) async fn on_vote(&self, request: VoteRequest) -> Result<VoteResponse> {
+        ask(self.0.vote(request.into())).await.map(VoteResponse::from)
     }
 
-    pub(crate) async fn on_pre_vote(&self, candidacy: Candidacy) -> Result<Ballot> {
-        ask(self.0.pre_vote(candidacy.into())).await.map(Ballot::from)
+    pub(crate) async fn on_pre_vote(&self, request: VoteRequest) -> Result<VoteResponse> {
+        ask(self.0.pre_vote(request.into())).await.map(VoteResponse::from)
     }
 
     pub(crate) async fn on_handover(&self, handover: Handover) -> Result<()> {

@@ -14,8 +14,8 @@ use openraft::{
     errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::{RPCOption, stream_append_sequential},
     raft::{
-        AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
-        VoteRequest, VoteResponse,
+        self, AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+        TransferLeaderResponse,
     },
     type_config::alias::{SnapshotOf, VoteOf},
 };
@@ -27,8 +27,8 @@ use crate::{
     link::{Link, Peer},
     replica::Replica,
     wire::{
-        APPEND, Append, Appended, Ballot, CHUNK, Candidacy, Chunk, HANDOVER, Handover, INSTALL, Install,
-        PRE_VOTE, Transfer, VOTE,
+        APPEND, Append, Appended, CHUNK, Chunk, HANDOVER, Handover, INSTALL, Install, PRE_VOTE, Transfer,
+        VOTE, VoteRequest, VoteResponse,
     },
 };
 
@@ -60,10 +60,14 @@ impl RaftNetworkFactory<Types> for Network {
 }
 
 impl Connection {
-    async fn ask_for(&self, kind: &'static str, request: VoteRequest<Types>) -> Sent<VoteResponse<Types>> {
-        let ballot: Ballot =
-            self.link.call(&self.peer, kind, &Candidacy::from(request), 0).await.map_err(lost)?;
-        Ok(ballot.into())
+    async fn ask_for(
+        &self,
+        kind: &'static str,
+        request: raft::VoteRequest<Types>,
+    ) -> Sent<raft::VoteResponse<Types>> {
+        let response: VoteResponse =
+            self.link.call(&self.peer, kind, &VoteRequest::from(request), 0).await.map_err(lost)?;
+        Ok(response.into())
     }
 
     /// Returns the receiver's vote.
@@ -85,15 +89,15 @@ impl Connection {
         }
 
         // If only its reply is lost, the repetition is refused, and the transfer begins again.
-        self.insist(INSTALL, &Install { transfer, chunks, vote, header }, 0).await
+        self.call_with_retries(INSTALL, &Install { transfer, chunks, vote, header }, 0).await
     }
 
     async fn send_chunk(&self, transfer: Transfer, number: u64, batch: &Batch) -> Result<()> {
         let chunk = Chunk { transfer, number, records: to_raw(batch) };
-        self.insist(CHUNK, &chunk, chunk.records.get().len()).await
+        self.call_with_retries(CHUNK, &chunk, chunk.records.get().len()).await
     }
 
-    async fn insist<R: DeserializeOwned>(
+    async fn call_with_retries<R: DeserializeOwned>(
         &self,
         kind: &'static str,
         content: &impl Serialize,
@@ -142,11 +146,19 @@ impl RaftNetworkV2<Types> for Connection {
         stream_append_sequential(self, requests.boxed_local(), option)
     }
 
-    async fn vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {
+    async fn vote(
+        &mut self,
+        request: raft::VoteRequest<Types>,
+        _: RPCOption,
+    ) -> Sent<raft::VoteResponse<Types>> {
         self.ask_for(VOTE, request).await
     }
 
-    async fn pre_vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {
+    async fn pre_vote(
+        &mut self,
+        request: raft::VoteRequest<Types>,
+        _: RPCOption,
+    ) -> Sent<raft::VoteResponse<Types>> {
         self.ask_for(PRE_VOTE, request).await
     }
 

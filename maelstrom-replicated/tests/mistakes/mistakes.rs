@@ -78,16 +78,16 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
             Edit {
                 right: "client.msg_id.map(|_| self.link.next_ticket())",
                 wrong: "let ticket = self.link.next_ticket();
-                        desk.payloads.insert(ticket, payload.clone());
+                        pending.payloads.insert(ticket, payload.clone());
                         client.msg_id.map(|_| ticket)",
             },
             Edit {
                 right: r#"self.fail_sent("the service has restarted")"#,
-                wrong: "let mut desk = self.desk.borrow_mut();
-                        for (ticket, client) in std::mem::take(&mut desk.sent) {
-                            let payload = desk.payloads.remove(&ticket).unwrap();
-                            desk.waiting_bytes += payload.get().len();
-                            desk.waiting.push_back((client, payload));
+                wrong: "let mut pending = self.pending.borrow_mut();
+                        for (ticket, client) in std::mem::take(&mut pending.sent) {
+                            let payload = pending.payloads.remove(&ticket).unwrap();
+                            pending.waiting_bytes += payload.get().len();
+                            pending.waiting.push_back((client, payload));
                         }",
             },
         ],

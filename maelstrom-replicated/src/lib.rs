@@ -17,6 +17,7 @@ mod raft;
 mod replica;
 mod runtime;
 mod service;
+mod timing;
 mod wire;
 
 use std::{any::TypeId, cell::Ref, fmt, marker::PhantomData, ops::Deref, rc::Rc};

@@ -1,23 +1,13 @@
-//! The sizes and times that bound a member.
+//! The sizes that bound a member.
 
 use std::{
     any::TypeId,
     collections::BTreeMap,
     num::NonZeroUsize,
     sync::{Mutex, PoisonError},
-    time::Duration,
 };
 
 use maelstrom::{Error, Result};
-
-/// The interval of heartbeats, and of all retries.
-pub(crate) const PAUSE: Duration = Duration::from_millis(50);
-/// A follower stands for election when it has not heard of its leader for the longest of these times, and then a random one.
-///
-/// The longest is also the leader's lease, which has to outlast two round trips: that of a heartbeat, and that of the next one.
-pub(crate) const ELECTION_MILLIS: std::ops::Range<u64> = 250..450;
-/// How long a member waits for the reply to a short message.
-pub(crate) const RPC_TIMEOUT: Duration = Duration::from_millis(350);
 
 /// The limits that tests have set, by the type of the service.
 static OF_TESTS: Mutex<BTreeMap<TypeId, Limits>> = Mutex::new(BTreeMap::new());

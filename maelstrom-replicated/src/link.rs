@@ -20,7 +20,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     format::{Cluster, MemberId, VERSION},
-    limits::RPC_TIMEOUT,
+    timing::RPC_TIMEOUT,
     wire::{Envelope, HELLO, Hello, Route, Ticket},
 };
 

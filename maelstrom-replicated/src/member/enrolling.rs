@@ -13,9 +13,9 @@ use maelstrom::{__private::wrapper, Error, NodeId, Result, future::join_all};
 use super::Member;
 use crate::{
     format::{BootstrapOptions, Cluster, MemberId},
-    limits::{PAUSE, RPC_TIMEOUT},
     link::{Link, random_id},
     raft::Role,
+    timing::{HEARTBEAT_INTERVAL, POLL_INTERVAL, RETRY_DELAY, RPC_TIMEOUT},
     wire::Hello,
 };
 
@@ -62,11 +62,11 @@ impl Contacts {
 impl Member {
     pub(super) async fn enrol(&self) {
         while !self.node.is_cluster_up() {
-            self.node.sleep(PAUSE).await;
+            self.node.sleep(POLL_INTERVAL).await;
         }
         // A sole founder has nobody to ask, but members that have joined it are calling.
         if self.contacts.borrow().others.is_empty() {
-            self.node.sleep(RPC_TIMEOUT + 3 * PAUSE).await;
+            self.node.sleep(RPC_TIMEOUT + 3 * HEARTBEAT_INTERVAL).await;
         }
 
         while self.link.cluster().is_none() {
@@ -79,7 +79,7 @@ impl Member {
             if self.may_bootstrap(&hellos) {
                 self.bootstrap(&hellos, None).await;
             }
-            self.node.sleep(PAUSE).await;
+            self.node.sleep(RETRY_DELAY).await;
         }
 
         loop {

@@ -14,9 +14,9 @@ use maelstrom::{__private::wrapper, Error, NodeId, RawMessage, Result, future::s
 use super::Member;
 use crate::{
     format::{InstanceId, Raw},
-    limits::{ELECTION_MILLIS, PAUSE},
     link::Peer,
     service::NAME,
+    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL},
     wire::{Packet, REQUESTS, Reply, Request, Ticket, payload},
 };
 
@@ -24,6 +24,8 @@ use crate::{
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same, once the member has had no leader for that long. It ends before a caller's default timeout, which is indefinite.
 const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
+/// How often a member with pending requests looks for a new leader. This time adds to each failover.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// After this time, a request without a reply makes room for a new one. The network may have lost it.
 const EVICTION_AGE: Duration = Duration::from_secs(10);
 
@@ -91,7 +93,7 @@ impl Member {
             if self.pending.borrow().waiting.is_empty() && self.pending.borrow().sent.is_empty() {
                 self.request_arrived.wait().await;
             } else {
-                select(self.request_arrived.wait(), self.node.sleep(PAUSE / 5)).await;
+                select(self.request_arrived.wait(), self.node.sleep(LEADER_POLL_INTERVAL)).await;
             }
 
             // The requests that were read together travel together.
@@ -118,9 +120,9 @@ impl Member {
 
         let is_up = if begun.leader == self.link.id {
             self.instance.borrow().as_ref().is_some_and(|instance| !instance.is_loading())
-                && self.raft.silence() < Duration::from_millis(ELECTION_MILLIS.end)
+                && self.raft.silence() < ELECTION_TIMEOUT.end
         } else {
-            self.raft.silence() < 3 * PAUSE
+            self.raft.silence() < 3 * HEARTBEAT_INTERVAL
         };
 
         let name = header.members.names.get(&begun.leader).filter(|_| is_up)?;

@@ -17,9 +17,9 @@ use maelstrom::{
 use super::Member;
 use crate::{
     format::{Command, InstanceId, Raw},
-    limits::{PAUSE, RPC_TIMEOUT},
     link::Peer,
     service::{Held, Instance, NAME},
+    timing::{POLL_INTERVAL, RETRY_DELAY, RPC_TIMEOUT},
     wire::{Packet, REPLIES, Reply, payload},
 };
 
@@ -46,13 +46,13 @@ impl Member {
     /// Runs one instance after the other.
     async fn host(self: &Rc<Self>) {
         while self.is_restoring() {
-            self.node.sleep(PAUSE).await;
+            self.node.sleep(POLL_INTERVAL).await;
         }
 
         loop {
             // Once this is applied, so is every batch that can ever count before it.
             let Ok(begun) = self.raft.write(Command::Begin).await else {
-                self.node.sleep(PAUSE).await;
+                self.node.sleep(RETRY_DELAY).await;
                 continue;
             };
 
@@ -71,7 +71,7 @@ impl Member {
                 self.hand_over().await;
             } else {
                 self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
-                self.node.sleep(PAUSE).await;
+                self.node.sleep(RETRY_DELAY).await;
             }
         }
     }
@@ -133,7 +133,7 @@ impl Member {
             if attempt.is_ok() {
                 return Ok(batch);
             }
-            self.node.sleep(PAUSE).await;
+            self.node.sleep(RETRY_DELAY).await;
         }
     }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{Member, backups::Load};
 use crate::{
     format::{BootstrapOptions, Command, Raw},
-    limits::PAUSE,
+    timing::{MEMBERSHIP_INTERVAL, POLL_INTERVAL},
     wire::payload,
 };
 
@@ -117,7 +117,7 @@ impl Member {
         self.raft.write(Command::Admit(name.clone())).await?;
         while !self.voter_names().contains(name.as_str()) {
             self.greet(name).await;
-            self.node.sleep(4 * PAUSE).await;
+            self.node.sleep(MEMBERSHIP_INTERVAL).await;
         }
         Ok(())
     }
@@ -131,7 +131,7 @@ impl Member {
 
         self.raft.write(Command::Exclude(name.clone())).await?;
         while self.voter_names().contains(name.as_str()) {
-            self.node.sleep(PAUSE).await;
+            self.node.sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }

@@ -12,9 +12,9 @@ use maelstrom::{NodeId, rand::seq::IndexedRandom};
 use super::Member;
 use crate::{
     format::{Cluster, MemberId, Members},
-    limits::{PAUSE, RPC_TIMEOUT},
     link::Peer,
     raft::Change,
+    timing::{MEMBERSHIP_INTERVAL, RPC_TIMEOUT},
 };
 
 /// After this time without an answer, a member that the cluster can spare is removed. If it returns, it joins again.
@@ -37,7 +37,7 @@ impl Member {
 
         loop {
             watch.earlier_index = self.applied_index();
-            self.node.sleep(4 * PAUSE).await;
+            self.node.sleep(MEMBERSHIP_INTERVAL).await;
 
             let members = self.raft.members();
             let since = |id: &MemberId| (*id, watch.listed_since.get(id).copied().unwrap_or(self.node.now()));

@@ -10,8 +10,10 @@ use maelstrom::{
 };
 
 use super::Member;
-use crate::{limits::PAUSE, raft::LOG};
+use crate::{raft::LOG, timing::POLL_INTERVAL};
 
+/// How often the replica is stored, and the log is shortened.
+const UPKEEP_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the log is kept for a member that has been sent a snapshot.
 const CATCH_UP_TIME: Duration = Duration::from_secs(5);
 /// How long a member waits for a leader before it tries the service on the data that it has.
@@ -31,7 +33,7 @@ impl Member {
     /// Only the leader runs the service, so a version that can't read the data would otherwise show at the last upgrade.
     pub(super) async fn check_fitness(&self) {
         loop {
-            self.node.sleep(PAUSE).await;
+            self.node.sleep(POLL_INTERVAL).await;
 
             let has_data = self.replica.header().begun.is_some();
             let is_current = self.known_commit.get() > 0 && self.lag() == 0;
@@ -63,7 +65,7 @@ impl Member {
 
     async fn tidy(&self) -> Result<Infallible> {
         loop {
-            self.node.sleep(2 * PAUSE).await;
+            self.node.sleep(UPKEEP_INTERVAL).await;
             self.replica.store()?;
             self.replica.remove_garbage()?;
             self.drop_abandoned_backup();

@@ -28,10 +28,10 @@ use self::{
 };
 use crate::{
     format::{Cluster, Command, LogId, MemberId, Members, Vote},
-    limits::{ELECTION_MILLIS, PAUSE},
     link::{Link, Peer},
     replica::{Replica, Staged},
     runtime::{Runtime, quietly},
+    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, RETRY_DELAY},
     wire::{Append, Appended, Handover, Install, VoteRequest, VoteResponse},
 };
 
@@ -59,16 +59,16 @@ pub(crate) enum Change {
 
 impl Consensus {
     pub(crate) async fn start(link: &Rc<Link>, replica: &Rc<Replica>) -> Result<Self> {
-        let heartbeat_interval = u64::from(PAUSE.subsec_millis());
+        let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let config = Config {
-            election_timeout_min: ELECTION_MILLIS.start,
-            election_timeout_max: ELECTION_MILLIS.end,
-            heartbeat_interval,
-            heartbeat_min_interval: Some(heartbeat_interval / 2),
-            backoff: Some(format!("{heartbeat_interval}ms")),
+            election_timeout_min: millis(ELECTION_TIMEOUT.start),
+            election_timeout_max: millis(ELECTION_TIMEOUT.end),
+            heartbeat_interval: millis(HEARTBEAT_INTERVAL),
+            heartbeat_min_interval: Some(millis(HEARTBEAT_INTERVAL / 2)),
+            backoff: Some(format!("{}ms", millis(RETRY_DELAY))),
             enable_pre_vote: Some(true),
             // A leader that can send but not receive has to fall silent, or no other is elected.
-            quorum_loss_probe_interval: Some(3 * ELECTION_MILLIS.end),
+            quorum_loss_probe_interval: Some(millis(3 * ELECTION_TIMEOUT.end)),
             // Otherwise a follower that is started on an old copy of its disk would stop the leader.
             allow_log_reversion: Some(true),
             // The member shortens the log by its size.
@@ -76,6 +76,8 @@ impl Consensus {
             max_in_snapshot_log_to_keep: u64::MAX / 2,
             ..Config::default()
         };
+        let config =
+            config.validate().map_err(|error| Error::crash(format_args!("configuring Raft: {error}")))?;
 
         let network = Network { link: Rc::clone(link), replica: Rc::clone(replica) };
         let log = Log { node: Rc::clone(&link.node), message_bytes: replica.limits.message_bytes };

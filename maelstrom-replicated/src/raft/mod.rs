@@ -1,6 +1,7 @@
 //! The adapter for openraft. [`Consensus`] is what the rest of the crate sees of it.
 
 mod conversions;
+mod error;
 mod log;
 mod machine;
 mod network;
@@ -22,6 +23,7 @@ use openraft::{
 
 pub(crate) use self::log::LOG;
 use self::{
+    error::RaftFailure,
     log::Log,
     machine::{Image, Machine},
     network::Network,
@@ -215,7 +217,7 @@ impl Consensus {
     }
 }
 
-/// The texts of openraft's errors can have the system's time in them, so they stay out of messages.
-async fn ask<T, E>(call: impl Future<Output = Result<T, E>>) -> Result<T> {
-    quietly(Box::pin(call)).await.map_err(|_| Error::timeout("Raft can't do that now"))
+/// Every error is indefinite, since a failed write may still commit.
+async fn ask<T, E: Into<RaftFailure>>(call: impl Future<Output = Result<T, E>>) -> Result<T> {
+    quietly(Box::pin(call)).await.map_err(|error| Error::timeout(error.into()))
 }

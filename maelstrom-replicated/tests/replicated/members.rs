@@ -209,3 +209,14 @@ fn a_start_that_would_hide_or_split_data_is_refused() {
     }
     assert!(before.iter().all(|(name, disk)| rig.disks[name] == *disk));
 }
+
+#[test]
+fn an_operator_learns_why_raft_has_failed() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, ..] = rig.roles::<3>();
+    rig.isolate(leader);
+
+    let reply = operate(&mut rig, leader, "members", "");
+    assert_eq!(reply["code"], 0);
+    assert_eq!(reply["text"], "no majority of the members answers the leader");
+}

@@ -74,7 +74,7 @@ pub(crate) enum Content {
     Command(Command),
 }
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Members {
     /// Two sets during a change.
     pub(crate) voters: Vec<BTreeSet<MemberId>>,

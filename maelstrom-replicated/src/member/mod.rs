@@ -7,6 +7,7 @@
 //! | `hosting.rs` | as the leader, run the service and commit its output |
 //! | `roster.rs` | as the leader, add and remove members |
 //! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
+//! | `status.rs` | log each change of the leader and of the members |
 //!
 //! `receiving.rs` passes each message to one of them. `operating.rs` serves an operator, with `backups.rs` and `status.rs`.
 
@@ -102,6 +103,7 @@ impl Member {
         member.spawn(async |member| member.lead().await);
         member.spawn(async |member| member.check_fitness().await);
         member.spawn(async |member| member.keep_up().await);
+        member.spawn(async |member| member.log_changes().await);
         Ok(member)
     }
 

@@ -47,9 +47,9 @@ impl Member {
             let is_current = self.instance.borrow().is_some();
             if is_current
                 && let Some(change) = self.next_change(&members, &watch)
-                && self.raft.change(change).await.is_ok()
+                && let Err(error) = self.raft.change(change).await
             {
-                self.node.log(format_args!("the members are now {}", self.raft.members()));
+                self.node.log(format_args!("a change of the members has failed: {}", error.text()));
             }
         }
     }

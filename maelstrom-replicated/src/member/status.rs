@@ -1,4 +1,4 @@
-//! What a member says of itself: as a line for people, and as fields for its host and its operator.
+//! What a member says of itself: in its log, as a line for people, and as fields for its host and its operator.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -49,6 +49,31 @@ impl Member {
             awaited_backup: self.bootstrap_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
         }
+    }
+
+    /// Logs each change of the leader and of the members that this member learns of.
+    pub(super) async fn log_changes(&self) {
+        // A stored leader may be long gone.
+        let mut last_leader = self.raft.leader();
+        let mut last_members = self.raft.members();
+
+        let log = || {
+            let members = self.raft.members();
+
+            // A joint configuration is only a step on the way.
+            if members != last_members && members.voters.len() == 1 {
+                self.node.log(format_args!("the members are now {members}"));
+                last_members.clone_from(&members);
+            }
+
+            if let Some((id, term)) = self.raft.leader().filter(|leader| Some(*leader) != last_leader)
+                && let Some(name) = members.names.get(&id)
+            {
+                self.node.log(format_args!("the leader of term {term} is {name}"));
+                last_leader = Some((id, term));
+            }
+        };
+        self.raft.observe_changes(log).await;
     }
 
     fn seats(&self) -> BTreeMap<String, Seat> {

@@ -142,6 +142,22 @@ impl Consensus {
         }
     }
 
+    /// Returns the winner of the latest election that it knows of, with the term.
+    pub(crate) fn leader(&self) -> Option<(MemberId, u64)> {
+        let vote = self.vote();
+        vote.is_won.then_some((vote.leader, vote.term))
+    }
+
+    /// Calls `observe` now, and after each change of the role, the vote or the members, until openraft stops.
+    pub(crate) async fn observe_changes(&self, mut observe: impl FnMut()) {
+        let mut changes = self.0.server_metrics();
+
+        observe();
+        while changes.changed().await.is_ok() {
+            observe();
+        }
+    }
+
     /// Waits until openraft has stopped, which only a failure of the storage or a bug causes.
     pub(crate) async fn failure(&self) -> Error {
         let mut changes = self.0.server_metrics();

@@ -220,3 +220,28 @@ fn an_operator_learns_why_raft_has_failed() {
     assert_eq!(reply["code"], 0);
     assert_eq!(reply["text"], "no majority of the members answers the leader");
 }
+
+#[test]
+fn each_member_logs_each_change_of_the_leader_and_the_members_once() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [first, ..] = rig.roles::<3>();
+    rig.logs.clear();
+
+    rig.stop(first);
+    rig.run(2_000);
+    let mut rest = rig.roles::<2>();
+    let leader = rest[0];
+    let term = operate(&mut rig, leader, "remove_member", first)["term"].take();
+    rig.run(2_000);
+
+    rest.sort_unstable();
+    for name in rest {
+        let lines = rig.logs.lines().filter_map(|line| line.split_once(' ')?.1.strip_prefix(name));
+        let expected = [
+            format!(" the leader of term {term} is {leader}"),
+            format!(" the members are now {}", rest.join(", ")),
+        ];
+
+        assert_eq!(lines.collect::<Vec<_>>(), expected);
+    }
+}

@@ -155,7 +155,7 @@ impl<K: Ord + Clone, V> DurableMap<K, V> {
         self.last_entry().map(OccupiedEntry::remove_entry)
     }
 
-    /// Removes the entries that meet a condition. It encodes no other entry, so it takes about as long as in a plain map.
+    /// Removes the entries that meet a condition. The other entries are only read, and not encoded.
     #[doc(alias = "extract_if", alias = "remove_if")]
     pub fn remove_where(&mut self, mut condition: impl FnMut(&K, &V) -> bool) {
         self.entries.retain(|key, value| {

@@ -32,12 +32,25 @@ pub type Outer = Context<Participant>;
 pub struct Deployment {
     /// Whether the data directory is a copy, and so may lack what the node has stored since.
     pub is_copy: bool,
+    /// Whether the node runs in a [`Host`](crate::host::Host), which has no operator to create a cluster.
+    pub is_embedded: bool,
+    /// The least time for which a member waits for a silent leader.
+    pub election_timeout: Option<Duration>,
+    /// How long a starting member waits for a silent one.
+    pub startup_wait: Option<Duration>,
 }
 
 impl Deployment {
     pub(crate) fn of(init: &RawPayload<'_>) -> Option<Self> {
         let deployment: Value = init.field("$deployment").ok()?;
-        deployment.is_object().then(|| Self { is_copy: deployment["is_copy"] == true })
+        let millis = |field: &str| deployment[field].as_u64().map(Duration::from_millis);
+
+        deployment.is_object().then(|| Self {
+            is_copy: deployment["is_copy"] == true,
+            is_embedded: deployment["is_embedded"] == true,
+            election_timeout: millis("election_timeout_ms"),
+            startup_wait: millis("startup_wait_ms"),
+        })
     }
 }
 

@@ -1,0 +1,87 @@
+//! The requests that an operator sends to a member of a replicated service, and their replies.
+//!
+//! `maelstrom-replicated` answers them, and `maelstrom-nats` sends them. This crate lets both share one definition, although only
+//! the first links openraft. **Its Rust types are no public interface.** Their JSON is one, so each new field needs a default.
+
+mod requests;
+mod status;
+
+use maelstrom::{Error, RawPayload, Result};
+use serde::{Serialize, de::DeserializeOwned};
+
+pub use self::{requests::*, status::*};
+
+/// The beginning of each message type that is for a member, and not for its service.
+pub const PREFIX: &str = "$replicated.";
+
+/// The fields of a request.
+pub trait Request: Serialize + DeserializeOwned {
+    /// The type of the message, without [`PREFIX`].
+    const NAME: &'static str;
+
+    /// The fields of the reply.
+    type Reply: Serialize + DeserializeOwned;
+
+    /// Returns the fields together with the type.
+    fn payload(&self) -> impl Serialize {
+        Tagged { kind: format!("{PREFIX}{}", Self::NAME), fields: self }
+    }
+
+    /// Returns the fields of a reply together with its type.
+    fn reply_payload(reply: Self::Reply) -> impl Serialize {
+        Tagged { kind: format!("{PREFIX}{}_ok", Self::NAME), fields: reply }
+    }
+}
+
+#[derive(Serialize)]
+struct Tagged<F> {
+    #[serde(rename = "type")]
+    kind: String,
+    #[serde(flatten)]
+    fields: F,
+}
+
+macro_rules! operations {
+    ($($name:literal: $request:ident -> $reply:ty,)*) => {
+        /// Any request of an operator.
+        #[derive(Debug)]
+        pub enum Operation {
+            $(#[doc = concat!("`", $name, "`")] $request($request),)*
+        }
+
+        impl Operation {
+            /// The [names](Request::NAME) of all requests.
+            pub const NAMES: &[&str] = &[$($name),*];
+
+            /// Returns `None` for a message of another type.
+            pub fn read(payload: &RawPayload<'_>) -> Result<Option<Self>> {
+                Ok(match payload.kind().strip_prefix(PREFIX) {
+                    $(Some($name) => Some(Self::$request(fields_of(payload)?)),)*
+                    _ => None,
+                })
+            }
+        }
+
+        $(impl Request for $request {
+            const NAME: &'static str = $name;
+            type Reply = $reply;
+        })*
+    };
+}
+
+operations! {
+    "status": GetStatus -> Status,
+    "found": Bootstrap -> Done,
+    "members": ListMembers -> Membership,
+    "add_member": AddMember -> Membership,
+    "remove_member": RemoveMember -> Membership,
+    "begin_backup": BeginBackup -> BegunBackup,
+    "read_backup": ReadBackup -> Records,
+    "load_backup": LoadBackup -> Done,
+}
+
+fn fields_of<R: Request>(payload: &RawPayload<'_>) -> Result<R> {
+    serde_json::to_string(payload)
+        .and_then(|text| serde_json::from_str(&text))
+        .map_err(|error| Error::malformed_request(format_args!("`{}`: {error}", payload.kind())))
+}

@@ -1,0 +1,112 @@
+//! The fields of each request, and of the short replies.
+
+use std::collections::BTreeSet;
+
+use maelstrom::NodeId;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+/// Asks a member about itself. It needs no leader.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct GetStatus {}
+
+/// Asks the first founder by name to create a cluster.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Bootstrap {
+    /// Every member stores them.
+    #[serde(rename = "charter")]
+    pub options: BootstrapOptions,
+}
+
+/// An operator's options for a new cluster.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct BootstrapOptions {
+    /// Greater for a later cluster. Hosts compare it.
+    pub generation: u64,
+    /// The checksum of the backup that has to be loaded before the service runs.
+    pub backup: Option<String>,
+}
+
+/// Asks the leader for the voters. Any member passes this on, and the two changes too.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ListMembers {}
+
+/// Invites a node, and waits until it votes.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct AddMember {
+    /// Its name has the role of the members.
+    pub node: NodeId,
+}
+
+/// Removes a member, and waits until that is committed.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct RemoveMember {
+    /// No disk of this name joins again until it is added.
+    pub node: NodeId,
+}
+
+/// The committed members.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Membership {
+    /// The member that has answered.
+    pub leader: NodeId,
+    /// The leader's term.
+    pub term: u64,
+    /// Members that are still copying the data are not among them.
+    pub voters: BTreeSet<String>,
+}
+
+/// Asks the leader to copy the committed data.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct BeginBackup {}
+
+/// A copy that waits at the leader.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct BegunBackup {
+    /// The id of the copy.
+    pub backup: u64,
+    /// The number of its chunks.
+    pub chunks: u64,
+    /// The cluster's [generation](BootstrapOptions::generation).
+    pub generation: u64,
+}
+
+/// Asks the member that has begun a backup for one chunk.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ReadBackup {
+    /// The id of the copy.
+    pub backup: u64,
+    /// Chunks count from 0.
+    pub number: u64,
+}
+
+/// The content of a chunk.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Records {
+    /// A batch of storage records.
+    pub records: Box<RawValue>,
+}
+
+/// Asks the leader of a restored cluster to commit the next chunk.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct LoadBackup {
+    /// A repeated chunk has no effect.
+    pub chunk: BackupChunk,
+}
+
+/// A chunk with its place in a backup.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct BackupChunk {
+    /// The checksum of the whole backup.
+    pub backup: String,
+    /// Chunks count from 0.
+    pub number: u64,
+    /// A batch of storage records.
+    pub records: Box<RawValue>,
+    /// The service starts after the last chunk.
+    pub is_last: bool,
+}
+
+/// A reply without fields.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Done {}

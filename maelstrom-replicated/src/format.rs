@@ -12,6 +12,7 @@ use std::{
 };
 
 use maelstrom::{NodeId, storage::Batch};
+use maelstrom_admin::BootstrapOptions;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -34,15 +35,6 @@ pub(crate) struct Cluster {
     /// `None` if its nodes have bootstrapped it by themselves, as in a test.
     #[serde(rename = "charter")]
     pub(crate) options: Option<BootstrapOptions>,
-}
-
-/// An operator's options for a new cluster.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct BootstrapOptions {
-    /// Greater for a later cluster. Hosts compare it.
-    pub(crate) generation: u64,
-    /// The checksum of the backup that has to be loaded before the service runs.
-    pub(crate) backup: Option<String>,
 }
 
 /// A place in the log. Several members can stand in one term, so the leader is a part of it.

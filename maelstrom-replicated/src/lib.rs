@@ -20,7 +20,7 @@ mod service;
 mod timing;
 mod wire;
 
-use std::{any::TypeId, cell::Ref, fmt, marker::PhantomData, ops::Deref, rc::Rc};
+use std::{cell::Ref, fmt, marker::PhantomData, ops::Deref, rc::Rc};
 
 use maelstrom::{
     __private::{Messages, UnstartedNode, wrapper},
@@ -75,9 +75,9 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
             )));
         };
 
+        let limits = Limits::of(&config);
         let make = Box::new(move || UnstartedNode::new::<S>(config.clone()));
-        let member =
-            Member::start(node, Service { messages: S::MESSAGES, make }, Limits::of(TypeId::of::<S>()));
+        let member = Member::start(node, Service { messages: S::MESSAGES, make }, limits);
         MaybeFuture::Future(Box::pin(async { Ok(Self { member: member.await?, service: PhantomData }) }))
     }
 

@@ -1,18 +1,10 @@
 //! The sizes that bound a member.
 
-use std::{
-    any::TypeId,
-    collections::BTreeMap,
-    num::NonZeroUsize,
-    sync::{Mutex, PoisonError},
-};
+use std::{any::Any, num::NonZeroUsize};
 
 use maelstrom::{Error, Result};
 
-/// The limits that tests have set, by the type of the service.
-static OF_TESTS: Mutex<BTreeMap<TypeId, Limits>> = Mutex::new(BTreeMap::new());
-
-/// The limits that tests shrink.
+/// The limits that tests shrink, by making them the configuration of a service.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// The size after which a batch, a message with entries or requests, or a chunk of a snapshot ends.
@@ -40,11 +32,6 @@ impl Limits {
         slice: NonZeroUsize::new(10_000).expect("it is not zero"),
     };
 
-    /// Gives them to each `Replicated<S>` that starts in this process from now on.
-    pub fn set_for<S: 'static>(self) {
-        OF_TESTS.lock().unwrap_or_else(PoisonError::into_inner).insert(TypeId::of::<S>(), self);
-    }
-
     pub(crate) fn check_batch(&self, bytes: usize) -> Result<()> {
         let limit = self.batch_bytes;
 
@@ -56,7 +43,7 @@ impl Limits {
         Ok(())
     }
 
-    pub(crate) fn of(service: TypeId) -> Self {
-        OF_TESTS.lock().unwrap_or_else(PoisonError::into_inner).get(&service).copied().unwrap_or(Self::USUAL)
+    pub(crate) fn of(config: &dyn Any) -> Self {
+        config.downcast_ref().copied().unwrap_or(Self::USUAL)
     }
 }

@@ -12,8 +12,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::format::{Cluster, Entry, Header, InstanceId, LogId, MemberId, Raw, Vote};
 
-/// What all these types begin with.
-pub(crate) const PREFIX: &str = "$replicated.";
 pub(crate) const OK: &str = "$replicated.ok";
 
 /// A [`Hello`], answered with the receiver's. It alone has no [`Route`].

@@ -6,13 +6,12 @@
 use std::time::Duration;
 
 use maelstrom::{__private::wrapper, Error, Result, storage::Batch};
-use serde::{Deserialize, Serialize};
+use maelstrom_admin::{BackupChunk, BegunBackup, ReadBackup, Records, Role};
 
 use super::Member;
 use crate::{
-    format::{Command, Raw, to_raw},
+    format::{Command, to_raw},
     link::random_id,
-    raft::Role,
 };
 
 /// How long a backup is kept after its operator has last asked for it.
@@ -24,30 +23,9 @@ pub(super) struct Backup {
     last_use: Duration,
 }
 
-#[derive(Serialize)]
-pub(super) struct Begun {
-    backup: u64,
-    chunks: usize,
-    generation: u64,
-}
-
-#[derive(Serialize)]
-pub(super) struct Read {
-    records: Raw,
-}
-
-#[derive(Deserialize)]
-pub(super) struct Load {
-    /// The checksum of the whole backup.
-    backup: String,
-    number: u64,
-    records: Raw,
-    is_last: bool,
-}
-
 impl Member {
     /// Copies all that was committed before the call. It replaces an earlier backup, so that the memory is bounded.
-    pub(super) async fn begin_backup(&self) -> Result<Begun> {
+    pub(super) async fn begin_backup(&self) -> Result<BegunBackup> {
         self.require_leadership()?;
         self.raft.confirm_leadership().await?;
         if self.is_restoring() {
@@ -61,13 +39,16 @@ impl Member {
             self.node.sleep(Duration::ZERO).await;
         }
 
-        let begun =
-            Begun { backup: random_id(&self.node), chunks: chunks.len(), generation: self.generation() };
+        let begun = BegunBackup {
+            backup: random_id(&self.node),
+            chunks: chunks.len() as u64,
+            generation: self.generation(),
+        };
         self.backup.replace(Some(Backup { id: begun.backup, chunks, last_use: self.node.now() }));
         Ok(begun)
     }
 
-    pub(super) fn read_backup(&self, id: u64, number: usize) -> Result<Read> {
+    pub(super) fn read_backup(&self, ReadBackup { backup: id, number }: ReadBackup) -> Result<Records> {
         let mut backup = self.backup.borrow_mut();
         let backup = backup.as_mut().filter(|backup| backup.id == id).ok_or_else(|| {
             Error::abort(
@@ -78,9 +59,9 @@ impl Member {
         backup.last_use = self.node.now();
         let chunk = backup
             .chunks
-            .get(number)
+            .get(usize::try_from(number).unwrap_or(usize::MAX))
             .ok_or_else(|| Error::malformed_request("the backup has no such chunk"))?;
-        Ok(Read { records: to_raw(chunk) })
+        Ok(Records { records: to_raw(chunk) })
     }
 
     pub(super) fn drop_abandoned_backup(&self) {
@@ -88,7 +69,10 @@ impl Member {
     }
 
     /// Returns once the chunk is committed. A repeated chunk has no effect.
-    pub(super) async fn load_backup(&self, Load { backup, number, records, is_last }: Load) -> Result<()> {
+    pub(super) async fn load_backup(
+        &self,
+        BackupChunk { backup, number, records, is_last }: BackupChunk,
+    ) -> Result<()> {
         if self.bootstrap_backup() != Some(&backup) {
             return Err(Error::precondition_failed("this cluster was not founded from that backup"));
         }

@@ -9,12 +9,12 @@ use std::{
 };
 
 use maelstrom::{__private::wrapper, Error, NodeId, Result, future::join_all};
+use maelstrom_admin::{BootstrapOptions, Role};
 
 use super::Member;
 use crate::{
-    format::{BootstrapOptions, Cluster, MemberId},
+    format::{Cluster, MemberId},
     link::{Link, random_id},
-    raft::Role,
     timing::{HEARTBEAT_INTERVAL, POLL_INTERVAL, RETRY_DELAY, RPC_TIMEOUT},
     wire::Hello,
 };
@@ -83,7 +83,7 @@ impl Member {
         }
 
         loop {
-            if self.raft.role() == Role::Learner || self.raft.silence() > LEADERLESS_TIMEOUT {
+            if self.raft.role() == Role::Joining || self.raft.silence() > LEADERLESS_TIMEOUT {
                 self.greet_all().await;
             }
             self.node.sleep(LEADERLESS_TIMEOUT / 2).await;

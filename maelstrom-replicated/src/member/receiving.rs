@@ -3,15 +3,16 @@
 use std::rc::Rc;
 
 use maelstrom::{__private::wrapper, Error, RawMessage, Result};
+use maelstrom_admin::{Operation, PREFIX};
 use serde::Serialize;
 
-use super::{Member, operating::Operation};
+use super::Member;
 use crate::{
     format::VERSION,
     link::Peer,
     wire::{
-        APPEND, Append, CHUNK, Envelope, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, PREFIX, REPLIES,
-        REQUESTS, Route, VOTE,
+        APPEND, Append, CHUNK, Envelope, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES, REQUESTS,
+        Route, VOTE,
     },
 };
 

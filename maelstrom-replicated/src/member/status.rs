@@ -2,45 +2,18 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use serde::Serialize;
+use maelstrom::NodeId;
+use maelstrom_admin::{Role, Seat, Status};
 
 use super::Member;
-use crate::raft::Role;
-
-#[derive(Serialize)]
-pub(super) struct Status {
-    /// In snake case.
-    role: String,
-    term: u64,
-    lag: u64,
-    data_bytes: usize,
-    /// Whether a request would go to a running instance now.
-    has_leader: bool,
-    /// Whether it can start the service on the present data. `None` until it has tried.
-    is_fit: Option<bool>,
-    cluster: Option<u64>,
-    generation: u64,
-    /// Whether its cluster was founded from a backup.
-    is_restored: bool,
-    /// The checksum of the backup that the cluster still waits for.
-    awaited_backup: Option<String>,
-    members: BTreeMap<String, Seat>,
-}
-
-#[derive(Serialize)]
-struct Seat {
-    is_voter: bool,
-    /// The number of committed entries that it lacks. Only the leader knows it.
-    lag: Option<u64>,
-}
 
 impl Member {
     pub(super) fn status(&self) -> Status {
         Status {
-            role: self.role_name().replace(' ', "_"),
+            role: self.role(),
             term: self.raft.vote().term,
             lag: self.lag(),
-            data_bytes: self.replica.data_bytes(),
+            data_bytes: self.replica.data_bytes() as u64,
             has_leader: self.address().is_some(),
             is_fit: self.is_tried.get().then(|| !self.is_unfit.get()),
             cluster: self.link.cluster().map(|cluster| cluster.id),
@@ -48,6 +21,8 @@ impl Member {
             is_restored: self.bootstrap_backup().is_some(),
             awaited_backup: self.bootstrap_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
+            recovery: None,
+            election_timeout_ms: None,
         }
     }
 
@@ -76,7 +51,7 @@ impl Member {
         self.raft.observe_changes(log).await;
     }
 
-    fn seats(&self) -> BTreeMap<String, Seat> {
+    fn seats(&self) -> BTreeMap<NodeId, Seat> {
         let members = self.raft.members();
         let mut seats = BTreeMap::new();
 
@@ -88,22 +63,18 @@ impl Member {
                 .map(|_| self.applied_index().saturating_sub(self.raft.matched(*id).unwrap_or(0)));
 
             // A new disk that is catching up counts, and not the lost one of the same name.
-            if !is_voter || !seats.contains_key(name) {
-                seats.insert(name.clone(), Seat { is_voter, lag });
+            if !is_voter || !seats.contains_key(name.as_str()) {
+                seats.insert(name.into(), Seat { is_voter, lag });
             }
         }
         seats
     }
 
-    fn role_name(&self) -> &'static str {
+    fn role(&self) -> Role {
         match self.raft.role() {
-            _ if self.link.cluster().is_none() => "new",
-            _ if !self.is_wanted(self.node.id()) => "not a member",
-            Role::Leader => "leader",
-            Role::Follower => "follower",
-            Role::Candidate => "candidate",
-            Role::Learner => "joining",
-            Role::Stopped => "stopped",
+            _ if self.link.cluster().is_none() => Role::New,
+            _ if !self.is_wanted(self.node.id()) => Role::NotAMember,
+            role => role,
         }
     }
 }
@@ -113,7 +84,7 @@ impl fmt::Display for Member {
         if self.link.cluster().is_none() {
             return f.write_str("looking for its cluster");
         }
-        write!(f, "{}, term {}, lag {}", self.role_name(), self.raft.vote().term, self.lag())?;
+        write!(f, "{}, term {}, lag {}", self.role(), self.raft.vote().term, self.lag())?;
 
         if self.is_unfit.get() {
             f.write_str(", can't start the service")?;

@@ -16,6 +16,7 @@ use std::{
 };
 
 use maelstrom::{Error, Result};
+use maelstrom_admin::Role;
 use openraft::{
     BasicNode, ChangeMembers, Config, Raft, ReadPolicy, ServerState, Snapshot, SnapshotPolicy,
     rt::{Instant as _, WatchReceiver as _},
@@ -40,16 +41,6 @@ use crate::{
 openraft::declare_raft_types!(pub(crate) Types: D = Command, R = (), AsyncRuntime = Runtime);
 
 pub(crate) struct Consensus(Raft<Types, Machine>);
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
-    Leader,
-    Follower,
-    Candidate,
-    /// It has no vote.
-    Learner,
-    Stopped,
-}
 
 /// A change of the members.
 pub(crate) enum Change {
@@ -93,7 +84,7 @@ impl Consensus {
             ServerState::Leader => Role::Leader,
             ServerState::Follower => Role::Follower,
             ServerState::Candidate => Role::Candidate,
-            ServerState::Learner => Role::Learner,
+            ServerState::Learner => Role::Joining,
             ServerState::Shutdown => Role::Stopped,
         }
     }

@@ -15,13 +15,6 @@ mod nodes;
 #[path = "../replicated/rig.rs"]
 mod rig;
 
-/// The limits that the rig gives to `Bank<true>`, which no check here runs.
-mod generated {
-    use crate::__private::Limits;
-
-    pub(crate) const TINY: Limits = Limits::USUAL;
-}
-
 use checks::{Check, Symptom, Symptom::*};
 use copy::lib::{__private, Replicated};
 use mistakes::{Mistake, Mistake::*};

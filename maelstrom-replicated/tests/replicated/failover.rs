@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::{
-    nodes::Bank,
+    nodes::{Bank, TinyBank},
     rig::{Rig, THREE, keyed, pay},
 };
 
@@ -143,7 +143,7 @@ fn keys_hold_across_members_and_failovers() {
 
 #[test]
 fn a_member_without_a_majority_refuses_definitely() {
-    let mut rig = Rig::new::<Bank<true>>(&THREE);
+    let mut rig = Rig::new::<TinyBank>(&THREE);
     let [leader, _, _] = rig.roles();
     rig.isolate(leader);
     rig.run(500);
@@ -165,7 +165,7 @@ fn a_mistake_of_the_node_is_one_error_and_one_failure() {
         ("reliable", "reliable messages", 0),
         ("large", "the limit is", 0),
     ] {
-        let mut rig = Rig::new::<Bank<true>>(&THREE);
+        let mut rig = Rig::new::<TinyBank>(&THREE);
         let [_, follower, _] = rig.roles();
 
         let reply = rig.call(follower, json!({"type": "misbehave", "way": way}));
@@ -179,7 +179,7 @@ fn a_mistake_of_the_node_is_one_error_and_one_failure() {
 
 #[test]
 fn the_disks_do_not_grow_with_writes_or_snapshots() {
-    let mut rig = Rig::new::<Bank<true>>(&THREE);
+    let mut rig = Rig::new::<TinyBank>(&THREE);
     let [leader, follower, _] = rig.roles();
 
     let sizes = [100, 101, 102, 103].map(|bytes| {
@@ -189,9 +189,9 @@ fn the_disks_do_not_grow_with_writes_or_snapshots() {
         }
         rig.run(1_000);
 
-        rig.start::<Bank<true>>(follower, &THREE);
+        rig.start::<TinyBank>(follower, &THREE);
         rig.run(7_000);
-        assert_eq!(rig.member::<Bank<true>>(follower).stored(), rig.member::<Bank<true>>(leader).stored());
+        assert_eq!(rig.member::<TinyBank>(follower).stored(), rig.member::<TinyBank>(leader).stored());
         rig.disks.values().map(|disk| disk.to_batch().to_string().len()).sum::<usize>()
     });
 

@@ -1,6 +1,6 @@
 //! Generated clusters, loads and faults, with tiny limits. The node is its own model. `CASES` sets the number of cases.
 
-use std::{num::NonZeroUsize, ops::Range, time::Duration};
+use std::{marker::PhantomData, ops::Range, time::Duration};
 
 use maelstrom::{
     Context, Durable, DurableMap, Result,
@@ -10,15 +10,7 @@ use maelstrom_replicated::{__private::Limits, Replicated};
 use maelstrom_workbench::{Simulation, checker::Verdict, nemesis::Nemesis};
 use serde::{Deserialize, Serialize};
 
-/// A snapshot has a chunk for each record, and the log has a few entries.
-pub(crate) const TINY: Limits = Limits {
-    message_bytes: 1,
-    log_bytes: 600,
-    requests: 4,
-    waiting_bytes: 2_000,
-    slice: NonZeroUsize::new(2).unwrap(),
-    ..Limits::USUAL
-};
+use crate::nodes::{Config, TINY};
 
 /// Each place in the storage has a number for each key.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -29,16 +21,22 @@ enum Place {
     Log,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct Counters<const VERSION: u8> {
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Counters<C, const VERSION: u8> {
     map: DurableMap<usize, u64>,
     value: Durable<[u64; KEYS]>,
+    config: PhantomData<C>,
 }
 
 const KEYS: usize = 6;
 
-#[maelstrom::node(durable(map, value))]
-impl<const VERSION: u8> Counters<VERSION> {
+#[maelstrom::node(durable(map, value), volatile(config))]
+impl<C: Config, const VERSION: u8> Counters<C, VERSION> {
+    #[init]
+    fn new(_config: C) -> Self {
+        Self { map: DurableMap::new(), value: Durable::default(), config: PhantomData }
+    }
+
     /// Counts up in some places, and returns the sum of all. So without places it is a read.
     #[rpc(reply(sum))]
     fn count(&mut self, ctx: &Context<Self>, key: usize, places: Vec<Place>) -> Result<u64> {
@@ -62,8 +60,8 @@ impl<const VERSION: u8> Counters<VERSION> {
     }
 }
 
-type Old = Replicated<Counters<0>>;
-type New = Replicated<Counters<1>>;
+type Old = Replicated<Counters<Limits, 0>>;
+type New = Replicated<Counters<Limits, 1>>;
 
 /// Those after which a majority always returns.
 fn passing_faults() -> [Nemesis; 9] {
@@ -81,15 +79,13 @@ fn passing_faults() -> [Nemesis; 9] {
 }
 
 fn cluster(rng: &mut ChaCha8Rng) -> Simulation<Old> {
-    TINY.set_for::<Counters<0>>();
-    TINY.set_for::<Counters<1>>();
-
     let all = [Place::Map, Place::Value, Place::ByHand, Place::Log];
     let programs: Vec<Vec<Place>> =
         (0..KEYS).map(|key| all.sample(rng, 1 + key % 3).copied().collect()).collect();
     let has_keys = rng.random_bool(0.3);
 
-    Simulation::<Old>::model::<Counters<0>>()
+    Simulation::<Old>::model::<Counters<(), 0>>()
+        .config(|_| TINY)
         .load(move |counters, random| {
             let key = random.index(KEYS);
             let call = counters.count(key, if random.coin() { programs[key].clone() } else { Vec::new() });
@@ -112,8 +108,9 @@ fn check(case: u64) -> Verdict {
     let mut test =
         cluster(&mut rng).time_limit(Duration::from_secs(12)).recovery_time(Duration::from_secs(6));
     test = test.nemeses(passing_faults().sample(&mut rng, 3).map(|fault| every(2, *fault)));
-    test =
-        test.upgrade::<Old, New>().nemeses([every(4, Nemesis::upgrades()), every(8, Nemesis::downgrades())]);
+    test = test
+        .upgrade_with::<Old, New>(|_| TINY)
+        .nemeses([every(4, Nemesis::upgrades()), every(8, Nemesis::downgrades())]);
     test = test.spare_nodes("n", 1).nemesis(every(6, Nemesis::joins()));
 
     // These can take a majority for good. Then the service has to stop, and not to start anew.

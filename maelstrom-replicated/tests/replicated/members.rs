@@ -4,7 +4,7 @@ use maelstrom_replicated::Replicated;
 use serde_json::{Value, json};
 
 use crate::{
-    nodes::Bank,
+    nodes::{Bank, TinyBank},
     rig::{Rig, THREE, pay},
 };
 
@@ -54,12 +54,12 @@ fn one_of_three_does_not_go_on_alone() {
 
 #[test]
 fn all_disks_can_be_lost_one_after_the_other() {
-    let mut rig = Rig::new::<Bank<true>>(&THREE);
+    let mut rig = Rig::new::<TinyBank>(&THREE);
 
     for name in THREE {
         rig.pay(name, 1);
         rig.disks.remove(name);
-        rig.start::<Bank<true>>(name, &THREE);
+        rig.start::<TinyBank>(name, &THREE);
         rig.run(4_000);
     }
 

@@ -1,9 +1,33 @@
 //! The services of the scripted tests.
 
-use std::time::Duration;
+use std::{fmt::Debug, marker::PhantomData, num::NonZeroUsize, time::Duration};
 
 use maelstrom::{Context, Durable, DurableMap, Error, Handle, Part, Result};
+use maelstrom_replicated::__private::Limits;
 use serde::{Deserialize, Serialize};
+
+/// A snapshot has a chunk for each record, and the log has a few entries.
+pub(crate) const TINY: Limits = Limits {
+    message_bytes: 1,
+    batch_bytes: 10_000,
+    log_bytes: 600,
+    requests: 4,
+    waiting_bytes: 2_000,
+    slice: NonZeroUsize::new(2).unwrap(),
+};
+
+/// The configuration of a service in these tests: `()` for the usual limits, or tiny ones.
+pub(crate) trait Config: Copy + Debug + 'static {
+    const VALUE: Self;
+}
+
+impl Config for () {
+    const VALUE: Self = ();
+}
+
+impl Config for Limits {
+    const VALUE: Self = TINY;
+}
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Overdrawn(pub(crate) u64);
@@ -14,18 +38,26 @@ impl From<Overdrawn> for Error {
     }
 }
 
-/// `Bank<true>` is the one that tests give tiny limits.
-#[derive(Debug, Default)]
-pub(crate) struct Bank<const IS_TINY: bool = false> {
+pub(crate) type TinyBank = Bank<Limits>;
+
+#[derive(Debug)]
+pub(crate) struct Bank<C = ()> {
     pub(crate) total: Durable<u64>,
     ratio: Durable<f64>,
     notes: DurableMap<u64, String>,
     visits: Part<Visits>,
     pub(crate) reads: u64,
+    config: PhantomData<C>,
 }
 
-#[maelstrom::node(durable(total, ratio, notes), parts(visits: Visits), volatile(reads))]
-impl<const IS_TINY: bool> Bank<IS_TINY> {
+#[maelstrom::node(durable(total, ratio, notes), parts(visits: Visits), volatile(reads, config))]
+impl<C: Config> Bank<C> {
+    #[init]
+    fn new(_config: C) -> Self {
+        let (total, ratio, notes, visits) = Default::default();
+        Self { total, ratio, notes, visits, reads: 0, config: PhantomData }
+    }
+
     #[rpc(reply(total))]
     fn pay(&mut self, amount: u64) -> u64 {
         *self.total += amount;

@@ -3,19 +3,17 @@
 use serde_json::{Value, json};
 
 use crate::{
-    nodes::Bank,
+    nodes::TinyBank,
     rig::{Rig, THREE, keyed, pay},
 };
 
-type Tiny = Bank<true>;
-
 /// Returns three empty members.
 fn deployed(seed: u64) -> Rig {
-    let mut rig = Rig::with_seed::<Tiny>(&[], seed);
+    let mut rig = Rig::with_seed::<TinyBank>(&[], seed);
     rig.deployment = json!({});
 
     for name in THREE {
-        rig.start::<Tiny>(name, &THREE);
+        rig.start::<TinyBank>(name, &THREE);
     }
     rig
 }
@@ -39,7 +37,7 @@ fn found(rig: &mut Rig, at: &str, backup: Option<&str>) -> Value {
 
 /// As a value, because the rig sorts the fields of what it carries.
 fn stored(rig: &Rig, at: &str) -> Value {
-    rig.member::<Tiny>(at).stored().to_batch().to_string().parse().unwrap()
+    rig.member::<TinyBank>(at).stored().to_batch().to_string().parse().unwrap()
 }
 
 fn load(rig: &mut Rig, at: &str, backup: &str, chunks: &[Value], number: usize) -> Value {
@@ -63,7 +61,7 @@ fn wiped_nodes_that_hear_of_no_member_found_no_cluster() {
 
     rig.isolate("n0");
     rig.disks.remove("n0");
-    rig.start::<Tiny>("n0", &["n0"]);
+    rig.start::<TinyBank>("n0", &["n0"]);
     assert_waits(&mut rig);
 
     for name in THREE {
@@ -74,7 +72,7 @@ fn wiped_nodes_that_hear_of_no_member_found_no_cluster() {
     rig.in_flight.clear();
     rig.heal();
     for name in THREE {
-        rig.start::<Tiny>(name, &THREE);
+        rig.start::<TinyBank>(name, &THREE);
     }
     assert_waits(&mut rig);
 }
@@ -91,13 +89,13 @@ fn a_founding_needs_all_founders_empty_and_agreed() {
     assert!(refusal(&mut rig, "n1").contains("only the first"));
     rig.kill("n2");
     assert!(refusal(&mut rig, "n0").contains("n2 does not answer"));
-    rig.start::<Tiny>("n2", &["n0", "n2"]);
+    rig.start::<TinyBank>("n2", &["n0", "n2"]);
     assert!(refusal(&mut rig, "n0").contains("n2 has other `node_ids`"));
 
     let mut rig = founded(0, None);
     rig.pay("n1", 1);
     rig.disks.remove("n0");
-    rig.start::<Tiny>("n0", &THREE);
+    rig.start::<TinyBank>("n0", &THREE);
     assert!(refusal(&mut rig, "n0").contains("belongs to one"));
 
     rig.run(4_000);
@@ -107,7 +105,7 @@ fn a_founding_needs_all_founders_empty_and_agreed() {
 #[test]
 fn only_an_operator_adds_a_name() {
     let mut rig = founded(0, None);
-    rig.start::<Tiny>("n3", &["n0", "n3"]);
+    rig.start::<TinyBank>("n3", &["n0", "n3"]);
     rig.run(3_000);
 
     assert_eq!(operate(&mut rig, "n3", "status", json!({}))["role"], "not_a_member");
@@ -121,12 +119,12 @@ fn a_copy_of_a_members_directory_is_refused_and_left_as_it_is() {
     let before = rig.disks["n1"].clone();
     rig.deployment = json!({"is_copy": true});
 
-    let reply = rig.try_start::<maelstrom_replicated::Replicated<Tiny>>("n1", &THREE);
+    let reply = rig.try_start::<maelstrom_replicated::Replicated<TinyBank>>("n1", &THREE);
     assert!(reply["text"].as_str().unwrap().contains("is a copy"), "{reply}");
     assert_eq!(rig.disks["n1"], before);
 
     rig.disks.remove("n1");
-    rig.start::<Tiny>("n1", &THREE);
+    rig.start::<TinyBank>("n1", &THREE);
 }
 
 #[test]

@@ -11,10 +11,10 @@ use maelstrom::{
     engine::{EngineOptions, Output},
     storage::Snapshot,
 };
-use maelstrom_replicated::{__private::Limits, Replicated};
+use maelstrom_replicated::Replicated;
 use serde_json::{Value, json};
 
-use crate::{generated::TINY, nodes::Bank};
+use crate::nodes::Config;
 
 pub(crate) const THREE: [&str; 3] = ["n0", "n1", "n2"];
 
@@ -41,13 +41,11 @@ struct Running {
 }
 
 impl Rig {
-    pub(crate) fn new<S: Node<Config = ()>>(names: &[&'static str]) -> Self {
+    pub(crate) fn new<S: Node<Config: Config>>(names: &[&'static str]) -> Self {
         Self::with_seed::<S>(names, 0)
     }
 
-    pub(crate) fn with_seed<S: Node<Config = ()>>(names: &[&'static str], seed: u64) -> Self {
-        Limits { batch_bytes: 10_000, ..TINY }.set_for::<Bank<true>>();
-
+    pub(crate) fn with_seed<S: Node<Config: Config>>(names: &[&'static str], seed: u64) -> Self {
         let mut rig = Self {
             now: Duration::ZERO,
             running: BTreeMap::new(),
@@ -69,14 +67,18 @@ impl Rig {
     }
 
     /// Starts a member on its disk. One that runs is killed.
-    pub(crate) fn start<S: Node<Config = ()>>(&mut self, name: &'static str, node_ids: &[&str]) {
+    pub(crate) fn start<S: Node<Config: Config>>(&mut self, name: &'static str, node_ids: &[&str]) {
         assert_eq!(self.try_start::<Replicated<S>>(name, node_ids)["type"], "init_ok");
     }
 
     /// Returns the reply to `init`.
-    pub(crate) fn try_start<N: Node<Config = ()>>(&mut self, name: &'static str, node_ids: &[&str]) -> Value {
+    pub(crate) fn try_start<N: Node<Config: Config>>(
+        &mut self,
+        name: &'static str,
+        node_ids: &[&str],
+    ) -> Value {
         let options = EngineOptions::new(self.next_id).stored(self.disks.entry(name).or_default().clone());
-        let engine = AnyEngine::new(UnstartedNode::new::<N>(()), options);
+        let engine = AnyEngine::new(UnstartedNode::new::<N>(Config::VALUE), options);
 
         self.running.insert(name, Running { engine, started_at: self.now });
 

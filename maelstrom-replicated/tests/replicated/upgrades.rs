@@ -1,10 +1,10 @@
 //! No version of a node rewrites what another has done.
 
 use maelstrom::{Context, Durable, DurableMap, Error, Result};
+use maelstrom_replicated::__private::Limits;
 use serde_json::json;
 
 use crate::{
-    generated::TINY,
     nodes::Bank,
     rig::{Rig, THREE, pay},
 };
@@ -94,7 +94,7 @@ struct Spoilt {
 #[maelstrom::node(durable(notes, sum))]
 impl Spoilt {
     #[init]
-    fn new(ctx: &Context<Self>) -> Self {
+    fn new(ctx: &Context<Self>, _limits: Limits) -> Self {
         ctx.storage().remove("total");
         Self { notes: DurableMap::new(), sum: Durable::default() }
     }
@@ -110,7 +110,6 @@ impl Spoilt {
 
 #[test]
 fn a_start_that_fails_after_some_slices_commits_nothing() {
-    TINY.set_for::<Spoilt>();
     let mut rig = Rig::new::<Bank>(&["n0"]);
     rig.pay("n0", 7);
     for key in 0..20 {

@@ -45,7 +45,7 @@ pub(crate) struct LogId {
     pub(crate) index: u64,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Vote {
     pub(crate) term: u64,
     pub(crate) leader: MemberId,

@@ -13,10 +13,12 @@ mod format;
 mod limits;
 mod link;
 mod member;
+mod peers;
 mod raft;
 mod replica;
 mod runtime;
 mod service;
+mod slowdown;
 mod timing;
 mod wire;
 

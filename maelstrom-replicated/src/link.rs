@@ -3,37 +3,57 @@
 //! A member's id belongs to its disk: an empty disk gets a new one. Raft's messages and forwarded requests name the cluster,
 //! and the ids of both the sender and the receiver. So a machine whose disk was emptied never votes in place of the member that
 //! it was before.
+//!
+//! A late reply counts. A request is taken for lost only when the receiver has answered a later probe, so a slow link gets no copies.
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
-    collections::BTreeMap,
+    future::ready,
+    pin::pin,
     rc::Rc,
     time::Duration,
 };
 
+use futures_util::{
+    StreamExt,
+    stream::{FuturesUnordered, pending},
+};
 use maelstrom::{
     __private::wrapper::{self, Outer, REPLICATED},
-    Error, NodeId, RawMessage, Result,
+    Error, ErrorCode, NodeId, RawMessage, RawPayload, Result,
+    future::{Either, select},
     rand::Rng,
 };
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{
+    Serialize,
+    de::{DeserializeOwned, IgnoredAny},
+};
 
 use crate::{
     format::{Cluster, MemberId, VERSION},
-    timing::RPC_TIMEOUT,
-    wire::{Envelope, HELLO, Hello, Route, Ticket},
+    peers::Peers,
+    runtime::Clock,
+    timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
+    wire::{APPEND, Envelope, HELLO, Hello, PRE_VOTE, Route, Ticket, VOTE, VoteRequest},
 };
 
-/// A long message may take as long as at 2 MB/s.
-const TIME_PER_BYTE: Duration = Duration::from_nanos(500);
+/// How long a reply still counts. This only bounds the calls that wait for a dead member.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
+/// What each byte of a request adds to that time, which allows for 20 kB/s.
+const REPLY_TIMEOUT_PER_BYTE: Duration = Duration::from_micros(50);
+/// How often a member with an unanswered request is probed.
+const PROBE_INTERVAL: Duration = Duration::from_millis(250);
+/// How far a probe may overtake a request, and for each of its bytes.
+const OVERTAKING_TIME: Duration = Duration::from_millis(10);
+const OVERTAKING_TIME_PER_BYTE: Duration = Duration::from_nanos(500);
 
 pub(crate) struct Link {
     pub(crate) node: Rc<Outer>,
+    pub(crate) clock: Rc<Clock>,
     pub(crate) id: MemberId,
+    pub(crate) peers: RefCell<Peers>,
     cluster: OnceCell<Cluster>,
     last_ticket: Cell<Ticket>,
-    /// When each member has last answered.
-    answered: RefCell<BTreeMap<MemberId, Duration>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,7 +64,8 @@ pub(crate) struct Peer {
 
 impl Link {
     /// Reads the identity, or gives an empty disk one.
-    pub(crate) fn open(node: Rc<Outer>) -> Result<Self> {
+    pub(crate) fn open(clock: Rc<Clock>) -> Result<Self> {
+        let node = Rc::clone(&clock.node);
         let storage = node.storage().part(REPLICATED);
 
         match storage.get("version")? {
@@ -79,10 +100,11 @@ impl Link {
 
         Ok(Self {
             node,
+            clock,
             id,
             cluster,
             last_ticket: Cell::new(Ticket(starts, 0)),
-            answered: RefCell::default(),
+            peers: RefCell::new(Peers::new(id)),
         })
     }
 
@@ -106,15 +128,26 @@ impl Link {
         self.last_ticket.get()
     }
 
-    pub(crate) fn last_answer(&self, member: MemberId) -> Option<Duration> {
-        if member == self.id { Some(self.node.now()) } else { self.answered.borrow().get(&member).copied() }
+    /// Whether a member has just answered anything.
+    pub(crate) fn is_answering(&self, member: MemberId) -> bool {
+        self.clock.is_recent(self.peers.borrow().answers(member).any, 2 * RPC_TIMEOUT)
+    }
+
+    /// Whether a majority has just answered anything.
+    pub(crate) fn hears_majority(&self) -> bool {
+        self.peers.borrow().is_majority(|answers| self.clock.is_recent(answers.any, 2 * RPC_TIMEOUT))
+    }
+
+    /// Whether a majority has just answered this leader's votes or appends.
+    pub(crate) fn has_quorum(&self) -> bool {
+        self.peers.borrow().is_majority(|answers| self.clock.is_recent(answers.counted, ELECTION_TIMEOUT.end))
     }
 
     pub(crate) fn send(&self, to: &Peer, kind: &'static str, content: &impl Serialize) {
-        self.node.send(&to.name, &Envelope { kind, version: VERSION, route: self.route(to), content });
+        self.node.send(&to.name, &self.envelope(kind, self.route(to), content));
     }
 
-    /// Sends a request of about this size.
+    /// Sends a request of about this size, and waits until it is answered or known to be lost.
     pub(crate) async fn call<R: DeserializeOwned>(
         &self,
         to: &Peer,
@@ -122,17 +155,100 @@ impl Link {
         content: &impl Serialize,
         bytes: usize,
     ) -> Result<R> {
-        let request = Envelope { kind, version: VERSION, route: self.route(to), content };
-        let timeout = RPC_TIMEOUT + TIME_PER_BYTE * u32::try_from(bytes).unwrap_or(u32::MAX);
-        let line = wrapper::call(&self.node, &to.name, &request, timeout).await?;
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
+        let reply = self.exchange(to, kind, content, REPLY_TIMEOUT + REPLY_TIMEOUT_PER_BYTE * bytes);
 
-        self.answered.borrow_mut().insert(to.id, self.node.now());
-        content_of(&line)
+        let loss = async {
+            self.node.sleep(self.clock.stretch(PROBE_INTERVAL)).await;
+            self.probe_until_answered(to).await?;
+            self.node.sleep(self.clock.stretch(OVERTAKING_TIME) + OVERTAKING_TIME_PER_BYTE * bytes).await;
+            Err(Error::timeout("the request or its reply is lost"))
+        };
+        select(pin!(reply), pin!(loss)).await.factor_first().0
+    }
+
+    /// Sends a short request that its caller repeats anyway, so that its loss need not be noticed.
+    pub(crate) async fn ask<R: DeserializeOwned>(
+        &self,
+        to: &Peer,
+        kind: &'static str,
+        content: &impl Serialize,
+    ) -> Result<R> {
+        self.exchange(to, kind, content, REPLY_TIMEOUT).await
+    }
+
+    /// Waits until a member answers. Fails if it refuses.
+    pub(crate) async fn ping(&self, to: &Peer) -> Result<()> {
+        self.node.within(REPLY_TIMEOUT, self.probe_until_answered(to)).await
     }
 
     pub(crate) async fn exchange_hellos(&self, to: &NodeId, own: &Hello) -> Result<Hello> {
-        let request = Envelope { kind: HELLO, version: VERSION, route: None, content: own };
-        content_of(&wrapper::call(&self.node, to, &request, RPC_TIMEOUT).await?)
+        let line = wrapper::call(&self.node, to, &self.envelope(HELLO, None, own), REPLY_TIMEOUT).await?;
+        RawMessage::from_line(&line)?.body.payload.field("content")
+    }
+
+    pub(crate) fn envelope<C>(&self, kind: &'static str, route: Option<Route>, content: C) -> Envelope<C> {
+        let factor = if is_for_majority(kind) { self.clock.factor() } else { self.clock.own_factor() };
+        Envelope { kind, version: VERSION, route, slowdown: (factor > 1).then_some(factor), content }
+    }
+
+    /// Takes the slowdown that a leader or a candidate announces in a request.
+    pub(crate) fn follow_slowdown(&self, sender: MemberId, request: &RawPayload<'_>) {
+        self.clock.slowdown.borrow_mut().follow(sender, slowdown_of(request), self.node.now());
+    }
+
+    async fn exchange<R: DeserializeOwned>(
+        &self,
+        to: &Peer,
+        kind: &'static str,
+        content: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<R> {
+        let sent = self.node.now();
+        let former_factor = self.clock.factor();
+
+        let request = self.envelope(kind, self.route(to), content);
+        let line =
+            wrapper::call(&self.node, &to.name, &request, timeout + self.clock.stretch(2 * RPC_TIMEOUT))
+                .await?;
+        let reply = RawMessage::from_line(&line)?.body.payload;
+
+        self.peers.borrow_mut().answers_mut(to.id).any = Some(self.node.now());
+        if is_for_majority(kind) {
+            self.clock.slowdown.borrow_mut().hear(to.id, slowdown_of(&reply), self.node.now());
+            self.count_reply(to.id, sent, former_factor);
+        }
+        reply.field("content")
+    }
+
+    fn count_reply(&self, member: MemberId, sent: Duration, former_factor: u32) {
+        let now = self.node.now();
+        let mut peers = self.peers.borrow_mut();
+
+        // One late reply only doubles the slowdown, because the link may have been down for a moment.
+        if peers.was_awaited(member, sent) {
+            self.clock.allow_for_round_trip(now.saturating_sub(sent), 2 * former_factor);
+        }
+
+        let answers = peers.answers_mut(member);
+        answers.counted = Some(now);
+        answers.counted_request = answers.counted_request.max(Some(sent));
+    }
+
+    async fn probe_until_answered(&self, to: &Peer) -> Result<()> {
+        let probe = VoteRequest::default();
+        let mut probes = FuturesUnordered::new();
+
+        loop {
+            probes.push(self.ask::<IgnoredAny>(to, PRE_VOTE, &probe));
+            let mut answers = probes.by_ref().filter(|reply| ready(!is_timeout(reply))).chain(pending());
+
+            if let Either::Left((Some(reply), _)) =
+                select(answers.next(), self.node.sleep(PROBE_INTERVAL)).await
+            {
+                return reply.map(drop);
+            }
+        }
     }
 
     fn route(&self, to: &Peer) -> Option<Route> {
@@ -145,6 +261,16 @@ pub(crate) fn random_id(node: &Outer) -> u64 {
     node.rng().next_u64() >> 12
 }
 
-fn content_of<R: DeserializeOwned>(reply: &str) -> Result<R> {
-    RawMessage::from_line(reply)?.body.payload.field("content")
+/// Whether a call has ended without an answer. Any other error is a refusal.
+pub(crate) fn is_timeout<T>(reply: &Result<T>) -> bool {
+    reply.as_ref().is_err_and(|error| error.code() == ErrorCode::Timeout)
+}
+
+/// Whether the sender of this type of request waits for the replies of a majority.
+fn is_for_majority(kind: &str) -> bool {
+    [APPEND, VOTE].contains(&kind)
+}
+
+fn slowdown_of(message: &RawPayload<'_>) -> u32 {
+    message.get("slowdown").and_then(|factor| factor.get().parse().ok()).unwrap_or(1)
 }

@@ -34,6 +34,8 @@ pub(crate) struct Replica {
     incoming: RefCell<Option<Incoming>>,
     /// When a chunk has last arrived at another member, which will need the log that follows its snapshot.
     pub(crate) last_chunk_sent: Cell<Option<Duration>>,
+    /// While the log is far too long, the index up to which no slow member may keep it.
+    pub(crate) overdue_index: Cell<Option<u64>>,
 }
 
 /// The numbers of the copies in the storage.
@@ -68,6 +70,7 @@ impl Replica {
             incoming: RefCell::default(),
             staged: RefCell::default(),
             last_chunk_sent: Cell::default(),
+            overdue_index: Cell::default(),
             limits,
             node,
         })

@@ -4,6 +4,8 @@
 //! {"type":"$replicated.vote","version":1,"route":{"cluster":9,"from":4,"to":7},"content":{…},"msg_id":3}
 //! {"type":"$replicated.ok","version":1,"content":{…},"in_reply_to":3}
 //! ```
+//!
+//! Members upgrade one by one, so each new field is optional.
 
 use std::collections::BTreeSet;
 
@@ -39,6 +41,9 @@ pub(crate) struct Envelope<C> {
     pub(crate) version: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) route: Option<Route>,
+    /// The sender's [slowdown](crate::slowdown), unless it is 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) slowdown: Option<u32>,
     pub(crate) content: C,
 }
 
@@ -78,7 +83,8 @@ pub(crate) enum Appended {
     HigherVote(Vote),
 }
 
-#[derive(Serialize, Deserialize)]
+/// The default is a *probe*: as a pre-vote it changes nothing, and members of every release answer it.
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct VoteRequest {
     pub(crate) vote: Vote,
     pub(crate) last: Option<LogId>,

@@ -32,6 +32,7 @@ impl Member {
             return Err(Error::precondition_failed(self.why_unavailable()));
         }
 
+        self.clock.time_step();
         let data = self.replica.data();
         let mut chunks = Vec::new();
         for chunk in wrapper::chunks(&data, self.replica.limits.message_bytes) {
@@ -65,7 +66,9 @@ impl Member {
     }
 
     pub(super) fn drop_abandoned_backup(&self) {
-        self.backup.borrow_mut().take_if(|backup| backup.last_use + BACKUP_TIMEOUT < self.node.now());
+        self.backup
+            .borrow_mut()
+            .take_if(|backup| !self.clock.is_recent(Some(backup.last_use), BACKUP_TIMEOUT));
     }
 
     /// Returns once the chunk is committed. A repeated chunk has no effect.
@@ -87,6 +90,7 @@ impl Member {
         let is_loaded = || number < self.replica.header().loaded_chunks;
         if !is_loaded() {
             self.require_leadership()?;
+            self.prepare_write(&records).await;
             self.raft.write(Command::Load { number, records, is_last }).await?;
         }
 

@@ -5,10 +5,16 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    rc::Rc,
     time::Duration,
 };
 
-use maelstrom::{__private::wrapper, Error, NodeId, Result, future::join_all};
+use maelstrom::{
+    __private::wrapper,
+    Error, NodeId, Result,
+    future::{join_all, select},
+    oneshot,
+};
 use maelstrom_admin::{BootstrapOptions, Role};
 
 use super::Member;
@@ -24,6 +30,9 @@ const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the same trouble is logged.
 const COMPLAINT_INTERVAL: Duration = Duration::from_secs(60);
 
+/// How long an operator's bootstrap waits for a silent founder.
+const FOUNDER_TIMEOUT: Duration = Duration::from_secs(7);
+
 /// `None` for a node that has not answered.
 type Hellos = BTreeMap<NodeId, Option<Hello>>;
 
@@ -34,6 +43,8 @@ pub(super) struct Contacts {
     others: BTreeSet<NodeId>,
     /// Those that have asked this leader to be members.
     pub(super) applicants: BTreeMap<NodeId, MemberId>,
+    /// The latest reply of each node, and when it has arrived.
+    hellos: BTreeMap<NodeId, (Hello, Duration)>,
     last_complaints: BTreeMap<NodeId, Duration>,
 }
 
@@ -51,7 +62,13 @@ impl Contacts {
         }
 
         let founders = others.iter().chain([own]).filter(|_| node.is_founder()).cloned().collect();
-        Ok(Self { founders, others, applicants: BTreeMap::new(), last_complaints: BTreeMap::new() })
+        Ok(Self {
+            founders,
+            others,
+            applicants: BTreeMap::new(),
+            hellos: BTreeMap::new(),
+            last_complaints: BTreeMap::new(),
+        })
     }
 
     pub(super) fn add(&mut self, name: &NodeId) {
@@ -60,7 +77,7 @@ impl Contacts {
 }
 
 impl Member {
-    pub(super) async fn enrol(&self) {
+    pub(super) async fn enrol(self: &Rc<Self>) {
         while !self.node.is_cluster_up() {
             self.node.sleep(POLL_INTERVAL).await;
         }
@@ -70,9 +87,10 @@ impl Member {
         }
 
         while self.link.cluster().is_none() {
-            let hellos = self.greet_all().await;
+            self.greet_all().await;
+            let hellos = self.hellos_since(self.node.now().saturating_sub(LEADERLESS_TIMEOUT));
 
-            if wrapper::deployment(&self.node).is_some() {
+            if self.has_operator() {
                 self.node.sleep(LEADERLESS_TIMEOUT / 4).await;
                 continue;
             }
@@ -94,8 +112,18 @@ impl Member {
     }
 
     /// Bootstraps a cluster for an operator.
-    pub(super) async fn bootstrap_with(&self, options: BootstrapOptions) -> Result<()> {
-        let hellos = self.greet_all().await;
+    pub(super) async fn bootstrap_with(self: &Rc<Self>, options: BootstrapOptions) -> Result<()> {
+        let asked = self.node.now();
+
+        self.greet_all().await;
+        while self.hellos_since(asked).values().any(Option::is_none)
+            && self.clock.is_recent(Some(asked), FOUNDER_TIMEOUT)
+        {
+            self.node.sleep(RETRY_DELAY).await;
+            self.greet_all().await;
+        }
+
+        let hellos = self.hellos_since(asked);
         let refuse =
             |reason: &str| Error::precondition_failed(format_args!("no cluster was founded: {reason}"));
 
@@ -111,6 +139,11 @@ impl Member {
 
         self.bootstrap(&hellos, Some(options)).await;
         Ok(())
+    }
+
+    /// Whether only an operator bootstraps a cluster.
+    pub(super) fn has_operator(&self) -> bool {
+        wrapper::deployment(&self.node).is_some_and(|deployment| !deployment.is_embedded)
     }
 
     pub(super) fn hello(&self) -> Hello {
@@ -134,8 +167,21 @@ impl Member {
         }
     }
 
-    pub(super) async fn greet(&self, name: &NodeId) -> Option<Hello> {
-        self.link.exchange_hellos(name, &self.hello()).await.ok().inspect(|hello| self.meet(name, hello))
+    /// Exchanges hellos with a node, however long that takes.
+    pub(super) async fn greet(&self, name: &NodeId) -> Result<Hello> {
+        let hello = self.link.exchange_hellos(name, &self.hello()).await?;
+
+        self.meet(name, &hello);
+        self.contacts.borrow_mut().hellos.insert(name.clone(), (hello.clone(), self.node.now()));
+        Ok(hello)
+    }
+
+    /// Greets a node, and waits only for a quick reply. A late one still counts.
+    pub(super) async fn greet_briefly(self: &Rc<Self>, name: NodeId) {
+        let (sender, greeted) = oneshot::channel();
+
+        self.spawn(async move |member| _ = sender.send(member.greet(&name).await));
+        select(greeted, self.node.sleep(RPC_TIMEOUT)).await;
     }
 
     pub(super) fn complain_of(&self, name: &NodeId, reason: &str) {
@@ -148,13 +194,25 @@ impl Member {
         }
     }
 
-    async fn greet_all(&self) -> Hellos {
+    /// Returns all other nodes of its role that this member has heard of.
+    pub(super) fn known_names(&self) -> BTreeSet<NodeId> {
         let mut names = self.hello().names;
+
         names.extend(self.contacts.borrow().others.iter().cloned());
         names.remove(self.node.id());
+        names
+    }
 
-        let hellos = join_all(names.iter().map(|name| self.greet(name))).await;
-        names.into_iter().zip(hellos).collect()
+    async fn greet_all(self: &Rc<Self>) {
+        join_all(self.known_names().into_iter().map(|name| self.greet_briefly(name))).await;
+    }
+
+    fn hellos_since(&self, time: Duration) -> Hellos {
+        let hello_of = |name: &NodeId| {
+            let (hello, arrival) = self.contacts.borrow().hellos.get(name)?.clone();
+            (arrival >= time).then_some(hello)
+        };
+        self.known_names().iter().map(|name| (name.clone(), hello_of(name))).collect()
     }
 
     fn may_bootstrap(&self, hellos: &Hellos) -> bool {
@@ -192,7 +250,7 @@ impl Member {
         hellos.iter().filter_map(|(name, hello)| Some((name, obstacle(hello)?))).collect()
     }
 
-    async fn bootstrap(&self, hellos: &Hellos, options: Option<BootstrapOptions>) {
+    async fn bootstrap(self: &Rc<Self>, hellos: &Hellos, options: Option<BootstrapOptions>) {
         let others = hellos.iter().filter_map(|(name, hello)| Some((hello.as_ref()?.id, name.clone())));
         let founders = others.chain([(self.link.id, self.node.id().clone())]).collect();
 

@@ -16,7 +16,7 @@ use crate::{
     format::{InstanceId, Raw},
     link::Peer,
     service::NAME,
-    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL},
+    timing::HEARTBEAT_INTERVAL,
     wire::{Packet, REQUESTS, Reply, Request, Ticket, payload},
 };
 
@@ -120,7 +120,7 @@ impl Member {
 
         let is_up = if begun.leader == self.link.id {
             self.instance.borrow().as_ref().is_some_and(|instance| !instance.is_loading())
-                && self.raft.silence() < ELECTION_TIMEOUT.end
+                && self.link.has_quorum()
         } else {
             self.raft.silence() < 3 * HEARTBEAT_INTERVAL
         };
@@ -131,7 +131,7 @@ impl Member {
 
     /// Returns why there is no [address](Self::address).
     pub(super) fn why_unavailable(&self) -> &'static str {
-        if self.link.cluster().is_none() && wrapper::deployment(&self.node).is_some() {
+        if self.link.cluster().is_none() && self.has_operator() {
             "this member knows no cluster; a new service waits for its operator's `init` or `restore`"
         } else if self.is_restoring() {
             "the service is being restored from a backup"
@@ -144,7 +144,7 @@ impl Member {
         if self.raft.silence().min(self.node.now()) > LEADER_TIMEOUT {
             SHORT_LEADER_TIMEOUT
         } else {
-            LEADER_TIMEOUT
+            self.clock.stretch(LEADER_TIMEOUT)
         }
     }
 
@@ -154,8 +154,10 @@ impl Member {
             |pending: &PendingRequests| pending.waiting.len() + pending.sent.len() >= limits.requests;
 
         if is_full(pending)
-            && let Some(oldest) =
-                pending.sent.first_entry().filter(|sent| sent.get().since + EVICTION_AGE < self.node.now())
+            && let Some(oldest) = pending
+                .sent
+                .first_entry()
+                .filter(|sent| !self.clock.is_recent(Some(sent.get().since), EVICTION_AGE))
         {
             self.fail(
                 &oldest.remove(),

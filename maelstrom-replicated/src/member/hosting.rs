@@ -19,12 +19,16 @@ use crate::{
     format::{Command, InstanceId, Raw},
     link::Peer,
     service::{Held, Instance, NAME},
-    timing::{POLL_INTERVAL, RETRY_DELAY, RPC_TIMEOUT},
+    timing::{ELECTION_TIMEOUT, POLL_INTERVAL, RETRY_DELAY, RPC_TIMEOUT},
     wire::{Packet, REPLIES, Reply, payload},
 };
 
-/// An instance ends when its leader has not heard from a majority for this long. By then another one may run.
-const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
+/// An instance ends after this many checks in a row without a quorum. By then another instance may run.
+const QUORUM_MISSES: u32 = 4;
+/// The expected time for sending an entry, as at 10 MB/s.
+const TIME_PER_BYTE: Duration = Duration::from_nanos(100);
+/// How often the member checks that the service still waits for a reply.
+const CALL_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Member {
     pub(super) async fn lead(self: &Rc<Self>) {
@@ -56,7 +60,7 @@ impl Member {
                 continue;
             };
 
-            let instance = Instance::start(begun.index, &self.service, &self.node, &self.replica);
+            let instance = Instance::start(begun.index, &self.service, &self.clock, &self.replica);
             self.instance.replace(Some(instance));
 
             let ended =
@@ -67,7 +71,7 @@ impl Member {
                 self.report_unfit(&error);
 
                 // Meanwhile the slower members catch up, one of which may be the only fit transferee.
-                self.node.sleep(RPC_TIMEOUT).await;
+                self.node.sleep(self.clock.stretch(RPC_TIMEOUT)).await;
                 self.hand_over().await;
             } else {
                 self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
@@ -76,14 +80,26 @@ impl Member {
         }
     }
 
+    /// Counts the checks without a quorum, and not the time, because the member's own slow step is no isolation.
     async fn isolation(&self) -> Result<Infallible> {
-        loop {
-            self.node.sleep(QUORUM_TIMEOUT / 2).await;
+        let mut misses = 0;
 
-            if self.raft.silence() > QUORUM_TIMEOUT {
-                return Err(Error::timeout("it can't reach a majority"));
-            }
+        while misses < QUORUM_MISSES {
+            self.node.sleep(self.clock.stretch(RPC_TIMEOUT)).await;
+            misses = if self.link.has_quorum() { 0 } else { misses + 1 };
         }
+        Err(Error::timeout("it can't reach a majority"))
+    }
+
+    /// Tells the followers to be patient if these records are large, because heartbeats will wait behind them.
+    pub(super) async fn prepare_write(&self, records: &Raw) {
+        let time = TIME_PER_BYTE * u32::try_from(records.get().len()).unwrap_or(u32::MAX);
+
+        if time > ELECTION_TIMEOUT.start {
+            self.clock.allow_for_round_trip(time, u32::MAX);
+            self.raft.confirm_leadership().await.ok();
+        }
+        self.clock.time_step();
     }
 
     /// One batch is on its way at a time, and all that happens meanwhile goes into the next.
@@ -121,6 +137,7 @@ impl Member {
             // A failed attempt may still commit, but then its repetition does not count.
             let attempt = match batch.records.clone() {
                 Some(records) => {
+                    self.prepare_write(&records).await;
                     self.raft.write(Command::Write { instance, number, records }).await.map(drop)
                 }
                 // A reply without a write is stale if another instance has begun.
@@ -173,7 +190,7 @@ impl Member {
             |instance: &Instance| instance.id == id && wrapper::awaits_reply(&instance.engine, msg_id);
         let given_up = pin!(async {
             while self.instance.borrow().as_ref().is_some_and(is_awaited) {
-                self.node.sleep(QUORUM_TIMEOUT).await;
+                self.node.sleep(CALL_CHECK_INTERVAL).await;
             }
         });
 

@@ -7,7 +7,7 @@
 //! | `hosting.rs` | as the leader, run the service and commit its output |
 //! | `roster.rs` | as the leader, add and remove members |
 //! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
-//! | `status.rs` | log each change of the leader and of the members |
+//! | `status.rs` | log each change of the leader, of the members and of the timeouts |
 //!
 //! `receiving.rs` passes each message to one of them. `operating.rs` serves an operator, with `backups.rs` and `status.rs`.
 
@@ -42,12 +42,13 @@ use crate::{
     link::Link,
     raft::Consensus,
     replica::Replica,
-    runtime::{Signal, quietly, spawn, within},
+    runtime::{Clock, Signal, quietly, spawn, within},
     service::{Instance, Service},
 };
 
 pub(crate) struct Member {
     node: Rc<Outer>,
+    clock: Rc<Clock>,
     link: Rc<Link>,
     pub(crate) replica: Rc<Replica>,
     raft: Consensus,
@@ -73,18 +74,20 @@ impl Member {
         service: Service,
         limits: Limits,
     ) -> LocalBoxFuture<'static, Result<Rc<Self>>> {
-        let node = Rc::new(node);
-        within(&node, quietly(Self::open(Rc::clone(&node), service, limits).boxed_local())).boxed_local()
+        let clock = Rc::new(Clock::new(Rc::new(node)));
+        within(&clock, quietly(Self::open(Rc::clone(&clock), service, limits).boxed_local())).boxed_local()
     }
 
-    async fn open(node: Rc<Outer>, service: Service, limits: Limits) -> Result<Rc<Self>> {
-        let link = Rc::new(Link::open(Rc::clone(&node))?);
+    async fn open(clock: Rc<Clock>, service: Service, limits: Limits) -> Result<Rc<Self>> {
+        let node = Rc::clone(&clock.node);
+        let link = Rc::new(Link::open(Rc::clone(&clock))?);
         let contacts = Contacts::of(&link)?;
         let replica = Rc::new(Replica::open(Rc::clone(&node), limits)?);
 
         let member = Rc::new(Self {
             raft: Consensus::start(&link, &replica).await?,
             node,
+            clock,
             link,
             replica,
             service,
@@ -104,6 +107,9 @@ impl Member {
         member.spawn(async |member| member.check_fitness().await);
         member.spawn(async |member| member.keep_up().await);
         member.spawn(async |member| member.log_changes().await);
+        member.spawn(async |member| member.log_slowdown().await);
+        member.spawn(async |member| member.track_members().await);
+        member.spawn(async |member| member.clock.time_steps().await);
         Ok(member)
     }
 
@@ -126,6 +132,10 @@ impl Member {
         Ref::filter_map(self.instance.borrow(), |instance| Some(&instance.as_ref()?.engine)).ok()
     }
 
+    async fn track_members(&self) {
+        self.raft.observe_changes(|| self.link.peers.borrow_mut().set_members(self.raft.members())).await;
+    }
+
     /// Returns the number of committed entries that it has heard of, and not applied.
     fn lag(&self) -> u64 {
         self.known_commit.get().saturating_sub(self.applied_index())
@@ -136,6 +146,6 @@ impl Member {
     }
 
     fn spawn(self: &Rc<Self>, task: impl AsyncFnOnce(Rc<Self>) + 'static) {
-        spawn(&self.node, task(Rc::clone(self)).boxed_local());
+        spawn(&self.clock, task(Rc::clone(self)).boxed_local());
     }
 }

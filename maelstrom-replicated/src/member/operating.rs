@@ -2,7 +2,7 @@
 //!
 //! A change of the members says what is wanted, and waits until the leader's [roster](super::roster) has got there.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
 use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::{
@@ -21,11 +21,11 @@ const OPERATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Member {
     /// Returns the payload of the reply.
-    pub(super) async fn operate(&self, operation: Operation) -> Result<Raw> {
-        self.node.within(OPERATION_TIMEOUT, self.perform(operation)).await
+    pub(super) async fn operate(self: &Rc<Self>, operation: Operation) -> Result<Raw> {
+        self.node.within(self.clock.stretch(OPERATION_TIMEOUT), self.perform(operation)).await
     }
 
-    async fn perform(&self, operation: Operation) -> Result<Raw> {
+    async fn perform(self: &Rc<Self>, operation: Operation) -> Result<Raw> {
         match operation {
             Operation::GetStatus(_) => Ok(reply::<GetStatus>(self.status())),
             Operation::Bootstrap(request) => {
@@ -60,7 +60,7 @@ impl Member {
             return self
                 .node
                 .rpc(leader.name, &request.payload())
-                .timeout(OPERATION_TIMEOUT)
+                .timeout(self.clock.stretch(OPERATION_TIMEOUT))
                 .await
                 .map(reply::<R>);
         }
@@ -73,7 +73,7 @@ impl Member {
         }))
     }
 
-    async fn add_member(&self, name: &NodeId) -> Result<()> {
+    async fn add_member(self: &Rc<Self>, name: &NodeId) -> Result<()> {
         let role = self.node.id().role();
         if name.role() != role {
             return Err(Error::malformed_request(format_args!(
@@ -83,7 +83,7 @@ impl Member {
 
         self.raft.write(Command::Admit(name.clone())).await?;
         while !self.voter_names().contains(name.as_str()) {
-            self.greet(name).await;
+            self.greet_briefly(name.clone()).await;
             self.node.sleep(MEMBERSHIP_INTERVAL).await;
         }
         Ok(())

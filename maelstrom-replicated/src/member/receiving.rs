@@ -11,8 +11,8 @@ use crate::{
     format::VERSION,
     link::Peer,
     wire::{
-        APPEND, Append, CHUNK, Envelope, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES, REQUESTS,
-        Route, VOTE,
+        APPEND, Append, CHUNK, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES, REQUESTS, Route,
+        VOTE,
     },
 };
 
@@ -55,11 +55,14 @@ impl Member {
                 let append: Append = payload.field("content")?;
                 let committed = append.committed.map_or(0, |committed| committed.index);
 
+                self.link.follow_slowdown(sender.id, payload);
                 self.known_commit.set(self.known_commit.get().max(committed));
                 self.answer_member(message, async |member| member.raft.on_append(append).await);
             }
             VOTE => {
                 let request = payload.field("content")?;
+
+                self.link.follow_slowdown(sender.id, payload);
                 self.answer_member(message, async |member| member.raft.on_vote(request).await);
             }
             PRE_VOTE => {
@@ -113,7 +116,8 @@ impl Member {
         content: impl AsyncFnOnce(Rc<Self>) -> Result<C> + 'static,
     ) {
         self.answer(request, async |member| {
-            Ok(Envelope { kind: OK, version: VERSION, route: None, content: content(member).await? })
+            let content = content(Rc::clone(&member)).await?;
+            Ok(member.link.envelope(OK, None, content))
         });
     }
 

@@ -14,7 +14,7 @@ use crate::{
     format::{Cluster, MemberId, Members},
     link::Peer,
     raft::Change,
-    timing::{MEMBERSHIP_INTERVAL, RPC_TIMEOUT},
+    timing::MEMBERSHIP_INTERVAL,
 };
 
 /// After this time without an answer, a member that the cluster can spare is removed. If it returns, it joins again.
@@ -57,7 +57,7 @@ impl Member {
     /// Asks a voter with the longest log to take over, if this member leads.
     pub(super) async fn hand_over(&self) {
         let mut transferees: Vec<MemberId> = self.raft.members().voters.pop().into_iter().flatten().collect();
-        transferees.retain(|id| *id != self.link.id && self.is_answering(*id));
+        transferees.retain(|id| *id != self.link.id && self.link.is_answering(*id));
 
         let longest = transferees.iter().filter_map(|id| self.raft.matched(*id)).max();
         transferees.retain(|id| longest.is_some() && self.raft.matched(*id) == longest);
@@ -71,7 +71,8 @@ impl Member {
 
     /// Whether these voters could commit anything now.
     pub(super) fn has_majority(&self, voters: &BTreeSet<MemberId>) -> bool {
-        2 * voters.iter().filter(|id| self.is_answering(**id)).count() > voters.len()
+        2 * voters.iter().filter(|id| **id == self.link.id || self.link.is_answering(**id)).count()
+            > voters.len()
     }
 
     /// Whether a node may be a member. Until an operator decides that, any may.
@@ -83,10 +84,6 @@ impl Member {
             }
             (None, _) => true,
         }
-    }
-
-    fn is_answering(&self, member: MemberId) -> bool {
-        self.link.last_answer(member).is_some_and(|time| self.node.now() <= time + 2 * RPC_TIMEOUT)
     }
 
     fn next_change(&self, members: &Members, watch: &Watch) -> Option<Change> {
@@ -106,8 +103,8 @@ impl Member {
 
     fn change_of(&self, id: MemberId, name: &str, members: &Members, watch: &Watch) -> Option<Change> {
         let voters = members.voters.last()?;
-        let last_sign = self.link.last_answer(id).max(watch.listed_since.get(&id).copied())?;
-        let is_absent = last_sign + ABSENCE_TIMEOUT < self.node.now();
+        let last_sign = self.link.peers.borrow().answers(id).any.max(watch.listed_since.get(&id).copied())?;
+        let is_absent = id != self.link.id && !self.clock.is_recent(Some(last_sign), ABSENCE_TIMEOUT);
         let is_excluded = !self.is_wanted(name);
 
         if voters.contains(&id) {
@@ -120,7 +117,7 @@ impl Member {
             return Some(Change::RemoveLearner(id));
         }
 
-        let has_caught_up = self.is_answering(id) && self.raft.matched(id)? >= watch.earlier_index;
+        let has_caught_up = self.link.is_answering(id) && self.raft.matched(id)? >= watch.earlier_index;
         has_caught_up.then(|| Change::SetVoters(&members.voters_without(name) | &[id].into()))
     }
 

@@ -1,9 +1,9 @@
 //! What a member says of itself: in its log, as a line for people, and as fields for its host and its operator.
 
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, time::Duration};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{Role, Seat, Status};
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Role, Seat, Status};
 
 use super::Member;
 
@@ -22,7 +22,7 @@ impl Member {
             awaited_backup: self.bootstrap_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
             recovery: None,
-            election_timeout_ms: None,
+            election_timeout_ms: Some(self.election_timeout_ms()),
         }
     }
 
@@ -49,6 +49,31 @@ impl Member {
             }
         };
         self.raft.observe_changes(log).await;
+    }
+
+    /// Logs when the timeouts have doubled, and when they are back to normal.
+    pub(super) async fn log_slowdown(&self) {
+        let normal = self.election_timeout_ms();
+        let mut logged = normal;
+
+        loop {
+            self.node.sleep(Duration::from_secs(1)).await;
+
+            match self.election_timeout_ms() {
+                now if now >= 2 * logged => self.node.log(format_args!(
+                    "a disk, a link or a handler is slow, so the election timeout is now {now} ms"
+                )),
+                now if now == normal && logged > normal => {
+                    self.node.log(format_args!("the election timeout is {now} ms again"))
+                }
+                _ => continue,
+            }
+            logged = self.election_timeout_ms();
+        }
+    }
+
+    fn election_timeout_ms(&self) -> u64 {
+        ELECTION_TIMEOUT_MS * u64::from(self.clock.factor())
     }
 
     fn seats(&self) -> BTreeMap<NodeId, Seat> {

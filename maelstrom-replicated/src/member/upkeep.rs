@@ -16,6 +16,8 @@ use crate::{raft::LOG, timing::POLL_INTERVAL};
 const UPKEEP_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the log is kept for a member that has been sent a snapshot.
 const CATCH_UP_TIME: Duration = Duration::from_secs(5);
+/// At this multiple of its limit, the log is shortened even though a slow member still needs it.
+const LOG_SLACK: usize = 8;
 /// How long a member waits for a leader before it tries the service on the data that it has.
 const TRIAL_DELAY: Duration = Duration::from_secs(1);
 
@@ -65,31 +67,33 @@ impl Member {
 
     async fn tidy(&self) -> Result<Infallible> {
         loop {
-            self.node.sleep(UPKEEP_INTERVAL).await;
+            self.node.sleep(self.clock.stretch(UPKEEP_INTERVAL)).await;
             self.replica.store()?;
             self.replica.remove_garbage()?;
             self.drop_abandoned_backup();
 
-            if let Some(last) = self.last_needless_entry() {
-                self.raft.shorten_log(last).await?;
-            }
+            self.shorten_log().await?;
         }
     }
 
     /// The log saves a member that was briefly away a snapshot, so it may be longer where the data is larger.
-    fn last_needless_entry(&self) -> Option<u64> {
+    async fn shorten_log(&self) -> Result<()> {
         let log = self.node.storage().part(LOG);
-        let limit = self.replica.limits.log_bytes.max(self.replica.data_bytes() / 4);
-        let is_awaited =
-            self.replica.last_chunk_sent.get().is_some_and(|sent| self.node.now() < sent + CATCH_UP_TIME);
-
         let bytes = wrapper::part_bytes(log);
-        if bytes <= limit || is_awaited {
-            return None;
-        }
+        let limit = self.replica.limits.log_bytes.max(self.replica.data_bytes() / 4);
+
+        let is_overdue = bytes > LOG_SLACK * limit;
+        let is_awaited = self.clock.is_recent(self.replica.last_chunk_sent.get(), CATCH_UP_TIME);
+        let is_due = is_overdue || bytes > limit && !is_awaited;
 
         // About half of the limit stays.
-        let kept = (log.log_len() - log.first_index()) * (limit / 2) as u64 / bytes as u64;
-        self.applied_index().checked_sub(kept)
+        let kept = (log.log_len() - log.first_index()) * (limit / 2) as u64 / bytes.max(1) as u64;
+        let last = self.applied_index().checked_sub(kept).filter(|_| is_due);
+        self.replica.overdue_index.set(last.filter(|_| is_overdue));
+
+        match last {
+            Some(last) => self.raft.shorten_log(last).await,
+            None => Ok(()),
+        }
     }
 }

@@ -58,10 +58,9 @@ impl Consensus {
             election_timeout_max: millis(ELECTION_TIMEOUT.end),
             heartbeat_interval: millis(HEARTBEAT_INTERVAL),
             heartbeat_min_interval: Some(millis(HEARTBEAT_INTERVAL / 2)),
-            backoff: Some(format!("{}ms", millis(RETRY_DELAY))),
+            // openraft continues this sequence.
+            backoff: Some(format!("{0}ms {0}ms {0}ms", millis(RETRY_DELAY))),
             enable_pre_vote: Some(true),
-            // A leader that can send but not receive has to fall silent, or no other is elected.
-            quorum_loss_probe_interval: Some(millis(3 * ELECTION_TIMEOUT.end)),
             // Otherwise a follower that is started on an old copy of its disk would stop the leader.
             allow_log_reversion: Some(true),
             // The member shortens the log by its size.
@@ -98,7 +97,7 @@ impl Consensus {
         (self.role() == Role::Leader).then(|| self.vote().term)
     }
 
-    /// Returns the time since a leader has heard from a majority, or another member from its leader.
+    /// Returns the time since a leader has heard from a majority, or another member from its leader, on the slowed clock.
     pub(crate) fn silence(&self) -> Duration {
         let metrics = self.0.metrics();
         let now = metrics.borrow_watched();

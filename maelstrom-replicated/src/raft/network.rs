@@ -5,7 +5,7 @@ use std::{pin::pin, rc::Rc, time::Duration};
 use futures_util::{Stream, StreamExt, stream};
 use maelstrom::{
     __private::wrapper,
-    Error, ErrorCode, Result,
+    Error, Result,
     future::{Either, LocalBoxFuture, select},
     storage::Batch,
 };
@@ -24,8 +24,9 @@ use serde::{Serialize, de::DeserializeOwned};
 use super::{Types, machine::Image};
 use crate::{
     format::{Entry, MemberId, Vote, to_raw},
-    link::{Link, Peer},
+    link::{Link, Peer, is_timeout},
     replica::Replica,
+    timing::RPC_TIMEOUT,
     wire::{
         APPEND, Append, Appended, CHUNK, Chunk, HANDOVER, Handover, INSTALL, Install, PRE_VOTE, Transfer,
         VOTE, VoteRequest, VoteResponse,
@@ -46,6 +47,8 @@ pub(super) struct Connection {
     link: Rc<Link>,
     replica: Rc<Replica>,
     peer: Peer,
+    /// Whether the member has refused the last append.
+    has_refused: bool,
 }
 
 type Sent<T> = Result<T, RPCError<Types>>;
@@ -55,7 +58,12 @@ impl RaftNetworkFactory<Types> for Network {
 
     async fn new_client(&mut self, id: MemberId, node: &BasicNode) -> Connection {
         let peer = Peer { id, name: node.addr.as_str().into() };
-        Connection { link: Rc::clone(&self.link), replica: Rc::clone(&self.replica), peer }
+        Connection {
+            link: Rc::clone(&self.link),
+            replica: Rc::clone(&self.replica),
+            peer,
+            has_refused: false,
+        }
     }
 }
 
@@ -66,8 +74,35 @@ impl Connection {
         request: raft::VoteRequest<Types>,
     ) -> Sent<raft::VoteResponse<Types>> {
         let response: VoteResponse =
-            self.link.call(&self.peer, kind, &VoteRequest::from(request), 0).await.map_err(lost)?;
+            self.link.ask(&self.peer, kind, &VoteRequest::from(request)).await.map_err(lost)?;
         Ok(response.into())
+    }
+
+    async fn append(&self, append: &Append) -> Result<Appended> {
+        // A leader without a majority has to fall silent, or its remaining followers would elect no other. And entries for a lost
+        // disk would take the bandwidth that its successor needs.
+        if self.has_refused || !self.link.hears_majority() {
+            self.link.ping(&self.peer).await?;
+        }
+        if !self.link.hears_majority() {
+            return Err(Error::timeout("no majority answers this leader"));
+        }
+
+        let bytes = append.entries.iter().map(Entry::bytes).sum();
+        self.link.call(&self.peer, APPEND, append, bytes).await
+    }
+
+    /// Fails once the log after this append has to go. openraft keeps the log for a stream until that stream fails.
+    async fn until_overdue(&self, append: &Append) -> Result<Appended> {
+        // A heartbeat has to reach even a member that is far behind.
+        if append.entries.is_empty() {
+            self.link.node.sleep(self.link.clock.stretch(RPC_TIMEOUT)).await;
+        }
+
+        while append.previous.map(|previous| previous.index) >= self.replica.overdue_index.get() {
+            self.link.node.sleep(RPC_TIMEOUT).await;
+        }
+        Err(Error::timeout("that member is too far behind"))
     }
 
     /// Returns the receiver's vote.
@@ -76,6 +111,7 @@ impl Connection {
 
         // The data is copied only for a member that answers.
         self.send_chunk(transfer, 0, &Batch::default()).await?;
+        self.link.clock.time_step();
         let (header, data) = (self.replica.header().clone(), self.replica.data());
         if header.applied.is_some_and(|applied| (applied.term, applied.leader) > (vote.term, vote.leader)) {
             return Err(Error::abort("this member follows a later leader by now"));
@@ -106,9 +142,9 @@ impl Connection {
         let send = || self.link.call(&self.peer, kind, content, bytes);
 
         for _ in 0..CHUNK_RETRIES {
-            match send().await {
-                Err(error) if error.code() == ErrorCode::Timeout => {}
-                result => return result,
+            let reply = send().await;
+            if !is_timeout(&reply) {
+                return reply;
             }
         }
         send().await
@@ -125,10 +161,11 @@ impl RaftNetworkV2<Types> for Connection {
         _: RPCOption,
     ) -> Sent<AppendResult<Types>> {
         let append = Append::from(request);
-        let bytes = append.entries.iter().map(Entry::bytes).sum();
+        let reply =
+            select(pin!(self.until_overdue(&append)), pin!(self.append(&append))).await.factor_first().0;
 
-        let appended: Appended = self.link.call(&self.peer, APPEND, &append, bytes).await.map_err(lost)?;
-        Ok(appended.into())
+        self.has_refused = reply.is_err() && !is_timeout(&reply);
+        Ok(reply.map_err(lost)?.into())
     }
 
     fn stream_append<S>(

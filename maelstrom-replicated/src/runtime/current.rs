@@ -1,4 +1,4 @@
-//! The node whose future is being polled. The functions of openraft's runtime have no receiver, so it is in a thread-local.
+//! The clock of the node whose future is being polled. The functions of openraft's runtime have no receiver, so it is in a thread-local.
 
 use std::{
     cell::RefCell,
@@ -11,45 +11,44 @@ use std::{
 };
 
 use maelstrom::{
-    __private::wrapper::Outer,
     engine::EngineOptions,
     future::{FutureExt, LocalBoxFuture},
     testing::Participant,
 };
 use tracing::{Dispatch, dispatcher};
 
-use super::Signal;
+use super::{Clock, Signal};
 
 thread_local! {
-    static CURRENT: RefCell<Option<Rc<Outer>>> = const { RefCell::new(None) };
+    static CURRENT: RefCell<Option<Rc<Clock>>> = const { RefCell::new(None) };
 }
 
 /// A future that is polled and dropped with its node as the current one.
 struct Within<T> {
-    node: Rc<Outer>,
+    clock: Rc<Clock>,
     work: Option<LocalBoxFuture<'static, T>>,
 }
 
 /// Makes the former node current again when it is dropped.
-struct Entered(Option<Rc<Outer>>);
+struct Entered(Option<Rc<Clock>>);
 
-pub(super) fn current() -> Rc<Outer> {
+pub(super) fn current() -> Rc<Clock> {
     CURRENT.with_borrow(Clone::clone).expect("openraft runs within a node")
 }
 
 /// Lets a future use openraft.
 pub(crate) fn within<T>(
-    node: &Rc<Outer>,
+    clock: &Rc<Clock>,
     work: LocalBoxFuture<'static, T>,
 ) -> impl Future<Output = T> + use<T> {
-    Within { node: Rc::clone(node), work: Some(work) }
+    Within { clock: Rc::clone(clock), work: Some(work) }
 }
 
 /// Starts a task that may use openraft.
-pub(crate) fn spawn(node: &Rc<Outer>, work: LocalBoxFuture<'static, ()>) {
-    let work = within(node, work);
+pub(crate) fn spawn(clock: &Rc<Clock>, work: LocalBoxFuture<'static, ()>) {
+    let work = within(clock, work);
 
-    node.spawn(async move |_, _| {
+    clock.node.spawn(async move |_, _| {
         work.await;
         Ok(())
     });
@@ -63,7 +62,7 @@ pub(crate) fn quietly<'w, T: 'w>(mut work: LocalBoxFuture<'w, T>) -> LocalBoxFut
 /// Runs a future beside the tasks of a new node. Only openraft's own test suites ask for that.
 pub(super) fn run_in_virtual_time<T>(work: impl Future<Output = T>) -> T {
     let (mut engine, node) = Participant::start(&"n0".into(), &[], EngineOptions::new(0));
-    let _entered = Entered::new(&Rc::new(node));
+    let _entered = Entered::new(&Rc::new(Clock::new(Rc::new(node))));
     let mut work = pin!(work);
     let mut now = Duration::ZERO;
 
@@ -87,21 +86,21 @@ impl<T> Future for Within<T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {
-        let _entered = Entered::new(&self.node);
+        let _entered = Entered::new(&self.clock);
         self.work.as_mut().expect("it has not been dropped").poll_unpin(cx)
     }
 }
 
 impl<T> Drop for Within<T> {
     fn drop(&mut self) {
-        let _entered = Entered::new(&self.node);
+        let _entered = Entered::new(&self.clock);
         self.work = None;
     }
 }
 
 impl Entered {
-    fn new(node: &Rc<Outer>) -> Self {
-        Self(CURRENT.replace(Some(Rc::clone(node))))
+    fn new(clock: &Rc<Clock>) -> Self {
+        Self(CURRENT.replace(Some(Rc::clone(clock))))
     }
 }
 

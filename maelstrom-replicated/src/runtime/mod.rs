@@ -9,8 +9,7 @@ mod watch;
 use std::{pin::Pin, time::Duration};
 
 use maelstrom::{
-    Sleep,
-    future::{Either, FutureExt, Map, Select, select},
+    future::{Either, FutureExt, LocalBoxFuture, Map, Select, select},
     oneshot,
     rand::{Rng, SeedableRng, rngs::SmallRng},
 };
@@ -22,6 +21,7 @@ use self::{
     current::current,
 };
 pub(crate) use self::{
+    clock::Clock,
     current::{quietly, spawn, within},
     signal::Signal,
 };
@@ -29,6 +29,7 @@ pub(crate) use self::{
 #[derive(Debug)]
 pub(crate) struct Runtime;
 
+type Sleep = LocalBoxFuture<'static, ()>;
 type Race<F> = Select<Pin<Box<F>>, Sleep>;
 
 impl AsyncRuntime for Runtime {
@@ -53,11 +54,11 @@ impl AsyncRuntime for Runtime {
     }
 
     fn sleep(time: Duration) -> Sleep {
-        current().sleep(time)
+        Self::sleep_until(Instant::now() + time)
     }
 
     fn sleep_until(deadline: Instant) -> Sleep {
-        Self::sleep(deadline - Instant::now())
+        current().sleep_until(deadline).boxed_local()
     }
 
     fn timeout<R, F: Future<Output = R>>(time: Duration, work: F) -> Self::Timeout<R, F> {
@@ -77,7 +78,7 @@ impl AsyncRuntime for Runtime {
     }
 
     fn thread_rng() -> SmallRng {
-        SmallRng::seed_from_u64(current().rng().next_u64())
+        SmallRng::seed_from_u64(current().node.rng().next_u64())
     }
 
     fn new(_threads: usize) -> Self {

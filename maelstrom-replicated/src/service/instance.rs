@@ -24,7 +24,7 @@ use crate::{
     limits::Limits,
     link::Peer,
     replica::Replica,
-    runtime::Signal,
+    runtime::{Clock, Signal},
     wire::{Packet, Reply, Request, Ticket, payload},
 };
 
@@ -37,6 +37,7 @@ pub(crate) struct Instance {
     /// Raised when there may be output.
     pub(crate) signal: Arc<Signal>,
     node: Rc<Outer>,
+    clock: Rc<Clock>,
     limits: Limits,
     started_at: Duration,
     seen: BTreeMap<MemberId, SeenPackets>,
@@ -70,7 +71,8 @@ pub(crate) struct Held {
 }
 
 impl Instance {
-    pub(crate) fn start(id: InstanceId, service: &Service, node: &Rc<Outer>, replica: &Replica) -> Self {
+    pub(crate) fn start(id: InstanceId, service: &Service, clock: &Rc<Clock>, replica: &Replica) -> Self {
+        let node = &clock.node;
         let signal = Arc::default();
 
         let mut instance = Self {
@@ -78,6 +80,7 @@ impl Instance {
             engine: service.start(node, replica, Arc::clone(&signal)),
             signal,
             node: Rc::clone(node),
+            clock: Rc::clone(clock),
             limits: replica.limits,
             started_at: node.now(),
             seen: BTreeMap::new(),
@@ -206,6 +209,7 @@ impl Instance {
     }
 
     fn after_step(&mut self) {
+        self.clock.time_step();
         let is_large = wrapper::pending_bytes(&self.engine) >= self.limits.message_bytes;
 
         if is_large || !self.has_started || self.engine.outcome().is_some() {

@@ -30,12 +30,12 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
         &[
             Edit {
                 right: "self.raft.write(Command::Begin).await",
-                wrong: "let start = || Instance::start(0, &self.service, &self.node, &self.replica);
+                wrong: "let start = || Instance::start(0, &self.service, &self.clock, &self.replica);
                         self.instance.borrow_mut().get_or_insert_with(start);
                         self.raft.write(Command::Begin).await",
             },
             Edit {
-                right: "Instance::start(begun.index, &self.service, &self.node, &self.replica)",
+                right: "Instance::start(begun.index, &self.service, &self.clock, &self.replica)",
                 wrong: "let mut early = self.instance.take().unwrap();
                         early.id = begun.index;
                         early",

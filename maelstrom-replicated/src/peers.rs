@@ -1,0 +1,68 @@
+//! When the other members have last answered, and what follows from that for a majority.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use crate::format::{MemberId, Members};
+
+pub(crate) struct Peers {
+    own: MemberId,
+    /// The latest in the log. There are two sets during a change.
+    voters: Vec<BTreeSet<MemberId>>,
+    answers: BTreeMap<MemberId, Answers>,
+}
+
+/// The times of one member's latest answers.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Answers {
+    /// The arrival of any reply.
+    pub(crate) any: Option<Duration>,
+    /// The arrival of a reply to a vote or an append, which count towards a majority.
+    pub(crate) counted: Option<Duration>,
+    /// The departure of the request of such a reply.
+    pub(crate) counted_request: Option<Duration>,
+    /// The departure of an append whose reply has shown that the member still has its log.
+    pub(crate) intact_request: Option<Duration>,
+}
+
+impl Peers {
+    pub(crate) fn new(own: MemberId) -> Self {
+        Self { own, voters: Vec::new(), answers: BTreeMap::new() }
+    }
+
+    pub(crate) fn set_members(&mut self, members: Members) {
+        self.answers.retain(|id, _| members.names.contains_key(id));
+        self.voters = members.voters;
+    }
+
+    pub(crate) fn answers(&self, member: MemberId) -> Answers {
+        self.answers.get(&member).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn answers_mut(&mut self, member: MemberId) -> &mut Answers {
+        self.answers.entry(member).or_default()
+    }
+
+    /// Whether this member and those whose answers pass are a majority of these voters.
+    pub(crate) fn is_majority_of(
+        &self,
+        voters: &BTreeSet<MemberId>,
+        passes: impl Fn(Answers) -> bool,
+    ) -> bool {
+        let passing = voters.iter().filter(|id| **id == self.own || passes(self.answers(**id)));
+        2 * passing.count() > voters.len()
+    }
+
+    /// The same for the present voters.
+    pub(crate) fn is_majority(&self, passes: impl Fn(Answers) -> bool) -> bool {
+        self.voters.iter().all(|voters| self.is_majority_of(voters, &passes))
+    }
+
+    /// Whether a majority has had to wait for this member's reply. One slow member must not slow down the others.
+    pub(crate) fn was_awaited(&self, member: MemberId, sent: Duration) -> bool {
+        self.voters.iter().any(|voters| voters.contains(&member))
+            && !self.is_majority(|answers| answers.counted_request >= Some(sent))
+    }
+}

@@ -1,0 +1,97 @@
+//! The *slowdown* is the factor by which a member stretches all its timeouts. It follows the delays that members measure.
+//!
+//! A leader announces its slowdown, so that followers wait long enough for it. Any other member reports only what it has measured
+//! itself, which lets a new leader learn of the slow handler that deposed the former one. If followers passed on what they are
+//! told, the slowdown would never fall.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use crate::format::MemberId;
+
+const MAX_FACTOR: u32 = 128;
+/// How long a factor stays after one delay has needed it. A large factor stays longer, because an election then takes longer.
+const HOLD_TIME: Duration = Duration::from_secs(30);
+/// Delays that are at most this far apart count as regular, like those of a slow sweep or of rare writes to a slow disk.
+const REGULAR_INTERVAL: Duration = Duration::from_secs(900);
+
+pub(crate) struct Slowdown {
+    minimum: u32,
+    /// The needs for the factors from 2 on.
+    needs: Vec<Need>,
+    /// What other members have said last, and until when that counts.
+    told: BTreeMap<MemberId, (u32, Duration)>,
+}
+
+struct Need {
+    factor: u32,
+    last_time: Duration,
+    hold_time: Duration,
+}
+
+impl Slowdown {
+    pub(crate) fn new(minimum: u32) -> Self {
+        Self { minimum: minimum.clamp(1, MAX_FACTOR), needs: Vec::new(), told: BTreeMap::new() }
+    }
+
+    pub(crate) fn factor(&self, now: Duration) -> u32 {
+        let told = self.told.values().filter(|(_, until)| now < *until);
+        told.map(|(factor, _)| *factor).fold(self.own_factor(now), u32::max)
+    }
+
+    /// Returns the factor that this member's own setting and measurements call for.
+    pub(crate) fn own_factor(&self, now: Duration) -> u32 {
+        let highest = self.needs.iter().rfind(|need| need.is_held(now));
+        highest.map_or(1, |need| need.factor).max(self.minimum)
+    }
+
+    /// Notes a delay that needs this factor, and so all smaller ones.
+    pub(crate) fn need(&mut self, factor: u32, now: Duration) {
+        let is_forgotten = |need: &mut Need| !need.is_held(now) && need.last_time + REGULAR_INTERVAL < now;
+        while self.needs.pop_if(is_forgotten).is_some() {}
+
+        for (index, factor) in (2..=factor.min(MAX_FACTOR)).enumerate() {
+            match self.needs.get_mut(index) {
+                Some(need) => need.renew(now),
+                None => self.needs.push(Need { factor, last_time: now, hold_time: hold_time(factor) }),
+            }
+        }
+    }
+
+    /// Takes a leader's announcement, which includes what the other members have reported.
+    pub(crate) fn follow(&mut self, leader: MemberId, factor: u32, now: Duration) {
+        self.told.clear();
+        self.hear(leader, factor, now);
+    }
+
+    pub(crate) fn hear(&mut self, member: MemberId, factor: u32, now: Duration) {
+        let factor = factor.min(MAX_FACTOR);
+
+        self.told.retain(|id, (_, until)| *id != member && now < *until);
+        if factor > 1 {
+            self.told.insert(member, (factor, now + hold_time(factor)));
+        }
+    }
+}
+
+impl Need {
+    fn is_held(&self, now: Duration) -> bool {
+        now < self.last_time + self.hold_time
+    }
+
+    fn renew(&mut self, now: Duration) {
+        // The factor was dropped too early. Without a longer hold, each of these delays would cost an election.
+        if !self.is_held(now) {
+            self.hold_time = 2 * now.saturating_sub(self.last_time).min(REGULAR_INTERVAL);
+        }
+        self.last_time = now;
+    }
+}
+
+/// Returns the factor that stretches a time enough to cover a delay.
+pub(crate) fn factor_for(delay: Duration, time: Duration) -> u32 {
+    u32::try_from(delay.as_millis().div_ceil(time.as_millis())).unwrap_or(MAX_FACTOR)
+}
+
+fn hold_time(factor: u32) -> Duration {
+    HOLD_TIME.max(Duration::from_secs(3) * factor)
+}

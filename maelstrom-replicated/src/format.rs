@@ -2,7 +2,7 @@
 //!
 //! | Part | Content |
 //! | --- | --- |
-//! | `$replicated` | `version`; `id` and `starts`; `cluster`, a [`Cluster`]; `vote`; `purged`; `header`, a [`Header`]; `copies` |
+//! | `$replicated` | `version`; `id` and `starts`; `cluster`, a [`Cluster`]; `vote`; `purged`; `header`, a [`Header`]; `copies`; `marks`; `diverged` |
 //! | `$replicated/log` | a log of [`Entry`] |
 //! | `$replicated/data/N` | a copy of the service's storage, with its parts below. `copies` says which one counts. |
 
@@ -25,6 +25,12 @@ pub(crate) type MemberId = u64;
 /// Names one life of the service. It is the index of its [`Command::Begin`].
 pub(crate) type InstanceId = u64;
 
+/// A term, and a member that stands in it. A later election has a greater one.
+pub(crate) type LeaderId = (u64, MemberId);
+
+/// For each member, a committed entry that its log has had. Only a disk that goes back in time loses such an entry.
+pub(crate) type Marks = BTreeMap<MemberId, LogId>;
+
 pub(crate) type Raw = Box<RawValue>;
 
 /// What all members know of their cluster's bootstrap. It never changes.
@@ -38,7 +44,7 @@ pub(crate) struct Cluster {
 }
 
 /// A place in the log. Several members can stand in one term, so the leader is a part of it.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct LogId {
     pub(crate) term: u64,
     pub(crate) leader: MemberId,
@@ -84,6 +90,8 @@ pub(crate) enum Command {
         instance: InstanceId,
         number: u64,
         records: Raw,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        seal: Option<Seal>,
     },
     /// A chunk of a backup. It counts only if it is the next one, and the last has not come.
     Load {
@@ -94,6 +102,25 @@ pub(crate) enum Command {
     /// An operator has removed or added a node.
     Exclude(NodeId),
     Admit(NodeId),
+}
+
+/// The running checksum of the service's writes, before and after a batch.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Seal {
+    pub(crate) before: Option<u32>,
+    pub(crate) after: u32,
+    /// A random number in the first batch of an instance. It tells apart two instances that have begun at equal log ids.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) nonce: Option<u32>,
+}
+
+/// What an instance has written so far.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct InstanceSummary {
+    pub(crate) begun: LogId,
+    pub(crate) batches: u64,
+    pub(crate) nonce: Option<u32>,
+    pub(crate) checksum: Option<u32>,
 }
 
 /// The state that follows from the log, apart from the service's storage.
@@ -110,12 +137,30 @@ pub(crate) struct Header {
     /// The last [`Command::Begin`], and the number of batches since.
     pub(crate) begun: Option<LogId>,
     pub(crate) batches: u64,
+    /// From the [seals](Seal) of this instance's first batch, and of the last batch.
+    pub(crate) nonce: Option<u32>,
+    pub(crate) checksum: Option<u32>,
+    /// The latest of the earlier instances.
+    #[serde(default)]
+    pub(crate) ended: Vec<InstanceSummary>,
+}
+
+impl LogId {
+    pub(crate) fn leader_id(self) -> LeaderId {
+        (self.term, self.leader)
+    }
+}
+
+impl Vote {
+    pub(crate) fn leader_id(self) -> LeaderId {
+        (self.term, self.leader)
+    }
 }
 
 impl Entry {
     /// Returns about the length of its text.
     pub(crate) fn bytes(&self) -> usize {
-        const WITHOUT_RECORDS: usize = 130;
+        const WITHOUT_RECORDS: usize = 180;
 
         match &self.content {
             Content::Command(Command::Write { records, .. } | Command::Load { records, .. }) => {
@@ -127,6 +172,21 @@ impl Entry {
 }
 
 impl Members {
+    pub(crate) fn founders_of(cluster: &Cluster) -> Self {
+        Self {
+            voters: vec![cluster.founders.keys().copied().collect()],
+            names: cluster.founders.iter().map(|(id, name)| (*id, name.to_string())).collect(),
+        }
+    }
+
+    pub(crate) fn id_of(&self, name: &str) -> Option<MemberId> {
+        self.names.iter().find_map(|(id, own)| (own == name).then_some(*id))
+    }
+
+    pub(crate) fn names_of(&self, ids: &BTreeSet<MemberId>) -> impl Iterator<Item = NodeId> {
+        ids.iter().filter_map(|id| self.names.get(id)).map(NodeId::from)
+    }
+
     /// Returns the latest voters that have another name.
     pub(crate) fn voters_without(&self, name: &str) -> BTreeSet<MemberId> {
         self.voters.last().into_iter().flatten().copied().filter(|id| self.names[id] != name).collect()

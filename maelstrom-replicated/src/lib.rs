@@ -9,7 +9,10 @@
 //
 // The test program `tests/mistakes` plants mistakes in a copy of this source.
 
+mod checksum;
+mod disk_check;
 mod format;
+mod history;
 mod limits;
 mod link;
 mod member;

@@ -22,7 +22,7 @@ use maelstrom::{
     __private::wrapper::{self, Outer, REPLICATED},
     Error, ErrorCode, NodeId, RawMessage, RawPayload, Result,
     future::{Either, select},
-    rand::Rng,
+    rand::{Rng, RngExt},
 };
 use serde::{
     Serialize,
@@ -51,6 +51,8 @@ pub(crate) struct Link {
     pub(crate) node: Rc<Outer>,
     pub(crate) clock: Rc<Clock>,
     pub(crate) id: MemberId,
+    /// Whether the disk had its id before this start.
+    pub(crate) has_restarted: bool,
     pub(crate) peers: RefCell<Peers>,
     cluster: OnceCell<Cluster>,
     last_ticket: Cell<Ticket>,
@@ -83,8 +85,10 @@ impl Link {
             }
         }
 
-        let id = storage.get("id")?.unwrap_or_else(|| random_id(&node));
-        let starts = storage.get("starts")?.unwrap_or(0) + 1;
+        let stored_id = storage.get("id")?;
+        let id = stored_id.unwrap_or_else(|| random_id(&node));
+        // The step is random, or an old copy of the disk would repeat its tickets.
+        let starts = storage.get("starts")?.unwrap_or(0) + node.rng().random_range(1..1 << 28);
         let cluster = storage.get::<Cluster>("cluster")?.map(OnceCell::from).unwrap_or_default();
 
         if cluster.get().is_some() && wrapper::deployment(&node).is_some_and(|deployment| deployment.is_copy)
@@ -102,6 +106,7 @@ impl Link {
             node,
             clock,
             id,
+            has_restarted: stored_id.is_some(),
             cluster,
             last_ticket: Cell::new(Ticket(starts, 0)),
             peers: RefCell::new(Peers::new(id)),

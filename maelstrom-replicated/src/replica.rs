@@ -17,7 +17,7 @@ use maelstrom::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    format::{Command, Content, Entry, Header},
+    format::{Command, Content, Entry, Header, LogId},
     limits::Limits,
     wire::{Chunk, Transfer},
 };
@@ -30,6 +30,9 @@ pub(crate) struct Replica {
     unstored: RefCell<Vec<Batch>>,
     unstored_bytes: Cell<usize>,
     copies: RefCell<Copies>,
+    /// Whether its leader has another history. Then the copy and the log stay as they are, for good.
+    has_diverged: Cell<bool>,
+    highest_logged: Cell<Option<LogId>>,
     staged: RefCell<Vec<Weak<u64>>>,
     incoming: RefCell<Option<Incoming>>,
     /// When a chunk has last arrived at another member, which will need the log that follows its snapshot.
@@ -65,6 +68,8 @@ impl Replica {
         Ok(Self {
             header: RefCell::new(storage.get("header")?.unwrap_or_default()),
             copies: RefCell::new(storage.get("copies")?.unwrap_or_default()),
+            has_diverged: Cell::new(storage.get("diverged")?.unwrap_or_default()),
+            highest_logged: Cell::default(),
             unstored: RefCell::default(),
             unstored_bytes: Cell::default(),
             incoming: RefCell::default(),
@@ -94,21 +99,59 @@ impl Replica {
         self.current().bytes()
     }
 
+    /// Returns the highest entry that this disk has had since the member's start.
+    pub(crate) fn highest_log_id(&self) -> Option<LogId> {
+        self.highest_logged.get().max(self.header().applied)
+    }
+
+    pub(crate) fn note_logged(&self, at: Option<LogId>) {
+        self.highest_logged.update(|highest| highest.max(at));
+    }
+
+    pub(crate) fn has_diverged(&self) -> bool {
+        self.has_diverged.get()
+    }
+
+    pub(crate) fn mark_diverged(&self) -> Result<()> {
+        self.has_diverged.set(true);
+        self.store()?;
+        self.put("diverged", &true)
+    }
+
+    pub(crate) fn refuse_if_diverged(&self) -> Result<()> {
+        if self.has_diverged() {
+            return Err(Error::abort(
+                "this member has applied other writes than its leader, so it takes no part; its directory may have \
+                 acknowledged writes that the others lack: move it aside and keep it, and start the member with an empty one",
+            ));
+        }
+        Ok(())
+    }
+
     pub(crate) fn apply(&self, entry: Entry) -> Result<()> {
+        if self.has_diverged() {
+            return Ok(());
+        }
+
         self.unstored_bytes.set(self.unstored_bytes.get() + entry.bytes());
         let mut header = self.header.borrow_mut();
 
         match entry.content {
             Content::Blank => {}
             Content::Members(members) => (header.members, header.members_since) = (members, Some(entry.at)),
-            Content::Command(Command::Begin) => (header.begun, header.batches) = (Some(entry.at), 0),
+            Content::Command(Command::Begin) => header.begin_instance(entry.at),
             Content::Command(Command::Exclude(name)) => _ = header.chosen_mut().remove(&name),
             Content::Command(Command::Admit(name)) => _ = header.chosen_mut().insert(name),
-            Content::Command(Command::Write { instance, number, records }) => {
+            Content::Command(Command::Write { instance, number, records, seal }) => {
                 // Any other batch was computed from a state that is not this one.
                 if header.instance() == Some(instance) && header.batches == number {
+                    if !header.fits(&records, seal) {
+                        drop(header);
+                        return self.mark_diverged();
+                    }
+
                     self.unstored.borrow_mut().push(records.get().parse()?);
-                    header.batches += 1;
+                    header.count_batch(seal);
                 }
             }
             Content::Command(Command::Load { number, records, is_last }) => {
@@ -242,7 +285,7 @@ mod tests {
     use maelstrom::{engine::EngineOptions, testing::Participant};
 
     use super::*;
-    use crate::{format::LogId, wire::payload};
+    use crate::wire::payload;
 
     #[test]
     fn only_the_next_batch_of_the_latest_instance_counts() {
@@ -252,6 +295,7 @@ mod tests {
             instance,
             number,
             records: payload(&[["append", text]]),
+            seal: None,
         };
 
         let commands = [

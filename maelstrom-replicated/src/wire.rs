@@ -12,7 +12,10 @@ use std::collections::BTreeSet;
 use maelstrom::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::format::{Cluster, Entry, Header, InstanceId, LogId, MemberId, Raw, Vote};
+use crate::{
+    format::{Cluster, Entry, Header, InstanceId, LogId, Marks, MemberId, Members, Raw, Vote},
+    history::History,
+};
 
 pub(crate) const OK: &str = "$replicated.ok";
 
@@ -69,6 +72,9 @@ pub(crate) struct Append {
     pub(crate) previous: Option<LogId>,
     pub(crate) entries: Vec<Entry>,
     pub(crate) committed: Option<LogId>,
+    /// Empty unless the leader has news.
+    #[serde(default, skip_serializing_if = "Marks::is_empty")]
+    pub(crate) marks: Marks,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -90,6 +96,9 @@ pub(crate) struct VoteRequest {
     pub(crate) last: Option<LogId>,
     /// The leader that has asked for this election.
     pub(crate) handover: Option<Vote>,
+    /// A pre-vote with a report gets one in its response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) report: Option<Report>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -97,6 +106,17 @@ pub(crate) struct VoteResponse {
     pub(crate) vote: Vote,
     pub(crate) is_granted: bool,
     pub(crate) last: Option<LogId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) report: Option<Report>,
+}
+
+/// What lets the receiver notice an old disk, or a different history.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Report {
+    pub(crate) marks: Marks,
+    pub(crate) history: History,
+    /// In a response, the latest members in the log.
+    pub(crate) members: Option<Members>,
 }
 
 /// Names the transfer of one snapshot. A later one is greater.
@@ -130,7 +150,7 @@ pub(crate) struct Handover {
     pub(crate) last: Option<LogId>,
 }
 
-/// The number of a member's start, and a count since. It never repeats, and only grows.
+/// The number of a member's start, and a count since. It never repeats. It grows, unless the disk goes back in time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Ticket(pub(crate) u64, pub(crate) u64);
 

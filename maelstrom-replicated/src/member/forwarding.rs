@@ -116,7 +116,7 @@ impl Member {
     /// Returns where the service runs, unless that is in doubt. A request that still waits can get a definite error.
     pub(super) fn address(&self) -> Option<(Peer, InstanceId)> {
         let (header, vote) = (self.replica.header(), self.raft.vote());
-        let begun = header.begun.filter(|begun| (begun.term, begun.leader) == (vote.term, vote.leader))?;
+        let begun = header.begun.filter(|begun| begun.leader_id() == vote.leader_id())?;
 
         let is_up = if begun.leader == self.link.id {
             self.instance.borrow().as_ref().is_some_and(|instance| !instance.is_loading())
@@ -133,6 +133,10 @@ impl Member {
     pub(super) fn why_unavailable(&self) -> &'static str {
         if self.link.cluster().is_none() && self.has_operator() {
             "this member knows no cluster; a new service waits for its operator's `init` or `restore`"
+        } else if self.replica.has_diverged() {
+            "this member's data differs from its leader's"
+        } else if self.disk.is_recovering() {
+            "this member has restarted, and waits for the other members"
         } else if self.is_restoring() {
             "the service is being restored from a backup"
         } else {

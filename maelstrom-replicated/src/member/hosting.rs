@@ -12,6 +12,7 @@ use maelstrom::{
     __private::wrapper,
     Body, Error, Message, NodeId, RawMessage, Result,
     future::{Either, FutureExt, LocalBoxFuture, join, select},
+    rand::Rng,
 };
 
 use super::Member;
@@ -132,13 +133,15 @@ impl Member {
     /// Returns a batch once its messages may leave.
     async fn commit(&self, instance: InstanceId, batch: Held) -> Result<Held> {
         let number = self.replica.header().batches;
+        let nonce = || self.node.rng().next_u32();
+        let seal = batch.records.as_ref().map(|records| self.replica.header().seal(records, nonce));
 
         loop {
             // A failed attempt may still commit, but then its repetition does not count.
             let attempt = match batch.records.clone() {
                 Some(records) => {
                     self.prepare_write(&records).await;
-                    self.raft.write(Command::Write { instance, number, records }).await.map(drop)
+                    self.raft.write(Command::Write { instance, number, records, seal }).await.map(drop)
                 }
                 // A reply without a write is stale if another instance has begun.
                 None => self.raft.confirm_leadership().await,

@@ -5,6 +5,7 @@
 //! | `enrolling.rs` | bootstrap a cluster, or join one |
 //! | `forwarding.rs` | take requests to the leader, and replies back |
 //! | `hosting.rs` | as the leader, run the service and commit its output |
+//! | `recovering.rs` | ask other members whether this disk is old, or has another history |
 //! | `roster.rs` | as the leader, add and remove members |
 //! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
 //! | `status.rs` | log each change of the leader, of the members and of the timeouts |
@@ -17,6 +18,7 @@ mod forwarding;
 mod hosting;
 mod operating;
 mod receiving;
+mod recovering;
 mod roster;
 mod status;
 mod upkeep;
@@ -38,6 +40,7 @@ use maelstrom::{
 
 use self::{backups::Backup, enrolling::Contacts, forwarding::PendingRequests};
 use crate::{
+    disk_check::DiskCheck,
     limits::Limits,
     link::Link,
     raft::Consensus,
@@ -51,6 +54,8 @@ pub(crate) struct Member {
     clock: Rc<Clock>,
     link: Rc<Link>,
     pub(crate) replica: Rc<Replica>,
+    disk: Rc<DiskCheck>,
+    witness_answered: Signal,
     raft: Consensus,
     service: Service,
     /// Only a leader has one.
@@ -83,13 +88,16 @@ impl Member {
         let link = Rc::new(Link::open(Rc::clone(&clock))?);
         let contacts = Contacts::of(&link)?;
         let replica = Rc::new(Replica::open(Rc::clone(&node), limits)?);
+        let disk = Rc::new(DiskCheck::open(&link, &replica)?);
 
         let member = Rc::new(Self {
-            raft: Consensus::start(&link, &replica).await?,
+            raft: Consensus::start(&link, &replica, &disk).await?,
             node,
             clock,
             link,
             replica,
+            disk,
+            witness_answered: Signal::default(),
             service,
             instance: RefCell::default(),
             pending: RefCell::default(),
@@ -102,6 +110,7 @@ impl Member {
         });
 
         member.spawn(async |member| member.enrol().await);
+        member.spawn(async |member| member.check_disk().await);
         member.spawn(async |member| member.forward().await);
         member.spawn(async |member| member.lead().await);
         member.spawn(async |member| member.check_fitness().await);
@@ -123,13 +132,19 @@ impl Member {
             member.node.sleep(STOP_DELAY).await;
 
             member.fail_pending_requests();
-            wrapper::halt(&member.node, member.replica.store());
+            wrapper::halt(&member.node, member.store());
         });
     }
 
     /// Returns the engine of the service, if it runs here.
     pub(crate) fn engine(&self) -> Option<Ref<'_, AnyEngine>> {
         Ref::filter_map(self.instance.borrow(), |instance| Some(&instance.as_ref()?.engine)).ok()
+    }
+
+    /// Stores what need not be durable at once.
+    fn store(&self) -> Result<()> {
+        self.replica.store()?;
+        self.disk.store_marks()
     }
 
     async fn track_members(&self) {

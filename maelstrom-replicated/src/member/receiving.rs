@@ -8,11 +8,12 @@ use serde::Serialize;
 
 use super::Member;
 use crate::{
+    disk_check::require,
     format::VERSION,
     link::Peer,
     wire::{
-        APPEND, Append, CHUNK, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES, REQUESTS, Route,
-        VOTE,
+        APPEND, Append, CHUNK, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES, REQUESTS, Report,
+        Route, VOTE, VoteRequest, VoteResponse,
     },
 };
 
@@ -48,26 +49,27 @@ impl Member {
         }
 
         let sender = self.sender_of(message)?;
+        self.replica.refuse_if_diverged()?;
+
         match message.kind() {
             REQUESTS => self.serve(&sender, payload.field("content")?),
             REPLIES => self.relay(payload.field("content")?),
             APPEND => {
-                let append: Append = payload.field("content")?;
-                let committed = append.committed.map_or(0, |committed| committed.index);
+                let append = payload.field("content")?;
 
                 self.link.follow_slowdown(sender.id, payload);
-                self.known_commit.set(self.known_commit.get().max(committed));
+                self.check_append(&sender, &append)?;
                 self.answer_member(message, async |member| member.raft.on_append(append).await);
             }
             VOTE => {
                 let request = payload.field("content")?;
 
                 self.link.follow_slowdown(sender.id, payload);
-                self.answer_member(message, async |member| member.raft.on_vote(request).await);
+                self.answer_member(message, async |member| member.vote(request).await);
             }
             PRE_VOTE => {
                 let request = payload.field("content")?;
-                self.answer_member(message, async |member| member.raft.on_pre_vote(request).await);
+                self.answer_member(message, async |member| member.pre_vote(request).await);
             }
             HANDOVER => {
                 let handover = payload.field("content")?;
@@ -79,12 +81,58 @@ impl Member {
             }
             INSTALL => {
                 let install: Install = payload.field("content")?;
+                self.check_install(&install)?;
+
                 let data = self.replica.complete(install.transfer, install.chunks)?;
                 self.answer_member(message, async |member| member.raft.on_install(install, data).await);
             }
             _ => return Err(payload.not_supported()),
         }
         Ok(())
+    }
+
+    fn check_append(&self, leader: &Peer, append: &Append) -> Result<()> {
+        let committed = append.committed.map_or(0, |committed| committed.index);
+        self.known_commit.set(self.known_commit.get().max(committed));
+
+        // This leader may have joined after all that this disk knows.
+        if self.disk.is_recovering() {
+            self.contacts.borrow_mut().add(&leader.name);
+        }
+
+        self.disk.raise_marks(&append.marks);
+        require(self.disk.may_follow(append.vote))?;
+        self.compare_log(append)
+    }
+
+    fn check_install(&self, install: &Install) -> Result<()> {
+        require(self.disk.may_follow(install.vote))?;
+
+        if install.vote.leader_id() >= self.raft.vote().leader_id()
+            && self.disk.contradicts(&install.header.history())
+        {
+            self.replica.mark_diverged()?;
+        }
+        self.replica.refuse_if_diverged()
+    }
+
+    async fn vote(&self, request: VoteRequest) -> Result<VoteResponse> {
+        self.disk.learn(request.report.as_ref());
+        require(self.disk.may_follow(request.vote) && self.disk.may_support(&request))?;
+
+        self.raft.on_vote(request).await
+    }
+
+    async fn pre_vote(&self, request: VoteRequest) -> Result<VoteResponse> {
+        self.disk.learn(request.report.as_ref());
+        let may_support = self.disk.may_support(&request);
+        let wants_report = request.report.is_some();
+
+        let mut response = self.raft.on_pre_vote(request).await?;
+        response.is_granted &= may_support;
+        response.report =
+            wants_report.then(|| Report { members: Some(self.members_or_founders()), ..self.disk.report() });
+        Ok(response)
     }
 
     /// Fails unless the message is for this very disk.

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{ELECTION_TIMEOUT_MS, Role, Seat, Status};
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat, Status};
 
 use super::Member;
 
@@ -21,7 +21,7 @@ impl Member {
             is_restored: self.bootstrap_backup().is_some(),
             awaited_backup: self.bootstrap_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
-            recovery: None,
+            recovery: self.recovery(),
             election_timeout_ms: Some(self.election_timeout_ms()),
         }
     }
@@ -76,6 +76,18 @@ impl Member {
         ELECTION_TIMEOUT_MS * u64::from(self.clock.factor())
     }
 
+    fn recovery(&self) -> Option<Recovery> {
+        let recovery = self.disk.recovery.borrow();
+        let recovery = recovery.as_ref().filter(|_| self.role() == Role::Recovering)?;
+        let remaining = recovery.deadline.map(|deadline| deadline.saturating_sub(self.node.now()));
+
+        Some(Recovery {
+            awaited: recovery.awaited.clone(),
+            remaining_ms: remaining.and_then(|time| time.as_millis().try_into().ok()),
+            is_disk_old: recovery.is_disk_old,
+        })
+    }
+
     fn seats(&self) -> BTreeMap<NodeId, Seat> {
         let members = self.raft.members();
         let mut seats = BTreeMap::new();
@@ -98,7 +110,9 @@ impl Member {
     fn role(&self) -> Role {
         match self.raft.role() {
             _ if self.link.cluster().is_none() => Role::New,
+            _ if self.replica.has_diverged() => Role::Diverged,
             _ if !self.is_wanted(self.node.id()) => Role::NotAMember,
+            _ if self.disk.is_recovering() => Role::Recovering,
             role => role,
         }
     }
@@ -111,6 +125,9 @@ impl fmt::Display for Member {
         }
         write!(f, "{}, term {}, lag {}", self.role(), self.raft.vote().term, self.lag())?;
 
+        if let Some(recovery) = self.recovery() {
+            write!(f, ", {recovery}")?;
+        }
         if self.is_unfit.get() {
             f.write_str(", can't start the service")?;
         }

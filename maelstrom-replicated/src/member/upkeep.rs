@@ -29,7 +29,13 @@ impl Member {
         };
 
         self.report("replicating", &error);
-        wrapper::halt(&self.node, Err(error));
+
+        // A restart would not help a member that has diverged, and its operator needs its status.
+        if self.replica.has_diverged() {
+            self.raft.stop().await;
+        } else {
+            wrapper::halt(&self.node, Err(error));
+        }
     }
 
     /// Only the leader runs the service, so a version that can't read the data would otherwise show at the last upgrade.
@@ -67,12 +73,13 @@ impl Member {
 
     async fn tidy(&self) -> Result<Infallible> {
         loop {
-            self.node.sleep(self.clock.stretch(UPKEEP_INTERVAL)).await;
-            self.replica.store()?;
+            self.replica.refuse_if_diverged()?;
+            self.store()?;
             self.replica.remove_garbage()?;
             self.drop_abandoned_backup();
 
             self.shorten_log().await?;
+            self.node.sleep(self.clock.stretch(UPKEEP_INTERVAL)).await;
         }
     }
 

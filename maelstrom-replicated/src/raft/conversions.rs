@@ -93,6 +93,7 @@ impl From<AppendEntriesRequest<Types>> for Append {
             previous: request.prev_log_id.map(Into::into),
             entries: all_into(request.entries),
             committed: request.leader_commit.map(Into::into),
+            marks: BTreeMap::new(),
         }
     }
 }
@@ -139,12 +140,13 @@ impl From<raft::VoteRequest<Types>> for VoteRequest {
             vote: request.vote.into(),
             last: request.last_log_id.map(Into::into),
             handover: request.leadership_transfer_from.map(Into::into),
+            report: None,
         }
     }
 }
 
 impl From<VoteRequest> for raft::VoteRequest<Types> {
-    fn from(VoteRequest { vote, last, handover }: VoteRequest) -> Self {
+    fn from(VoteRequest { vote, last, handover, .. }: VoteRequest) -> Self {
         Self {
             vote: vote.into(),
             last_log_id: last.map(Into::into),
@@ -159,12 +161,13 @@ impl From<raft::VoteResponse<Types>> for VoteResponse {
             vote: response.vote.into(),
             is_granted: response.vote_granted,
             last: response.last_log_id.map(Into::into),
+            report: None,
         }
     }
 }
 
 impl From<VoteResponse> for raft::VoteResponse<Types> {
-    fn from(VoteResponse { vote, is_granted, last }: VoteResponse) -> Self {
+    fn from(VoteResponse { vote, is_granted, last, .. }: VoteResponse) -> Self {
         Self { vote: vote.into(), vote_granted: is_granted, last_log_id: last.map(Into::into) }
     }
 }

@@ -12,7 +12,10 @@ use openraft::{
 };
 
 use super::{Types, conversions::all_into};
-use crate::format::{Entry, LogId, Vote};
+use crate::{
+    format::{Entry, LogId, Vote},
+    replica::Replica,
+};
 
 /// The part with the entries. Their indices in its log are Raft's.
 pub(crate) const LOG: &str = "$replicated/log";
@@ -20,7 +23,7 @@ pub(crate) const LOG: &str = "$replicated/log";
 #[derive(Clone)]
 pub(super) struct Log {
     pub(super) node: Rc<Outer>,
-    pub(super) message_bytes: usize,
+    pub(super) replica: Rc<Replica>,
 }
 
 impl Log {
@@ -53,7 +56,7 @@ impl RaftLogReader<Types> for Log {
             bytes += entry.bytes();
             entries.push(entry.into());
 
-            if bytes >= self.message_bytes {
+            if bytes >= self.replica.limits.message_bytes {
                 break;
             }
         }
@@ -72,6 +75,7 @@ impl RaftLogStorage<Types> for Log {
         let purged: Option<LogId> = self.values().get("purged").map_err(io::Error::other)?;
         let last = self.entry(self.entries().log_len().saturating_sub(1))?.map(|entry| entry.at);
 
+        self.replica.note_logged(last);
         Ok(LogState {
             last_purged_log_id: purged.map(Into::into),
             last_log_id: last.or(purged).map(Into::into),
@@ -104,6 +108,7 @@ impl RaftLogStorage<Types> for Log {
                 )));
             }
 
+            self.replica.note_logged(Some(entry.log_id.into()));
             log.append(&Entry::from(entry)).map_err(io::Error::other)?;
         }
 

@@ -30,6 +30,7 @@ use self::{
     network::Network,
 };
 use crate::{
+    disk_check::DiskCheck,
     format::{Cluster, Command, LogId, MemberId, Members, Vote},
     link::{Link, Peer},
     replica::{Replica, Staged},
@@ -51,7 +52,7 @@ pub(crate) enum Change {
 }
 
 impl Consensus {
-    pub(crate) async fn start(link: &Rc<Link>, replica: &Rc<Replica>) -> Result<Self> {
+    pub(crate) async fn start(link: &Rc<Link>, replica: &Rc<Replica>, disk: &Rc<DiskCheck>) -> Result<Self> {
         let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let config = Config {
             election_timeout_min: millis(ELECTION_TIMEOUT.start),
@@ -61,7 +62,10 @@ impl Consensus {
             // openraft continues this sequence.
             backoff: Some(format!("{0}ms {0}ms {0}ms", millis(RETRY_DELAY))),
             enable_pre_vote: Some(true),
-            // Otherwise a follower that is started on an old copy of its disk would stop the leader.
+            enable_elect: !disk.is_recovering(),
+            // Otherwise a former leader would campaign at its start without a pre-vote, and depose its successor.
+            enable_leader_restore: Some(false),
+            // This lets the leader refill an old disk. The disk check keeps that disk from doing harm meanwhile.
             allow_log_reversion: Some(true),
             // The member shortens the log by its size.
             snapshot_policy: SnapshotPolicy::Never,
@@ -71,8 +75,8 @@ impl Consensus {
         let config =
             config.validate().map_err(|error| Error::crash(format_args!("configuring Raft: {error}")))?;
 
-        let network = Network { link: Rc::clone(link), replica: Rc::clone(replica) };
-        let log = Log { node: Rc::clone(&link.node), message_bytes: replica.limits.message_bytes };
+        let network = Network { link: Rc::clone(link), disk: Rc::clone(disk), replica: Rc::clone(replica) };
+        let log = Log { node: Rc::clone(&link.node), replica: Rc::clone(replica) };
         let raft = Raft::new(link.id, Arc::new(config), network, log, Machine::new(Rc::clone(replica)));
 
         raft.await.map(Self).map_err(|error| Error::crash(format_args!("starting Raft: {error}")))
@@ -185,6 +189,19 @@ impl Consensus {
             Change::SetVoters(voters) => ChangeMembers::ReplaceAllVoters(voters),
         };
         ask(self.0.change_membership(change, false)).await.map(drop)
+    }
+
+    pub(crate) fn allow_elections(&self, is_allowed: bool) {
+        self.0.runtime_config().elect(is_allowed);
+    }
+
+    /// Begins an election without a pre-vote.
+    pub(crate) async fn campaign(&self) -> Result<()> {
+        ask(self.0.trigger().elect(false)).await
+    }
+
+    pub(crate) async fn stop(&self) {
+        quietly(Box::pin(self.0.shutdown())).await.ok();
     }
 
     pub(crate) async fn hand_over(&self, transferee: MemberId) -> Result<()> {

@@ -23,7 +23,8 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::{Types, machine::Image};
 use crate::{
-    format::{Entry, MemberId, Vote, to_raw},
+    disk_check::{DiskCheck, require},
+    format::{Entry, LogId, Marks, MemberId, Vote, to_raw},
     link::{Link, Peer, is_timeout},
     replica::Replica,
     timing::RPC_TIMEOUT,
@@ -37,8 +38,11 @@ use crate::{
 const CHUNK_RETRIES: usize = 8;
 /// How long the news of a commit waits for entries to travel with.
 const COMMIT_DELAY: Duration = Duration::from_millis(10);
+/// The least time between two appends with marks, which are larger than a small write.
+const MARKS_INTERVAL: Duration = Duration::from_millis(25);
 
 pub(super) struct Network {
+    pub(super) disk: Rc<DiskCheck>,
     pub(super) link: Rc<Link>,
     pub(super) replica: Rc<Replica>,
 }
@@ -46,7 +50,12 @@ pub(super) struct Network {
 pub(super) struct Connection {
     link: Rc<Link>,
     replica: Rc<Replica>,
+    disk: Rc<DiskCheck>,
     peer: Peer,
+    /// The last entry that the member has acknowledged.
+    matched: Option<LogId>,
+    told_marks: Marks,
+    marks_told_at: Option<Duration>,
     /// Whether the member has refused the last append.
     has_refused: bool,
 }
@@ -62,6 +71,10 @@ impl RaftNetworkFactory<Types> for Network {
             link: Rc::clone(&self.link),
             replica: Rc::clone(&self.replica),
             peer,
+            disk: Rc::clone(&self.disk),
+            matched: None,
+            told_marks: Marks::new(),
+            marks_told_at: None,
             has_refused: false,
         }
     }
@@ -73,12 +86,42 @@ impl Connection {
         kind: &'static str,
         request: raft::VoteRequest<Types>,
     ) -> Sent<raft::VoteResponse<Types>> {
-        let response: VoteResponse =
-            self.link.ask(&self.peer, kind, &VoteRequest::from(request)).await.map_err(lost)?;
+        let request = VoteRequest { report: Some(self.disk.report()), ..request.into() };
+
+        // A pre-vote wins nothing, and is how a member learns of later terms.
+        require(kind == PRE_VOTE || self.disk.may_win(&request)).map_err(lost)?;
+        let response: VoteResponse = self.link.ask(&self.peer, kind, &request).await.map_err(lost)?;
+
+        self.disk.learn(response.report.as_ref());
         Ok(response.into())
     }
 
+    /// Raises the marks of both ends. Returns all marks if the member should hear of them now.
+    fn news_of_marks(&self, committed: Option<LogId>) -> Marks {
+        self.disk.raise_mark(self.link.id, committed);
+        self.disk.raise_mark(self.peer.id, self.matched.min(committed));
+
+        let is_due = !self.link.clock.is_recent(self.marks_told_at, MARKS_INTERVAL);
+        is_due.then(|| self.disk.marks()).filter(|marks| *marks != self.told_marks).unwrap_or_default()
+    }
+
+    fn note_reply(&mut self, append: Append, sent: Duration, reply: &Appended) {
+        if !append.marks.is_empty() {
+            self.told_marks = append.marks;
+            self.marks_told_at = Some(sent);
+        }
+
+        if let Appended::Until(matched @ Some(_)) = *reply
+            && matched >= self.disk.mark(self.peer.id)
+        {
+            self.matched = matched;
+            self.link.peers.borrow_mut().answers_mut(self.peer.id).intact_request = Some(sent);
+        }
+    }
+
     async fn append(&self, append: &Append) -> Result<Appended> {
+        require(!self.disk.is_disk_old())?;
+
         // A leader without a majority has to fall silent, or its remaining followers would elect no other. And entries for a lost
         // disk would take the bandwidth that its successor needs.
         if self.has_refused || !self.link.hears_majority() {
@@ -113,7 +156,7 @@ impl Connection {
         self.send_chunk(transfer, 0, &Batch::default()).await?;
         self.link.clock.time_step();
         let (header, data) = (self.replica.header().clone(), self.replica.data());
-        if header.applied.is_some_and(|applied| (applied.term, applied.leader) > (vote.term, vote.leader)) {
+        if header.applied.is_some_and(|applied| applied.leader_id() > vote.leader_id()) {
             return Err(Error::abort("this member follows a later leader by now"));
         }
 
@@ -160,12 +203,17 @@ impl RaftNetworkV2<Types> for Connection {
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
     ) -> Sent<AppendResult<Types>> {
-        let append = Append::from(request);
+        let mut append = Append::from(request);
+        append.marks = self.news_of_marks(append.committed);
+
+        let sent = self.link.node.now();
         let reply =
             select(pin!(self.until_overdue(&append)), pin!(self.append(&append))).await.factor_first().0;
-
         self.has_refused = reply.is_err() && !is_timeout(&reply);
-        Ok(reply.map_err(lost)?.into())
+
+        let reply = reply.map_err(lost)?;
+        self.note_reply(append, sent, &reply);
+        Ok(reply.into())
     }
 
     fn stream_append<S>(

@@ -14,9 +14,9 @@ impl StoreBuilder<Types, Log, Machine> for NewDisk {
     async fn build(&self) -> Result<((), Log, Machine), StorageError<Types>> {
         let (_, node) = Participant::start(&"n0".into(), &[], EngineOptions::new(0));
         let node = Rc::new(node);
-        let replica = Replica::open(Rc::clone(&node), Limits::USUAL).unwrap();
+        let replica = Rc::new(Replica::open(Rc::clone(&node), Limits::USUAL).unwrap());
 
-        Ok(((), Log { node, message_bytes: Limits::USUAL.message_bytes }, Machine::new(Rc::new(replica))))
+        Ok(((), Log { node, replica: Rc::clone(&replica) }, Machine::new(replica)))
     }
 }
 

@@ -95,6 +95,7 @@ fn a_follower_on_an_old_copy_of_its_disk_catches_up() {
 
     rig.disks.insert(restored, backup);
     rig.start::<Bank>(restored, &THREE);
+    rig.run(500);
     rig.kill(other);
     assert_eq!(rig.pay(leader, 1), 2);
 }

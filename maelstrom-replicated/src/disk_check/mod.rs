@@ -1,0 +1,170 @@
+//! Keeps a member on an old disk from breaking the promises that it has forgotten.
+//!
+//! Nothing on a disk shows that it has gone back in time, but whatever its member has helped to decide, another voter knows too.
+//! So a starting member *recovers*: it asks the other voters how far they are, and helps only a leader or a candidate that is at
+//! least as far. The recovery ends when the member is that far itself. It only withholds messages, which Raft tolerates.
+//!
+//! Members also remember a *mark* for each other: a committed entry that the member has had. A log that ends before its mark is
+//! known to be old. `member/recovering.rs` sends the questions.
+
+mod recovery;
+
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+};
+
+use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
+
+pub(crate) use self::recovery::{Progress, Recovery, Review};
+use crate::{
+    format::{LogId, Marks, MemberId, Vote},
+    history::History,
+    link::Link,
+    replica::Replica,
+    wire::{Report, VoteRequest},
+};
+
+/// Beyond this number, the lowest mark is dropped. It belongs to a disk that was replaced long ago.
+const MAX_MARKS: usize = 32;
+
+pub(crate) struct DiskCheck {
+    link: Rc<Link>,
+    replica: Rc<Replica>,
+    /// `None` while this member trusts its disk.
+    pub(crate) recovery: RefCell<Option<Recovery>>,
+    marks: RefCell<Marks>,
+    has_unstored_marks: Cell<bool>,
+}
+
+impl DiskCheck {
+    pub(crate) fn open(link: &Rc<Link>, replica: &Rc<Replica>) -> Result<Self> {
+        Ok(Self {
+            link: Rc::clone(link),
+            replica: Rc::clone(replica),
+            recovery: RefCell::new(link.has_restarted.then(Recovery::default)),
+            marks: RefCell::new(link.node.storage().part(REPLICATED).get("marks")?.unwrap_or_default()),
+            has_unstored_marks: Cell::default(),
+        })
+    }
+
+    pub(crate) fn is_recovering(&self) -> bool {
+        self.recovery.borrow().is_some()
+    }
+
+    pub(crate) fn is_disk_old(&self) -> bool {
+        self.recovery.borrow().as_ref().is_some_and(|recovery| recovery.is_disk_old)
+    }
+
+    /// Whether it may acknowledge a leader, although it may have forgotten a vote for a later one.
+    pub(crate) fn may_follow(&self, leader: Vote) -> bool {
+        self.allows(|witness| witness.vote <= leader.leader_id())
+    }
+
+    /// Whether a candidate has all that this member, and the candidate itself, may have forgotten.
+    pub(crate) fn may_support(&self, candidate: &VoteRequest) -> bool {
+        let is_in_pair = self.recovery.borrow().as_ref().is_some_and(Recovery::is_in_pair);
+
+        (!self.is_disk_old() || is_in_pair)
+            && self.allows(|witness| witness.last <= candidate.last)
+            && self.marks.borrow().values().all(|mark| Some(*mark) <= candidate.last)
+            && !candidate.report.as_ref().is_some_and(|report| self.contradicts(&report.history))
+    }
+
+    /// Whether it may campaign with a log that ends here.
+    pub(crate) fn may_campaign(&self, last: Option<LogId>) -> bool {
+        !self.is_disk_old() && self.allows(|witness| witness.last <= last)
+    }
+
+    /// Whether it may win this election. It must not win a term for a second time.
+    pub(crate) fn may_win(&self, own: &VoteRequest) -> bool {
+        self.may_campaign(own.last) && self.allows(|witness| witness.vote < own.vote.leader_id())
+    }
+
+    /// Ends the recovery if this member has all that it may have forgotten, and returns that recovery.
+    pub(crate) fn finish(&self, own: Progress) -> Option<Recovery> {
+        let is_whole = self.mark(self.link.id) <= own.last && self.allows(|witness| witness.is_within(own));
+        self.recovery.borrow_mut().take_if(|_| is_whole)
+    }
+
+    pub(crate) fn contradicts(&self, history: &History) -> bool {
+        self.replica.header().history().contradicts(history)
+    }
+
+    pub(crate) fn report(&self) -> Report {
+        Report { marks: self.marks(), history: self.replica.header().history(), members: None }
+    }
+
+    /// Takes the marks of another member, unless they are places in another history.
+    pub(crate) fn learn(&self, report: Option<&Report>) {
+        if let Some(report) = report.filter(|report| !self.contradicts(&report.history)) {
+            self.raise_marks(&report.marks);
+        }
+    }
+
+    pub(crate) fn mark(&self, member: MemberId) -> Option<LogId> {
+        self.marks.borrow().get(&member).copied()
+    }
+
+    /// Returns the marks of the present members.
+    pub(crate) fn marks(&self) -> Marks {
+        let mut marks = self.marks.borrow().clone();
+
+        marks.retain(|id, _| self.replica.header().members.names.contains_key(id));
+        marks
+    }
+
+    pub(crate) fn raise_marks(&self, marks: &Marks) {
+        for (member, mark) in marks {
+            self.raise_mark(*member, Some(*mark));
+        }
+        self.check_own_mark();
+    }
+
+    pub(crate) fn raise_mark(&self, member: MemberId, mark: Option<LogId>) {
+        let Some(mark) = mark.filter(|_| mark > self.mark(member)) else { return };
+        let mut marks = self.marks.borrow_mut();
+
+        marks.insert(member, mark);
+        self.has_unstored_marks.set(true);
+
+        if marks.len() > MAX_MARKS
+            && let Some((&lowest, _)) = marks.iter().min_by_key(|(_, mark)| **mark)
+        {
+            marks.remove(&lowest);
+        }
+    }
+
+    /// Notices an old disk, even after a recovery has ended without the witness that knew.
+    pub(crate) fn check_own_mark(&self) {
+        if let Some(mark) = self.mark(self.link.id)
+            && Some(mark) > self.replica.highest_log_id()
+            && !self.is_disk_old()
+        {
+            self.recovery.borrow_mut().get_or_insert_default().note_old_disk();
+            self.link.node.log(format_args!(
+                "this disk is old: it lacks entry {}, which this member has acknowledged; \
+                 the member has no vote until it has caught up with the others",
+                mark.index
+            ));
+        }
+    }
+
+    pub(crate) fn store_marks(&self) -> Result<()> {
+        if !self.has_unstored_marks.take() {
+            return Ok(());
+        }
+        self.link.node.storage().part(REPLICATED).put("marks", &*self.marks.borrow())
+    }
+
+    fn allows(&self, passes: impl Fn(Progress) -> bool) -> bool {
+        self.recovery.borrow().as_ref().is_none_or(|recovery| recovery.allows(passes))
+    }
+}
+
+/// Turns a verdict of the check into the refusal of a message.
+pub(crate) fn require(is_allowed: bool) -> Result<()> {
+    is_allowed.then_some(()).ok_or_else(|| {
+        Error::temporarily_unavailable("a disk may be old, so this member waits for the others")
+    })
+}

@@ -1,0 +1,179 @@
+//! Asks other members how far they are: all of them during a [recovery](crate::disk_check), and afterwards the leader, whose
+//! [history](crate::history) has to be this member's.
+
+use std::{rc::Rc, time::Duration};
+
+use maelstrom::{__private::wrapper, NodeId, Result, future::select};
+
+use super::Member;
+use crate::{
+    disk_check::{Progress, Recovery, Review},
+    format::{Entry, LogId, Members},
+    link::{Peer, is_timeout},
+    raft::LOG,
+    timing::{POLL_INTERVAL, RPC_TIMEOUT},
+    wire::{Append, PRE_VOTE, VoteRequest, VoteResponse},
+};
+
+/// How long a member on a real machine waits for a silent witness. It ends well before a typed client gives up.
+const STARTUP_WAIT: Duration = Duration::from_secs(15);
+/// How often a recovering member asks its witnesses.
+const QUESTION_INTERVAL: Duration = Duration::from_millis(200);
+/// A witness that has not answered for this long is silent.
+const ANSWER_TIME: Duration = Duration::from_millis(700);
+/// How often a follower compares its history with its leader's.
+const COMPARISON_INTERVAL: Duration = Duration::from_secs(1);
+
+impl Member {
+    pub(super) async fn check_disk(self: &Rc<Self>) {
+        self.disk.check_own_mark();
+
+        while self.recover().await.is_ok() {
+            self.node.sleep(self.clock.stretch(COMPARISON_INTERVAL)).await;
+
+            if let Some((leader, _)) = self.raft.leader().filter(|(leader, _)| *leader != self.link.id)
+                && let Some(name) = self.raft.members().names.get(&leader)
+            {
+                self.question(name.into());
+            }
+        }
+    }
+
+    /// Returns the latest members in its log, or the founders while that is empty.
+    pub(super) fn members_or_founders(&self) -> Members {
+        let members = self.raft.members();
+        self.link.cluster().filter(|_| members.names.is_empty()).map_or(members, Members::founders_of)
+    }
+
+    /// Fails if a leader that it would follow contradicts an entry that it has applied. openraft does not look at those.
+    pub(super) fn compare_log(&self, append: &Append) -> Result<()> {
+        let Some(applied) = self.replica.header().applied else { return Ok(()) };
+        let own = |index| Some(self.node.storage().part(LOG).entry::<Entry>(index).ok()??.at);
+        let differs = |at: &LogId| {
+            at.index <= applied.index
+                && at.leader_id() != applied.leader_id()
+                && own(at.index).map_or(*at > applied, |own| own != *at)
+        };
+
+        let mut log_ids = append.previous.iter().chain(append.entries.iter().map(|entry| &entry.at));
+        if append.vote.leader_id() >= self.raft.vote().leader_id() && log_ids.any(differs) {
+            self.replica.mark_diverged()?;
+        }
+        self.replica.refuse_if_diverged()
+    }
+
+    /// Returns once this member trusts its disk. Fails if Raft has stopped.
+    async fn recover(self: &Rc<Self>) -> Result<()> {
+        let mut last_question = None;
+
+        while self.link.cluster().is_none() {
+            self.node.sleep(POLL_INTERVAL).await;
+        }
+
+        loop {
+            let own = self.raft.on_pre_vote(VoteRequest::default()).await?;
+            if !self.disk.is_recovering() {
+                return Ok(());
+            }
+
+            self.review(|recovery| recovery.note_members(&self.members_or_founders(), own.last));
+            let finished = self.disk.finish(Progress::new(own.vote, own.last));
+            self.raft.allow_elections(self.disk.may_campaign(own.last));
+
+            if let Some(recovery) = finished {
+                self.log_end_of(&recovery);
+
+                // Nobody has succeeded this former leader, so its followers need not wait for a timeout.
+                return if own.vote.leader == self.link.id { self.raft.campaign().await } else { Ok(()) };
+            }
+
+            if !self.clock.is_recent(last_question, QUESTION_INTERVAL) {
+                last_question = Some(self.node.now());
+                self.known_names().into_iter().for_each(|name| self.question(name));
+            }
+            select(self.witness_answered.wait(), self.node.sleep(POLL_INTERVAL)).await;
+        }
+    }
+
+    /// Gives the recovery some news, if there is one, and lets it decide again whom it needs.
+    fn review(&self, note: impl FnOnce(&mut Recovery)) {
+        // No disk of a test goes back in time, and a long wait would leave a test with kills little to check.
+        let wait = match wrapper::deployment(&self.node) {
+            Some(deployment) => deployment.startup_wait.unwrap_or(STARTUP_WAIT),
+            None => self.clock.stretch(RPC_TIMEOUT),
+        };
+
+        if let Some(recovery) = &mut *self.disk.recovery.borrow_mut() {
+            note(recovery);
+            recovery.review(Review {
+                own_name: self.node.id(),
+                contacts: self.known_names(),
+                now: self.node.now(),
+                answer_time: self.clock.stretch(ANSWER_TIME),
+                wait,
+            });
+        }
+    }
+
+    fn question(self: &Rc<Self>, name: NodeId) {
+        // A failed question is repeated anyway.
+        self.spawn(async move |member| _ = member.hear_witness(name).await);
+    }
+
+    async fn hear_witness(&self, name: NodeId) -> Result<()> {
+        let was_recovering = self.disk.is_recovering();
+        let (witness, VoteResponse { vote, last, report, .. }) = self.ask_by_name(name).await?;
+
+        let is_leader =
+            vote.is_won && vote.leader == witness.id && vote.leader_id() >= self.raft.vote().leader_id();
+        if is_leader && report.as_ref().is_some_and(|report| self.disk.contradicts(&report.history)) {
+            return self.replica.mark_diverged();
+        }
+
+        self.disk.learn(report.as_ref());
+        if !was_recovering {
+            return Ok(());
+        }
+
+        let members = report.and_then(|report| report.members);
+        for name in members.iter().flat_map(|members| members.names.values()) {
+            self.contacts.borrow_mut().add(&name.into());
+        }
+
+        self.review(|recovery| {
+            members.iter().for_each(|members| recovery.note_members(members, last));
+            recovery.note_answer(&witness.name, Progress::new(vote, last), self.node.now());
+        });
+        self.witness_answered.raise();
+        Ok(())
+    }
+
+    /// Asks whichever disk has this name now.
+    async fn ask_by_name(&self, name: NodeId) -> Result<(Peer, VoteResponse)> {
+        let question = VoteRequest { report: Some(self.disk.report()), ..VoteRequest::default() };
+        let ask = async |id| {
+            let peer = Peer { id, name: name.clone() };
+            let answer = self.link.ask(&peer, PRE_VOTE, &question).await?;
+            Ok((peer, answer))
+        };
+
+        if let Some(id) = self.members_or_founders().id_of(&name) {
+            let answer = ask(id).await;
+            if answer.is_ok() || is_timeout(&answer) {
+                return answer;
+            }
+        }
+        ask(self.greet(&name).await?.id).await
+    }
+
+    fn log_end_of(&self, recovery: &Recovery) {
+        for name in &recovery.excused {
+            self.node.log(format_args!(
+                "{name} does not answer, so this member goes on without its word that this disk is up to date"
+            ));
+        }
+        if recovery.is_disk_old {
+            self.node.log("the old disk has caught up, so this member votes again");
+        }
+    }
+}

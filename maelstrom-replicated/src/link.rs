@@ -8,6 +8,7 @@
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
+    collections::BTreeSet,
     future::ready,
     pin::pin,
     rc::Rc,
@@ -31,7 +32,7 @@ use serde::{
 
 use crate::{
     format::{Cluster, MemberId, VERSION},
-    peers::Peers,
+    peers::{Answers, Peers},
     runtime::Clock,
     timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
     wire::{APPEND, Envelope, HELLO, Hello, PRE_VOTE, Route, Ticket, VOTE, VoteRequest},
@@ -135,12 +136,15 @@ impl Link {
 
     /// Whether a member has just answered anything.
     pub(crate) fn is_answering(&self, member: MemberId) -> bool {
-        self.clock.is_recent(self.peers.borrow().answers(member).any, 2 * RPC_TIMEOUT)
+        self.is_fresh(self.peers.borrow().answers(member))
     }
 
-    /// Whether a majority has just answered anything.
     pub(crate) fn hears_majority(&self) -> bool {
-        self.peers.borrow().is_majority(|answers| self.clock.is_recent(answers.any, 2 * RPC_TIMEOUT))
+        self.peers.borrow().is_majority(|answers| self.is_fresh(answers))
+    }
+
+    pub(crate) fn hears_majority_of(&self, voters: &BTreeSet<MemberId>) -> bool {
+        self.peers.borrow().is_majority_of(voters, |answers| self.is_fresh(answers))
     }
 
     /// Whether a majority has just answered this leader's votes or appends.
@@ -224,6 +228,10 @@ impl Link {
             self.count_reply(to.id, sent, former_factor);
         }
         reply.field("content")
+    }
+
+    fn is_fresh(&self, answers: Answers) -> bool {
+        self.clock.is_recent(answers.any, 2 * RPC_TIMEOUT)
     }
 
     fn count_reply(&self, member: MemberId, sent: Duration, former_factor: u32) {

@@ -259,13 +259,22 @@ impl Member {
         self.bootstrap_log().await;
     }
 
-    /// Writes the initial membership. Any founder may do so, because all write an identical entry.
-    async fn bootstrap_log(&self) {
-        if let Some(cluster) =
-            self.link.cluster().filter(|cluster| cluster.founders.contains_key(&self.link.id))
-            && self.raft.members().names.is_empty()
-        {
-            // It fails if this member has voted, and then the candidate has that entry.
+    /// Writes the initial membership, unless this member has an entry or has voted. All founders write an identical entry.
+    ///
+    /// A founder does so before its first vote. Otherwise it could never campaign if the candidate were lost.
+    pub(super) async fn bootstrap_log(&self) {
+        let Some(cluster) = self.link.cluster().filter(|_| self.replica.highest_log_id().is_none()) else {
+            return;
+        };
+        let Some((first, _)) = cluster.founders.iter().min_by_key(|(_, name)| *name) else { return };
+
+        if !cluster.founders.contains_key(&self.link.id) {
+            return;
+        }
+
+        if *first != self.link.id {
+            self.raft.accept_bootstrap(cluster, *first).await.ok();
+        } else if !self.disk.is_recovering() {
             self.raft.bootstrap(cluster).await.ok();
         }
     }

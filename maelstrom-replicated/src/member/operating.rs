@@ -18,6 +18,8 @@ use crate::{
 
 /// How long an operator waits. A change that takes longer may still happen.
 const OPERATION_TIMEOUT: Duration = Duration::from_secs(10);
+/// The same for a new member, so that the cause of a delay reaches the operator in time.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(8);
 
 impl Member {
     /// Returns the payload of the reply.
@@ -81,16 +83,40 @@ impl Member {
             )));
         }
 
+        let asked = Some(self.node.now());
         self.raft.write(Command::Admit(name.clone())).await?;
-        while !self.voter_names().contains(name.as_str()) {
+
+        while !self.seats().get(name).is_some_and(|seat| seat.is_voter) {
+            if !self.clock.is_recent(asked, JOIN_TIMEOUT) {
+                return Err(Error::timeout(format_args!(
+                    "{name} has no vote yet: {}",
+                    self.why_no_voter(name)
+                )));
+            }
+
             self.greet_briefly(name.clone()).await;
             self.node.sleep(MEMBERSHIP_INTERVAL).await;
         }
         Ok(())
     }
 
+    fn why_no_voter(&self, name: &NodeId) -> &'static str {
+        let members = self.raft.members();
+        let disks: Vec<_> = members.names.iter().filter(|(_, its_name)| *its_name == name.as_str()).collect();
+
+        if self.raft.led_term().is_none() {
+            "the leader has changed"
+        } else if disks.iter().any(|(id, _)| self.link.is_answering(**id)) {
+            "it is still copying the data, or too few members answer for a change"
+        } else if disks.is_empty() {
+            "it does not answer, or its data belongs to another cluster"
+        } else {
+            "it has begun to copy the data, but is slow or has stopped"
+        }
+    }
+
     async fn remove_member(&self, name: &NodeId) -> Result<()> {
-        if !self.has_majority(&self.raft.members().voters_without(name)) {
+        if !self.is_intact(&self.raft.members().voters_without(name)).await {
             return Err(Error::precondition_failed(format_args!(
                 "without {name}, no majority of the members would answer"
             )));

@@ -59,7 +59,10 @@ impl Member {
 
                 self.link.follow_slowdown(sender.id, payload);
                 self.check_append(&sender, &append)?;
-                self.answer_member(message, async |member| member.raft.on_append(append).await);
+                self.answer_member(message, async |member| {
+                    member.bootstrap_log().await;
+                    member.raft.on_append(append).await
+                });
             }
             VOTE => {
                 let request = payload.field("content")?;
@@ -120,6 +123,7 @@ impl Member {
         self.disk.learn(request.report.as_ref());
         require(self.disk.may_follow(request.vote) && self.disk.may_support(&request))?;
 
+        self.bootstrap_log().await;
         self.raft.on_vote(request).await
     }
 

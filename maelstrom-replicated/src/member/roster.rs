@@ -7,17 +7,21 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{NodeId, rand::seq::IndexedRandom};
+use maelstrom::{__private::wrapper, NodeId, rand::seq::IndexedRandom};
 
 use super::Member;
 use crate::{
     format::{Cluster, MemberId, Members},
     link::Peer,
     raft::Change,
-    timing::MEMBERSHIP_INTERVAL,
+    timing::{MEMBERSHIP_INTERVAL, POLL_INTERVAL},
 };
 
-/// After this time without an answer, a member that the cluster can spare is removed. If it returns, it joins again.
+/// After this time without an answer, a learner is removed. A thin link can keep it silent for minutes.
+const LEARNER_TIMEOUT: Duration = Duration::from_secs(600);
+/// How long the leader waits for the voters of a change to show that they have their logs.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(5);
+/// In a test, a voter that the cluster can spare is removed after this time without an answer. If it returns, it joins again.
 const ABSENCE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Absent voters are removed only down to this number, or to that of the founders.
 const MIN_VOTERS: usize = 3;
@@ -27,8 +31,9 @@ const MIN_VOTERS: usize = 3;
 struct Watch {
     /// When it has first seen each member in the list.
     listed_since: BTreeMap<MemberId, Duration>,
-    /// A learner has caught up if it has what was applied a round ago.
-    earlier_index: u64,
+    /// The index with which each member has caught up: what was applied when it first had a part of the log. Under load, a distant
+    /// member would never reach a moving goal.
+    goals: BTreeMap<MemberId, u64>,
 }
 
 impl Member {
@@ -36,17 +41,21 @@ impl Member {
         let mut watch = Watch::default();
 
         loop {
-            watch.earlier_index = self.applied_index();
             self.node.sleep(MEMBERSHIP_INTERVAL).await;
 
             let members = self.raft.members();
             let since = |id: &MemberId| (*id, watch.listed_since.get(id).copied().unwrap_or(self.node.now()));
             watch.listed_since = members.names.keys().map(since).collect();
 
+            let goal = |id: &MemberId| (*id, watch.goals.get(id).copied().unwrap_or(self.applied_index()));
+            watch.goals =
+                members.names.keys().filter(|id| self.raft.matched(**id).is_some()).map(goal).collect();
+
             // With an instance, it has applied all that earlier leaders have decided.
             let is_current = self.instance.borrow().is_some();
             if is_current
                 && let Some(change) = self.next_change(&members, &watch)
+                && self.is_confirmed(&change).await
                 && let Err(error) = self.raft.change(change).await
             {
                 self.node.log(format_args!("a change of the members has failed: {}", error.text()));
@@ -69,10 +78,17 @@ impl Member {
         }
     }
 
-    /// Whether these voters could commit anything now.
-    pub(super) fn has_majority(&self, voters: &BTreeSet<MemberId>) -> bool {
-        2 * voters.iter().filter(|id| **id == self.link.id || self.link.is_answering(**id)).count()
-            > voters.len()
+    /// Whether a majority of these voters has its logs now. An answer of a moment ago may have come from a disk that is gone.
+    pub(super) async fn is_intact(&self, voters: &BTreeSet<MemberId>) -> bool {
+        let asked = Some(self.node.now());
+
+        while self.clock.is_recent(asked, CONFIRMATION_TIMEOUT) {
+            if self.link.peers.borrow().is_majority_of(voters, |answers| answers.intact_request > asked) {
+                return true;
+            }
+            self.node.sleep(POLL_INTERVAL).await;
+        }
+        false
     }
 
     /// Whether a node may be a member. Until an operator decides that, any may.
@@ -95,30 +111,48 @@ impl Member {
 
         let mut changes =
             members.names.iter().filter_map(|(id, name)| self.change_of(*id, name, members, watch));
-        let is_safe =
-            |change: &Change| !matches!(change, Change::SetVoters(voters) if !self.has_majority(voters));
+        let is_possible = |change: &Change| !matches!(change, Change::SetVoters(voters) if !self.link.hears_majority_of(voters));
 
-        changes.find(is_safe).or_else(|| self.next_applicant(members).map(Change::AddLearner))
+        // A new learner comes first, because a change that is never confirmed may wait for just that disk.
+        self.next_applicant(members).map(Change::AddLearner).or_else(|| changes.find(is_possible))
     }
 
     fn change_of(&self, id: MemberId, name: &str, members: &Members, watch: &Watch) -> Option<Change> {
-        let voters = members.voters.last()?;
-        let last_sign = self.link.peers.borrow().answers(id).any.max(watch.listed_since.get(&id).copied())?;
-        let is_absent = id != self.link.id && !self.clock.is_recent(Some(last_sign), ABSENCE_TIMEOUT);
+        let last_sign = self.link.peers.borrow().answers(id).any.max(watch.listed_since.get(&id).copied());
+        let is_silent_for = |time| id != self.link.id && !self.clock.is_recent(last_sign, time);
         let is_excluded = !self.is_wanted(name);
 
+        let voters = members.voters.last()?;
         if voters.contains(&id) {
-            let is_spare = self.replica.header().chosen.is_none()
-                && voters.len() > self.link.cluster()?.founders.len().max(MIN_VOTERS);
-            return (is_excluded || is_absent && is_spare)
-                .then(|| Change::SetVoters(members.voters_without(name)));
+            let has_left = is_silent_for(ABSENCE_TIMEOUT) && self.can_spare_one_of(voters);
+            return (is_excluded || has_left).then(|| Change::SetVoters(members.voters_without(name)));
         }
-        if is_excluded || is_absent {
+
+        let has_successor = members.names.iter().any(|(other, its_name)| {
+            its_name == name && (*other == self.link.id || self.link.is_answering(*other))
+        });
+        if is_excluded || is_silent_for(if has_successor { ABSENCE_TIMEOUT } else { LEARNER_TIMEOUT }) {
             return Some(Change::RemoveLearner(id));
         }
 
-        let has_caught_up = self.link.is_answering(id) && self.raft.matched(id)? >= watch.earlier_index;
+        let has_caught_up = self.link.is_answering(id) && self.raft.matched(id)? >= *watch.goals.get(&id)?;
         has_caught_up.then(|| Change::SetVoters(&members.voters_without(name) | &[id].into()))
+    }
+
+    /// A node of a test leaves without a word. A real one may only be restarting, and its disk may be needed next.
+    fn can_spare_one_of(&self, voters: &BTreeSet<MemberId>) -> bool {
+        let founders = self.link.cluster().map_or(0, |cluster| cluster.founders.len());
+
+        wrapper::deployment(&self.node).is_none()
+            && self.replica.header().chosen.is_none()
+            && voters.len() > founders.max(MIN_VOTERS)
+    }
+
+    async fn is_confirmed(&self, change: &Change) -> bool {
+        match change {
+            Change::SetVoters(voters) => self.is_intact(voters).await,
+            Change::AddLearner(_) | Change::RemoveLearner(_) => true,
+        }
     }
 
     fn next_applicant(&self, members: &Members) -> Option<Peer> {

@@ -6,6 +6,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat, Status};
 
 use super::Member;
+use crate::format::MemberId;
 
 impl Member {
     pub(super) fn status(&self) -> Status {
@@ -88,12 +89,12 @@ impl Member {
         })
     }
 
-    fn seats(&self) -> BTreeMap<NodeId, Seat> {
+    pub(super) fn seats(&self) -> BTreeMap<NodeId, Seat> {
         let members = self.raft.members();
         let mut seats = BTreeMap::new();
 
         for (id, name) in &members.names {
-            let is_voter = members.voters.iter().any(|voters| voters.contains(id));
+            let is_voter = self.has_vote(*id);
             let lag = self
                 .raft
                 .led_term()
@@ -107,12 +108,19 @@ impl Member {
         seats
     }
 
+    /// Whether a member's vote is committed. Until then, the cluster may still depend on the disk that this member replaces.
+    fn has_vote(&self, member: MemberId) -> bool {
+        self.replica.header().members.voters.iter().all(|voters| voters.contains(&member))
+            && self.raft.members().voters.iter().any(|voters| voters.contains(&member))
+    }
+
     fn role(&self) -> Role {
         match self.raft.role() {
             _ if self.link.cluster().is_none() => Role::New,
             _ if self.replica.has_diverged() => Role::Diverged,
             _ if !self.is_wanted(self.node.id()) => Role::NotAMember,
             _ if self.disk.is_recovering() => Role::Recovering,
+            Role::Follower if !self.has_vote(self.link.id) => Role::Joining,
             role => role,
         }
     }

@@ -31,7 +31,7 @@ use self::{
 };
 use crate::{
     disk_check::DiskCheck,
-    format::{Cluster, Command, LogId, MemberId, Members, Vote},
+    format::{Cluster, Command, Content, Entry, LogId, Marks, MemberId, Members, Vote},
     link::{Link, Peer},
     replica::{Replica, Staged},
     runtime::{Runtime, quietly},
@@ -139,7 +139,7 @@ impl Consensus {
     /// Returns the winner of the latest election that it knows of, with the term.
     pub(crate) fn leader(&self) -> Option<(MemberId, u64)> {
         let vote = self.vote();
-        vote.is_won.then_some((vote.leader, vote.term))
+        (vote.is_won && vote.term > 0).then_some((vote.leader, vote.term))
     }
 
     /// Calls `observe` now, and after each change of the role, the vote or the members, until openraft stops.
@@ -163,11 +163,30 @@ impl Consensus {
         }
     }
 
-    /// Writes the first entry, unless this member has one or has voted.
+    /// Writes the first entry and campaigns, unless this member has one or has voted.
     pub(crate) async fn bootstrap(&self, cluster: &Cluster) -> Result<()> {
         let founders: BTreeMap<_, _> =
             cluster.founders.iter().map(|(id, name)| (*id, BasicNode::new(name))).collect();
         ask(self.0.initialize(founders)).await
+    }
+
+    /// Writes the entry that [`bootstrap`](Self::bootstrap) writes at the first founder, as if that founder had sent it.
+    pub(crate) async fn accept_bootstrap(&self, cluster: &Cluster, leader: MemberId) -> Result<()> {
+        let entry = Entry {
+            at: LogId { term: 0, leader, index: 0 },
+            content: Content::Members(Members::founders_of(cluster)),
+        };
+        let vote = Vote { term: 0, leader, is_won: true };
+
+        self.on_append(Append {
+            vote,
+            previous: None,
+            entries: vec![entry],
+            committed: None,
+            marks: Marks::new(),
+        })
+        .await
+        .map(drop)
     }
 
     /// Returns once the command has been applied here.

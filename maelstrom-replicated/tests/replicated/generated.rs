@@ -1,6 +1,6 @@
 //! Generated clusters, loads and faults, with tiny limits. The node is its own model. `CASES` sets the number of cases.
 
-use std::{marker::PhantomData, ops::Range, time::Duration};
+use std::{marker::PhantomData, time::Duration};
 
 use maelstrom::{
     Context, Durable, DurableMap, Result,
@@ -100,8 +100,7 @@ fn cluster(rng: &mut ChaCha8Rng) -> Simulation<Old> {
         .rate(20.0)
 }
 
-/// Returns the verdict, unless it is invalid.
-fn check(case: u64) -> Verdict {
+fn check(case: u64) {
     let mut rng = ChaCha8Rng::seed_from_u64(case);
     let every = |seconds, fault: Nemesis| fault.interval(Duration::from_secs(seconds));
 
@@ -122,24 +121,22 @@ fn check(case: u64) -> Verdict {
         })
     };
 
-    let verdict = test.run_seed(case).verdict();
-    if verdict == Verdict::Invalid {
+    if test.run_seed(case).verdict() != Verdict::Valid {
         test.seeds(case..case + 1).run().assert_valid();
     }
-    verdict
 }
 
-fn check_all(cases: Range<u64>) {
-    let verdicts: Vec<Verdict> = cases.map(check).collect();
-    let valid = verdicts.iter().filter(|verdict| **verdict == Verdict::Valid).count();
+/// Returns the cases from `CASE` up to `CASES`. `CASE` alone selects one.
+pub(crate) fn cases(usual_count: u64) -> std::ops::Range<u64> {
+    let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
+    let first = number("CASE");
 
-    println!("{valid} of {} cases are valid, and the others unknown", verdicts.len());
-    assert!(!verdicts.contains(&Verdict::Invalid) && valid * 10 >= verdicts.len() * 7);
+    first.unwrap_or(0)..number("CASES").or(first.map(|first| first + 1)).unwrap_or(usual_count)
 }
 
 #[test]
 fn a_cluster_behaves_like_one_node() {
-    check_all(0..std::env::var("CASES").map_or(40, |cases| cases.parse().unwrap()));
+    cases(40).for_each(check);
 }
 
 #[test]

@@ -2,11 +2,15 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod bad_days;
 mod failover;
 mod generated;
 mod language;
+mod machines;
 mod members;
 mod nodes;
+mod old_disks;
 mod operators;
 mod rig;
+mod slowness;
 mod upgrades;

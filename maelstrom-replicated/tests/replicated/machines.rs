@@ -1,0 +1,366 @@
+//! Members on machines whose disks, links and handlers take virtual time. As in a program, a member does nothing else while it
+//! computes or syncs. All times are milliseconds. Each reply to a client is checked as it arrives.
+
+use std::{
+    cell::Cell,
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+    time::Duration,
+};
+
+use maelstrom::{
+    Durable, DurableMap,
+    engine::{Engine, EngineOptions, Output},
+    storage::{Batch, Snapshot},
+};
+use maelstrom_admin::{Role, Status};
+use maelstrom_replicated::{__private::Limits, Replicated};
+use serde_json::{Value, json};
+
+pub(crate) type Name = &'static str;
+
+thread_local! {
+    /// The time for which the present step has computed.
+    static WORK: Cell<u64> = const { Cell::new(0) };
+    pub(crate) static LOAD_TIME: Cell<u64> = const { Cell::new(0) };
+}
+
+#[derive(Default)]
+struct Ledger {
+    total: Durable<u64>,
+    /// The total after each small write, by its id.
+    totals: DurableMap<u64, u64>,
+    notes: DurableMap<u64, String>,
+}
+
+#[maelstrom::node(durable(total, totals, notes))]
+impl Ledger {
+    #[init]
+    fn new(_limits: Limits) -> Self {
+        Self::default()
+    }
+
+    #[loaded]
+    fn index(&self) {
+        WORK.set(WORK.get() + LOAD_TIME.get());
+    }
+
+    #[rpc(reply(total))]
+    fn add(&mut self, id: u64, work: u64) -> u64 {
+        WORK.set(WORK.get() + work);
+        *self.total += 1;
+
+        // Only the latest ids are kept, so that a snapshot has few chunks even with tiny limits.
+        assert_eq!(self.totals.insert(id, *self.total), None, "a write runs once");
+        if self.totals.len() > 8 {
+            self.totals.pop_first();
+        }
+        *self.total
+    }
+
+    #[rpc(reply(total))]
+    fn note(&mut self, key: u64, bytes: usize) -> u64 {
+        *self.total += 1;
+        self.notes.insert(key, format!("{}{}", *self.total, "x".repeat(bytes)));
+        *self.total
+    }
+
+    #[rpc(reply(total))]
+    fn read(&self) -> u64 {
+        *self.total
+    }
+}
+
+pub(crate) fn add(work: u64) -> Value {
+    json!({"type": "add", "work": work})
+}
+
+pub(crate) fn note(key: u64, bytes: usize) -> Value {
+    json!({"type": "note", "key": key, "bytes": bytes})
+}
+
+/// A link is as slow as its slower end.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Speed {
+    pub(crate) sync: u64,
+    pub(crate) latency: u64,
+    pub(crate) bytes_per_ms: u64,
+}
+
+pub(crate) const FAST: Speed = Speed { sync: 0, latency: 1, bytes_per_ms: 1 << 30 };
+
+pub(crate) struct Machines {
+    pub(crate) now: u64,
+    pub(crate) limits: Limits,
+    pub(crate) deployment: Value,
+    pub(crate) speeds: BTreeMap<Name, Speed>,
+    /// All messages to and from these members are lost.
+    pub(crate) isolated: BTreeSet<Name>,
+    /// The synced batches. Any beginning of them is an old copy, or a cut log.
+    pub(crate) disks: BTreeMap<Name, Vec<Batch>>,
+    pub(crate) logs: String,
+    founders: Vec<Name>,
+    running: BTreeMap<Name, Process>,
+    /// In microseconds.
+    link_free_at: BTreeMap<(Name, Name), u64>,
+    in_flight: BTreeMap<(u64, u64), (Name, String)>,
+    /// For each request, the highest total that was acknowledged before it.
+    floors: BTreeMap<u64, u64>,
+    acknowledged: BTreeSet<u64>,
+    replies: BTreeMap<u64, Value>,
+    next_id: u64,
+}
+
+struct Process {
+    engine: Engine<Replicated<Ledger>>,
+    started_at: u64,
+    busy_until: Option<u64>,
+    input: Vec<String>,
+    output: Output,
+}
+
+impl Machines {
+    /// Returns machines that are not started yet.
+    pub(crate) fn new(founders: &[Name], speed: Speed, seed: u64) -> Self {
+        LOAD_TIME.set(0);
+
+        Self {
+            now: 0,
+            limits: Limits::USUAL,
+            deployment: json!({"is_embedded": true}),
+            speeds: founders.iter().map(|name| (*name, speed)).collect(),
+            isolated: BTreeSet::new(),
+            disks: BTreeMap::new(),
+            logs: String::new(),
+            founders: founders.to_vec(),
+            running: BTreeMap::new(),
+            link_free_at: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
+            floors: BTreeMap::new(),
+            acknowledged: BTreeSet::new(),
+            replies: BTreeMap::new(),
+            next_id: seed << 32,
+        }
+    }
+
+    /// Starts the founders, and waits until they serve.
+    pub(crate) fn serving(mut self) -> Self {
+        for name in self.founders.clone() {
+            self.start(name);
+        }
+        self.retry(self.founders[0], &add(0), 120_000);
+        self
+    }
+
+    /// Starts a member on its disk. One that runs is killed.
+    pub(crate) fn start(&mut self, name: Name) {
+        let engine = Engine::new(self.limits, EngineOptions::new(self.next_id).stored(self.disk(name)));
+        let process = Process {
+            engine,
+            started_at: self.now,
+            busy_until: None,
+            input: Vec::new(),
+            output: Output::default(),
+        };
+
+        self.running.insert(name, process);
+        self.speeds.entry(name).or_insert(FAST);
+
+        let names: BTreeSet<Name> = self.founders.iter().copied().chain([name]).collect();
+        let joins = !self.founders.contains(&name) || !self.acknowledged.is_empty();
+        let init = json!({"type": "init", "node_id": name, "node_ids": names, "joins": joins, "$deployment": self.deployment});
+        self.send_as("starter", name, init);
+    }
+
+    pub(crate) fn kill(&mut self, name: Name) {
+        self.running.remove(name);
+    }
+
+    pub(crate) fn wipe(&mut self, name: Name) {
+        self.disks.remove(name);
+        self.start(name);
+    }
+
+    pub(crate) fn is_running(&self, name: Name) -> bool {
+        self.running.contains_key(name)
+    }
+
+    pub(crate) fn set_speed(&mut self, speed: Speed) {
+        self.speeds.values_mut().for_each(|own| *own = speed);
+    }
+
+    pub(crate) fn disk(&self, name: Name) -> Snapshot {
+        let mut disk = Snapshot::default();
+
+        self.disks.get(name).into_iter().flatten().for_each(|batch| disk.apply(batch));
+        disk
+    }
+
+    pub(crate) fn stored(&self, name: Name) -> Snapshot {
+        self.running[name].engine.state().unwrap().stored()
+    }
+
+    pub(crate) fn status(&mut self, name: Name) -> Status {
+        serde_json::from_value(self.call(name, json!({"type": "$replicated.status"}))).unwrap()
+    }
+
+    /// Returns the running members, the leader first.
+    pub(crate) fn roles<const N: usize>(&mut self) -> [Name; N] {
+        let mut names: Vec<_> = self.running.keys().copied().collect();
+
+        names.sort_by_cached_key(|name| self.status(name).role != Role::Leader);
+        names.try_into().unwrap()
+    }
+
+    pub(crate) fn send(&mut self, to: Name, body: Value) -> u64 {
+        self.send_as("operator0", to, body)
+    }
+
+    /// Returns `null` after a minute without a reply.
+    pub(crate) fn call(&mut self, to: Name, body: Value) -> Value {
+        let id = self.send(to, body);
+
+        self.run_until(self.now + 60_000, Some(id));
+        self.replies.remove(&id).unwrap_or_default()
+    }
+
+    /// Repeats a request until it succeeds. Returns the number of failed attempts.
+    #[track_caller]
+    pub(crate) fn retry(&mut self, to: Name, body: &Value, limit: u64) -> usize {
+        let deadline = self.now + limit;
+        let mut failures = 0;
+
+        loop {
+            let reply = self.call(to, body.clone());
+            assert!(self.now <= deadline, "no success of {body} at {to} within {limit} ms: {reply}");
+            if reply.is_object() && reply["type"] != "error" {
+                return failures;
+            }
+
+            failures += 1;
+            self.run(20);
+        }
+    }
+
+    pub(crate) fn run(&mut self, time: u64) {
+        self.run_until(self.now + time, None);
+    }
+
+    pub(crate) fn log(&mut self, text: impl std::fmt::Display) {
+        writeln!(self.logs, "{} {text}", self.now).unwrap();
+    }
+
+    fn send_as(&mut self, from: &str, to: Name, mut body: Value) -> u64 {
+        self.next_id += 1;
+        body["msg_id"] = self.next_id.into();
+        body["id"] = self.next_id.into();
+        self.floors.insert(self.next_id, self.acknowledged.last().copied().unwrap_or(0));
+
+        self.deliver(to, json!({"src": from, "dest": to, "body": body}).to_string());
+        self.next_id
+    }
+
+    fn deliver(&mut self, to: Name, line: String) {
+        if let Some(process) = self.running.get_mut(to) {
+            process.input.push(line);
+        }
+    }
+
+    fn run_until(&mut self, end: u64, reply: Option<u64>) {
+        while reply.is_none_or(|id| !self.replies.contains_key(&id)) {
+            let arrival = self.in_flight.keys().next().map(|(time, _)| (*time, None));
+            let steps = self
+                .running
+                .iter()
+                .filter_map(|(name, process)| Some((process.due()?.max(self.now), Some(*name))));
+            let Some((time, name)) = steps.chain(arrival).min().filter(|(time, _)| *time <= end) else {
+                return self.now = end;
+            };
+
+            self.now = time;
+            if let Some(name) = name {
+                self.step(name);
+            } else {
+                let (to, line) = self.in_flight.pop_first().unwrap().1;
+                self.deliver(to, line);
+            }
+        }
+    }
+
+    fn step(&mut self, name: Name) {
+        let process = self.running.get_mut(name).unwrap();
+        if process.busy_until.take().is_some() {
+            let output = std::mem::take(&mut process.output);
+            return self.put_out(name, output);
+        }
+
+        let age = self.now - process.started_at;
+        for line in process.input.drain(..) {
+            process.engine.receive_str(Duration::from_millis(age), &line);
+        }
+        process.engine.advance(Duration::from_millis(age + WORK.get()));
+        process.engine.take_output(&mut process.output);
+
+        let sync = if process.output.writes.is_empty() { 0 } else { self.speeds[name].sync };
+        process.busy_until = Some(self.now + WORK.take() + sync);
+    }
+
+    fn put_out(&mut self, from: Name, output: Output) {
+        output.logs.iter().for_each(|line| self.log(format_args!("{from} {}", line.text)));
+        assert!(output.failures.is_empty(), "{from}: {:?}", output.failures);
+
+        for (to, line) in output.messages() {
+            match self.speeds.get_key_value(to.as_str()) {
+                Some((to, _)) => self.transmit(from, to, line),
+                None if to.starts_with('n') => {}
+                None => self.check_reply(serde_json::from_str::<Value>(line).unwrap()["body"].take()),
+            }
+        }
+        if !output.writes.is_empty() {
+            self.disks.entry(from).or_default().push(output.writes);
+        }
+    }
+
+    fn transmit(&mut self, from: Name, to: Name, line: &str) {
+        if self.isolated.contains(from) || self.isolated.contains(to) {
+            return;
+        }
+
+        let [one, other] = [self.speeds[from], self.speeds[to]];
+        let free_at = self.link_free_at.entry((from, to)).or_default();
+        *free_at = (*free_at).max(1_000 * self.now)
+            + 1_000 * line.len() as u64 / one.bytes_per_ms.min(other.bytes_per_ms);
+
+        self.next_id += 1;
+        self.in_flight
+            .insert((*free_at / 1_000 + one.latency.max(other.latency), self.next_id), (to, line.to_owned()));
+    }
+
+    fn check_reply(&mut self, reply: Value) {
+        let id = reply["in_reply_to"].as_u64().unwrap();
+        let floor = self.floors.remove(&id).expect("a request has one reply");
+
+        if let Some(total) = reply["total"].as_u64() {
+            let is_new = reply["type"] == "read_ok" || self.acknowledged.insert(total);
+            assert!(total >= floor && is_new, "a write is lost: {reply} follows a total of {floor}");
+        }
+        self.replies.insert(id, reply);
+    }
+}
+
+impl Process {
+    fn due(&self) -> Option<u64> {
+        let timer = || u64::try_from(self.engine.deadline()?.as_nanos().div_ceil(1_000_000)).ok();
+        self.busy_until
+            .or_else(|| if self.input.is_empty() { Some(self.started_at + timer()?) } else { Some(0) })
+    }
+}
+
+impl Drop for Machines {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            println!("{}", self.logs);
+            self.running.iter().for_each(|(name, process)| println!("{name}: {:?}", process.engine.status()));
+        }
+    }
+}

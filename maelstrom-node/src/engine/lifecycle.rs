@@ -4,22 +4,28 @@
 //! because work that needs no reply can finish.
 
 use std::{
+    future::poll_fn,
     panic::{AssertUnwindSafe, catch_unwind},
+    pin::pin,
     rc::Rc,
+    task::Poll,
     time::Duration,
 };
 
 use futures_util::FutureExt;
 use serde_json::json;
 
-use super::any_engine::{AnyEngine, Phase, TaskResult};
+use super::{
+    Runtime,
+    any_engine::{AnyEngine, Phase, TaskResult},
+};
 use crate::{
     any_node::AnyNode,
     durable::FoundFields,
     error::{Error, Result},
     logging::Scope,
     part::{self, FoundData, Started},
-    task::{BoxFuture, HandlerTask},
+    task::{BoxFuture, HandlerTask, Sleep},
     wire::{RawMessage, write_json},
     wrapper,
 };
@@ -118,11 +124,12 @@ impl AnyEngine {
         self.runtime().calls.close();
         match std::mem::replace(&mut self.phase, Phase::Stopped) {
             Phase::Running => {
+                self.runtime().shutdown_deadline.set(now + SHUTDOWN_GRACE_PERIOD);
                 let ctx = self.context(self.runtime().identity().id.clone(), None);
                 let result = self.run_hook("#[shutdown]", "shutting down", |state| {
                     state.expect("a running node has a state").shutdown(ctx)
                 });
-                self.phase = Phase::ShuttingDown { result, deadline: now + SHUTDOWN_GRACE_PERIOD };
+                self.phase = Phase::ShuttingDown { result };
                 self.run_tasks();
             }
             Phase::AwaitingInit(_) => {
@@ -144,14 +151,13 @@ impl AnyEngine {
 
     /// Stops the node if it is shutting down, and has no more tasks or no more time.
     pub(super) fn stop_if_done(&mut self) {
-        let Phase::ShuttingDown { result, deadline, .. } = &self.phase else { return };
+        let Phase::ShuttingDown { result } = &self.phase else { return };
         let tasks = self.executor.tasks.len();
         let is_done = tasks == 0 && self.runtime().spawned.borrow().is_empty();
-        if !is_done && self.runtime().now() < *deadline {
+        if !is_done && !self.runtime().grace_left().is_zero() {
             return;
         }
-        let timed_out = || Err(Error::timeout("`#[shutdown]` did not return within 1s"));
-        let result: Result<()> = result.take().unwrap_or_else(timed_out);
+        let result: Result<()> = result.take().unwrap_or_else(shutdown_timed_out);
         if !is_done {
             self.runtime().log(format_args!(
                 "tasks dropped because they were pending 1s after the end of input: {tasks}"
@@ -188,4 +194,33 @@ impl AnyEngine {
         self.runtime().handler_returned(format_args!("`{name}`"));
         result
     }
+}
+
+impl Runtime {
+    /// Awaits one `#[shutdown]`, and drops it when the grace period ends, so that the next still gets to run.
+    pub(crate) async fn within_grace_period(
+        self: Rc<Self>,
+        hook: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        let mut hook = pin!(hook);
+        let mut timer = None;
+
+        poll_fn(|cx| match hook.as_mut().poll(cx) {
+            Poll::Ready(result) => Poll::Ready(result),
+            Poll::Pending if self.grace_left().is_zero() => Poll::Ready(shutdown_timed_out()),
+            Poll::Pending => {
+                let timer = timer.get_or_insert_with(|| Sleep::new(&self, self.grace_left()));
+                timer.poll_unpin(cx).map(|()| shutdown_timed_out())
+            }
+        })
+        .await
+    }
+
+    fn grace_left(&self) -> Duration {
+        self.shutdown_deadline.get().saturating_sub(self.now())
+    }
+}
+
+fn shutdown_timed_out() -> Result<()> {
+    Err(Error::timeout("`#[shutdown]` did not return within 1s"))
 }

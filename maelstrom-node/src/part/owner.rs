@@ -7,6 +7,7 @@ use crate::{
     any_node::{AnyEvent, Event, UnstartedNode, typed_event},
     context::{AnyContext, Context, Every, WrapEvent},
     durable::PartState,
+    engine::Runtime,
     error::Result,
     node::{MaybeFuture, Node},
     task::BoxFuture,
@@ -53,7 +54,7 @@ pub(crate) fn status<N: Node>(node: &N) -> Option<String> {
 /// Shuts a node down, and then its parts, the last first. Returns the first error.
 pub(crate) fn shutdown<N: Node>(state: &mut N::State, ctx: &Context<N>) -> BoxFuture<Result<()>> {
     let own = N::shutdown(state, ctx);
-    shut_down_all(own, parts::<N>((*state).borrow()))
+    shut_down_all(Rc::clone(ctx.runtime()), own, parts::<N>((*state).borrow()))
 }
 
 fn all_timers(
@@ -71,9 +72,13 @@ fn first_status(parts: Vec<Box<dyn Member>>) -> Option<String> {
     parts.iter().find_map(|part| part.status())
 }
 
-fn shut_down_all(own: MaybeFuture<()>, parts: Vec<Box<dyn Member>>) -> BoxFuture<Result<()>> {
+fn shut_down_all(
+    runtime: Rc<Runtime>,
+    own: MaybeFuture<()>,
+    parts: Vec<Box<dyn Member>>,
+) -> BoxFuture<Result<()>> {
     Box::pin(async move {
-        let mut result = own.result().await;
+        let mut result = runtime.within_grace_period(own.result()).await;
         for part in parts.iter().rev() {
             result = result.and(part.shutdown().await);
         }

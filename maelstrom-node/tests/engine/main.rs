@@ -17,6 +17,7 @@ mod parts;
 mod properties;
 mod reliable;
 mod reliable_backups;
+mod slow_shutdown;
 mod spawned_tasks;
 mod storage;
 mod support;

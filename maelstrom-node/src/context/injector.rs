@@ -52,7 +52,7 @@ pub(super) trait AnyInjector: Any {
 
     fn pop(&self) -> Option<AnyEvent>;
 
-    fn is_empty(&self) -> bool;
+    fn len(&self) -> usize;
 
     /// Refuses further events, and drops those that are queued.
     fn close(&self);
@@ -106,8 +106,8 @@ impl<E: Event> AnyInjector for Injector<E> {
         Some(Box::new(event))
     }
 
-    fn is_empty(&self) -> bool {
-        self.lock().as_ref().is_none_or(VecDeque::is_empty)
+    fn len(&self) -> usize {
+        self.lock().as_ref().map_or(0, VecDeque::len)
     }
 
     fn close(&self) {

@@ -3,14 +3,15 @@
 //! Writes are not counted here, since durable fields become records only at the end of the step.
 
 use super::{Runtime, any_engine::AnyEngine};
+use crate::task::wakes_on_this_thread;
 
 /// A measure of what a node has done. Only the difference between two of them means something.
 #[derive(PartialEq)]
 pub(super) struct Effects {
     messages: usize,
     tasks: usize,
-    has_woken_task: bool,
-    has_injected_events: bool,
+    wakes: u64,
+    injected_events: usize,
     noted: u64,
 }
 
@@ -27,8 +28,8 @@ impl AnyEngine {
         Effects {
             messages: runtime.output.borrow().lines.len(),
             tasks: runtime.spawned.borrow().len(),
-            has_woken_task: self.executor.is_woken(),
-            has_injected_events: self.has_injected_events(),
+            wakes: wakes_on_this_thread(),
+            injected_events: self.injected_events(),
             noted: runtime.keys.noted_effects.get(),
         }
     }

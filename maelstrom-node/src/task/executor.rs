@@ -14,6 +14,7 @@ use std::{
 
 use futures_util::{StreamExt, future::Either, stream::FuturesUnordered};
 
+use super::wakes::Counted;
 use crate::engine::{Runtime, Waker};
 
 pub(crate) type BoxFuture<T = ()> = Pin<Box<dyn Future<Output = T>>>;
@@ -28,7 +29,7 @@ thread_local! {
 
 /// The tasks of one node. Dropping it drops them.
 pub(crate) struct Executor {
-    pub(crate) tasks: FuturesUnordered<AnyTask>,
+    pub(crate) tasks: FuturesUnordered<Counted<AnyTask>>,
     ready: Arc<Ready>,
     /// `ready`, as a waker.
     waker: std::task::Waker,
@@ -65,7 +66,7 @@ impl Executor {
 
     /// Adds a task, which is polled in its turn.
     pub(crate) fn spawn(&mut self, task: AnyTask) {
-        self.tasks.push(task);
+        self.tasks.push(Counted::new(task));
         self.ready.is_set.store(true, Ordering::Release);
     }
 

@@ -87,6 +87,11 @@ impl<T> Task<T> {
     pub fn cancel(&self) {
         // What this does depends on how far the task is.
         self.runtime.mix("cancel");
+
+        // A task that has not been polled yet has no waker, whose wake would count.
+        if !self.abort.is_aborted() && matches!(*self.progress.borrow(), Progress::Running { .. }) {
+            self.runtime.note_effect();
+        }
         self.abort.abort();
     }
 

@@ -1,15 +1,17 @@
 //! Error 11 frees an idempotency key only if its handler has had no effect.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, future::poll_fn, task::Poll, time::Duration};
 
 use maelstrom::{
     Context, Durable, DurableMap, Error, ErrorCode, Gossip, Later, Reply, Result, Task, Timer,
+    engine::{Engine, EngineOptions},
+    oneshot,
     testing::{TestNode, Value, json},
 };
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
-const EFFECTS: [&str; 13] = [
+const EFFECTS: [&str; 14] = [
     "value",
     "entry",
     "storage",
@@ -20,6 +22,7 @@ const EFFECTS: [&str; 13] = [
     "callback",
     "inject",
     "spawn",
+    "wake",
     "cancel timer",
     "cancel task",
     "reply",
@@ -34,6 +37,7 @@ struct Desk {
     timer: Option<Timer>,
     task: Option<Task<()>>,
     reply: Option<Reply<()>>,
+    alarm: Option<oneshot::Sender<()>>,
     runs: u64,
 }
 
@@ -44,6 +48,10 @@ impl Desk {
         self.seen.insert(0);
         self.timer = Some(ctx.after(HOUR, DeskEvent::Ring));
         self.task = Some(ctx.spawn(async |_, _| std::future::pending().await));
+
+        let (alarm, ringing) = oneshot::channel();
+        self.alarm = Some(alarm);
+        ctx.spawn(async |_, _| Ok(ringing.await.is_ok()));
 
         let (reply, later) = ctx.later();
         self.reply = Some(reply);
@@ -66,6 +74,7 @@ impl Desk {
                 "callback" => ctx.callback(|()| DeskEvent::Ring)(()),
                 "inject" => ctx.injector().inject(DeskEvent::Ring).unwrap(),
                 "spawn" => _ = ctx.spawn(async |_, _| Ok(())),
+                "wake" => self.alarm = None,
                 "cancel timer" => _ = self.timer.as_ref().unwrap().cancel(),
                 "cancel task" => self.task.as_ref().unwrap().cancel(),
                 "reply" => self.reply = None,
@@ -75,6 +84,19 @@ impl Desk {
             }
         }
         Err(Error::temporarily_unavailable("busy"))
+    }
+
+    /// Leaves an injected event, and a task that is always ready.
+    #[rpc]
+    fn get_busy(ctx: &Context<Self>) {
+        ctx.injector().inject(DeskEvent::Ring).unwrap();
+        ctx.spawn(async |_, _| {
+            poll_fn(|cx| {
+                cx.waker().wake_by_ref();
+                Poll::<Result<()>>::Pending
+            })
+            .await
+        });
     }
 
     #[event]
@@ -107,6 +129,26 @@ fn a_retry_runs_the_handler_only_if_that_has_had_no_effect() {
         node.restart();
         node.request(&request).unwrap_err();
         assert_eq!(node.state().runs, u64::from(is_free), "{ways:?} after a restart");
+    }
+}
+
+#[test]
+fn waiting_tasks_and_events_neither_hide_an_effect_nor_count_as_one() {
+    for way in EFFECTS.into_iter().chain(NO_EFFECTS) {
+        let request = keyed(&json!({"type": "refuse", "ways": [way]}));
+        let init = json!({"type": "init", "node_id": "n1", "node_ids": ["n1", "n2"]});
+        let bodies =
+            [init, json!({"type": "prepare"}), json!({"type": "get_busy"}), request.clone(), request];
+        let mut engine = Engine::<Desk>::new((), EngineOptions::new(0));
+
+        for (msg_id, mut body) in bodies.into_iter().enumerate() {
+            body["msg_id"] = msg_id.into();
+            engine.receive(
+                Duration::ZERO,
+                json!({"src": "c1", "dest": "n1", "body": body}).to_string().as_bytes(),
+            );
+        }
+        assert_eq!(engine.state().unwrap().runs, if NO_EFFECTS.contains(&way) { 2 } else { 1 }, "{way}");
     }
 }
 

@@ -441,7 +441,10 @@ fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {
     let (_, status, stderr) = node.finish();
     assert_eq!(status.code(), Some(1));
     let file = data.join("storage.wal");
-    assert!(stderr.starts_with(&format!("Error: crash (13): writing {}: ", file.display())), "{stderr}");
+    assert!(
+        without_stalls(&stderr).starts_with(&format!("Error: crash (13): writing {}: ", file.display())),
+        "{stderr}"
+    );
     assert!(stderr.contains("File too large"), "{stderr}");
     assert!((1..1000).contains(&answered), "{answered}");
     let mut node = start(&data);

@@ -84,9 +84,6 @@ impl EventLoop {
                 self.engine.advance(self.stopwatch.elapsed());
             }
 
-            for blocking in self.stopwatch.take() {
-                self.engine.runtime().log(blocking);
-            }
             self.flush()?;
         }
     }
@@ -126,7 +123,11 @@ impl EventLoop {
     }
 
     pub(crate) fn flush(&mut self) -> Result<()> {
-        // This comes first, so that whoever has a reply finds the status that goes with it.
+        for blocking in self.stopwatch.take() {
+            self.engine.runtime().log(blocking);
+        }
+
+        // The status comes before the output, so that whoever has a reply finds the status that goes with it.
         if let Some(file) = &mut self.status_file {
             file.update(&self.engine);
         }

@@ -4,6 +4,7 @@ mod event_loop;
 mod introduction;
 mod lockstep;
 mod output_writer;
+mod slow_disk;
 mod status_file;
 #[cfg(any(windows, test))]
 mod threaded_input;

@@ -1,5 +1,6 @@
 //! Writes the output of an engine: first to its storage, then to the receivers.
 
+use super::slow_disk::SlowDisk;
 use crate::{
     engine::{Output, Runtime},
     error::Result,
@@ -14,12 +15,13 @@ pub(super) struct OutputWriter<D: Directory> {
     /// If `None`, stored data is lost when the process ends.
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
+    slow_disk: SlowDisk,
     send: SendMessages,
 }
 
 impl<D: Directory> OutputWriter<D> {
     pub(super) fn new(storage: Option<WriteAheadLog<D>>, send: SendMessages) -> Self {
-        Self { output: Output::default(), storage, has_warned: false, send }
+        Self { output: Output::default(), storage, has_warned: false, slow_disk: SlowDisk::default(), send }
     }
 
     /// Stores what the engine has written, with one sync, and then writes its messages. Blocks until that is done. If
@@ -28,12 +30,15 @@ impl<D: Directory> OutputWriter<D> {
         runtime.take_output(&mut self.output);
         if !self.output.writes.is_empty() {
             match &mut self.storage {
-                Some(storage) if runtime.store.has_discarded() => {
-                    storage.append(&runtime.identity().id, &self.output.writes)?;
-                }
                 Some(storage) => {
                     let node = &runtime.identity().id;
-                    storage.store(node, &self.output.writes, &runtime.storage().snapshot())?;
+                    let times = if runtime.store.has_discarded() {
+                        storage.append(node, &self.output.writes)?
+                    } else {
+                        storage.store(node, &self.output.writes, &runtime.storage().snapshot())?
+                    };
+
+                    self.slow_disk.warnings(runtime.now(), times).for_each(|warning| runtime.log(warning));
                 }
                 None if !self.has_warned => {
                     self.has_warned = true;

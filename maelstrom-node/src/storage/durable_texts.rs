@@ -42,6 +42,6 @@ impl DurableTexts {
         }
 
         self.snapshot.apply(&batch);
-        self.log.store("workbench", &batch, &self.snapshot)
+        self.log.store("workbench", &batch, &self.snapshot).map(drop)
     }
 }

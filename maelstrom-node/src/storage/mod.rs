@@ -97,7 +97,7 @@ pub(crate) use self::{
     field_records::{FieldHome, FieldRecords},
     owner::Owner,
     store::Store,
-    write_ahead_log::WriteAheadLog,
+    write_ahead_log::{WriteAheadLog, WriteTimes},
 };
 pub use self::{
     map::{Key, Map},

@@ -21,6 +21,7 @@ use std::{
     io::{self, BufRead, Read, Seek, SeekFrom},
     mem,
     ops::Range,
+    time::{Duration, Instant},
 };
 
 use super::{
@@ -45,6 +46,15 @@ pub(crate) struct WriteAheadLog<D: Directory> {
     state: State<D::File>,
     /// [`MIN_REWRITE_BYTES`], except in tests.
     min_rewrite_bytes: u64,
+}
+
+/// The real time that storing a batch has taken.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct WriteTimes {
+    /// The time to append the batch and sync it.
+    pub(crate) sync: Duration,
+    /// The time to rewrite or copy the file, if that was due.
+    pub(crate) compaction: Duration,
 }
 
 /// What the next batch can rely on.
@@ -111,36 +121,46 @@ impl<D: Directory> WriteAheadLog<D> {
 
     /// Makes a batch of `node` durable. `snapshot` is all stored data, including the batch. After an error the batch may
     /// be stored or not, and no further one is accepted.
-    pub(crate) fn store(&mut self, node: &str, batch: &Batch, snapshot: &Snapshot) -> Result<()> {
+    pub(crate) fn store(&mut self, node: &str, batch: &Batch, snapshot: &Snapshot) -> Result<WriteTimes> {
         self.write(node, batch, Some(snapshot))
     }
 
     /// Like [`store`](Self::store), but it never rewrites the file.
-    pub(crate) fn append(&mut self, node: &str, batch: &Batch) -> Result<()> {
+    pub(crate) fn append(&mut self, node: &str, batch: &Batch) -> Result<WriteTimes> {
         self.write(node, batch, None)
     }
 
-    fn write(&mut self, node: &str, batch: &Batch, snapshot: Option<&Snapshot>) -> Result<()> {
+    fn write(&mut self, node: &str, batch: &Batch, snapshot: Option<&Snapshot>) -> Result<WriteTimes> {
+        let mut times = WriteTimes::default();
+
         // An empty batch would be read as a seal.
         if batch.is_empty() {
-            return Ok(());
+            return Ok(times);
         }
 
+        let copy_began = matches!(self.state, State::NeedsCopy(_)).then(Instant::now);
         let mut file = self.take_durable_file(node)?;
+        times.compaction = copy_began.map_or(Duration::ZERO, |began| began.elapsed());
+
         let replacement = snapshot.filter(|snapshot| self.is_outdated(file.length, snapshot));
 
         // Also before a rewrite, which must not change the data.
+        let began = Instant::now();
         file.append(batch).map_err(|error| self.error("writing", FILE, error))?;
         file.sync().map_err(|error| self.error("syncing", FILE, error))?;
+        times.sync = began.elapsed();
 
         if let Some(snapshot) = replacement {
+            let began = Instant::now();
+
             // Windows may refuse to replace a file that is open.
             drop(file);
             file = self.replace(node, |new| new.append_snapshot(snapshot))?;
+            times.compaction += began.elapsed();
         }
 
         self.state = State::Durable(file);
-        Ok(())
+        Ok(times)
     }
 
     /// Lets files of any length be rewritten.

@@ -77,7 +77,10 @@ pub fn wait(child: &mut Child) -> ExitStatus {
     }
 }
 
-/// Removes warnings about blocking handlers: on a busy machine, any handler may be slow.
+/// Removes warnings about blocking handlers and slow disks: on a busy machine, anything may be slow.
 pub fn without_stalls(stderr: &str) -> String {
-    stderr.split_inclusive('\n').filter(|line| !line.contains(" blocked its node for ")).collect()
+    let is_stall =
+        |line: &str| line.contains(" blocked its node for ") || line.contains(" ms for its storage");
+
+    stderr.split_inclusive('\n').filter(|line| !is_stall(line)).collect()
 }

@@ -100,7 +100,7 @@ impl World {
             let batch = self.batch(number);
             snapshot.apply(&batch);
 
-            match log.store("n1", &batch, &snapshot) {
+            match log.store("n1", &batch, &snapshot).map(drop) {
                 Ok(()) => self.allowed = vec![text_of(&snapshot)],
                 Err(_) if may_fail => self.allowed.push(text_of(&snapshot)),
                 Err(error) => return Err(format!("a write fails without a fault: {error}")),

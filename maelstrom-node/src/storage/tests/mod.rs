@@ -33,7 +33,7 @@ impl Stored {
 
     fn store_batch(&mut self, batch: &Batch) -> Result<()> {
         self.snapshot.apply(batch);
-        self.log.store("n1", batch, &self.snapshot)
+        self.log.store("n1", batch, &self.snapshot).map(drop)
     }
 }
 

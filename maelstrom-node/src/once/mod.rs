@@ -3,7 +3,7 @@
 //! | File | Job |
 //! | --- | --- |
 //! | `wire.rs` | the message that carries a key, and what its errors say about other attempts |
-//! | `digest.rs` | whether two requests are the same |
+//! | `digest/` | whether two requests are the same |
 //! | `ledger.rs` | the stored keys and replies, with their limits |
 //!
 //! `engine/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent and stored.

@@ -52,5 +52,6 @@ pub(crate) use self::{
     flat::empty_is_null,
     lossless::Lossless,
     raw_payload::invalid_value,
+    text::plain_len,
     writer::{to_json, to_text, write_json, write_string},
 };

@@ -15,7 +15,7 @@ pub(super) const RAW_VALUE: &str = "$serde_json::private::RawValue";
 /// Returns the number of leading bytes that stand for themselves in a JSON string: those before the first quotation mark,
 /// backslash or control character.
 #[inline]
-pub(super) fn plain_len(bytes: &[u8]) -> usize {
+pub(crate) fn plain_len(bytes: &[u8]) -> usize {
     let mut len = 0;
     while let Some(word) = bytes[len..].first_chunk() {
         let special = special_bytes(u64::from_le_bytes(*word));

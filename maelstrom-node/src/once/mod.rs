@@ -5,11 +5,13 @@
 //! | `wire.rs` | the message that carries a key, and what its errors say about other attempts |
 //! | `digest/` | whether two requests are the same |
 //! | `ledger.rs` | the stored keys and replies, with their limits |
+//! | `period.rs` | the running time by which keys age, across restarts |
 //!
 //! `engine/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent and stored.
 
 mod digest;
 mod ledger;
+mod period;
 #[cfg(test)]
 mod tests;
 mod wire;

@@ -126,6 +126,44 @@ fn no_retry_within_the_promised_time_runs_again_wherever_the_node_is_killed() {
     );
 }
 
+#[test]
+fn keys_expire_neither_early_nor_never_however_short_the_lives_are() {
+    for seed in 0..30 {
+        let mut world = World::new(seed, format!("seed {seed}"));
+        let mut seen = Seen::default();
+        let max_gap_ms = [400, 2_000, 7_000][world.random.random_range(0..3)];
+
+        while world.now < 10 * PROMISED_TIME {
+            let kill =
+                [Kill::BeforeSync, Kill::BeforeSending, Kill::AfterSending][world.random.random_range(0..3)];
+
+            for requests_left in (0..world.random.random_range(1..=4)).rev() {
+                world.now += Duration::from_millis(world.random.random_range(0..max_gap_ms));
+                world.ask();
+                world.settle((requests_left == 0).then_some(kill), &mut seen);
+            }
+
+            let last_effect = world.effects.values().map(|effect| effect.time).max().unwrap_or_default();
+            assert!(world.now < last_effect + 4 * PROMISED_TIME, "seed {seed}: the node stays full");
+        }
+        assert!(seen.full > 0, "seed {seed}");
+    }
+}
+
+#[test]
+fn the_elapsed_time_of_another_period_does_not_count() {
+    for (stored_period, expected) in [(6, 7), (7, 8)] {
+        let mut world = World::new(0, String::new());
+        let header = world.engine.runtime().storage().part("$once");
+        header.put("period", &7).unwrap();
+        header.put("elapsed", &(stored_period, 29_000)).unwrap();
+
+        world.now = Duration::from_secs(1);
+        world.ask();
+        assert_eq!(world.engine.runtime().storage().part("$once").get("period").unwrap(), Some(expected));
+    }
+}
+
 impl World {
     fn new(seed: u64, case: String) -> Self {
         Self {
@@ -147,7 +185,10 @@ impl World {
             self.now += Duration::from_secs([1, 10, 29, 30, 31, 59, 119][self.random.random_range(0..7)]);
             return self.engine.advance(self.now.saturating_sub(self.started));
         }
+        self.ask();
+    }
 
+    fn ask(&mut self) {
         let key = self.random.random_range(0..KEYS);
         let kind = ["at_once", "slowly", "later"][key % 3];
         let request = json!({"type": kind, "key": key});

@@ -2,7 +2,7 @@
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 
-use std::time::Duration;
+use std::{rc::Rc, time::Duration};
 
 use serde::Serialize;
 use serde_json::Value;
@@ -64,9 +64,13 @@ pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
     (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))
 }
 
-/// Returns options for an inner engine, whose handlers count for the coverage of a search.
+/// Returns options for an inner engine, whose handlers count for the coverage of a search, and are timed by the outer engine's host.
 pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
-    EngineOptions::new(seed).unrun_handlers(ctx.runtime().unrun_handlers.clone())
+    let outer = Rc::clone(ctx.runtime());
+
+    EngineOptions::new(seed)
+        .unrun_handlers(outer.unrun_handlers.clone())
+        .after_handler(move |name| outer.handler_returned(name))
 }
 
 /// Sends a request, and returns the line of its reply.

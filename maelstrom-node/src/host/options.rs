@@ -1,6 +1,6 @@
 //! Options of a [`Host`](super::Host).
 
-use std::{collections::BTreeSet, fmt, path::PathBuf};
+use std::{collections::BTreeSet, fmt, path::PathBuf, time::Duration};
 
 use serde_json::json;
 
@@ -19,6 +19,8 @@ pub struct HostOptions {
     pub(super) outgoing: Option<Hook>,
     node_ids: Vec<NodeId>,
     joins: bool,
+    election_timeout: Option<Duration>,
+    startup_wait: Option<Duration>,
 }
 
 impl HostOptions {
@@ -26,7 +28,15 @@ impl HostOptions {
     /// exist, in the same format as a program's `MAELSTROM_DATA`. The path is resolved once, when the host starts.
     pub fn new(id: impl Into<NodeId>, data: impl Into<PathBuf>) -> Self {
         let id = id.into();
-        Self { node_ids: vec![id.clone()], id, data: data.into(), outgoing: None, joins: false }
+        Self {
+            node_ids: vec![id.clone()],
+            id,
+            data: data.into(),
+            outgoing: None,
+            joins: false,
+            election_timeout: None,
+            startup_wait: None,
+        }
     }
 
     /// Sets all nodes of the cluster, including this one, and the hook that gets each message to another: its receiver, and
@@ -50,6 +60,24 @@ impl HostOptions {
     #[must_use]
     pub fn joins(mut self) -> Self {
         self.joins = true;
+        self
+    }
+
+    /// Sets the least time for which a member of a replicated service waits for a silent leader. Measured delays raise it.
+    ///
+    /// The default is 700 ms, and a shorter time counts as that. A node that is not replicated ignores this setting.
+    #[must_use]
+    pub fn election_timeout(mut self, time: Duration) -> Self {
+        self.election_timeout = Some(time);
+        self
+    }
+
+    /// Sets how long a starting member of a replicated service waits for a silent member.
+    ///
+    /// The default is 15 s. A node that is not replicated ignores this setting.
+    #[must_use]
+    pub fn startup_wait(mut self, time: Duration) -> Self {
+        self.startup_wait = Some(time);
         self
     }
 
@@ -79,8 +107,19 @@ impl HostOptions {
 
     /// Returns the message `init`. It has no id, so that it gets no reply.
     pub(super) fn init(&self, from: &NodeId) -> String {
-        let body =
-            json!({"type": "init", "node_id": self.id, "node_ids": self.node_ids, "joins": self.joins});
+        let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let body = json!({
+            "type": "init",
+            "node_id": self.id,
+            "node_ids": self.node_ids,
+            "joins": self.joins,
+            "$deployment": {
+                "is_embedded": true,
+                "election_timeout_ms": self.election_timeout.map(millis),
+                "startup_wait_ms": self.startup_wait.map(millis),
+            },
+        });
+
         json!({"src": from, "dest": self.id, "body": body}).to_string()
     }
 }

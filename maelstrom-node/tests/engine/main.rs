@@ -24,3 +24,4 @@ mod support;
 mod timers;
 mod wall_clock;
 mod wire;
+mod wrapper;

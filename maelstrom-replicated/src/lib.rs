@@ -7,7 +7,7 @@
 // Only `raft` and `runtime` use openraft. What members store and send has types of our own, so that no release of openraft
 // changes it. Only this file is generic over the user's node, so the rest is compiled once.
 //
-// The test program `tests/mistakes` plants mistakes in a copy of this source.
+// `safety.rs` says why this is correct. The test program `tests/mistakes` plants mistakes in a copy of this source.
 
 mod checksum;
 mod disk_check;
@@ -20,6 +20,7 @@ mod peers;
 mod raft;
 mod replica;
 mod runtime;
+mod safety;
 mod service;
 mod slowdown;
 mod timing;

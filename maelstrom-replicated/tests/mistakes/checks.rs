@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Enough for an election, in milliseconds.
-const FAILOVER: u64 = 2_000;
+pub(crate) const FAILOVER: u64 = 2_000;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Symptom {
@@ -24,8 +24,10 @@ pub(crate) enum Symptom {
     StaleRead,
     /// A read shows a write that never takes effect.
     DirtyRead,
-    /// A majority has a leader, and refuses requests.
+    /// A majority of the members runs on sound disks, and does not serve.
     Outage,
+    /// Two members have different data, and neither says so.
+    SilentDifference,
 }
 
 pub(crate) type Check = fn() -> Result<(), Symptom>;
@@ -197,7 +199,7 @@ fn pay_behind_the_back_of(rig: &mut Rig, leader: &'static str) {
 }
 
 /// Kills the leader, loses the messages that were held, and waits for the next leader.
-fn fail_over(rig: &mut Rig, leader: &str) {
+pub(crate) fn fail_over(rig: &mut Rig, leader: &str) {
     rig.kill(leader);
     rig.held.clear();
 
@@ -221,7 +223,18 @@ fn reads_at(rig: &Rig, member: &str) -> u64 {
     rig.member::<Bank>(member).node().unwrap().reads
 }
 
-fn expect_total(rig: &mut Rig, member: &str, expected: u64) -> Result<(), Symptom> {
+pub(crate) fn expect_service(rig: &mut Rig, member: &str) -> Result<(), Symptom> {
+    let id = rig.send("c1", member, pay(1));
+    rig.run(FAILOVER);
+
+    if rig.replies.get(&id).is_some_and(|reply| reply["type"] == "pay_ok") {
+        Ok(())
+    } else {
+        Err(Symptom::Outage)
+    }
+}
+
+pub(crate) fn expect_total(rig: &mut Rig, member: &str, expected: u64) -> Result<(), Symptom> {
     match rig.pay(member, 0).cmp(&expected) {
         Ordering::Less => Err(Symptom::LostWrite),
         Ordering::Equal => Ok(()),

@@ -7,6 +7,8 @@ extern crate self as maelstrom_replicated;
 
 mod checks;
 mod copy;
+mod disk_checks;
+mod member_checks;
 #[expect(dead_code, reason = "the build script reads the edits")]
 mod mistakes;
 #[path = "../replicated/nodes.rs"]
@@ -99,4 +101,88 @@ fn a_begun_marker_that_is_not_replicated_doubles_a_write() {
     let check = checks::a_key_whose_handler_has_begun_holds_across_a_failover;
 
     assert_found(&[BegunMarkersAreNotReplicated], check, DoubledWrite);
+}
+
+#[test]
+fn a_bootstrap_without_all_founders_loses_a_write() {
+    let check = member_checks::an_empty_founder_that_hears_nobody_waits;
+
+    assert_found(&[BootstrapIgnoresSilentFounders], check, LostWrite);
+}
+
+#[test]
+fn founders_that_vote_without_an_entry_can_not_replace_the_first() {
+    let check = member_checks::the_first_founder_may_be_lost_after_its_election;
+
+    assert_found(&[FounderVotesWithoutFirstEntry], check, Outage);
+}
+
+#[test]
+fn an_empty_disk_that_votes_loses_a_write() {
+    let check = member_checks::an_empty_disk_elects_no_member_that_lacks_a_write;
+
+    assert_found(&[EmptyDiskKeepsItsVote], check, LostWrite);
+}
+
+#[test]
+fn a_change_that_counts_a_lost_disk_is_an_outage() {
+    let check = member_checks::a_removal_does_not_rely_on_a_lost_disk;
+
+    assert_found(&[ChangeCountsEarlierAnswer], check, Outage);
+}
+
+#[test]
+fn a_vote_that_is_reported_early_leads_to_an_outage() {
+    let check = member_checks::a_new_follower_allows_the_next_loss;
+
+    assert_found(&[VoteIsReportedBeforeCommit], check, Outage);
+}
+
+#[test]
+fn a_snapshot_with_a_later_header_misses_a_write() {
+    let check = disk_checks::a_write_during_a_snapshot_reaches_its_receiver;
+
+    assert_found(&[HeaderIsNewerThanSnapshot], check, SilentDifference);
+}
+
+#[test]
+fn a_chunk_of_an_earlier_snapshot_brings_old_data() {
+    let check = disk_checks::a_snapshot_takes_no_chunk_of_an_earlier_one;
+
+    assert_found(&[ChunkOfAnotherTransferCounts], check, SilentDifference);
+}
+
+#[test]
+fn an_old_disk_that_asks_nobody_loses_a_write() {
+    let check = disk_checks::a_starting_member_waits_for_its_witness;
+
+    assert_found(&[RestartTrustsDisk], check, LostWrite);
+}
+
+#[test]
+fn an_old_disk_that_nobody_recognises_loses_a_write() {
+    let check = disk_checks::a_disk_that_is_known_to_be_old_waits_for_ever;
+
+    assert_found(&[MarksAreForgotten], check, LostWrite);
+}
+
+#[test]
+fn an_old_disk_that_follows_a_deposed_leader_allows_a_stale_read() {
+    let check = disk_checks::a_forgotten_vote_revives_no_deposed_leader;
+
+    assert_found(&[RecoveryFollowsAnyLeader], check, StaleRead);
+}
+
+#[test]
+fn a_batch_without_a_checksum_can_differ_in_silence() {
+    let check = disk_checks::a_changed_batch_is_noticed;
+
+    assert_found(&[SealIsNotChecked], check, SilentDifference);
+}
+
+#[test]
+fn a_snapshot_that_replaces_another_history_destroys_the_last_copy() {
+    let check = disk_checks::a_snapshot_replaces_no_other_history;
+
+    assert_found(&[SnapshotReplacesAnyHistory], check, LostWrite);
 }

@@ -12,6 +12,18 @@ pub(crate) enum Mistake {
     RequestIsSentToNextInstance,
     KeysAreNotReplicated,
     BegunMarkersAreNotReplicated,
+    BootstrapIgnoresSilentFounders,
+    FounderVotesWithoutFirstEntry,
+    EmptyDiskKeepsItsVote,
+    ChangeCountsEarlierAnswer,
+    VoteIsReportedBeforeCommit,
+    HeaderIsNewerThanSnapshot,
+    ChunkOfAnotherTransferCounts,
+    RestartTrustsDisk,
+    MarksAreForgotten,
+    RecoveryFollowsAnyLeader,
+    SealIsNotChecked,
+    SnapshotReplacesAnyHistory,
 }
 
 pub(crate) struct Edit {
@@ -105,6 +117,39 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
             right: "to_raw(&self.output.writes)",
             wrong: r#"to_raw(&crate::copy::without("\"begun\"", &self.output.writes))"#,
         }],
+    ),
+    (Mistake::BootstrapIgnoresSilentFounders, &[Edit { right: "obstacles.is_empty()", wrong: "true" }]),
+    (
+        Mistake::FounderVotesWithoutFirstEntry,
+        &[Edit { right: "self.raft.accept_bootstrap(cluster, *first).await", wrong: "Ok(())" }],
+    ),
+    (Mistake::EmptyDiskKeepsItsVote, &[Edit { right: "to == self.link.id", wrong: "true" }]),
+    (
+        Mistake::ChangeCountsEarlierAnswer,
+        &[Edit { right: "answers.intact_request > asked", wrong: "answers.intact_request.is_some()" }],
+    ),
+    (Mistake::VoteIsReportedBeforeCommit, &[Edit { right: "self.has_vote(self.link.id)", wrong: "true" }]),
+    (
+        Mistake::HeaderIsNewerThanSnapshot,
+        &[Edit {
+            right: "Install { transfer, chunks, vote, header }",
+            wrong: "let header = self.replica.header().clone(); Install { header, transfer, chunks, vote }",
+        }],
+    ),
+    (
+        Mistake::ChunkOfAnotherTransferCounts,
+        &[Edit { right: "incoming.transfer == *transfer", wrong: "true" }],
+    ),
+    (Mistake::RestartTrustsDisk, &[Edit { right: "link.has_restarted", wrong: "false" }]),
+    (Mistake::MarksAreForgotten, &[Edit { right: "mark > self.mark(member)", wrong: "false" }]),
+    (
+        Mistake::RecoveryFollowsAnyLeader,
+        &[Edit { right: "self.disk.may_follow(append.vote)", wrong: "true" }],
+    ),
+    (Mistake::SealIsNotChecked, &[Edit { right: "header.fits(&records, seal)", wrong: "true" }]),
+    (
+        Mistake::SnapshotReplacesAnyHistory,
+        &[Edit { right: "self.disk.contradicts(&install.header.history())", wrong: "false" }],
     ),
 ];
 

@@ -11,7 +11,7 @@ use crate::{
 
 #[test]
 fn a_write_succeeds_within_a_simulated_second_of_the_leaders_kill() {
-    let mut times: Vec<Duration> = (0..21)
+    let mut times: Vec<Duration> = (0..101)
         .map(|seed| {
             let mut rig = Rig::with_seed::<Bank>(&THREE, seed);
             let [leader, follower, _] = rig.roles();
@@ -26,8 +26,38 @@ fn a_write_succeeds_within_a_simulated_second_of_the_leaders_kill() {
         .collect();
 
     times.sort();
-    println!("median {:?}, longest {:?}", times[10], times[20]);
-    assert!(times[10] < Duration::from_secs(1));
+    println!("median {:?}, longest {:?}", times[50], times[100]);
+    assert!(times[100] < Duration::from_secs(1));
+}
+
+#[test]
+fn a_returning_leader_deposes_nobody() {
+    for seed in 0..12 {
+        let mut rig = Rig::with_seed::<Bank>(&THREE, seed);
+        let [former, _, _] = rig.roles();
+        rig.kill(former);
+        rig.run(2_000);
+
+        let [successor, _] = rig.roles();
+        let status = rig.status(successor);
+        rig.start::<Bank>(former, &THREE);
+        rig.run(3_000);
+        assert_eq!(rig.status(successor), status);
+    }
+}
+
+#[test]
+fn a_leader_that_reaches_only_a_minority_lets_it_go() {
+    let mut rig = Rig::new::<Bank>(&["n0", "n1", "n2", "n3", "n4"]);
+    let [leader, bridge, other, _, down] = rig.roles();
+
+    rig.kill(down);
+    rig.holds = Box::new(move |message| {
+        let ends = [&message["src"], &message["dest"]].map(|end| end.as_str().unwrap());
+        ends.contains(&leader) && !ends.contains(&bridge)
+    });
+    rig.run(3_000);
+    assert_eq!(rig.pay(other, 1), 1);
 }
 
 #[test]

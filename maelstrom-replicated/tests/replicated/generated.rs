@@ -137,6 +137,7 @@ pub(crate) fn cases(usual_count: u64) -> std::ops::Range<u64> {
 #[test]
 fn a_cluster_behaves_like_one_node() {
     cases(40).for_each(check);
+    println!("{} cases are valid", cases(40).count());
 }
 
 #[test]

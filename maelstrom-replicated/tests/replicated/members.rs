@@ -68,39 +68,6 @@ fn all_disks_can_be_lost_one_after_the_other() {
 }
 
 #[test]
-fn a_member_without_its_disk_gives_no_vote_to_one_that_lacks_a_write() {
-    let mut rig = Rig::new::<Bank>(&THREE);
-    let [leader, wiped, behind] = rig.roles();
-    rig.kill(behind);
-    rig.pay(leader, 1);
-
-    rig.kill(leader);
-    rig.disks.remove(wiped);
-    rig.start::<Bank>(wiped, &THREE);
-    rig.start::<Bank>(behind, &THREE);
-    rig.run(5_000);
-    assert_eq!(rig.call(behind, pay(10))["code"], 11);
-
-    rig.start::<Bank>(leader, &THREE);
-    rig.run(4_000);
-    assert_eq!(rig.pay(wiped, 0), 1);
-}
-
-#[test]
-fn a_follower_on_an_old_copy_of_its_disk_catches_up() {
-    let mut rig = Rig::new::<Bank>(&THREE);
-    let [leader, restored, other] = rig.roles();
-    let backup = rig.disks[restored].clone();
-    rig.pay(leader, 1);
-
-    rig.disks.insert(restored, backup);
-    rig.start::<Bank>(restored, &THREE);
-    rig.run(500);
-    rig.kill(other);
-    assert_eq!(rig.pay(leader, 1), 2);
-}
-
-#[test]
 fn an_operator_removes_and_adds_a_member() {
     for position in [0, 1] {
         let mut rig = Rig::new::<Bank>(&THREE);
@@ -245,4 +212,29 @@ fn each_member_logs_each_change_of_the_leader_and_the_members_once() {
 
         assert_eq!(lines.collect::<Vec<_>>(), expected);
     }
+}
+
+#[test]
+fn a_host_keeps_a_silent_extra_member() {
+    let mut rig = Rig::new::<Bank>(&[]);
+    rig.deployment = json!({"is_embedded": true});
+    for name in THREE {
+        rig.start::<Bank>(name, &THREE);
+    }
+    rig.pay("n0", 1);
+
+    rig.start::<Bank>("n3", &["n0", "n3"]);
+    rig.run(2_000);
+    rig.kill("n3");
+    rig.run(5_000);
+    assert_eq!(voters(&mut rig, "n0")[3], "n3");
+}
+
+#[test]
+fn an_operator_learns_why_a_member_does_not_join() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+
+    let reply = operate(&mut rig, "n1", "add_member", "n3");
+    assert_eq!(reply["code"], 0);
+    assert!(reply["text"].as_str().unwrap().contains("n3 has no vote yet: it does not answer"), "{reply}");
 }

@@ -1,1 +1,159 @@
-//! x
+//! Disks that have gone back in time, and members that differ. `tests/mistakes` has the scripts in which a write is at stake.
+
+use maelstrom_replicated::__private::Limits;
+use serde_json::{Value, json};
+
+use crate::{
+    nodes::{Bank, Config},
+    rig::{Rig, THREE, pay},
+};
+
+fn status(rig: &mut Rig, at: &str) -> Value {
+    rig.call_as("operator", at, json!({"type": "$replicated.status"}))
+}
+
+#[test]
+fn a_restart_waits_for_a_silent_member_and_says_so() {
+    for (deployment, wait) in [(json!({}), 15_000), (json!({"startup_wait_ms": 4_000}), 4_000)] {
+        let mut rig = Rig::new::<Bank>(&THREE);
+        let [leader, restarted, down] = rig.roles();
+        rig.pay(leader, 1);
+
+        rig.deployment = deployment;
+        rig.kill(down);
+        rig.start::<Bank>(restarted, &THREE);
+        rig.run(wait - 1_500);
+        assert!(
+            rig.status(restarted)
+                .ends_with(&format!("has restarted, and waits to hear from {down} for 2 s more"))
+        );
+        assert_eq!(status(&mut rig, restarted)["role"], "recovering");
+        assert_eq!(rig.call(leader, pay(10))["code"], 11);
+
+        rig.run(2_000);
+        assert_eq!(rig.pay(leader, 1), 2);
+        assert!(rig.logs.contains(&format!("{restarted} {down} does not answer")));
+    }
+}
+
+#[test]
+fn an_old_disk_becomes_whole_while_the_others_serve() {
+    let names = ["n0", "n1", "n2", "n3", "n4"];
+
+    for (count, down) in [(2, None), (3, None), (5, Some("n4"))] {
+        for old in ["n0", "n1"] {
+            let mut rig = Rig::new::<Bank>(&names[..count]);
+            let copy = rig.disks[old].clone();
+            rig.pay("n0", 1);
+            rig.run(200);
+
+            down.into_iter().for_each(|down| rig.kill(down));
+            rig.disks.insert(old, copy);
+            rig.start::<Bank>(old, &names[..count]);
+            rig.run(4_000);
+
+            assert!(rig.logs.contains(&format!("{old} this disk is old")));
+            assert!(rig.logs.contains(&format!("{old} the old disk has caught up")));
+            assert_eq!(rig.pay(old, 0), 1);
+        }
+    }
+}
+
+#[test]
+fn an_old_disk_makes_no_majority_with_a_leader_that_may_be_deposed() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, old, down] = rig.roles();
+    let copy = rig.disks[old].clone();
+    rig.pay(leader, 1);
+    rig.run(200);
+
+    rig.kill(down);
+    rig.disks.insert(old, copy);
+    rig.start::<Bank>(old, &THREE);
+    rig.run(20_000);
+
+    assert_eq!(rig.call(leader, pay(10))["code"], 11);
+    assert_eq!(
+        status(&mut rig, old)["recovery"],
+        json!({"awaited": [down], "remaining_ms": null, "is_disk_old": true})
+    );
+}
+
+#[test]
+fn a_copy_from_the_time_of_a_sole_member_does_not_serve_alone() {
+    let mut rig = Rig::new::<Bank>(&["n0"]);
+    rig.pay("n0", 1);
+    let copy = rig.disks["n0"].clone();
+
+    rig.start::<Bank>("n1", &THREE);
+    rig.start::<Bank>("n2", &THREE);
+    rig.run(4_000);
+    rig.pay("n0", 1);
+
+    rig.disks.insert("n0", copy);
+    rig.start::<Bank>("n0", &THREE);
+    assert_eq!(rig.pay("n0", 0), 2);
+}
+
+/// Beyond the promise: the only witness of some writes is away through the wait, and the others go on without those writes.
+fn check_fork<C: Config>(is_same_term: bool, is_restarted: bool, [lost, later]: [u64; 2]) {
+    println!("{:?}", (C::VALUE, is_same_term, is_restarted, lost, later));
+    let mut rig = Rig::new::<Bank<C>>(&THREE);
+    let [old, witness, behind] = rig.roles();
+    let copy = rig.disks[old].clone();
+
+    rig.kill(behind);
+    if is_same_term {
+        rig.start::<Bank<C>>(old, &THREE);
+    }
+    (0..lost).for_each(|_| _ = rig.pay(old, 1));
+    rig.run(200);
+    let kept = rig.member::<Bank<C>>(witness).stored();
+
+    rig.kill(old);
+    rig.isolate(witness);
+    rig.disks.insert(old, copy);
+    rig.start::<Bank<C>>(behind, &THREE);
+    rig.start::<Bank<C>>(old, &THREE);
+    rig.run(2_000);
+    (0..later).for_each(|_| _ = rig.pay(old, 100));
+    rig.run(500);
+
+    rig.held.clear();
+    rig.heal();
+    if is_restarted {
+        rig.start::<Bank<C>>(witness, &THREE);
+    }
+    rig.run(5_000);
+    assert_eq!(rig.member::<Bank<C>>(witness).stored(), kept);
+
+    // The witness's log only continues theirs, so nothing is lost.
+    if later == 0 && rig.failures.is_empty() {
+        return assert_eq!(rig.pay(behind, 0), lost);
+    }
+
+    assert_eq!(rig.pay(behind, 0), 100 * later);
+    for _ in 0..2 {
+        assert_eq!(status(&mut rig, witness)["role"], "diverged");
+        assert_eq!(rig.member::<Bank<C>>(witness).stored(), kept);
+
+        rig.start::<Bank<C>>(witness, &THREE);
+        rig.run(500);
+    }
+    assert_eq!(rig.failures.drain(..).filter(|failure| failure.contains("move it aside")).count(), 3);
+
+    rig.disks.remove(witness);
+    rig.start::<Bank<C>>(witness, &THREE);
+    rig.run(3_000);
+    assert_eq!(status(&mut rig, witness)["role"], "follower");
+}
+
+#[test]
+fn a_member_with_another_history_keeps_it_and_says_so() {
+    for writes in [[1, 0], [20, 0], [1, 1], [20, 1], [1, 20], [20, 20]] {
+        for (is_same_term, is_restarted) in [(false, false), (false, true), (true, false), (true, true)] {
+            check_fork::<()>(is_same_term, is_restarted, writes);
+            check_fork::<Limits>(is_same_term, is_restarted, writes);
+        }
+    }
+}

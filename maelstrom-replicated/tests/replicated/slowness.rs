@@ -15,32 +15,30 @@ fn fast() -> Machines {
 #[test]
 fn a_slow_cluster_starts_fails_over_and_serves() {
     for (speed, load_time, work, limit) in [
-        (Speed { sync: 1_000, ..FAST }, 0, 0, 60_000),
+        (Speed { sync: 1_000, ..FAST }, 0, 0, 30_000),
         (Speed { latency: 500, ..FAST }, 0, 0, 30_000),
         (FAST, 3_000, 0, 30_000),
         (FAST, 0, 3_000, 30_000),
-        (Speed { sync: 3_000, ..FAST }, 0, 0, 300_000),
-        (Speed { latency: 2_000, ..FAST }, 0, 0, 300_000),
-        (FAST, 20_000, 0, 300_000),
+        (Speed { sync: 3_000, ..FAST }, 0, 0, 120_000),
+        (Speed { latency: 2_000, ..FAST }, 0, 0, 120_000),
+        (FAST, 20_000, 0, 120_000),
     ] {
-        let times = [0, 1, 2, 3, 4].map(|seed| {
+        for seed in 0..3 {
             let machines = Machines::new(&THREE, speed, seed);
             LOAD_TIME.set(load_time);
 
             let mut machines = machines.serving();
-            let start_time = machines.now;
             machines.retry("n1", &add(work), limit);
+            for name in THREE.repeat(3) {
+                assert_eq!(machines.retry(name, &add(work), limit), 0, "the timeouts have adapted");
+            }
 
-            let failures: usize =
-                (0..9).map(|count| machines.retry(THREE[count % 3], &add(work), limit)).sum();
             let [leader, follower, _] = machines.roles();
             let killed_at = machines.now;
-
             machines.kill(leader);
             machines.retry(follower, &add(work), limit);
-            (start_time, failures, machines.now - killed_at)
-        });
-        println!("{speed:?}, load {load_time}, work {work}: start, failures and failover {times:?}");
+            println!("{speed:?}, load {load_time}, work {work}: failover in {} ms", machines.now - killed_at);
+        }
     }
 }
 
@@ -66,7 +64,6 @@ fn a_rare_but_regular_delay_stops_costing_elections() {
             machines.run(100_000);
             machines.retry("n0", &add(work), 60_000)
         });
-        println!("{failures:?}");
         assert_eq!(failures[2..], [0; 4]);
     }
 }

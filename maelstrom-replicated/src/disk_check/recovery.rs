@@ -56,7 +56,8 @@ pub(crate) struct Review<'r> {
 
 impl Progress {
     pub(crate) fn new(vote: Vote, last: Option<LogId>) -> Self {
-        Self { vote: vote.leader_id(), last }
+        // Term 0 has no election, so its votes promise nothing.
+        Self { vote: if vote.term == 0 { LeaderId::default() } else { vote.leader_id() }, last }
     }
 
     pub(crate) fn is_within(self, other: Self) -> bool {

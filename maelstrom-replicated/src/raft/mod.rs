@@ -77,8 +77,9 @@ impl Consensus {
 
         let network = Network { link: Rc::clone(link), disk: Rc::clone(disk), replica: Rc::clone(replica) };
         let log = Log { node: Rc::clone(&link.node), replica: Rc::clone(replica) };
-        let raft = Raft::new(link.id, Arc::new(config), network, log, Machine::new(Rc::clone(replica)));
+        log.store_first_vote()?;
 
+        let raft = Raft::new(link.id, Arc::new(config), network, log, Machine::new(Rc::clone(replica)));
         raft.await.map(Self).map_err(|error| Error::crash(format_args!("starting Raft: {error}")))
     }
 

@@ -7,7 +7,11 @@ use maelstrom::{
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::IndexedRandom},
 };
 use maelstrom_replicated::{__private::Limits, Replicated};
-use maelstrom_workbench::{Simulation, checker::Verdict, nemesis::Nemesis};
+use maelstrom_workbench::{
+    Run, Scheduled, Simulation,
+    checker::Verdict,
+    nemesis::{Fault, Nemesis, NodeChange},
+};
 use serde::{Deserialize, Serialize};
 
 use crate::nodes::{Config, TINY};
@@ -100,29 +104,67 @@ fn cluster(rng: &mut ChaCha8Rng) -> Simulation<Old> {
         .rate(20.0)
 }
 
-fn check(case: u64) {
+fn with_faults(case: u64, seconds: u64) -> Simulation<Old> {
     let mut rng = ChaCha8Rng::seed_from_u64(case);
     let every = |seconds, fault: Nemesis| fault.interval(Duration::from_secs(seconds));
 
-    let mut test =
-        cluster(&mut rng).time_limit(Duration::from_secs(12)).recovery_time(Duration::from_secs(6));
+    let mut test = cluster(&mut rng).seeds(case..case + 1).time_limit(Duration::from_secs(seconds));
     test = test.nemeses(passing_faults().sample(&mut rng, 3).map(|fault| every(2, *fault)));
     test = test
         .upgrade_with::<Old, New>(|_| TINY)
         .nemeses([every(4, Nemesis::upgrades()), every(8, Nemesis::downgrades())]);
     test = test.spare_nodes("n", 1).nemesis(every(6, Nemesis::joins()));
 
-    // These can take a majority for good. Then the service has to stop, and not to start anew.
-    test = if rng.random_bool(0.3) {
-        test.nemeses([every(8, Nemesis::disk_losses()), every(8, Nemesis::leaves())])
-    } else {
-        test.converges_across(|node| {
-            node.state::<Old>().map(Old::stored).or_else(|| node.state::<New>().map(New::stored))
-        })
-    };
+    if rng.random_bool(0.3) {
+        test = test.nemeses([every(8, Nemesis::disk_losses()), every(8, Nemesis::leaves())]);
+    }
+    test
+}
 
-    if test.run_seed(case).verdict() != Verdict::Valid {
-        test.seeds(case..case + 1).run().assert_valid();
+/// Once the faults have ended, a member has to run the service, and all members have to get its data.
+fn with_progress(test: Simulation<Old>) -> Simulation<Old> {
+    test.eventually_across("a member runs the service", |nodes| {
+        nodes.of::<Old>().iter().any(|member| member.node().is_some())
+            || nodes.of::<New>().iter().any(|member| member.node().is_some())
+    })
+    .converges_across(|node| {
+        node.state::<Old>().map(Old::stored).or_else(|| node.state::<New>().map(New::stored))
+    })
+}
+
+/// Two lost disks can be a majority, and a new cluster needs all its founders. Then the service has to stop, and not to start anew.
+fn may_stop(run: &Run) -> bool {
+    let count = |change| {
+        let is_change = |fault: &Fault| fault.node_change().is_some_and(|(own, _)| own == change);
+        run.schedule
+            .steps
+            .iter()
+            .filter(|step| matches!(&step.action, Scheduled::Fault(fault) if is_change(fault)))
+            .count()
+    };
+    let has_started = run.logs.iter().any(|line| line.text.starts_with("the members are now"));
+
+    count(NodeChange::DiskLoss) + count(NodeChange::Leave) > 1 || count(NodeChange::Leave) > 0 && !has_started
+}
+
+fn check(case: u64) {
+    // Faults can follow each other so closely that no request of a short run succeeds.
+    for seconds in [12, 60] {
+        let test = with_progress(with_faults(case, seconds));
+        let run = test.run_seed(case);
+
+        match run.verdict() {
+            Verdict::Valid => return,
+            _ if may_stop(&run) => {
+                return assert_ne!(
+                    with_faults(case, seconds).run_seed(case).verdict(),
+                    Verdict::Invalid,
+                    "CASE={case}"
+                );
+            }
+            Verdict::Unknown if seconds < 60 => {}
+            _ => _ = test.run().assert_valid(),
+        }
     }
 }
 
@@ -137,7 +179,7 @@ pub(crate) fn cases(usual_count: u64) -> std::ops::Range<u64> {
 #[test]
 fn a_cluster_behaves_like_one_node() {
     cases(40).for_each(check);
-    println!("{} cases are valid", cases(40).count());
+    println!("{} cases have passed", cases(40).count());
 }
 
 #[test]

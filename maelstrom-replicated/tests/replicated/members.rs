@@ -4,6 +4,7 @@ use maelstrom_replicated::Replicated;
 use serde_json::{Value, json};
 
 use crate::{
+    machines::{FAST, Machines, Speed, add},
     nodes::{Bank, TinyBank},
     rig::{Rig, THREE, pay},
 };
@@ -237,4 +238,23 @@ fn an_operator_learns_why_a_member_does_not_join() {
     let reply = operate(&mut rig, "n1", "add_member", "n3");
     assert_eq!(reply["code"], 0);
     assert!(reply["text"].as_str().unwrap().contains("n3 has no vote yet: it does not answer"), "{reply}");
+}
+
+#[test]
+fn a_founder_may_restart_or_lose_its_disk_at_any_moment() {
+    for case in 0..300 {
+        let mut machines = Machines::new(&THREE, Speed { latency: 10, ..FAST }, case);
+        for name in THREE {
+            machines.start(name);
+            machines.send(name, json!({"type": "read"}));
+        }
+        machines.run(case / 20 * 10 + 5);
+
+        match case % 4 {
+            0 => THREE.into_iter().for_each(|name| machines.start(name)),
+            1 => machines.wipe("n1"),
+            _ => machines.wipe("n0"),
+        }
+        machines.retry("n2", &add(0), 10_000);
+    }
 }

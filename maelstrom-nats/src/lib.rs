@@ -1,7 +1,7 @@
 #![doc = include_str!("../docs/crate.md")]
 
 // A `host` carries the lines of one node's program over NATS. The typed `client` calls a service, and an `operator` looks after
-// one. All three know the members of a replicated service only by their JSON, so this crate does not link openraft.
+// one. All three know the members of a replicated service only through `maelstrom-admin`, so this crate does not link openraft.
 
 mod cli;
 mod client;

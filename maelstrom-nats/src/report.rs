@@ -1,11 +1,9 @@
 //! What a host says of itself: a [`Report`] to operators and other hosts, and an [`Offer`] to clients.
 
-use std::{
-    collections::BTreeMap,
-    time::{SystemTime, UNIX_EPOCH},
-};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use maelstrom::NodeId;
+use maelstrom_admin::Status;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -21,7 +19,7 @@ pub(crate) struct Report {
     pub(crate) disk_bytes: u64,
     pub(crate) takes_requests: bool,
     /// Only a replicated node that answers has one.
-    pub(crate) member: Option<MemberStatus>,
+    pub(crate) member: Option<Status>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,45 +36,6 @@ pub(crate) enum NodeState {
     Down,
 }
 
-/// The reply to `$replicated.status`. The rustdoc of `maelstrom-replicated` explains it.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct MemberStatus {
-    pub(crate) role: Role,
-    pub(crate) term: u64,
-    pub(crate) lag: u64,
-    pub(crate) data_bytes: u64,
-    pub(crate) has_leader: bool,
-    pub(crate) is_fit: Option<bool>,
-    pub(crate) cluster: Option<u64>,
-    pub(crate) generation: u64,
-    #[serde(default)]
-    pub(crate) is_restored: bool,
-    pub(crate) awaited_backup: Option<String>,
-    pub(crate) members: BTreeMap<NodeId, Seat>,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Role {
-    /// It knows no cluster.
-    #[default]
-    New,
-    Leader,
-    Follower,
-    Candidate,
-    Joining,
-    NotAMember,
-    /// Also the roles of later releases.
-    #[serde(other)]
-    Other,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Seat {
-    pub(crate) is_voter: bool,
-    pub(crate) lag: Option<u64>,
-}
-
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Offer {
     pub(crate) host: String,
@@ -85,16 +44,9 @@ pub(crate) struct Offer {
     pub(crate) leads: bool,
 }
 
-impl MemberStatus {
-    /// Whether an operator has restored its cluster in place of the other's. An empty cluster replaces none, since `init` may be a mistake.
-    pub(crate) fn replaces(&self, other: &Self) -> bool {
-        self.is_restored && self.generation > other.generation
-    }
-}
-
 impl Report {
     /// Returns its status, if its node is replicated and belongs to a cluster.
-    pub(crate) fn in_cluster(&self) -> Option<&MemberStatus> {
+    pub(crate) fn in_cluster(&self) -> Option<&Status> {
         self.member.as_ref().filter(|member| member.cluster.is_some())
     }
 

@@ -5,6 +5,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use maelstrom_admin::Status;
+
 use crate::report::{NodeState, Report};
 
 pub(super) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
@@ -56,9 +58,9 @@ impl Neighbours {
         let own = own.in_cluster()?;
 
         self.all().find(|other| {
-            other
-                .in_cluster()
-                .is_some_and(|other| other.has_leader && other.cluster != own.cluster && !own.replaces(other))
+            other.in_cluster().is_some_and(|other| {
+                other.has_leader && other.cluster != own.cluster && !replaces(own, other)
+            })
         })
     }
 
@@ -70,8 +72,8 @@ impl Neighbours {
 /// Of two hosts that can't both run, exactly one has a conflict.
 fn conflict(own: &Report, other: &Report) -> Option<Conflict> {
     match (own.in_cluster(), other.in_cluster()) {
-        (Some(mine), Some(theirs)) if theirs.replaces(mine) => return Some(Conflict::Replaced),
-        (Some(mine), Some(theirs)) if mine.replaces(theirs) => return None,
+        (Some(mine), Some(theirs)) if replaces(theirs, mine) => return Some(Conflict::Replaced),
+        (Some(mine), Some(theirs)) if replaces(mine, theirs) => return None,
         _ => {}
     }
 
@@ -80,10 +82,14 @@ fn conflict(own: &Report, other: &Report) -> Option<Conflict> {
     (own.node == other.node && rank(own) > rank(other)).then_some(Conflict::SameId)
 }
 
+/// Whether an operator has restored one cluster in place of the other. An empty cluster replaces none, since `init` may be a mistake.
+fn replaces(one: &Status, other: &Status) -> bool {
+    one.is_restored && one.generation > other.generation
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::MemberStatus;
 
     #[test]
     fn exactly_one_of_two_conflicting_hosts_stops_and_never_the_restored_one() {
@@ -98,11 +104,11 @@ mod tests {
                 (NodeState::Running, Some(9)),
             ] {
                 for started in [1, 1, 2] {
-                    let member = generation.map(|generation| MemberStatus {
+                    let member = generation.map(|generation| Status {
                         cluster: Some(generation),
                         generation,
                         is_restored: generation % 2 == 1,
-                        ..MemberStatus::default()
+                        ..Status::default()
                     });
 
                     reports.push(Report {

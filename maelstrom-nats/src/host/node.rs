@@ -7,6 +7,7 @@ use std::{
 
 use bytes::Bytes;
 use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
+use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
 use serde_json::{Value, json};
 
 use super::{
@@ -16,7 +17,7 @@ use super::{
     process::Process,
     stamp,
 };
-use crate::report::{MemberStatus, NodeState};
+use crate::report::NodeState;
 
 /// The pause before a restart doubles from the first of these to the second.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -39,7 +40,7 @@ struct Life {
     began: Instant,
     is_on_copy: bool,
     kind: Kind,
-    status: Option<MemberStatus>,
+    status: Option<Status>,
     /// When the host has asked for the status, if the answer is missing.
     asked: Option<Instant>,
     last_leader: Option<Instant>,
@@ -170,7 +171,7 @@ impl Node {
         if let Some(life) =
             self.life.as_mut().filter(|life| life.kind == Kind::Replicated && life.asked.is_none())
         {
-            let line = request_line(WATCHER, id, "$replicated.status", b"{}");
+            let line = request_line(WATCHER, id, &format!("{PREFIX}{}", GetStatus::NAME), b"{}");
             life.asked = line.and_then(|line| life.process.send(line.into())).ok().map(|()| Instant::now());
         }
     }
@@ -179,7 +180,7 @@ impl Node {
         let Some(life) = &mut self.life else { return Ok(()) };
         life.asked = None;
 
-        let status: MemberStatus = serde_json::from_str(body)?;
+        let status: Status = serde_json::from_str(body)?;
         if status.has_leader {
             life.last_leader = Some(Instant::now());
         }
@@ -214,7 +215,7 @@ impl Node {
         self.life.as_ref().map_or(Duration::ZERO, |life| life.began.elapsed())
     }
 
-    pub(super) fn status(&self) -> Option<&MemberStatus> {
+    pub(super) fn status(&self) -> Option<&Status> {
         self.life.as_ref().filter(|_| self.state() == NodeState::Running)?.status.as_ref()
     }
 

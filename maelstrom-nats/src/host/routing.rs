@@ -3,6 +3,7 @@
 use async_nats::Message;
 use bytes::Bytes;
 use maelstrom::{__private::once::KEYED, Error, Result};
+use maelstrom_admin::{Operation, PREFIX, Role};
 
 use super::{
     Host,
@@ -14,13 +15,9 @@ use super::{
 use crate::{
     connection::Outgoing,
     pieces::{self, MAX_LINE_BYTES},
-    report::{Offer, Report, Role},
+    report::{Offer, Report},
     subjects::{DISCOVERY, INBOX, is_client_inbox, is_inbox, is_printable},
 };
-
-/// What an operator may ask of a replicated node. The other types of `$replicated` are for its peers.
-const OPERATIONS: [&str; 7] =
-    ["found", "members", "add_member", "remove_member", "begin_backup", "read_backup", "load_backup"];
 
 impl Host {
     pub(super) async fn receive(&mut self, mail: Mail, message: Message) {
@@ -175,7 +172,8 @@ impl Host {
         let Some(payload) = self.joiner.add(request) else { return Ok(()) };
 
         let line = match self.node.kind() {
-            _ if !OPERATIONS.contains(&operation) => {
+            // The other types with this prefix are for the member's peers.
+            _ if !Operation::NAMES.contains(&operation) => {
                 Err(Error::not_supported("this host knows no such operation"))
             }
             Kind::Plain => Err(Error::not_supported("the node is not replicated")),
@@ -183,7 +181,7 @@ impl Host {
             Kind::Replicated => request_line(
                 &format!("{OPERATOR}{inbox}"),
                 &self.hosting.id,
-                &format!("$replicated.{operation}"),
+                &format!("{PREFIX}{operation}"),
                 &payload,
             ),
         };

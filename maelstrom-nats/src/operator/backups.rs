@@ -3,46 +3,18 @@
 use std::path::Path;
 
 use maelstrom::{Error, NodeId, Result};
-use serde::{Deserialize, Serialize};
-use serde_json::{json, value::RawValue};
+use maelstrom_admin::{BackupChunk, BeginBackup, BootstrapOptions, LoadBackup, ReadBackup};
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::{
     Operator, RETRY_TIMEOUT,
     backup_file::{Header, Reader, Summary, Writer},
-    members::BootstrapOptions,
     retry,
 };
 use crate::report::unix_millis;
 
 /// A chunk of a restoration ends after this many bytes.
 const CHUNK_BYTES: usize = 256 << 10;
-
-#[derive(Deserialize)]
-struct Begun {
-    backup: u64,
-    chunks: usize,
-    generation: u64,
-}
-
-#[derive(Deserialize)]
-struct Read<'r> {
-    #[serde(borrow)]
-    records: Vec<&'r RawValue>,
-}
-
-/// Not built with `json!`, which would round the numbers in its records.
-#[derive(Serialize)]
-struct Load<'l> {
-    chunk: Chunk<'l>,
-}
-
-#[derive(Serialize)]
-struct Chunk<'c> {
-    backup: &'c str,
-    number: u64,
-    records: Vec<Box<RawValue>>,
-    is_last: bool,
-}
 
 impl Operator {
     /// The file has all writes that were acknowledged before the call. It appears whole, or not at all.
@@ -52,17 +24,14 @@ impl Operator {
         // A failover costs the chunks so far, since another member has no copy of that moment.
         retry(RETRY_TIMEOUT, async || {
             let leader = self.leader().await?.node;
-            let begun: Begun = serde_json::from_slice(&self.ask(&leader, "begin_backup", &json!({})).await?)?;
+            let begun = self.call(&leader, &BeginBackup {}).await?;
             let mut file = Writer::create(path, &Header::new(self.subjects.service(), begun.generation))?;
 
             for number in 0..begun.chunks {
-                let reply = self
-                    .ask(&leader, "read_backup", &json!({"backup": begun.backup, "number": number}))
-                    .await?;
-                serde_json::from_slice::<Read<'_>>(&reply)?
-                    .records
-                    .into_iter()
-                    .try_for_each(|record| file.add(record))?;
+                let chunk = self.call(&leader, &ReadBackup { backup: begun.backup, number }).await?;
+                let records: Vec<&RawValue> = serde_json::from_str(chunk.records.get())?;
+
+                records.into_iter().try_for_each(|record| file.add(record))?;
             }
             file.finish()
         })
@@ -100,9 +69,12 @@ impl Operator {
                 return Err(Error::abort(format_args!("{} has changed meanwhile", path.display())));
             }
 
-            let request = Load { chunk: Chunk { backup, number, records, is_last: end.is_some() } };
+            let records = to_raw_value(&records)?;
+            let chunk = BackupChunk { backup: backup.to_owned(), number, records, is_last: end.is_some() };
+            let request = LoadBackup { chunk };
+
             retry(RETRY_TIMEOUT, async || {
-                let reply = self.ask(&leader, "load_backup", &request).await;
+                let reply = self.call(&leader, &request).await;
                 if reply.is_err() {
                     leader = self.leader().await?.node;
                 }

@@ -4,22 +4,16 @@
 
 use std::time::Duration;
 
-use maelstrom::{Error, NodeId, RawPayload, Result};
-use serde::Serialize;
-use serde_json::json;
+use maelstrom::{Error, NodeId, Result};
+use maelstrom_admin::{
+    AddMember, Bootstrap, BootstrapOptions, ListMembers, Membership, RemoveMember, Request,
+};
 
 use super::{Operator, RETRY_TIMEOUT, Roll, retry};
 use crate::{report::unix_millis, subjects::check_id};
 
 /// A new member has to copy all data first.
 const CHANGE_TIME: Duration = Duration::from_secs(600);
-
-/// The options of a new cluster. The rustdoc of `maelstrom-replicated` explains them.
-#[derive(Serialize)]
-pub(super) struct BootstrapOptions {
-    pub(super) generation: u64,
-    pub(super) backup: Option<String>,
-}
 
 impl Operator {
     /// Bootstraps an empty cluster. Returns its members.
@@ -43,7 +37,7 @@ impl Operator {
         })
         .await?;
 
-        self.change("add_member", node).await
+        self.change(&AddMember { node: node.clone() }).await
     }
 
     pub(crate) async fn remove_member(&self, node: &NodeId) -> Result<Vec<NodeId>> {
@@ -56,13 +50,13 @@ impl Operator {
                 names.join(", ")
             )));
         }
-        self.change("remove_member", node).await
+        self.change(&RemoveMember { node: node.clone() }).await
     }
 
     /// Bootstraps a cluster, if all hosts run and none has data.
     pub(super) async fn bootstrap(&self, options: &BootstrapOptions) -> Result<()> {
         let first = retry(RETRY_TIMEOUT, async || self.call_the_roll().await?.first_founder()).await?;
-        self.ask(&first, "found", &json!({"charter": options})).await.map(drop)
+        self.call(&first, &Bootstrap { options: options.clone() }).await.map(drop)
     }
 
     /// Returns the voters, once the leader runs the service.
@@ -81,20 +75,20 @@ impl Operator {
             }
             let leader =
                 roll.leader().ok_or_else(|| Error::temporarily_unavailable("the service has no leader"))?;
-            voters(&self.ask(&leader.node, "members", &json!({})).await?)
+            self.call(&leader.node, &ListMembers {}).await.map(voters)
         })
         .await
     }
 
-    async fn change(&self, operation: &str, node: &NodeId) -> Result<Vec<NodeId>> {
+    async fn change(&self, request: &impl Request<Reply = Membership>) -> Result<Vec<NodeId>> {
         let mut leader = self.leader().await?;
 
         retry(CHANGE_TIME, async || {
-            let reply = self.ask(&leader.node, operation, &json!({"node": node})).await;
+            let reply = self.call(&leader.node, request).await;
             if reply.is_err() {
                 leader = self.leader().await?;
             }
-            voters(&reply?)
+            reply.map(voters)
         })
         .await
     }
@@ -123,6 +117,6 @@ impl Roll {
     }
 }
 
-fn voters(reply: &[u8]) -> Result<Vec<NodeId>> {
-    serde_json::from_slice::<RawPayload<'_>>(reply)?.field("voters")
+fn voters(membership: Membership) -> Vec<NodeId> {
+    membership.voters.into_iter().map(NodeId::from).collect()
 }

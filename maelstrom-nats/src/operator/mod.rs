@@ -11,10 +11,9 @@ use std::{
 };
 
 use async_nats::StatusCode;
-use bytes::Bytes;
 use futures_util::StreamExt;
 use maelstrom::{Error, ErrorCode, NodeId, RawPayload, Result};
-use serde::Serialize;
+use maelstrom_admin::{Request, Role};
 use tokio::time::{sleep, timeout, timeout_at};
 
 pub(crate) use self::status::Status;
@@ -22,7 +21,7 @@ use crate::{
     connection::{Connection, Outgoing},
     options::Options,
     pieces::{self, Joiner},
-    report::{MemberStatus, Report, Role},
+    report::Report,
     subjects::{Subjects, new_reserved_inbox},
 };
 
@@ -81,11 +80,10 @@ impl Operator {
         Ok(roll)
     }
 
-    /// Returns the body of the reply.
-    async fn ask(&self, node: &NodeId, operation: &str, fields: &impl Serialize) -> Result<Bytes> {
+    async fn call<R: Request>(&self, node: &NodeId, request: &R) -> Result<R::Reply> {
         let inbox = new_reserved_inbox();
         let mut answers = self.connection.subscribe(inbox.clone()).await?;
-        let request = Outgoing::new(self.subjects.operation(operation, node), serde_json::to_vec(fields)?);
+        let request = Outgoing::new(self.subjects.operation(R::NAME, node), serde_json::to_vec(request)?);
         pieces::publish(&self.connection, request.reply_to(inbox)).await?;
 
         let mut joiner = Joiner::default();
@@ -107,7 +105,7 @@ impl Operator {
         if payload.kind() == "error" {
             return Err(payload.parse()?);
         }
-        Ok(body.clone())
+        Ok(serde_json::from_slice(&body)?)
     }
 
     /// Returns the report of the leader, once there is one.
@@ -138,7 +136,7 @@ impl Roll {
         self.leader().or_else(|| self.most_recent(|member| !member.members.is_empty()))
     }
 
-    fn most_recent(&self, is_wanted: impl Fn(&MemberStatus) -> bool) -> Option<&Report> {
+    fn most_recent(&self, is_wanted: impl Fn(&maelstrom_admin::Status) -> bool) -> Option<&Report> {
         let wanted = self.0.iter().filter(|report| report.in_cluster().is_some_and(&is_wanted));
         wanted.max_by_key(|report| report.in_cluster().map(|member| (member.generation, member.term)))
     }

@@ -3,10 +3,11 @@
 use std::{collections::BTreeSet, fmt};
 
 use maelstrom::NodeId;
+use maelstrom_admin::{Role, Seat};
 use serde::Serialize;
 
 use super::Roll;
-use crate::report::{NodeState, Report, Role, Seat};
+use crate::report::{NodeState, Report};
 
 /// A member that keeps up lacks only the few entries that are on their way.
 const USUAL_LAG: u64 = 100;

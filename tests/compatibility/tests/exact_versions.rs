@@ -5,7 +5,8 @@
 use std::{fs, path::Path};
 
 /// Nothing in this workspace depends on the crate for tokio.
-const FOLDERS: [&str; 6] = [
+const FOLDERS: [&str; 7] = [
+    "maelstrom-admin",
     "maelstrom-check",
     "maelstrom-derive",
     "maelstrom-deterministic",

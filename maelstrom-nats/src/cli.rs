@@ -13,7 +13,7 @@ use clap::{Args, Parser, Subcommand};
 use maelstrom::{Error, NodeId, Result};
 
 use crate::{
-    host::{self, Hosting},
+    host::{self, Hosting, Timing},
     operator::Operator,
     options::Options,
 };
@@ -43,6 +43,8 @@ enum Command {
         /// Its arguments, after `--`
         #[arg(last = true)]
         arguments: Vec<OsString>,
+        #[command(flatten)]
+        timing: Timing,
     },
     #[command(flatten)]
     Operator(OperatorCommand),
@@ -128,9 +130,10 @@ pub fn main() -> ExitCode {
     let options = connection.over(Options::from_env());
 
     match command {
-        Command::Host { id, node_ids, data, program, arguments } => {
-            run_host(Hosting { id: id.into(), node_ids: split(&node_ids), data, program, arguments }, options)
-        }
+        Command::Host { id, node_ids, data, program, arguments, timing } => run_host(
+            Hosting { id: id.into(), node_ids: split(&node_ids), data, program, arguments, timing },
+            options,
+        ),
         Command::Operator(command) => block_on(operate(command, &options)).unwrap_or_else(|error| {
             writeln!(io::stderr(), "error: {}", error.text()).ok();
             ExitCode::FAILURE
@@ -153,6 +156,7 @@ pub fn main_of_nats_host() -> ExitCode {
         data: data.into(),
         program: program.into(),
         arguments: Vec::new(),
+        timing: Timing::default(),
     };
     run_host(hosting, Options { user: Some("node".to_owned()), ..Options::from_env() })
 }

@@ -13,6 +13,7 @@ mod requests;
 mod routing;
 mod service_api;
 mod stamp;
+mod timing;
 
 use std::{
     ffi::OsString,
@@ -32,7 +33,6 @@ use tokio::{
     time::{MissedTickBehavior, interval, timeout},
 };
 
-pub(crate) use self::log::log;
 use self::{
     log::Rare,
     mailboxes::{Mail, Mailboxes},
@@ -40,6 +40,7 @@ use self::{
     node::{Kind, Node},
     requests::Requests,
 };
+pub(crate) use self::{log::log, timing::Timing};
 use crate::{
     connection::Connection,
     options::Options,
@@ -70,6 +71,7 @@ pub(crate) struct Hosting {
     pub(crate) data: PathBuf,
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<OsString>,
+    pub(crate) timing: Timing,
 }
 
 struct Host {
@@ -110,7 +112,8 @@ enum Event {
 }
 
 /// Runs until SIGTERM or SIGINT. It fails if the program can't be started at all, or this host must not run.
-pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
+pub(crate) async fn run(mut hosting: Hosting, options: Options) -> Result<()> {
+    hosting.timing.fill_from_env()?;
     hosting.check()?;
 
     let mut terminations = signal(SignalKind::terminate())?;

@@ -64,12 +64,15 @@ impl Node {
         let process = Process::start(hosting)?;
         let is_on_copy = stamp::is_copy(&hosting.data);
 
+        let mut deployment = json!(hosting.timing);
+        deployment["is_copy"] = is_on_copy.into();
+
         let body = json!({
             "type": "init",
             "msg_id": 1,
             "node_id": hosting.id,
             "node_ids": hosting.node_ids,
-            "$deployment": {"is_copy": is_on_copy},
+            "$deployment": deployment,
         });
         process.send(json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into())?;
 

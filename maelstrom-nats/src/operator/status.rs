@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, fmt};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{Role, Seat};
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat};
 use serde::Serialize;
 
 use super::Roll;
@@ -19,6 +19,8 @@ pub(crate) struct Status {
     leader: Option<NodeId>,
     nodes: Vec<Row>,
     problems: Vec<String>,
+    /// What an operator should know, although it is no problem.
+    notes: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -32,6 +34,8 @@ struct Row {
     disk_bytes: Option<u64>,
     restarts: Option<u64>,
     takes_requests: bool,
+    election_timeout_ms: Option<u64>,
+    recovery: Option<Recovery>,
 }
 
 /// The most precise word for a node.
@@ -60,13 +64,14 @@ impl Status {
         problems.extend(
             nodes
                 .iter()
-                .filter(|row| expected.contains(&row.node))
+                .filter(|row| expected.contains(&row.node) || row.role == Standing::OfMember(Role::Diverged))
                 .filter_map(|row| row.problem(seat(&row.node))),
         );
 
         Self {
             is_healthy: problems.is_empty(),
             leader: roll.leader().map(|report| report.node.clone()),
+            notes: nodes.iter().filter_map(Row::note).collect(),
             nodes,
             problems,
         }
@@ -87,6 +92,8 @@ impl Row {
             disk_bytes: Some(report.disk_bytes),
             restarts: Some(report.restarts),
             takes_requests: report.takes_requests,
+            election_timeout_ms: member.and_then(|member| member.election_timeout_ms),
+            recovery: member.and_then(|member| member.recovery.clone()),
         }
     }
 
@@ -100,6 +107,8 @@ impl Row {
             disk_bytes: None,
             restarts: None,
             takes_requests: false,
+            election_timeout_ms: None,
+            recovery: None,
         }
     }
 
@@ -109,6 +118,15 @@ impl Row {
             Standing::OfHost(NodeState::Down) => "has crashed, and waits for its restart: see its log",
             Standing::OfHost(NodeState::Stuck) => "does not answer its host",
             Standing::OfHost(NodeState::Unstarted | NodeState::Starting) => "is starting",
+            Standing::OfMember(Role::Diverged) => {
+                "has applied other writes than its leader, and takes no part: stop its host, move its directory aside, and start it \
+                 empty; keep that directory, since it may hold acknowledged writes that the others lack"
+            }
+            role if role == Standing::OfMember(Role::Recovering) || self.recovery.is_some() => {
+                &self.problem_of_recovery()
+            }
+            // An earlier host reports the two roles above like this.
+            Standing::OfMember(Role::Other | Role::Stopped) => "takes no part: see its log",
             _ if seat.is_some_and(|seat| !seat.is_voter) => "is still copying the data",
             Standing::OfMember(Role::New | Role::Joining | Role::NotAMember) if seat.is_some() => {
                 "has yet to join"
@@ -118,6 +136,28 @@ impl Row {
             _ => return None,
         };
         Some(format!("{} {problem}", self.node))
+    }
+
+    fn problem_of_recovery(&self) -> String {
+        let Some(recovery) = &self.recovery else {
+            return "does not trust its disk yet: see its log".to_owned();
+        };
+
+        let advice = match recovery.remaining_ms {
+            _ if recovery.awaited.is_empty() => "keep the other members running",
+            Some(_) => "start those members, or wait",
+            None => "start those members, or restore a backup if they are lost",
+        };
+        format!("{recovery}: {advice}")
+    }
+
+    fn note(&self) -> Option<String> {
+        let time = self.election_timeout_ms.filter(|time| *time > ELECTION_TIMEOUT_MS)?;
+
+        Some(format!(
+            "{} waits {time} ms for a silent leader, because of `--election-timeout` or a slow disk, link or handler",
+            self.node
+        ))
     }
 
     fn cells(&self) -> [String; 7] {
@@ -195,13 +235,71 @@ impl fmt::Display for Status {
         };
         f.write_str(&table.iter().map(line).collect::<Vec<_>>().join("\n"))?;
 
-        self.problems.iter().try_for_each(|problem| write!(f, "\nproblem: {problem}"))
+        self.problems.iter().try_for_each(|problem| write!(f, "\nproblem: {problem}"))?;
+        self.notes.iter().try_for_each(|note| write!(f, "\nnote: {note}"))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Returns the status of a service with the sound leader `n1`, and this member as `n2`.
+    fn status_with(role: Role, recovery: Option<Recovery>, election_timeout_ms: u64) -> Status {
+        let leader = maelstrom_admin::Status {
+            role: Role::Leader,
+            has_leader: true,
+            is_fit: Some(true),
+            cluster: Some(1),
+            members: ["n1", "n2"].map(|name| (name.into(), Seat { is_voter: true, lag: Some(0) })).into(),
+            ..Default::default()
+        };
+        let other = maelstrom_admin::Status {
+            role,
+            recovery,
+            election_timeout_ms: Some(election_timeout_ms),
+            ..leader.clone()
+        };
+
+        let report = |name: &str, member| Report {
+            node: name.into(),
+            node_ids: Vec::new(),
+            host: name.to_owned(),
+            started: 0,
+            state: NodeState::Running,
+            restarts: 0,
+            disk_bytes: 0,
+            takes_requests: true,
+            member: Some(member),
+        };
+        Status::of(&Roll(vec![report("n1", leader), report("n2", other)]))
+    }
+
+    #[test]
+    fn a_member_that_takes_no_part_is_a_problem_with_advice() {
+        let waiting = |remaining_ms, is_disk_old| {
+            Some(Recovery { awaited: vec!["n3".into()], remaining_ms, is_disk_old })
+        };
+
+        for (role, recovery, text) in [
+            (Role::Recovering, waiting(Some(2_000), false), "n3 for 2 s more: start those members, or wait"),
+            (Role::Recovering, waiting(None, true), "n3: start those members, or restore a backup"),
+            (Role::Follower, waiting(None, true), "n2 has an old disk"),
+            (Role::Diverged, None, "move its directory aside"),
+            (Role::Other, None, "n2 takes no part"),
+        ] {
+            let status = status_with(role, recovery, 700);
+            assert!(!status.is_healthy && status.problems[0].contains(text), "{status}");
+        }
+    }
+
+    #[test]
+    fn a_raised_election_timeout_is_only_a_note() {
+        assert!(status_with(Role::Follower, None, 700).notes.is_empty());
+
+        let status = status_with(Role::Follower, None, 2_800);
+        assert!(status.is_healthy && status.to_string().contains("\nnote: n2 waits 2800 ms"), "{status}");
+    }
 
     #[test]
     fn a_follower_that_is_far_behind_is_a_problem() {

@@ -18,21 +18,22 @@ use bytes::Bytes;
 use maelstrom::{Error, Result};
 use tokio::time::timeout;
 
-use crate::options::Options;
+use crate::{keepalive::Keepalive, options::Options};
 
-/// The server counts as gone after three times this without a word.
-pub(crate) const PING_INTERVAL: Duration = Duration::from_millis(500);
-/// The time for the handshake with one server.
-pub(crate) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
+/// The library reconnects after three times this without a whole message. [`Keepalive`] notices a silent server sooner.
+const LIBRARY_PING_INTERVAL: Duration = Duration::from_secs(5);
+/// The time for the handshake with one server, which takes four round trips with TLS.
+pub(crate) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
 /// With the times above, these end well within the minute that a key leaves for the way to its node.
-const RECONNECTS: usize = 10;
+const RECONNECTS: usize = 6;
 /// How long a message waits for room in the queue.
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
 pub(crate) struct Connection {
     client: async_nats::Client,
+    keepalive: Arc<Keepalive>,
     /// The server of the latest attempt, unless the library has chosen that.
     chosen: Arc<Mutex<Option<ServerAddr>>>,
 }
@@ -87,7 +88,7 @@ impl Connection {
         };
 
         let settings = settings
-            .ping_interval(PING_INTERVAL)
+            .ping_interval(LIBRARY_PING_INTERVAL)
             .connection_timeout(CONNECTION_TIMEOUT)
             .reconnect_delay_callback(|attempt| if attempt <= 2 { Duration::ZERO } else { RECONNECT_PAUSE })
             .reconnect_to_server_callback(choose)
@@ -99,7 +100,9 @@ impl Connection {
             ),
             _ => Error::temporarily_unavailable(format_args!("can't connect to NATS: {error}")),
         })?;
-        Ok(Self { client, chosen })
+        let keepalive = Keepalive::start(client.clone()).await?;
+
+        Ok(Self { client, keepalive, chosen })
     }
 
     pub(crate) fn is_up(&self) -> bool {
@@ -153,6 +156,8 @@ impl Connection {
         }
 
         let bytes = payload.len();
+        self.keepalive.note_sent(bytes);
+
         let queued = async {
             match (reply, headers) {
                 (None, None) => self.client.publish(subject, payload).await,
@@ -176,6 +181,11 @@ impl Connection {
                 PublishErrorKind::Send => unavailable(),
             }
         })
+    }
+
+    /// Makes the server answer when it has read all that was published so far.
+    pub(crate) async fn ping(&self) {
+        self.keepalive.ping().await;
     }
 
     /// Waits a while for the published messages to leave the process.

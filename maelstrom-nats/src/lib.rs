@@ -7,6 +7,7 @@ mod cli;
 mod client;
 mod connection;
 mod host;
+mod keepalive;
 mod operator;
 mod options;
 mod pieces;

@@ -14,12 +14,15 @@ use crate::connection::{Connection, Outgoing};
 
 /// The longest line of a node, as in the workbench.
 pub(crate) const MAX_LINE_BYTES: usize = 64 << 20;
+/// The size of a piece between members. A server takes a sender for silent until its message is complete, and passes on nothing of it.
+/// Other nodes may have peers whose hosts know no pieces.
+pub(crate) const SMALL_PIECE_BYTES: usize = 64 << 10;
 
 const HEADER: &str = "Maelstrom-Piece";
 /// Headers count for `max_payload`.
 const HEADER_BYTES: usize = 128;
 /// The number of messages that can be incomplete at once. A further one replaces the oldest.
-const MAX_INCOMPLETE: usize = 4;
+const MAX_INCOMPLETE: usize = 8;
 
 /// Puts messages together again.
 #[derive(Default)]
@@ -34,13 +37,23 @@ struct Incomplete {
 }
 
 pub(crate) async fn publish(connection: &Connection, message: Outgoing) -> Result<()> {
-    if message.payload.len() <= connection.max_payload() {
+    publish_within(connection, message, usize::MAX).await
+}
+
+/// All pieces are queued before it returns, so no later message overtakes this one.
+pub(crate) async fn publish_within(
+    connection: &Connection,
+    message: Outgoing,
+    piece_bytes: usize,
+) -> Result<()> {
+    let limit = piece_bytes.min(connection.max_payload());
+    if message.payload.len() <= limit {
         return connection.publish(message).await;
     }
 
     let Outgoing { subject, reply, payload, .. } = message;
     let id = connection.new_inbox();
-    let pieces = payload.chunks(connection.max_payload().saturating_sub(HEADER_BYTES).max(1));
+    let pieces = payload.chunks(limit.saturating_sub(HEADER_BYTES).max(1));
     let count = pieces.len();
 
     for (number, piece) in pieces.enumerate() {
@@ -49,6 +62,9 @@ pub(crate) async fn publish(connection: &Connection, message: Outgoing) -> Resul
 
         let (subject, reply, payload) = (subject.clone(), reply.clone(), payload.slice_ref(piece));
         connection.publish(Outgoing { subject, reply, headers: Some(headers), payload }).await?;
+
+        // The replies are signs of life while a slow link works through the queue.
+        connection.ping().await;
     }
     Ok(())
 }

@@ -29,6 +29,8 @@ pub(super) const USER: &str = "node";
 pub(super) const QUEUE_GROUP: &str = "nodes";
 /// The host empties its subscriptions at once, so these are only for a burst.
 const CAPACITY: usize = 16_384;
+/// The host waits while its queue is full, so this has room for the pieces and pings of the longest line to four members.
+const QUEUE_CAPACITY: usize = 8_192;
 /// The least time between two attempts to open the clients' connection.
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -82,13 +84,13 @@ struct Clients {
 impl Mailboxes {
     /// Returns at once, and connects in the background.
     pub(super) async fn open(options: &Options, id: &str, host: &str) -> Result<Self> {
-        let settings =
-            options.identity(USER)?.name(id).subscription_capacity(CAPACITY).event_callback(async |event| {
-                // A failed attempt has no useful text, and a full subscription would get a line for each message.
-                if !matches!(event, Event::ClientError(_) | Event::SlowConsumer(_) | Event::Closed) {
-                    log(format_args!("NATS: {event}"));
-                }
-            });
+        let settings = options.identity(USER)?.name(id).client_capacity(QUEUE_CAPACITY);
+        let settings = settings.subscription_capacity(CAPACITY).event_callback(async |event| {
+            // A failed attempt has no useful text, and a full subscription would get a line for each message.
+            if !matches!(event, Event::ClientError(_) | Event::SlowConsumer(_) | Event::Closed) {
+                log(format_args!("NATS: {event}"));
+            }
+        });
 
         let members = Connection::begin(options, settings).await?;
         let subjects = options.subjects()?;

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     connection::Outgoing,
-    pieces::{self, MAX_LINE_BYTES},
+    pieces::{self, MAX_LINE_BYTES, SMALL_PIECE_BYTES},
     report::{Offer, Report},
     subjects::{DISCOVERY, INBOX, is_client_inbox, is_inbox, is_printable},
 };
@@ -210,6 +210,10 @@ impl Host {
             Receiver::Operator { inbox } => Outgoing::new(inbox, text.slice_ref(line.body()?.as_bytes())),
             Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => {
                 return Ok(());
+            }
+            Receiver::Node if self.node.kind() == Kind::Replicated => {
+                let message = Outgoing::new(self.subjects.node(&line.dest), text.clone());
+                return pieces::publish_within(&self.mailboxes.members, message, SMALL_PIECE_BYTES).await;
             }
             Receiver::Node => Outgoing::new(self.subjects.node(&line.dest), text.clone()),
         };

@@ -29,7 +29,7 @@ use tokio::{
 
 pub(super) use self::handshake::Handshake;
 use self::protocol::{BUFFER_BYTES, Operation, Reader};
-use crate::connection::PING_INTERVAL;
+use crate::keepalive::PING_INTERVAL;
 
 /// Further messages wait in the server.
 const MAX_UNREAD_MESSAGES: usize = 256;

@@ -135,14 +135,14 @@ impl Mailboxes {
     }
 
     /// Returns `None` when the members' connection gives up. Dropping the future loses nothing.
-    pub(super) async fn next(&mut self) -> Option<(Mail, Message)> {
+    pub(super) async fn next(&mut self, includes_clients: bool) -> Option<(Mail, Message)> {
         loop {
             let (mail, message) = select! {
                 message = self.subscribers.next() => {
                     let message = message?;
                     (classify(&self.member_subjects, &message).map(Mail::Member), message)
                 }
-                message = next_of_clients(&mut self.clients, &mut self.failures) => {
+                message = next_of_clients(&mut self.clients, &mut self.failures), if includes_clients => {
                     (classify(&self.client_subjects, &message).map(Mail::Client), message)
                 }
             };

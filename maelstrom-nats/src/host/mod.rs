@@ -3,6 +3,7 @@
 //! One loop owns everything. `routing.rs` handles its messages, and its ticks look after the node.
 
 mod client_connection;
+mod conversion;
 mod lines;
 mod log;
 mod mailboxes;
@@ -34,6 +35,7 @@ use tokio::{
 };
 
 use self::{
+    conversion::{Converted, Converter},
     log::Rare,
     mailboxes::{Mail, Mailboxes},
     neighbours::{Conflict, Neighbours, ROLL_CALL_INTERVAL},
@@ -85,6 +87,7 @@ struct Host {
     node: Node,
     requests: Requests,
     neighbours: Neighbours,
+    converter: Converter,
     joiner: Joiner,
     /// When the first and the latest roll call have left.
     roll_calls: Option<(Instant, Instant)>,
@@ -106,6 +109,7 @@ struct Stopping {
 
 enum Event {
     Mail(Option<(Mail, Message)>),
+    Converted { inbox: String, request: Result<Converted> },
     Line(Option<Bytes>),
     Tick,
     Signal,
@@ -131,7 +135,8 @@ pub(crate) async fn run(mut hosting: Hosting, options: Options) -> Result<()> {
     let mut host = Host::new(hosting, options).await?;
     while !host.is_drained() {
         let event = select! {
-            mail = host.mailboxes.next() => Event::Mail(mail),
+            mail = host.mailboxes.next(host.converter.is_idle()) => Event::Mail(mail),
+            (inbox, request) = host.converter.next() => Event::Converted { inbox, request },
             line = host.node.next_line() => Event::Line(line),
             _ = ticks.tick() => Event::Tick,
             () = next_signal() => Event::Signal,
@@ -178,6 +183,7 @@ impl Host {
             node: Node::new(),
             requests: Requests::default(),
             neighbours: Neighbours::default(),
+            converter: Converter::default(),
             joiner: Joiner::default(),
             roll_calls: None,
             stamping: None,
@@ -203,6 +209,7 @@ impl Host {
             _ if has_stalled => {}
             Event::Mail(Some((mail, message))) => self.receive(mail, message).await,
             Event::Mail(None) => self.reconnect().await?,
+            Event::Converted { inbox, request } => self.receive_converted(&inbox, request),
             Event::Line(Some(line)) => self.send(line).await,
             Event::Line(None) => self.reap_node().await?,
             Event::Tick => self.tick().await?,

@@ -2,12 +2,13 @@
 
 use async_nats::Message;
 use bytes::Bytes;
-use maelstrom::{__private::once::KEYED, Error, Result};
+use maelstrom::{Error, Result};
 use maelstrom_admin::{Operation, PREFIX, Role};
 
 use super::{
     Host,
-    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line, wrap_if_keyed},
+    conversion::Converted,
+    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line},
     mailboxes::{ClientMail, Mail, MemberMail},
     node::Kind,
     service_api,
@@ -33,6 +34,12 @@ impl Host {
         }
     }
 
+    pub(super) fn receive_converted(&mut self, inbox: &str, request: Result<Converted>) {
+        if let Err(error) = self.deliver_request(inbox, request) {
+            self.complaints_about_clients.log(format_args!("{}: {}", self.hosting.id, error.text()));
+        }
+    }
+
     /// Takes a line of the node.
     pub(super) async fn send(&mut self, line: Bytes) {
         // Without a connection everything is dropped, which its own line of the log says.
@@ -46,6 +53,7 @@ impl Host {
     /// Answers the requests of a node that has ended, so that their clients need not wait.
     pub(super) fn fail_open_requests(&mut self) {
         let error = Error::timeout("the node has ended, and the request may have taken effect");
+        self.converter.cancel();
 
         for inbox in self.requests.open_inboxes() {
             self.answer_client(&inbox, &error_body(&error), Some(error.clone())).ok();
@@ -109,21 +117,28 @@ impl Host {
         self.node.send(line).map_err(|error| error.context("a message to it was dropped"))
     }
 
-    fn receive_request(&mut self, inbox: &str, kind: &str, payload: &[u8], is_welcome: bool) -> Result<()> {
+    fn receive_request(&mut self, inbox: &str, kind: &str, payload: &Bytes, is_welcome: bool) -> Result<()> {
         if kind == DISCOVERY {
             return self.make_offer(inbox);
         }
 
         self.requests.begin(inbox);
-        let line = self.admit(kind, is_welcome).and_then(|()| {
-            let (kind, payload) = wrap_if_keyed(kind, payload)?;
-            if kind == KEYED {
+        let request = match self.admit(kind, is_welcome) {
+            Ok(()) => self.converter.begin(inbox, &self.hosting.id, kind, payload),
+            Err(error) => Some(Err(error)),
+        };
+        request.map_or(Ok(()), |request| self.deliver_request(inbox, request))
+    }
+
+    fn deliver_request(&mut self, inbox: &str, request: Result<Converted>) -> Result<()> {
+        let outcome = request.and_then(|Converted { line, has_key }| {
+            if has_key {
                 self.admit_key()?;
             }
-            request_line(inbox, &self.hosting.id, kind, &payload)
+            self.node.send(line)
         });
 
-        match line.and_then(|line| self.node.send(line)) {
+        match outcome {
             Ok(()) => Ok(()),
             Err(error) => self.answer_client(inbox, &error_body(&error), Some(error)),
         }

@@ -1,0 +1,69 @@
+//! Turns a client's request into a line. A large one can take a second, in which the member's heartbeats must go on, so it gets a thread.
+
+use std::future::pending;
+
+use bytes::Bytes;
+use maelstrom::{__private::once::KEYED, Error, NodeId, Result};
+use tokio::task::{JoinHandle, spawn_blocking};
+
+use super::lines::{request_line, wrap_if_keyed};
+
+/// A request of this size takes a few milliseconds at most.
+const MAX_INLINE_BYTES: usize = 64 << 10;
+
+/// While it is busy, the host reads nothing from clients. That keeps their order, and bounds the memory.
+#[derive(Default)]
+pub(super) struct Converter {
+    /// With the inbox of its request.
+    task: Option<(String, JoinHandle<Result<Converted>>)>,
+}
+
+pub(super) struct Converted {
+    pub(super) line: String,
+    pub(super) has_key: bool,
+}
+
+impl Converter {
+    /// Returns `None` if the result comes from [`next`](Self::next).
+    pub(super) fn begin(
+        &mut self,
+        inbox: &str,
+        node: &NodeId,
+        kind: &str,
+        payload: &Bytes,
+    ) -> Option<Result<Converted>> {
+        if payload.len() <= MAX_INLINE_BYTES {
+            return Some(convert(inbox, node, kind, payload));
+        }
+
+        let [sender, node, kind] = [inbox, node.as_str(), kind].map(str::to_owned);
+        let payload = payload.clone();
+
+        self.task =
+            Some((inbox.to_owned(), spawn_blocking(move || convert(&sender, &node, &kind, &payload))));
+        None
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.task.is_none()
+    }
+
+    pub(super) fn cancel(&mut self) {
+        self.task = None;
+    }
+
+    /// Returns an inbox and its request. Dropping the future loses nothing.
+    pub(super) async fn next(&mut self) -> (String, Result<Converted>) {
+        let Some((inbox, task)) = &mut self.task else { return pending().await };
+        let request = task.await.unwrap_or_else(|error| Err(Error::crash(error)));
+        let inbox = inbox.clone();
+
+        self.task = None;
+        (inbox, request)
+    }
+}
+
+fn convert(inbox: &str, node: &str, kind: &str, payload: &[u8]) -> Result<Converted> {
+    let (kind, payload) = wrap_if_keyed(kind, payload)?;
+    Ok(Converted { line: request_line(inbox, node, kind, &payload)?, has_key: kind == KEYED })
+}

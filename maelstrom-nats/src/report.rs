@@ -3,7 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use maelstrom::NodeId;
-use maelstrom_admin::Status;
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Status};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -58,6 +58,12 @@ impl Report {
     pub(crate) fn has_leader(&self) -> bool {
         self.member.as_ref().is_some_and(|member| member.has_leader)
     }
+}
+
+/// Returns the factor by which a member has lengthened its timeouts. Whoever waits for it does the same.
+pub(crate) fn slowdown(member: &Status) -> u32 {
+    let factor = member.election_timeout_ms.unwrap_or(0).div_ceil(ELECTION_TIMEOUT_MS);
+    u32::try_from(factor).unwrap_or(u32::MAX).max(1)
 }
 
 pub(crate) fn unix_millis() -> u64 {

@@ -117,6 +117,11 @@ impl Transport {
             self.ask(self.subjects.request(DISCOVERY), OF_DISCOVERY).await;
         }
 
+        // Members that are slow or starting take no requests yet, but calls wait for them.
+        if self.offers.values().any(|(offer, _)| offer.is_replicated) {
+            return Ok(true);
+        }
+
         Err(Error::temporarily_unavailable(format_args!(
             "no host of the service `{}` answers on `{}`: check that one runs, and that this user may publish there",
             self.subjects.service(),

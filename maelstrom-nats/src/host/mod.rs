@@ -63,6 +63,8 @@ const ELECTION_TIME: Duration = Duration::from_secs(2);
 const NOTICE_TIME: Duration = Duration::from_millis(600);
 /// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
 const STOP_TIME: Duration = Duration::from_secs(2);
+/// A slow member gets longer, up to this.
+const MAX_STOP_TIME: Duration = Duration::from_secs(10);
 /// After a stall of this length, the requests that the host or its member holds could outlast their idempotency keys.
 const STALL_TIME: Duration = Duration::from_secs(20);
 
@@ -355,6 +357,8 @@ impl Host {
                 (Kind::Replicated, NodeState::Running) => {
                     self.node.has_had_leader_within(ELECTION_TIME) || !self.neighbours.has_any_a_leader()
                 }
+                // All members may be slow at once, and then a late reply is better than none.
+                (Kind::Replicated, NodeState::Stuck) => !self.neighbours.has_any_a_leader(),
                 (Kind::Replicated, _) => false,
             }
     }
@@ -379,10 +383,15 @@ impl Host {
         self.stopping.get_or_insert(Stopping { since: Instant::now(), outcome });
     }
 
+    fn stop_time(&self) -> Duration {
+        (STOP_TIME * self.node.slowdown()).min(MAX_STOP_TIME)
+    }
+
     /// Whether the host is stopping, and no client waits for it.
     fn is_drained(&self) -> bool {
         self.stopping.as_ref().is_some_and(|Stopping { since, .. }| {
-            since.elapsed() > STOP_TIME || since.elapsed() > NOTICE_TIME && self.requests.are_all_answered()
+            since.elapsed() > self.stop_time()
+                || since.elapsed() > NOTICE_TIME && self.requests.are_all_answered()
         })
     }
 
@@ -393,6 +402,7 @@ impl Host {
         // A node may store its state as it ends, but a member has stored all that counts. After a conflict, nobody would end the wait.
         let waits_for_node = outcome.is_ok() && self.node.kind() != Kind::Replicated;
 
+        let stop_time = self.stop_time();
         if let Some(mut process) = self.node.take_process() {
             process.end_input();
 
@@ -401,7 +411,7 @@ impl Host {
                     self.send(line).await;
                 }
             };
-            timeout(STOP_TIME, farewell).await.ok();
+            timeout(stop_time, farewell).await.ok();
 
             self.fail_open_requests();
             self.mailboxes.close().await;

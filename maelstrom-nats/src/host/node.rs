@@ -17,14 +17,14 @@ use super::{
     process::Process,
     stamp,
 };
-use crate::report::NodeState;
+use crate::report::{NodeState, slowdown};
 
 /// The pause before a restart doubles from the first of these to the second.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// After a life of this length, the pause begins anew.
 const STEADY_LIFE: Duration = Duration::from_secs(10);
-/// A member that has not answered its host for this long is stuck.
+/// A member that has not answered its host for this long, times its slowdown, is stuck.
 const STUCK_TIME: Duration = Duration::from_secs(2);
 
 pub(super) struct Node {
@@ -195,7 +195,7 @@ impl Node {
         match &self.life {
             None if self.starts == 0 => NodeState::Unstarted,
             None => NodeState::Down,
-            Some(_) if self.silence() > STUCK_TIME => NodeState::Stuck,
+            Some(_) if self.silence() > STUCK_TIME * self.slowdown() => NodeState::Stuck,
             Some(life) if life.kind == Kind::Plain || life.status.is_some() => NodeState::Running,
             Some(_) => NodeState::Starting,
         }
@@ -204,6 +204,10 @@ impl Node {
     /// Returns how long the host has been waiting for a member's status.
     pub(super) fn silence(&self) -> Duration {
         self.life.as_ref().and_then(|life| life.asked).map_or(Duration::ZERO, |asked| asked.elapsed())
+    }
+
+    pub(super) fn slowdown(&self) -> u32 {
+        self.life.as_ref().and_then(|life| life.status.as_ref()).map_or(1, slowdown)
     }
 
     pub(super) fn is_up(&self) -> bool {

@@ -9,7 +9,6 @@ use serde_json::value::{RawValue, to_raw_value};
 use super::{
     Operator, RETRY_TIMEOUT,
     backup_file::{Header, Reader, Summary, Writer},
-    retry,
 };
 use crate::report::unix_millis;
 
@@ -20,10 +19,14 @@ impl Operator {
     /// The file has all writes that were acknowledged before the call. It appears whole, or not at all.
     pub(crate) async fn backup(&self, path: &Path) -> Result<Summary> {
         Writer::check_is_free(path)?;
+        let mut known_leader = Some(self.leader().await?);
 
         // A failover costs the chunks so far, since another member has no copy of that moment.
-        retry(RETRY_TIMEOUT, async || {
-            let leader = self.leader().await?.node;
+        self.retry(RETRY_TIMEOUT, async || {
+            let leader = match known_leader.take() {
+                Some(leader) => leader.node,
+                None => self.leader().await?.node,
+            };
             let begun = self.call(&leader, &BeginBackup {}).await?;
             let mut file = Writer::create(path, &Header::new(self.subjects.service(), begun.generation))?;
 
@@ -44,7 +47,7 @@ impl Operator {
         // Chunks are known by their numbers, so their size belongs to the name.
         let backup = format!("{}-{}-{CHUNK_BYTES}", summary.crc32, summary.records);
 
-        let roll = retry(RETRY_TIMEOUT, async || self.call_the_roll().await).await?;
+        let roll = self.retry(RETRY_TIMEOUT, async || self.call_the_roll().await).await?;
         let awaited = roll.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref());
 
         if awaited != Some(&backup) {
@@ -73,7 +76,7 @@ impl Operator {
             let chunk = BackupChunk { backup: backup.to_owned(), number, records, is_last: end.is_some() };
             let request = LoadBackup { chunk };
 
-            retry(RETRY_TIMEOUT, async || {
+            self.retry(RETRY_TIMEOUT, async || {
                 let reply = self.call(&leader, &request).await;
                 if reply.is_err() {
                     leader = self.leader().await?.node;

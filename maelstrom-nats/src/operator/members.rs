@@ -9,8 +9,11 @@ use maelstrom_admin::{
     AddMember, Bootstrap, BootstrapOptions, ListMembers, Membership, RemoveMember, Request,
 };
 
-use super::{Operator, RETRY_TIMEOUT, Roll, retry};
-use crate::{report::unix_millis, subjects::check_id};
+use super::{Operator, RETRY_TIMEOUT, Roll};
+use crate::{
+    report::{Report, unix_millis},
+    subjects::check_id,
+};
 
 /// A new member has to copy all data first.
 const CHANGE_TIME: Duration = Duration::from_secs(600);
@@ -26,7 +29,7 @@ impl Operator {
         check_id(node)?;
 
         // A misspelt name would be waited for until the end.
-        retry(RETRY_TIMEOUT, async || {
+        self.retry(RETRY_TIMEOUT, async || {
             let roll = self.call_the_roll().await?;
             roll.require_replicated()?;
             roll.of(node).and_then(|report| report.member.as_ref()).map(drop).ok_or_else(|| {
@@ -55,13 +58,27 @@ impl Operator {
 
     /// Bootstraps a cluster, if all hosts run and none has data.
     pub(super) async fn bootstrap(&self, options: &BootstrapOptions) -> Result<()> {
-        let first = retry(RETRY_TIMEOUT, async || self.call_the_roll().await?.first_founder()).await?;
-        self.call(&first, &Bootstrap { options: options.clone() }).await.map(drop)
+        let mut has_asked = false;
+
+        self.retry(RETRY_TIMEOUT, async || {
+            let roll = self.call_the_roll().await?;
+
+            // An attempt that has timed out may have succeeded.
+            let mut members = roll.0.iter().filter_map(Report::in_cluster);
+            if has_asked && members.any(|member| member.generation == options.generation) {
+                return Ok(());
+            }
+
+            let first = roll.first_founder()?;
+            has_asked = true;
+            self.call(&first, &Bootstrap { options: options.clone() }).await.map(drop)
+        })
+        .await
     }
 
     /// Returns the voters, once the leader runs the service.
     pub(super) async fn members_once_serving(&self) -> Result<Vec<NodeId>> {
-        retry(CHANGE_TIME, async || {
+        self.retry(CHANGE_TIME, async || {
             let roll = self.call_the_roll().await?;
 
             if roll
@@ -83,7 +100,7 @@ impl Operator {
     async fn change(&self, request: &impl Request<Reply = Membership>) -> Result<Vec<NodeId>> {
         let mut leader = self.leader().await?;
 
-        retry(CHANGE_TIME, async || {
+        self.retry(CHANGE_TIME, async || {
             let reply = self.call(&leader.node, request).await;
             if reply.is_err() {
                 leader = self.leader().await?;

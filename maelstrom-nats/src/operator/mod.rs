@@ -6,6 +6,7 @@ mod members;
 mod status;
 
 use std::{
+    cell::Cell,
     collections::BTreeSet,
     time::{Duration, Instant},
 };
@@ -14,30 +15,38 @@ use async_nats::StatusCode;
 use futures_util::StreamExt;
 use maelstrom::{Error, ErrorCode, NodeId, RawPayload, Result};
 use maelstrom_admin::{Request, Role};
-use tokio::time::{sleep, timeout, timeout_at};
+use tokio::time::{sleep, timeout};
 
 pub(crate) use self::status::Status;
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
     pieces::{self, Joiner},
-    report::Report,
+    report::{NodeState, Report, slowdown},
     subjects::{Subjects, new_reserved_inbox},
 };
 
-/// How long a roll call waits for a host that is known,
-const ROLL_CALL_TIME: Duration = Duration::from_secs(1);
-/// and for one that nobody has mentioned.
+/// How long a roll call waits for its first answer,
+const FIRST_ANSWER_TIME: Duration = Duration::from_secs(6);
+/// then for a host that is known,
+const ROLL_CALL_TIME: Duration = Duration::from_millis(2_500);
+/// and for one that nobody has mentioned. These two grow by the time that the first answer took.
 const STRANGER_TIME: Duration = Duration::from_millis(100);
 /// A member gives up a little earlier, and says why.
 const REPLY_TIME: Duration = Duration::from_secs(12);
 /// How long a command waits for hosts that are starting, or for an election.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// No slowdown lengthens a wait beyond this.
+const MAX_WAIT: Duration = Duration::from_secs(1_800);
+/// The least slowdown while a member is too busy to report one, or sits out its startup wait.
+const BUSY_SLOWDOWN: u32 = 3;
 const PAUSE: Duration = Duration::from_millis(200);
 
 pub(crate) struct Operator {
     connection: Connection,
     subjects: Subjects,
+    /// The greatest [`slowdown`] that a roll call has shown.
+    slowdown: Cell<u32>,
 }
 
 /// The answers to a roll call, by the names of their nodes.
@@ -45,7 +54,11 @@ struct Roll(Vec<Report>);
 
 impl Operator {
     pub(crate) async fn connect(options: &Options) -> Result<Self> {
-        Ok(Self { subjects: options.subjects()?, connection: Connection::open(options, "operator").await? })
+        Ok(Self {
+            subjects: options.subjects()?,
+            connection: Connection::open(options, "operator").await?,
+            slowdown: Cell::new(1),
+        })
     }
 
     pub(crate) async fn status(&self) -> Result<Status> {
@@ -58,14 +71,18 @@ impl Operator {
         let mut answers = self.connection.subscribe(inbox.clone()).await?;
         self.connection.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(inbox)).await?;
 
-        let began = tokio::time::Instant::now();
+        let began = Instant::now();
+        let mut round_trip = None;
         let mut roll = Roll(Vec::new());
         loop {
-            let is_complete =
-                !roll.0.is_empty() && roll.expected().iter().all(|name| roll.of(name).is_some());
-            let end = began + if is_complete { STRANGER_TIME } else { ROLL_CALL_TIME };
+            let is_complete = roll.expected().iter().all(|name| roll.of(name).is_some());
+            let wait = if is_complete { STRANGER_TIME } else { ROLL_CALL_TIME };
+            let end = round_trip.map_or(FIRST_ANSWER_TIME, |time| time * 2 + wait);
 
-            let Ok(Some(answer)) = timeout_at(end, answers.next()).await else { break };
+            let Ok(Some(answer)) = timeout(end.saturating_sub(began.elapsed()), answers.next()).await else {
+                break;
+            };
+            round_trip.get_or_insert(began.elapsed());
             roll.0.extend(serde_json::from_slice::<Report>(&answer.payload));
         }
 
@@ -77,18 +94,29 @@ impl Operator {
             )));
         }
         roll.0.sort_by(|a, b| (&a.node, a.started).cmp(&(&b.node, b.started)));
+        self.slowdown.set(self.slowdown.get().max(roll.slowdown()));
         Ok(roll)
     }
 
     async fn call<R: Request>(&self, node: &NodeId, request: &R) -> Result<R::Reply> {
         let inbox = new_reserved_inbox();
         let mut answers = self.connection.subscribe(inbox.clone()).await?;
+        let session = self.connection.session();
         let request = Outgoing::new(self.subjects.operation(R::NAME, node), serde_json::to_vec(request)?);
         pieces::publish(&self.connection, request.reply_to(inbox)).await?;
 
+        let began = Instant::now();
         let mut joiner = Joiner::default();
         let body = loop {
             let Ok(Some(piece)) = timeout(REPLY_TIME, answers.next()).await else {
+                // The member may have become slower since the request has left.
+                let is_running = self.call_the_roll().await.is_ok_and(|roll| roll.of(node).is_some());
+                if is_running
+                    && self.connection.session() == session
+                    && began.elapsed() < self.lengthen(REPLY_TIME)
+                {
+                    continue;
+                }
                 return Err(Error::timeout(format_args!("{node} has not replied")));
             };
             if piece.status == Some(StatusCode::NO_RESPONDERS) {
@@ -110,7 +138,7 @@ impl Operator {
 
     /// Returns the report of the leader, once there is one.
     async fn leader(&self) -> Result<Report> {
-        retry(RETRY_TIMEOUT, async || {
+        self.retry(RETRY_TIMEOUT, async || {
             let roll = self.call_the_roll().await?;
             roll.require_replicated()?;
             roll.leader()
@@ -119,9 +147,43 @@ impl Operator {
         })
         .await
     }
+
+    /// Repeats work that is safe to repeat, for as long as its error may pass. The limit counts from the first failure.
+    async fn retry<T>(&self, limit: Duration, mut work: impl AsyncFnMut() -> Result<T>) -> Result<T> {
+        let mut first_failure = None;
+
+        loop {
+            match work().await {
+                Err(error)
+                    if matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
+                        && first_failure.get_or_insert_with(Instant::now).elapsed()
+                            < self.lengthen(limit) => {}
+                result => return result,
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    fn lengthen(&self, time: Duration) -> Duration {
+        (time * self.slowdown.get()).min(MAX_WAIT)
+    }
 }
 
 impl Roll {
+    fn slowdown(&self) -> u32 {
+        let of_host = |report: &Report| match &report.member {
+            Some(member)
+                if member.recovery.as_ref().is_some_and(|recovery| recovery.remaining_ms.is_some()) =>
+            {
+                slowdown(member).max(BUSY_SLOWDOWN)
+            }
+            Some(member) => slowdown(member),
+            None if report.state == NodeState::Stuck => BUSY_SLOWDOWN,
+            None => 1,
+        };
+        self.0.iter().map(of_host).max().unwrap_or(1)
+    }
+
     fn of(&self, name: &NodeId) -> Option<&Report> {
         self.0.iter().find(|report| report.node == *name)
     }
@@ -156,20 +218,5 @@ impl Roll {
             ));
         }
         Ok(())
-    }
-}
-
-/// Repeats work that is safe to repeat, for as long as its error may pass.
-async fn retry<T>(limit: Duration, mut work: impl AsyncFnMut() -> Result<T>) -> Result<T> {
-    let began = Instant::now();
-
-    loop {
-        match work().await {
-            Err(error)
-                if matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
-                    && began.elapsed() < limit => {}
-            result => return result,
-        }
-        sleep(PAUSE).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Sends a message of a node or an operator in pieces, if it is larger than the server's `max_payload`.
+//! Sends a message of a node or an operator in pieces, if it is larger than the server's `max_payload`. Members use smaller ones.
 //!
 //! Otherwise it would be dropped at each retry, and one large write would stop a replicated service for good. Each piece has the
 //! subject of the message, and the header `Maelstrom-Piece: MESSAGE NUMBER COUNT`. NATS keeps the order of one sender's messages, so a

@@ -2,7 +2,8 @@
 //!
 //! On a copy, a member would have forgotten votes and acknowledged writes.
 //! The stamp is a file that holds its own time of creation, which no tool can copy. The host replaces it all the time, so an old stamp
-//! shows even if it is copied over the present one. It can't show the rollback of a whole disk, nor work where files have no such time.
+//! shows even if it is copied over the present one. It says nothing about the other files or the rollback of a whole disk, which only
+//! the other members can notice, and does not work where files have no such time.
 
 use std::{
     fs::{self, File},

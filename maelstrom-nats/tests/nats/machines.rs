@@ -6,7 +6,10 @@
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
-    fs,
+    env,
+    fs::{self, File},
+    os::unix::fs::MetadataExt,
+    path::PathBuf,
     process::Command,
     time::{Duration, Instant},
 };
@@ -25,7 +28,12 @@ use crate::{
     support::{CONFIGURATION, Program, append_to, empty_directory, until_logged, with_passwords},
 };
 
-trials![soak_a_service_keeps_its_promise, soak_the_same_trial_finds_planted_mistakes];
+trials![
+    soak_a_service_keeps_its_promise,
+    soak_the_same_trial_finds_planted_mistakes,
+    soak_a_release_is_upgraded_and_rolled_back,
+    soak_many_keys_survive_a_compaction_a_backup_and_a_failover
+];
 
 const CLIENTS: u64 = 6;
 const KEYS: u64 = 20;
@@ -37,7 +45,7 @@ struct Findings {
     verdict: Verdict,
     /// How often the counter was incremented beyond all calls that may have run.
     repetitions: u64,
-    /// For each silent machine, the longest time that a client went without a success.
+    /// For each measured fault, the longest time that a client went without a success.
     outages: Vec<Duration>,
 }
 
@@ -56,11 +64,118 @@ async fn soak_the_same_trial_finds_planted_mistakes() {
     assert!(findings.repetitions > 0);
 }
 
+async fn soak_a_release_is_upgraded_and_rolled_back() {
+    let mut site = Site::new("machines-release");
+    let folder = PathBuf::from(env::var_os("RELEASED").expect("`.ci/soak machines` builds the release"));
+    let released = (folder.join("host"), folder.join("node"));
+    let present = (site.service.host_program.clone(), site.service.node_program.clone());
+
+    (site.service.host_program, site.service.node_program) = released.clone();
+    site.service.start_three();
+    site.service.init().await;
+
+    let findings = under_load(&mut site, false, async |site, load| {
+        let mut outages = Vec::new();
+
+        for (step, programs) in [("upgraded", present), ("rolled back", released)] {
+            (site.service.host_program, site.service.node_program) = programs;
+
+            for machine in THREE {
+                site.calm(&format!("{machine} is {step}")).await;
+                let began = Instant::now();
+
+                site.restart(machine).await;
+                outages.push(load.longest_gap(began));
+            }
+        }
+        site.calm("the load ends").await;
+        outages
+    })
+    .await;
+
+    println!("the longest waits were {:.1?}", findings.outages);
+    assert_eq!((findings.verdict, findings.repetitions), (Verdict::Valid, 0));
+    assert!(findings.outages.iter().all(|outage| *outage < Duration::from_secs(10)));
+}
+
+async fn soak_many_keys_survive_a_compaction_a_backup_and_a_failover() {
+    let count: u64 = env::var("STORED_KEYS").map_or(1_000_000, |count| count.parse().unwrap());
+    // The load has the registers below `KEYS`.
+    let ranges = || (KEYS..KEYS + count).step_by(2_000).map(|first| first..(first + 2_000).min(KEYS + count));
+
+    let mut site = Site::new("machines-keys");
+    site.service.start_three();
+    site.service.init().await;
+
+    let client = site.service.client().await;
+    let write_all = async |round| {
+        for keys in ranges() {
+            client.call(async move |store| store.write_range(keys, round).await).await.unwrap();
+        }
+    };
+    let check_all = async |round| {
+        for keys in ranges() {
+            let expected = keys.clone().count();
+            let found = client.call(async move |store| store.count_range(keys, round).read_only().await);
+            assert_eq!(found.await.unwrap(), expected);
+        }
+    };
+
+    let mut round = 0;
+    let findings = under_load(&mut site, false, async |site, load| {
+        write_all(round).await;
+
+        site.calm("the keys are overwritten until each member has compacted its file").await;
+        let began = Instant::now();
+        let files = THREE.map(|id| File::open(site.service.directory.join(id).join("storage.wal")).unwrap());
+
+        // A compaction replaces the file.
+        while round == 0 || files.iter().any(|file| file.metadata().unwrap().nlink() > 0) {
+            round += 1;
+            write_all(round).await;
+        }
+        let mut outages = vec![load.longest_gap(began)];
+
+        site.calm("a backup is taken").await;
+        let began = Instant::now();
+        site.service.operate(&["backup", "keys.backup"]).await.unwrap();
+        outages.push(load.longest_gap(began));
+
+        let leader = site.calm("the leader is killed").await;
+        let began = Instant::now();
+        site.service.kill(&leader);
+        check_all(round).await;
+        outages.push(load.longest_gap(began));
+
+        site.service.start(&leader, "n1,n2,n3");
+        site.calm("the load ends").await;
+        outages
+    })
+    .await;
+
+    println!("with {count} keys, the longest waits were {:.1?}", findings.outages);
+    assert_eq!((findings.verdict, findings.repetitions), (Verdict::Valid, 0));
+
+    site.restore_on_empty_disks(THREE, "keys.backup").await;
+    check_all(round).await;
+}
+
 async fn trial(name: &str, has_mistakes: bool) -> Findings {
     let mut site = Site::new(name);
     site.service.start_three();
     site.service.init().await;
 
+    let findings = under_load(&mut site, has_mistakes, Site::live).await;
+    assert_eq!(site.service.client().await.call(async |store| store.version().await).await.unwrap(), 2);
+    findings
+}
+
+/// Runs the clients for as long as `events`, which returns the outages.
+async fn under_load(
+    site: &mut Site,
+    has_mistakes: bool,
+    events: impl AsyncFnOnce(&mut Site, &Load) -> Vec<Duration>,
+) -> Findings {
     let load = Load::new(has_mistakes);
     let clients = join_all((0..CLIENTS).map(|_| site.service.client())).await;
     let work = (0..).zip(&clients).map(async |(number, client)| {
@@ -68,13 +183,12 @@ async fn trial(name: &str, has_mistakes: bool) -> Findings {
     });
 
     let life = async {
-        let outages = site.live(&load).await;
+        let outages = events(site, &load).await;
         load.is_over.set(true);
         outages
     };
     let (_, outages) = tokio::join!(join_all(work), life);
 
-    assert_eq!(clients[0].call(async |store| store.version().await).await.unwrap(), 2);
     let total = clients[0].call(async |store| store.total().await).await.unwrap();
     let (acknowledged, unknown) = (load.totals.borrow().len() as u64, load.unknown_increments.get());
     println!("the counter is {total}, after {acknowledged} acknowledged and {unknown} unknown increments");
@@ -201,7 +315,6 @@ impl Site {
             "this test needs an empty network namespace: run `.ci/soak machines`"
         );
 
-        ip("link set lo up");
         ip("link add bridge0 type bridge");
         ip("address add 10.77.0.100/24 dev bridge0");
         ip("link set bridge0 up");
@@ -251,6 +364,14 @@ impl Site {
             self.service.start(&leader, "n1,n2,n3");
         }
 
+        let leader = self.calm("a member restarts while another is down").await;
+        let follower = crate::service::other_than(&leader);
+        self.service.kill(follower);
+        self.service.kill(&leader);
+        self.service.start(&leader, "n1,n2,n3");
+        self.service.until_status("the startup wait ends", |status| status["leader"].is_string()).await;
+        self.service.start(follower, "n1,n2,n3");
+
         self.calm("a NATS server is killed").await;
         self.servers.remove("n2");
         sleep(CALM).await;
@@ -297,11 +418,26 @@ impl Site {
         let began = Instant::now();
 
         for machine in THREE {
-            self.service.stop(machine).await;
-            self.service.start(machine, "n1,n2,n3");
-            self.service.until_healthy().await;
+            self.restart(machine).await;
         }
         println!("  no client waits longer than {:.1?}", load.longest_gap(began));
+    }
+
+    async fn restart(&mut self, machine: &str) {
+        self.service.stop(machine).await;
+        self.service.start(machine, "n1,n2,n3");
+        self.service.until_healthy().await;
+    }
+
+    async fn restore_on_empty_disks(&mut self, members: [&str; 3], backup: &str) {
+        for machine in members {
+            self.service.kill(machine);
+            fs::remove_dir_all(self.service.directory.join(machine)).unwrap();
+        }
+        for machine in members {
+            self.service.start(machine, &members.join(","));
+        }
+        self.service.operate(&["restore", backup]).await.unwrap();
     }
 
     async fn replace_n3_by_n4(&mut self) {
@@ -332,15 +468,7 @@ impl Site {
         let paused = load.gate.write().await;
         self.service.operate(&["backup", "last.backup"]).await.unwrap();
 
-        let members = ["n1", "n2", "n4"];
-        for machine in members {
-            self.service.kill(machine);
-            fs::remove_dir_all(self.service.directory.join(machine)).unwrap();
-        }
-        for machine in members {
-            self.service.start(machine, "n1,n2,n4");
-        }
-        self.service.operate(&["restore", "last.backup"]).await.unwrap();
+        self.restore_on_empty_disks(["n1", "n2", "n4"], "last.backup").await;
         drop(paused);
 
         println!("a member of the old cluster returns");

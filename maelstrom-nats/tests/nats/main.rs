@@ -27,6 +27,8 @@ mod raw_client;
 mod released;
 mod security;
 mod service;
+mod slow_link;
+mod slowness;
 mod support;
 
 use futures_util::future::LocalBoxFuture;
@@ -50,6 +52,7 @@ fn main() -> maelstrom::Result<()> {
         permissions::trials(),
         released::trials(),
         security::trials(),
+        slowness::trials(),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()
 }

@@ -1,6 +1,6 @@
 //! The nodes of the tests.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use maelstrom::{Context, Durable, DurableMap, Error, Handle, Result};
 use maelstrom_replicated::Replicated;
@@ -109,6 +109,32 @@ impl<const VERSION: u8> Store<VERSION> {
     #[rpc(reply(bytes))]
     fn filled(&self) -> usize {
         self.texts.values().map(String::len).sum()
+    }
+
+    #[rpc(reply(text))]
+    fn text(&self, key: u64) -> Option<String> {
+        self.texts.get(&key).cloned()
+    }
+
+    /// Sets each register to its key plus `offset`.
+    #[rpc]
+    fn write_range(&mut self, keys: Range<u64>, offset: u64) {
+        for key in keys {
+            self.write(key, key + offset);
+        }
+    }
+
+    /// Counts the registers that are as `write_range` has left them.
+    #[rpc(reply(count))]
+    fn count_range(&self, keys: Range<u64>, offset: u64) -> usize {
+        keys.filter(|key| self.read(*key) == Some(key + offset)).count()
+    }
+
+    /// Blocks the whole member.
+    #[rpc(reply(total))]
+    fn increment_busily(&mut self, millis: u64) -> u64 {
+        std::thread::sleep(Duration::from_millis(millis));
+        self.increment()
     }
 
     #[rpc(reply(former))]

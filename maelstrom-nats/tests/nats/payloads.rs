@@ -5,10 +5,11 @@ use std::{
     time::Duration,
 };
 
-use crate::support::{NODE_PASSWORD, Program, Server, client_options, until};
+use crate::support::{NODE_PASSWORD, PATIENCE, Program, Server, client_options, until};
 use async_nats::{Client, ConnectOptions, Request};
 use futures_util::StreamExt;
 use serde_json::Value;
+use tokio::time::timeout;
 
 trials![
     a_malformed_request_gets_error_12,
@@ -17,6 +18,8 @@ trials![
     numbers_arrive_and_return_as_they_were_written,
     a_request_is_one_line_with_the_type_of_its_subject,
     a_message_beyond_max_payload_is_reported_or_sent_in_pieces,
+    soak_the_longest_lines_cost_no_connection_with_the_usual_pings,
+    large_and_small_requests_keep_their_order,
 ];
 
 /// Before it returns a body, `{"send": N}` makes it send `N` bytes to the node `n2`, and `{"reply": N}` to the client.
@@ -150,7 +153,30 @@ async fn a_request_is_one_line_with_the_type_of_its_subject() {
 
 async fn a_message_beyond_max_payload_is_reported_or_sent_in_pieces() {
     // An unoptimised host on a busy machine reads these lines for so long that it would miss the server's pings.
-    let service = Service::behind(Server::with_rare_pings("max-payload")).await;
+    send_long_lines(Server::with_rare_pings("max-payload")).await;
+}
+
+async fn soak_the_longest_lines_cost_no_connection_with_the_usual_pings() {
+    send_long_lines(Server::start("max-payload-pings")).await;
+}
+
+async fn large_and_small_requests_keep_their_order() {
+    let Service { client, _host, server: _server } = Service::start("order").await;
+    let inbox = client.new_inbox();
+    let mut replies = client.subscribe(inbox.clone()).await.unwrap();
+
+    for number in 0..6 {
+        let payload = format!(r#"{{"number":{number}}}{}"#, " ".repeat(number % 2 * 500_000));
+        client.publish_with_reply("request.write", inbox.clone(), payload.into()).await.unwrap();
+    }
+    for number in 0..6 {
+        let reply = timeout(PATIENCE, replies.next()).await.unwrap().unwrap();
+        assert_eq!(serde_json::from_slice::<Value>(&reply.payload).unwrap()["number"], number);
+    }
+}
+
+async fn send_long_lines(server: Server) {
+    let service = Service::behind(server).await;
 
     assert_eq!(service.request(r#"{"reply":8388606}"#).await.len(), 8 << 20);
     let reply: Value = serde_json::from_str(&service.request(r#"{"reply":8388607}"#).await).unwrap();
@@ -173,5 +199,5 @@ async fn a_message_beyond_max_payload_is_reported_or_sent_in_pieces() {
     service.request(r#"{"send":70000000}"#).await;
     let log = service.log().await;
     assert!(log.contains("n1: a message was dropped: it is longer than 64 MiB\n"), "{log}");
-    assert!(!log.contains("restarted"), "{log}");
+    assert!(!log.contains("restarted") && !log.contains("disconnected"), "{log}");
 }

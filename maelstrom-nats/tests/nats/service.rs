@@ -27,12 +27,22 @@ pub(crate) struct Service {
     pub(crate) hosts: BTreeMap<String, Program>,
     /// Whether each host runs in the network namespace of its name.
     pub(crate) has_machines: bool,
+    /// The programs of the hosts and nodes that start from now on.
+    pub(crate) host_program: PathBuf,
+    pub(crate) node_program: PathBuf,
 }
 
 impl Service {
     pub(crate) fn new(url: &str, directory: &Path) -> Self {
         let variables = [("NATS_URL", url.to_owned()), (nodes::VARIABLE, "replicated".to_owned())].into();
-        Self { directory: directory.to_owned(), variables, hosts: BTreeMap::new(), has_machines: false }
+        Self {
+            directory: directory.to_owned(),
+            variables,
+            hosts: BTreeMap::new(),
+            has_machines: false,
+            host_program: PROGRAM.into(),
+            node_program: env::current_exe().unwrap(),
+        }
     }
 
     /// Returns three empty members.
@@ -68,12 +78,13 @@ impl Service {
 
     /// `name` is that of its directory and its log.
     pub(crate) fn host(&self, id: &str, node_ids: &str, name: &str) -> Command {
-        let mut host = command(if self.has_machines { "ip" } else { PROGRAM });
+        let program = self.host_program.to_str().unwrap();
+        let mut host = command(if self.has_machines { "ip" } else { program });
         if self.has_machines {
-            host.args(["netns", "exec", id, PROGRAM]);
+            host.args(["netns", "exec", id, program]);
         }
 
-        host.args(["host", id, node_ids]).arg(self.directory.join(name)).arg(env::current_exe().unwrap());
+        host.args(["host", id, node_ids]).arg(self.directory.join(name)).arg(&self.node_program);
         host.env("NATS_PASSWORD", NODE_PASSWORD).envs(&self.variables).stderr(append_to(&self.log(name)));
         host
     }

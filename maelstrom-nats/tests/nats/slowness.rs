@@ -1,0 +1,151 @@
+//! Slow links and handlers, and the times that an operator can set.
+
+use std::{fs, time::Duration};
+
+use crate::{
+    nodes,
+    service::{Service, increment, other_than},
+    slow_link::Link,
+    support::{PATIENCE, Program, Server, until, until_logged},
+};
+
+trials![
+    a_service_starts_fails_over_and_serves_with_round_trips_of_a_second,
+    a_member_joins_over_a_slow_link,
+    a_large_write_completes_over_slow_links,
+    a_handler_may_block_its_member_for_seconds,
+    a_reply_may_take_seconds_to_arrive,
+    a_host_leaves_a_silent_server,
+    status_names_whom_a_restarted_member_waits_for,
+    times_reach_the_node_only_if_they_are_given_and_valid,
+];
+
+const NARROW: Link = Link { bytes_per_s: 400_000, delay: Duration::ZERO };
+const FAST_ETHERNET: Link = Link { bytes_per_s: 12_500_000, delay: Duration::ZERO };
+
+async fn founded_behind(link: Link, server: &Server) -> Service {
+    let mut service = Service::new(&link.to(server).await, &server.directory);
+
+    service.start_three();
+    service.init().await;
+    service
+}
+
+async fn a_service_starts_fails_over_and_serves_with_round_trips_of_a_second() {
+    let server = Server::start("distant");
+    // A round trip between two hosts passes four times through a link.
+    let mut service =
+        founded_behind(Link { delay: Duration::from_millis(250), ..FAST_ETHERNET }, &server).await;
+    let client = service.client().await;
+    let increment = async || {
+        client.call(async |store| store.increment().timeout(Duration::from_secs(15)).await).await.unwrap()
+    };
+    assert_eq!(increment().await, 1);
+
+    service.kill(&service.until_healthy().await);
+    service.operate(&["backup", "file"]).await.unwrap();
+    assert_eq!(increment().await, 2);
+}
+
+async fn a_member_joins_over_a_slow_link() {
+    let server = Server::start("narrow");
+    let mut service = Service::founded(&server).await;
+    service.client().await.call(async |store| store.fill(1, 3_000_000).await).await.unwrap();
+
+    service.variables.insert("NATS_URL", NARROW.to(&server).await);
+    service.start("n4", "n1,n4");
+    assert_eq!(service.operate(&["add-member", "n4"]).await.unwrap(), "The members are n1, n2, n3, n4.\n");
+}
+
+async fn a_large_write_completes_over_slow_links() {
+    let server = Server::start("large-write");
+    let service = founded_behind(FAST_ETHERNET, &server).await;
+    let client = service.client().await;
+
+    // Unoptimised members on a busy machine may need longer than one call waits.
+    until("it is written", async || {
+        client.call(async |store| store.fill(1, 12_000_000).idempotency_key("large").await).await.ok()
+    })
+    .await;
+    service.until_healthy().await;
+    assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), 12_000_000);
+}
+
+async fn a_handler_may_block_its_member_for_seconds() {
+    let server = Server::start("blocking");
+    let service = Service::founded(&server).await;
+    let client = service.client().await;
+
+    assert_eq!(client.call(async |store| store.increment_busily(3_000).await).await.unwrap(), 1);
+    assert_eq!(increment(&client).await, 2);
+}
+
+async fn a_reply_may_take_seconds_to_arrive() {
+    let server = Server::start("long-reply");
+    let mut service = Service::new(&server.url, &server.directory);
+    service.variables.insert(nodes::VARIABLE, "bare".to_owned());
+    service.start("n1", "n1");
+
+    service
+        .variables
+        .insert("NATS_URL", Link { delay: Duration::from_millis(500), ..NARROW }.to(&server).await);
+    let client = service.client().await;
+    let text = client.call(async |store| {
+        store.fill(1, 2_500_000).timeout(PATIENCE).await?;
+        store.text(1).timeout(PATIENCE).await
+    });
+    assert_eq!(text.await.unwrap().unwrap().len(), 2_500_000);
+}
+
+async fn a_host_leaves_a_silent_server() {
+    let server = Server::start("silent-server");
+    let service = Service::founded(&server).await;
+    let program = server.program.as_ref().unwrap();
+
+    program.signal("STOP");
+    until_logged(&service.log("n1"), "NATS: disconnected").await;
+    program.signal("CONT");
+    service.until_healthy().await;
+}
+
+async fn status_names_whom_a_restarted_member_waits_for() {
+    let server = Server::start("startup-wait");
+    let mut service = Service::founded(&server).await;
+    let leader = service.until_healthy().await;
+    let silent = other_than(&leader);
+
+    service.kill(silent);
+    service.kill(&leader);
+    service.start(&leader, "n1,n2,n3");
+
+    let problem = format!("{leader} has restarted, and waits to hear from {silent}");
+    service.until_status("it waits", |status| status["problems"].to_string().contains(&problem)).await;
+    service.operate(&["backup", "file"]).await.unwrap();
+}
+
+async fn times_reach_the_node_only_if_they_are_given_and_valid() {
+    let server = Server::start("times");
+    let mut service = Service::new(&server.url, &server.directory);
+    service.node_program = server.script("exec cat 3>&1 >&2");
+
+    for (flags, variable, expected) in [
+        ("", "", r#""$deployment":{"is_copy":false}"#),
+        (
+            "--election-timeout 2s",
+            "3s",
+            r#"{"election_timeout_ms":2000,"is_copy":false,"startup_wait_ms":3000}"#,
+        ),
+        ("--startup-wait 500ms", "3s", r#"{"is_copy":false,"startup_wait_ms":500}"#),
+        ("--election-timeout 699ms", "", "from 700ms to 89s"),
+        ("--election-timeout 90s", "", "from 700ms to 89s"),
+        ("--startup-wait 15", "", "unit"),
+        ("", "30s", "`MAELSTROM_STARTUP_WAIT`: it must be under 30s"),
+    ] {
+        let mut command = service.host("n1", "n1", "n1");
+        let _host =
+            Program::start(command.args(flags.split_whitespace()).env("MAELSTROM_STARTUP_WAIT", variable));
+
+        until_logged(&service.log("n1"), expected).await;
+        fs::remove_file(service.log("n1")).unwrap();
+    }
+}

@@ -9,12 +9,13 @@ use std::{
 
 use maelstrom_nats::{Client, Options};
 use serde_json::Value;
+use tokio::time::timeout;
 
 use crate::{
     nodes::{self, Store},
     support::{
-        CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, PROGRAM, Program, Server, append_to, command,
-        until,
+        CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to,
+        command, until,
     },
 };
 
@@ -121,7 +122,8 @@ impl Service {
 
     /// Returns the output of a command, or all that it has said if it fails.
     pub(crate) async fn operate(&self, arguments: &[&str]) -> Result<String, String> {
-        let output = tokio::process::Command::from(self.operator(arguments)).output().await.unwrap();
+        let output = tokio::process::Command::from(self.operator(arguments)).kill_on_drop(true).output();
+        let output = timeout(PATIENCE, output).await.expect("the command ends").unwrap();
         let [out, err] = [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
 
         if output.status.success() { Ok(out) } else { Err(out + &err) }

@@ -8,6 +8,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     env,
     fs::{self, File},
+    net::TcpStream,
     os::unix::fs::MetadataExt,
     path::PathBuf,
     process::Command,
@@ -334,6 +335,12 @@ impl Site {
         let mut site = Self { service, servers: BTreeMap::new() };
         for machine in THREE {
             site.start_server(machine);
+
+            // The next start rewrites the configuration, which this server must have read by then.
+            while TcpStream::connect((address(machine), 6222)).is_err() {
+                assert_eq!(site.servers.get_mut(machine).unwrap().0.try_wait().unwrap(), None);
+                std::thread::sleep(Duration::from_millis(10));
+            }
         }
         std::thread::sleep(Duration::from_secs(1));
         site

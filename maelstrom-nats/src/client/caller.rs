@@ -28,6 +28,7 @@ pub(super) const SERVICE: &str = "the service";
 
 /// An attempt may have gone to a machine that has fallen silent, so the next one comes soon.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
+/// For a call that sets its own timeout. Time bounds the retries of the others.
 const RETRIES: u32 = 24;
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);

@@ -59,10 +59,12 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     ///
     /// | The service is | An attempt waits for | Retries | Idempotency key |
     /// | --- | --- | --- | --- |
-    /// | replicated | 1 s | 24, which take up to about 30 s | a new one, unless the call is [`read_only`](maelstrom::Call::read_only) |
+    /// | replicated | 1 s at first, and up to 8 s; a later reply still counts | for 30 s | a new one, unless the call is [`read_only`](maelstrom::Call::read_only) |
     /// | any other | 5 s | none | none; it is refused with error 10 if the service has several nodes |
     ///
-    /// So no request runs twice unless you ask for that. If an error [is definite](Error::is_definite), the request has had no
+    /// A call to a replicated service that sets its timeout or its retries has fixed attempts instead: by default, 25 of 1 s each.
+    ///
+    /// No request runs twice unless you ask for that. If an error [is definite](Error::is_definite), the request has had no
     /// effect. A one-way message may be lost without an error. Dropping the future does not cancel a function that has begun.
     ///
     /// # Errors

@@ -37,14 +37,12 @@ async fn a_service_starts_fails_over_and_serves_with_round_trips_of_a_second() {
     let mut service =
         founded_behind(Link { delay: Duration::from_millis(250), ..FAST_ETHERNET }, &server).await;
     let client = service.client().await;
-    let increment = async || {
-        client.call(async |store| store.increment().timeout(Duration::from_secs(15)).await).await.unwrap()
-    };
-    assert_eq!(increment().await, 1);
+    assert_eq!(increment(&client).await, 1);
+    assert_eq!(client.call(async |store| store.total().read_only().await).await.unwrap(), 1);
 
     service.kill(&service.until_healthy().await);
     service.operate(&["backup", "file"]).await.unwrap();
-    assert_eq!(increment().await, 2);
+    assert_eq!(increment(&client).await, 2);
 }
 
 async fn a_member_joins_over_a_slow_link() {

@@ -87,7 +87,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
 
     /// Sets how long to wait for a reply, per attempt. The default is 1 s.
     pub fn timeout(self, time: Duration) -> Self {
-        self.with(|request| request.timeout = time)
+        self.with(|request| request.set_timeout(time))
     }
 
     /// Retries up to this many times if there is no reply in time, or error 11 (temporarily unavailable).
@@ -95,7 +95,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
     /// A request without a reply may have been served, so a definite error after such an attempt becomes error 0, unless
     /// the call is [`read_only`](Self::read_only). If the request must not run twice, add [`at_most_once`](Self::at_most_once).
     pub fn retries(self, times: u32) -> Self {
-        self.with(|request| request.retries = times)
+        self.with(|request| request.set_retries(times))
     }
 
     #[doc = include_str!("../../docs/at_most_once.md")]

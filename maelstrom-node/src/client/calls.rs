@@ -89,13 +89,13 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
 
     /// Sets how long to wait for each node, per attempt. The default is 1 s.
     pub fn timeout(mut self, time: Duration) -> Self {
-        self.request.timeout = time;
+        self.request.set_timeout(time);
         self
     }
 
     /// Retries the request to each node up to this many times, like [`Call::retries`](crate::Call::retries).
     pub fn retries(mut self, times: u32) -> Self {
-        self.request.retries = times;
+        self.request.set_retries(times);
         self
     }
 

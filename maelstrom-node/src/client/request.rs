@@ -7,7 +7,11 @@ use std::{
     time::Duration,
 };
 
-use futures_util::future::{Either, select};
+use futures_util::{
+    FutureExt, StreamExt,
+    future::{Either, LocalBoxFuture, select},
+    stream::FuturesUnordered,
+};
 use serde::Serialize;
 
 use super::{Backoff, pending_calls::ReplyReceiver};
@@ -17,9 +21,17 @@ use crate::{
     error::{Error, ErrorCode, Result},
     once::{REFUSALS, RETRY_TIME},
     participant::Participant,
-    task::Sleep,
+    task::{BoxFuture, Sleep},
     wire::NodeId,
 };
+
+/// How long an [adaptive](Request::is_adaptive) call begins new attempts,
+const ADAPTIVE_RETRY_TIME: Duration = Duration::from_secs(30);
+/// and the longest time between two of them.
+const MAX_ADAPTIVE_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// The attempts of a call that have had no reply.
+type OpenAttempts = FuturesUnordered<BoxFuture<Result<Box<str>>>>;
 
 /// A request that has not been sent yet.
 #[derive(Clone)]
@@ -31,6 +43,9 @@ pub(crate) struct Request {
     payload: Result<Rc<[u8]>>,
     pub(super) timeout: Duration,
     pub(super) retries: u32,
+    /// Whether it has the defaults of [`retry_with_keys`]. Then time bounds its retries, a late reply counts, and the timeout grows so that
+    /// a slow service gets few copies.
+    is_adaptive: bool,
     pub(super) backoff: Backoff,
     pub(super) deadline: Option<Duration>,
     pub(super) is_read_only: bool,
@@ -58,6 +73,7 @@ impl Request {
             payload: runtime.serialize(payload).map_err(Error::crash),
             timeout: runtime.call_timeout,
             retries,
+            is_adaptive: keyed_retries.is_some(),
             backoff,
             deadline: None,
             is_read_only: false,
@@ -67,6 +83,16 @@ impl Request {
 
     pub(super) fn prefix(self, prefix: &str) -> Self {
         Self { prefix: prefix.into(), ..self }
+    }
+
+    pub(super) fn set_timeout(&mut self, time: Duration) {
+        self.timeout = time;
+        self.is_adaptive = false;
+    }
+
+    pub(super) fn set_retries(&mut self, times: u32) {
+        self.retries = times;
+        self.is_adaptive = false;
     }
 
     /// Asks for a new key, unless one was given.
@@ -114,17 +140,25 @@ impl Request {
         let mut backoff = self.backoff;
         let mut may_have_happened = false;
         let began = self.runtime.time_of_keys();
+        let elapsed = || self.runtime.time_of_keys().saturating_sub(began);
+        let mut open = None;
 
         let last_error = loop {
-            let error = match self.attempt(to).await {
+            let outcome = if self.is_adaptive {
+                self.adaptive_attempt(to, open.get_or_insert_default()).await
+            } else {
+                self.attempt(to).await
+            };
+            let error = match outcome {
                 Ok(reply) => return Ok(reply),
                 Err(error) => error,
             };
 
-            if retries == 0 || !is_transient(&error) || self.runtime.calls.closed.get() {
+            let is_last = if self.is_adaptive { elapsed() >= ADAPTIVE_RETRY_TIME } else { retries == 0 };
+            if is_last || !is_transient(&error) || self.runtime.calls.closed.get() {
                 break error;
             }
-            retries -= 1;
+            retries = retries.saturating_sub(1);
             may_have_happened |= !error.is_definite() && !self.is_read_only;
 
             backoff.pause(&self.runtime).await;
@@ -141,6 +175,32 @@ impl Request {
     }
 
     async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
+        let reply = self.send_attempt(to)?.receive();
+        timeout(&self.runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await
+    }
+
+    /// Returns the next reply to any attempt. One that is still open has timed out before, so the call already counts as indefinite.
+    fn adaptive_attempt<'a>(
+        &'a self,
+        to: &'a NodeId,
+        open: &'a mut OpenAttempts,
+    ) -> LocalBoxFuture<'a, Result<Box<str>>> {
+        // Boxed, so that other calls don't grow by its size.
+        Box::pin(async move {
+            if let Some(Some(reply)) = open.next().now_or_never() {
+                return reply;
+            }
+
+            // The first two are short, since a failover loses about that many.
+            let limit = (1..open.len()).fold(self.timeout, |time, _| (time * 2).min(MAX_ADAPTIVE_TIMEOUT));
+            open.push(Box::pin(self.send_attempt(to)?.receive()));
+
+            timeout(&self.runtime, limit, format_args!("no reply from {to}"), pin!(open.select_next_some()))
+                .await
+        })
+    }
+
+    fn send_attempt(&self, to: &NodeId) -> Result<ReplyReceiver> {
         let runtime = &self.runtime;
         let payload = match &self.payload {
             Ok(payload) => payload,
@@ -152,14 +212,13 @@ impl Request {
         };
 
         let msg_id = runtime.next_call_id(to, payload);
-        let reply = ReplyReceiver::new(runtime, to, msg_id).receive();
+        let reply = ReplyReceiver::new(runtime, to, msg_id);
         runtime.send_request(to, msg_id, &self.prefix, payload);
-
-        timeout(runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await
+        Ok(reply)
     }
 }
 
-/// Gives each later call of this engine an idempotency key, and retries unless it sets its own.
+/// Gives each later call of this engine an idempotency key, and adaptive retries. `retries` is for a call that sets only its timeout.
 pub fn retry_with_keys(ctx: &Context<Participant>, retries: u32, backoff: Backoff) {
     ctx.runtime().keyed_retries.set(Some((retries, backoff)));
 }

@@ -7,7 +7,6 @@ use std::{rc::Rc, time::Duration};
 use serde::Serialize;
 use serde_json::Value;
 
-pub use crate::storage::nested::{Nested, chunks, part_bytes};
 use crate::{
     client::Request,
     context::Context,
@@ -19,6 +18,10 @@ use crate::{
     participant::Participant,
     reliable,
     wire::{Body, NodeId, RawMessage, RawPayload},
+};
+pub use crate::{
+    durable::version::{Versions, nested_version, program_versions},
+    storage::nested::{Nested, chunks, part_bytes},
 };
 
 /// The part of the storage that only a replicated node has.

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     any_node::AnyNode,
-    durable::FoundFields,
+    durable::{FoundFields, version::Conversion},
     error::{Error, Result},
     logging::Scope,
     part::{self, FoundData, Started},
@@ -42,11 +42,14 @@ impl AnyEngine {
         let is_owner =
             self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(&self.runtime().identity().id));
         let is_owner = is_owner.and_then(|()| wrapper::refuse_replicated_data(self, node.messages));
-        if let Err(error) = is_owner.and_then(|()| self.runtime().restore_links()) {
-            ctx.send_error(&error);
-            self.stop(Err(error));
-            return;
-        }
+        let is_ready = is_owner.and_then(|()| self.runtime().restore_links());
+        let conversion = match is_ready.and_then(|()| Conversion::begin(self.runtime(), node.messages)) {
+            Ok(conversion) => conversion,
+            Err(error) => {
+                ctx.send_error(&error);
+                return self.stop(Err(error));
+            }
+        };
 
         let timers = Rc::clone(&self.timers);
         let state = self.run_hook("init", "handling `init`", |_| {
@@ -64,6 +67,7 @@ impl AnyEngine {
                 found_fields?.mark_former(&runtime)?;
                 found.warn_of_ownerless(messages, &runtime);
                 timers.start(state.timers())?;
+                conversion.finish(&runtime)?;
                 Ok(state)
             })
         });

@@ -126,7 +126,7 @@ impl Output {
     }
 
     /// Removes and returns all messages but the first `kept`.
-    pub(super) fn split_off(&mut self, kept: usize) -> Self {
+    pub(crate) fn split_off(&mut self, kept: usize) -> Self {
         let mut lines = self.lines.split_off(kept);
         let start = lines.first().map_or(self.bytes.len(), |line| line.range.start);
 

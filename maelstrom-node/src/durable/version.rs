@@ -1,0 +1,130 @@
+//! The versions of a node's stored data, and the start that raises them.
+//!
+//! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Its writes are
+//! held back until it has ended, so the disk gets the converted data together with the new versions, or nothing.
+
+use std::collections::BTreeMap;
+
+use super::catalog::{CATALOGS, Catalog, NEEDS_VERSION, version_in};
+use crate::{
+    context::Context,
+    engine::{Output, Runtime},
+    error::{Error, Result},
+    node::Node,
+    part::{Location, Messages},
+    storage::Storage,
+};
+
+/// The version of a node and of each part, by the name of its storage.
+pub type Versions = BTreeMap<String, u32>;
+
+/// The versions that a start has to store at its end.
+pub(crate) struct Conversion(Versions);
+
+impl<N: Node> Context<N> {
+    #[doc = include_str!("../../docs/version.md")]
+    pub fn stored_version(&self) -> u32 {
+        let runtime = self.runtime();
+
+        runtime.store.make_hold_firm();
+        version_in(runtime.storage().part(CATALOGS), self.any.storage_name())
+    }
+}
+
+impl Conversion {
+    /// Refuses the data of a later version.
+    pub(crate) fn begin(runtime: &Runtime, node: &Messages) -> Result<Self> {
+        let mut raised = Versions::new();
+        let mut new = Versions::new();
+
+        for (part, version) in program_versions(node) {
+            let stored = version_in(runtime.storage().part(CATALOGS), &part);
+
+            if stored > version {
+                let owner =
+                    if part.is_empty() { format!("`{}`", node.name) } else { format!("the part `{part}`") };
+                return Err(Error::crash(format_args!(
+                    "{NEEDS_VERSION}{stored}, and {owner} has version {version}: run the newer program, or restore a backup"
+                )));
+            }
+            if stored < version {
+                let list = if has_data(runtime, &part) { &mut raised } else { &mut new };
+                list.insert(part, version);
+            }
+        }
+
+        if !raised.is_empty() {
+            runtime.store.hold_writes();
+        }
+
+        // Otherwise the first values of a start that is killed halfway would pass for data of version 0.
+        store(runtime, &new)?;
+        Ok(Self(raised))
+    }
+
+    pub(crate) fn finish(self, runtime: &Runtime) -> Result<()> {
+        store(runtime, &self.0)?;
+        runtime.store.release_writes();
+        Ok(())
+    }
+}
+
+/// Decides what leaves a node whose conversion waits. No message may leave before the writes that precede it.
+#[cold]
+pub(crate) fn withhold(runtime: &Runtime, output: &mut Output) {
+    if output.lines.is_empty() || runtime.store.writes_len() == 0 {
+        return;
+    }
+
+    // Nothing was converted before the node has asked for the version.
+    if !runtime.store.is_hold_firm() {
+        output.writes = runtime.store.take_writes();
+        return;
+    }
+
+    output.split_off(0);
+    runtime.log(
+        "dropped a message, because the start has begun to convert its data and then waits: \
+         use `stored_version` only after the last call of the start",
+    );
+}
+
+/// Returns the versions that the annotations of a node and its parts declare.
+pub fn program_versions(node: &Messages) -> Versions {
+    fn of(node: &Messages, location: Location) -> Versions {
+        let parts = node.parts.iter().filter(|part| part.kind.is_node());
+        let mut versions: Versions =
+            parts.flat_map(|part| of(part.messages, location.of_part(part))).collect();
+
+        versions.insert(location.storage, node.version);
+        versions
+    }
+
+    of(node, Location::of_node(node))
+}
+
+/// Returns the version of one part of the [`Nested`](crate::storage::nested::Nested) storage with this name.
+pub fn nested_version(storage: Storage<'_>, name: &str, part: &str) -> u32 {
+    version_in(storage.part(&format!("{name}/{CATALOGS}")), part)
+}
+
+fn has_data(runtime: &Runtime, part: &str) -> bool {
+    let stored = runtime.store.snapshot();
+    if part.is_empty() {
+        return !stored.is_empty();
+    }
+
+    runtime.storage().part(CATALOGS).contains(part)
+        || !stored.part(part).is_empty()
+        || stored.parts_within(part).any(|(_, inner)| !inner.is_empty())
+}
+
+fn store(runtime: &Runtime, versions: &Versions) -> Result<()> {
+    for (part, version) in versions {
+        let mut catalog = Catalog::read(runtime, part)?;
+
+        catalog.version = *version;
+        catalog.write(runtime)?;
+    }
+    Ok(())
+}

@@ -83,7 +83,10 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
 
         let limits = Limits::of(&config);
         let make = Box::new(move || UnstartedNode::new::<S>(config.clone()));
-        let member = Member::start(node, Service { messages: S::MESSAGES, make }, limits);
+        let service =
+            Service { messages: S::MESSAGES, versions: wrapper::program_versions(S::MESSAGES), make };
+
+        let member = Member::start(node, service, limits);
         MaybeFuture::Future(Box::pin(async { Ok(Self { member: member.await?, service: PhantomData }) }))
     }
 

@@ -10,7 +10,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::wrapper::{Nested, Outer, REPLICATED},
+    __private::wrapper::{self, Nested, Outer, REPLICATED},
     Error, Result,
     storage::{Batch, Snapshot},
 };
@@ -97,6 +97,11 @@ impl Replica {
 
     pub(crate) fn data_bytes(&self) -> usize {
         self.current().bytes()
+    }
+
+    /// Returns the version of a part of the service's data, as far as that is [stored](Self::store).
+    pub(crate) fn data_version(&self, part: &str) -> u32 {
+        wrapper::nested_version(self.node.storage(), &name_of_copy(self.copies.borrow().current), part)
     }
 
     /// Returns the highest entry that this disk has had since the member's start.
@@ -268,12 +273,16 @@ impl Replica {
     }
 
     fn copy(&self, number: u64) -> Nested<'_> {
-        Nested::new(self.node.storage(), &format!("{REPLICATED}/data/{number}"))
+        Nested::new(self.node.storage(), &name_of_copy(number))
     }
 
     fn put(&self, key: &str, value: &impl Serialize) -> Result<()> {
         self.node.storage().part(REPLICATED).put(key, value)
     }
+}
+
+fn name_of_copy(number: u64) -> String {
+    format!("{REPLICATED}/data/{number}")
 }
 
 fn broken_transfer() -> Error {

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom::NodeId;
+use maelstrom::{__private::wrapper::Versions, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -115,8 +115,16 @@ pub(crate) struct VoteResponse {
 pub(crate) struct Report {
     pub(crate) marks: Marks,
     pub(crate) history: History,
-    /// In a response, the latest members in the log.
+    /// Only a response has the latest members in the log, and the program.
     pub(crate) members: Option<Members>,
+    pub(crate) program: Option<Program>,
+}
+
+/// The service that a member would run as the leader.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Program {
+    pub(crate) versions: Versions,
+    pub(crate) is_unfit: bool,
 }
 
 /// Names the transfer of one snapshot. A later one is greater.

@@ -92,7 +92,7 @@ impl DiskCheck {
     }
 
     pub(crate) fn report(&self) -> Report {
-        Report { marks: self.marks(), history: self.replica.header().history(), members: None }
+        Report { marks: self.marks(), history: self.replica.header().history(), members: None, program: None }
     }
 
     /// Takes the marks of another member, unless they are places in another history.

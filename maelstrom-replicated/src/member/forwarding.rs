@@ -14,6 +14,7 @@ use maelstrom::{__private::wrapper, Error, NodeId, RawMessage, Result, future::s
 use super::Member;
 use crate::{
     format::{InstanceId, Raw},
+    limits::Limits,
     link::Peer,
     service::NAME,
     timing::HEARTBEAT_INTERVAL,
@@ -28,6 +29,8 @@ const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// After this time, a request without a reply makes room for a new one. The network may have lost it.
 const EVICTION_AGE: Duration = Duration::from_secs(10);
+/// What a member keeps of a request that it has sent.
+const TICKET_BYTES: usize = 64;
 
 /// The requests that this member has received, and not answered.
 #[derive(Default)]
@@ -36,6 +39,7 @@ pub(super) struct PendingRequests {
     waiting_bytes: usize,
     /// All of these were sent to `instance`.
     sent: BTreeMap<Ticket, Client>,
+    sent_bytes: usize,
     instance: Option<InstanceId>,
 }
 
@@ -43,9 +47,21 @@ struct Client {
     name: NodeId,
     msg_id: Option<u64>,
     since: Duration,
+    /// The size of its request, with [`TICKET_BYTES`].
+    bytes: usize,
 }
 
 impl PendingRequests {
+    /// Small requests may exceed the count. Otherwise long polls could keep out the write that they wait for.
+    fn is_full(&self, limits: &Limits) -> bool {
+        let counted = if self.sent_bytes < limits.waiting_bytes { 0 } else { self.sent.len() };
+        self.waiting.len() + counted >= limits.requests
+    }
+
+    fn remove_sent(&mut self, ticket: Ticket) -> Option<Client> {
+        self.sent.remove(&ticket).inspect(|client| self.sent_bytes -= client.bytes)
+    }
+
     fn pop_waiting(&mut self) -> Option<(Client, Raw)> {
         self.waiting.pop_front().inspect(|(_, payload)| self.waiting_bytes -= payload.get().len())
     }
@@ -70,8 +86,12 @@ impl Member {
         let mut pending = self.pending.borrow_mut();
         self.make_room(&mut pending, request.get().len())?;
 
-        let client =
-            Client { name: message.src.clone(), msg_id: message.body.msg_id, since: self.node.now() };
+        let client = Client {
+            name: message.src.clone(),
+            msg_id: message.body.msg_id,
+            since: self.node.now(),
+            bytes: request.get().len() + TICKET_BYTES,
+        };
         pending.waiting_bytes += request.get().len();
         pending.waiting.push_back((client, request));
         self.request_arrived.raise();
@@ -81,7 +101,7 @@ impl Member {
     pub(super) fn relay(&self, replies: Vec<Reply>) {
         for Reply { ticket, payload } in replies {
             if let Some(Client { name, msg_id: Some(msg_id), .. }) =
-                self.pending.borrow_mut().sent.remove(&ticket)
+                self.pending.borrow_mut().remove_sent(ticket)
             {
                 wrapper::reply(&self.node, &name, msg_id, &payload);
             }
@@ -154,22 +174,17 @@ impl Member {
 
     fn make_room(&self, pending: &mut PendingRequests, bytes: usize) -> Result<()> {
         let limits = &self.replica.limits;
-        let is_full =
-            |pending: &PendingRequests| pending.waiting.len() + pending.sent.len() >= limits.requests;
 
-        if is_full(pending)
-            && let Some(oldest) = pending
-                .sent
-                .first_entry()
-                .filter(|sent| !self.clock.is_recent(Some(sent.get().since), EVICTION_AGE))
+        while pending.is_full(limits)
+            && let Some((&ticket, oldest)) = pending.sent.first_key_value()
+            && pending.waiting.len() < limits.requests
+            && !self.clock.is_recent(Some(oldest.since), EVICTION_AGE)
         {
-            self.fail(
-                &oldest.remove(),
-                &Error::timeout("the service has not replied, and other requests wait"),
-            );
+            self.fail(oldest, &Error::timeout("the service has not replied, and other requests wait"));
+            pending.remove_sent(ticket);
         }
 
-        if is_full(pending) || pending.waiting_bytes + bytes > limits.waiting_bytes {
+        if pending.is_full(limits) || pending.waiting_bytes + bytes > limits.waiting_bytes {
             return Err(Error::temporarily_unavailable(format_args!(
                 "there is no room for this request; a member holds {} requests and {} bytes",
                 limits.requests, limits.waiting_bytes
@@ -201,7 +216,10 @@ impl Member {
             bytes += payload.get().len() + client.name.len();
 
             requests.push(Request { ticket, sender: client.name.clone(), payload });
-            pending.sent.extend(ticket.map(|ticket| (ticket, client)));
+            if let Some(ticket) = ticket {
+                pending.sent_bytes += client.bytes;
+                pending.sent.insert(ticket, client);
+            }
         }
         requests
     }
@@ -218,6 +236,7 @@ impl Member {
     fn fail_sent(&self, reason: &str) {
         let error = Error::timeout(format_args!("{reason}, and the request may have taken effect"));
 
+        self.pending.borrow_mut().sent_bytes = 0;
         for client in std::mem::take(&mut self.pending.borrow_mut().sent).values() {
             self.fail(client, &error);
         }

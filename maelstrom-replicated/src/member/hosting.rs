@@ -55,6 +55,8 @@ impl Member {
         }
 
         loop {
+            self.await_conversion().await;
+
             // Once this is applied, so is every batch that can ever count before it.
             let Ok(begun) = self.raft.write(Command::Begin).await else {
                 self.node.sleep(RETRY_DELAY).await;
@@ -119,7 +121,7 @@ impl Member {
             }
             let timer = self.with_instance(Instance::advance).map(|time| self.node.sleep(time));
             if self.with_instance(|instance| instance.has_started) {
-                self.is_unfit.set(false);
+                self.has_failed_to_start.set(false);
             }
 
             let woken = select(signal.wait(), if_any(timer));

@@ -5,6 +5,7 @@
 //! | `enrolling.rs` | bootstrap a cluster, or join one |
 //! | `forwarding.rs` | take requests to the leader, and replies back |
 //! | `hosting.rs` | as the leader, run the service and commit its output |
+//! | `converting.rs` | as a leader with a newer program, decide whether the data may be converted |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
 //! | `roster.rs` | as the leader, add and remove members |
 //! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
@@ -13,6 +14,7 @@
 //! `receiving.rs` passes each message to one of them. `operating.rs` serves an operator, with `backups.rs` and `status.rs`.
 
 mod backups;
+mod converting;
 mod enrolling;
 mod forwarding;
 mod hosting;
@@ -68,7 +70,7 @@ pub(crate) struct Member {
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
     /// Whether its last attempt to start the service has failed.
-    is_unfit: Cell<bool>,
+    has_failed_to_start: Cell<bool>,
     /// Whether the trial of the service after this member's start has ended.
     is_tried: Cell<bool>,
 }
@@ -105,7 +107,7 @@ impl Member {
             contacts: RefCell::new(contacts),
             backup: RefCell::default(),
             known_commit: Cell::default(),
-            is_unfit: Cell::default(),
+            has_failed_to_start: Cell::default(),
             is_tried: Cell::default(),
         });
 
@@ -139,6 +141,11 @@ impl Member {
     /// Returns the engine of the service, if it runs here.
     pub(crate) fn engine(&self) -> Option<Ref<'_, AnyEngine>> {
         Ref::filter_map(self.instance.borrow(), |instance| Some(&instance.as_ref()?.engine)).ok()
+    }
+
+    /// Whether it can't start the service on the present data.
+    fn is_unfit(&self) -> bool {
+        self.has_failed_to_start.get() || self.is_outdated()
     }
 
     /// Stores what need not be durable at once.

@@ -134,8 +134,11 @@ impl Member {
 
         let mut response = self.raft.on_pre_vote(request).await?;
         response.is_granted &= may_support;
-        response.report =
-            wants_report.then(|| Report { members: Some(self.members_or_founders()), ..self.disk.report() });
+        response.report = wants_report.then(|| Report {
+            members: Some(self.members_or_founders()),
+            program: Some(self.program()),
+            ..self.disk.report()
+        });
         Ok(response)
     }
 

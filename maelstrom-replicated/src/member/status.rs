@@ -16,7 +16,7 @@ impl Member {
             lag: self.lag(),
             data_bytes: self.replica.data_bytes() as u64,
             has_leader: self.address().is_some(),
-            is_fit: self.is_tried.get().then(|| !self.is_unfit.get()),
+            is_fit: self.is_tried.get().then(|| !self.is_unfit()),
             cluster: self.link.cluster().map(|cluster| cluster.id),
             generation: self.generation(),
             is_restored: self.bootstrap_backup().is_some(),
@@ -136,7 +136,7 @@ impl fmt::Display for Member {
         if let Some(recovery) = self.recovery() {
             write!(f, ", {recovery}")?;
         }
-        if self.is_unfit.get() {
+        if self.is_unfit() {
             f.write_str(", can't start the service")?;
         }
         self.engine().and_then(|engine| engine.status()).map_or(Ok(()), |status| write!(f, ": {status}"))

@@ -50,7 +50,8 @@ impl Member {
             }
         }
 
-        if self.raft.led_term().is_none()
+        // A leader starts the service anyway, unless it may have to leave a conversion for later.
+        if (self.raft.led_term().is_none() || self.would_convert())
             && let Err(error) = self.service.try_start(&self.node, &self.replica).await
         {
             self.report_unfit(&error);
@@ -60,8 +61,15 @@ impl Member {
 
     /// It still votes and keeps its copy, so the others go on serving.
     pub(super) fn report_unfit(&self, error: &Error) {
-        self.is_unfit.set(true);
-        self.report(&format!("starting `{}` on the replicated data", self.service.messages.name), error);
+        let doing = format!("starting `{}` on the replicated data", self.service.messages.name);
+        self.has_failed_to_start.set(true);
+
+        // A member that was down during an upgrade has made no mistake, so it fails no test.
+        if self.replica.store().is_ok() && self.is_outdated() {
+            self.node.log(format_args!("{doing}: {}", error.text()));
+        } else {
+            self.report(&doing, error);
+        }
     }
 
     fn report(&self, doing: &str, error: &Error) {

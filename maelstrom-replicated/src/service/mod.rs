@@ -8,7 +8,7 @@ use std::{sync::Arc, time::Duration};
 use maelstrom::{
     __private::{
         AnyEngine, Messages, UnstartedNode,
-        wrapper::{self, Outer},
+        wrapper::{self, Outer, Versions},
     },
     NodeId, Result,
     engine::Output,
@@ -25,6 +25,7 @@ pub(crate) const NAME: &str = "service";
 /// The type of the node, and its configuration.
 pub(crate) struct Service {
     pub(crate) messages: &'static Messages,
+    pub(crate) versions: Versions,
     pub(crate) make: Box<dyn Fn() -> UnstartedNode>,
 }
 

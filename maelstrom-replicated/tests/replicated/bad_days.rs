@@ -1,7 +1,12 @@
 //! Generated bad days: slowness, kills, isolation, old and lost disks, and changes of the members. No write is lost, and once the
 //! faults of a round have ended, the cluster serves and becomes whole, although it stays slow and under load.
 
-use maelstrom::rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::IndexedRandom};
+use std::collections::BTreeMap;
+
+use maelstrom::{
+    rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::IndexedRandom},
+    storage::Batch,
+};
 use maelstrom_admin::Role;
 use maelstrom_replicated::__private::Limits;
 use serde_json::{Value, json};
@@ -22,6 +27,8 @@ struct Day {
     members: Vec<Name>,
     unused: Vec<Name>,
     rolled_back: Vec<Name>,
+    /// The disks that were replaced by empty ones. Their members are gone, but a copy can return.
+    replaced: BTreeMap<Name, Vec<Batch>>,
     /// The time of an occasional slow handler.
     work: u64,
 }
@@ -43,6 +50,7 @@ impl Day {
             members: members.to_vec(),
             unused: unused.to_vec(),
             rolled_back: Vec::new(),
+            replaced: BTreeMap::new(),
             work: 0,
         };
         day.draw_speeds();
@@ -145,6 +153,11 @@ impl Day {
 
     fn spoil_disk(&mut self) {
         let name = self.any_member();
+        if let Some(disk) = self.replaced.remove(name) {
+            self.machines.log(format_args!("{name} gets a replaced disk back"));
+            self.machines.disks.insert(name, disk);
+        }
+
         let length = self.machines.disks.get(name).map_or(0, Vec::len);
         let kept = match self.rng.random_range(0..4) {
             0 => 0,
@@ -153,8 +166,12 @@ impl Day {
         };
 
         self.machines.log(format_args!("{name} keeps {kept} of {length} batches"));
-        self.machines.disks.entry(name).or_default().truncate(kept);
-        self.rolled_back.extend((kept > 0).then_some(name));
+        let lost = self.machines.disks.entry(name).or_default().split_off(kept);
+        if kept == 0 {
+            self.replaced.insert(name, lost);
+        } else {
+            self.rolled_back.push(name);
+        }
 
         // An old disk does the most harm if the members that know more have just gone, and one that knows less returns.
         if self.rng.random() {

@@ -188,6 +188,22 @@ fn a_member_without_a_majority_refuses_definitely() {
 }
 
 #[test]
+fn requests_that_wait_in_the_service_keep_no_write_out() {
+    let mut rig = Rig::new::<TinyBank>(&THREE);
+    let [_, follower, _] = rig.roles();
+    let wait = |rig: &mut Rig| {
+        rig.send("c1", follower, json!({"type": "pay_slowly"}));
+        rig.run(1);
+    };
+
+    (0..10).for_each(|_| wait(&mut rig));
+    assert_eq!(rig.pay(follower, 1), 11);
+
+    (0..20).for_each(|_| wait(&mut rig));
+    assert_eq!(rig.call(follower, pay(1))["code"], 11, "their bytes are bounded");
+}
+
+#[test]
 fn a_mistake_of_the_node_is_one_error_and_one_failure() {
     for (way, reason, total) in [
         ("panic", "on purpose", 1),

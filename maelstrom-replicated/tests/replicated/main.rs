@@ -14,3 +14,4 @@ mod operators;
 mod rig;
 mod slowness;
 mod upgrades;
+mod versions;

@@ -83,5 +83,6 @@
 //!   see the difference.
 //! - **A snapshot can be newer than its metadata at the leader.** It holds only committed entries, and the receiver takes the metadata
 //!   from the snapshot's own header. The leader then merely underestimates that member.
+//! - **A founder appends the first entry itself,** in the name of a leader of term 0. That term has no election, and commits nothing.
 //! - **`allow_log_reversion` is on,** so that a leader refills an old disk. Rule 8 gives the protection that this option takes away.
 //! - **The clock runs slower** by the [slowdown](crate::slowdown), and members can differ in that. Only lease reads would suffer.

@@ -84,7 +84,11 @@ impl Member {
                 self.log_end_of(&recovery);
 
                 // Nobody has succeeded this former leader, so its followers need not wait for a timeout.
-                return if own.vote.leader == self.link.id { self.raft.campaign().await } else { Ok(()) };
+                return if own.vote.term > 0 && own.vote.leader == self.link.id {
+                    self.raft.campaign().await
+                } else {
+                    Ok(())
+                };
             }
 
             if !self.clock.is_recent(last_question, QUESTION_INTERVAL) {

@@ -27,14 +27,6 @@ pub(super) struct Log {
 }
 
 impl Log {
-    /// Gives a new disk the lowest vote. openraft would assume a vote for this member, which may outrank the first founder.
-    pub(super) fn store_first_vote(&self) -> maelstrom::Result<()> {
-        match self.values().get::<Vote>("vote")? {
-            Some(_) => Ok(()),
-            None => self.values().put("vote", &Vote::default()),
-        }
-    }
-
     fn entries(&self) -> Storage<'_> {
         self.node.storage().part(LOG)
     }

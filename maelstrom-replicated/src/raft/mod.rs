@@ -77,7 +77,6 @@ impl Consensus {
 
         let network = Network { link: Rc::clone(link), disk: Rc::clone(disk), replica: Rc::clone(replica) };
         let log = Log { node: Rc::clone(&link.node), replica: Rc::clone(replica) };
-        log.store_first_vote()?;
 
         let raft = Raft::new(link.id, Arc::new(config), network, log, Machine::new(Rc::clone(replica)));
         raft.await.map(Self).map_err(|error| Error::crash(format_args!("starting Raft: {error}")))
@@ -171,23 +170,30 @@ impl Consensus {
         ask(self.0.initialize(founders)).await
     }
 
-    /// Writes the entry that [`bootstrap`](Self::bootstrap) writes at the first founder, as if that founder had sent it.
-    pub(crate) async fn accept_bootstrap(&self, cluster: &Cluster, leader: MemberId) -> Result<()> {
-        let entry = Entry {
-            at: LogId { term: 0, leader, index: 0 },
-            content: Content::Members(Members::founders_of(cluster)),
-        };
-        let vote = Vote { term: 0, leader, is_won: true };
+    /// Writes the very entry that [`bootstrap`](Self::bootstrap) writes at the first founder, and does not campaign.
+    ///
+    /// openraft would give each founder's entry another id. The first leader would then empty the other logs before it fills them.
+    pub(crate) async fn accept_bootstrap(&self, cluster: &Cluster, first: MemberId) -> Result<()> {
+        /// No member has this id. It outranks the vote for itself that an empty disk has in term 0.
+        const NOBODY: MemberId = 1 << 52;
 
+        let at = LogId { term: 0, leader: first, index: 0 };
+        let entries = vec![Entry { at, content: Content::Members(Members::founders_of(cluster)) }];
+        let sender = Vote { term: 0, leader: NOBODY, is_won: true };
         self.on_append(Append {
-            vote,
+            vote: sender,
             previous: None,
-            entries: vec![entry],
+            entries,
             committed: None,
             marks: Marks::new(),
         })
-        .await
-        .map(drop)
+        .await?;
+
+        // A handover ends the sender's lease, which would delay the first election.
+        let vote = Vote { term: 0, leader: NOBODY + 1, is_won: false };
+        self.on_vote(VoteRequest { vote, last: Some(at), handover: Some(sender), report: None })
+            .await
+            .map(drop)
     }
 
     /// Returns once the command has been applied here.

@@ -34,7 +34,7 @@ pub(crate) fn checksum(before: Option<u32>, value: &RawValue) -> u32 {
             }
             b',' if level.is_object => level.sum = level.sum.wrapping_add(std::mem::take(&mut level.chain)),
             b'"' if token.contains('\\') => {
-                level.add(first, serde_json::from_str::<String>(token).unwrap_or_default().as_bytes())
+                level.add(first, serde_json::from_str::<String>(token).unwrap_or_default().as_bytes());
             }
             b'"' => level.add(first, &token.as_bytes()[1..token.len() - 1]),
             // Adding zero drops the sign of a negative zero.
@@ -48,12 +48,12 @@ pub(crate) fn checksum(before: Option<u32>, value: &RawValue) -> u32 {
 
 impl Level {
     fn add(&mut self, tag: u8, bytes: &[u8]) {
-        // A CRC is linear, so without the multiplication the changes of nested values could cancel each other.
-        let start = self.chain.wrapping_add(tag.into()).wrapping_mul(0x9e37_79b1);
-        let mut hasher = crc32fast::Hasher::new_with_initial(start);
-
+        let mut hasher = crc32fast::Hasher::new_with_initial(self.chain);
+        hasher.update(&[tag]);
         hasher.update(bytes);
-        self.chain = hasher.finalize();
+
+        // A CRC is linear, so without this mixing two changes could cancel each other.
+        self.chain = hasher.finalize().wrapping_mul(0x9e37_79b1).rotate_left(15);
     }
 }
 
@@ -83,7 +83,7 @@ mod tests {
         let plain = r#"[{"a":[1,-0.0,1e10],"ä\\":"/\""},true,null]"#;
         let other = r#"[ {"\u00e4\u005c": "\/\u0022", "a": [1.0, 0, 1.0E+10]}, true, null ]"#;
 
-        assert_eq!([of(plain), of(other)], [0; 2]);
+        assert_eq!([of(plain), of(other)], [2_882_108_522; 2]);
     }
 
     #[test]

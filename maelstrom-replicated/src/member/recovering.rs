@@ -145,7 +145,9 @@ impl Member {
         }
 
         self.review(|recovery| {
-            members.iter().for_each(|members| recovery.note_members(members, last));
+            if let Some(members) = &members {
+                recovery.note_members(members, last);
+            }
             recovery.note_answer(&witness.name, Progress::new(vote, last), self.node.now());
         });
         self.witness_answered.raise();

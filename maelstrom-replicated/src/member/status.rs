@@ -65,7 +65,7 @@ impl Member {
                     "a disk, a link or a handler is slow, so the election timeout is now {now} ms"
                 )),
                 now if now == normal && logged > normal => {
-                    self.node.log(format_args!("the election timeout is {now} ms again"))
+                    self.node.log(format_args!("the election timeout is {now} ms again"));
                 }
                 _ => continue,
             }

@@ -29,7 +29,7 @@ pub(super) enum Image {
     /// so nothing is copied before then. A later state serves as well, since it is committed too.
     Of(Rc<Replica>),
     Received {
-        header: Header,
+        header: Box<Header>,
         data: Staged,
     },
 }
@@ -49,7 +49,7 @@ impl Machine {
 
     fn install(&self, image: Image) -> Result<()> {
         match image {
-            Image::Received { header, data } => self.replica.install(header, data),
+            Image::Received { header, data } => self.replica.install(*header, data),
             Image::Of(other) => {
                 let data = self.replica.stage()?;
 

@@ -261,7 +261,8 @@ impl Consensus {
         Install { vote, header, .. }: Install,
         data: Staged,
     ) -> Result<Vote> {
-        let snapshot = Snapshot { meta: (&header).into(), snapshot: Image::Received { header, data } };
+        let snapshot =
+            Snapshot { meta: (&header).into(), snapshot: Image::Received { header: Box::new(header), data } };
         Ok(ask(self.0.install_full_snapshot(vote.into(), snapshot)).await?.vote.into())
     }
 }

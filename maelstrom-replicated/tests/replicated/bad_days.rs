@@ -63,7 +63,7 @@ impl Day {
     }
 
     fn any_member(&mut self) -> Name {
-        *self.members.choose(&mut self.rng).unwrap()
+        self.members.choose(&mut self.rng).unwrap()
     }
 
     fn draw_speeds(&mut self) {
@@ -209,7 +209,9 @@ impl Day {
         self.members.retain(|name| Some(*name) != removed);
 
         self.machines.retry(self.members[0], request, LIMIT);
-        removed.into_iter().for_each(|name| self.machines.kill(name));
+        if let Some(name) = removed {
+            self.machines.kill(name);
+        }
     }
 
     fn await_health(&mut self) {

@@ -163,7 +163,7 @@ fn check(case: u64) {
                 );
             }
             Verdict::Unknown if seconds < 60 => {}
-            _ => _ = test.run().assert_valid(),
+            _ => test.run().assert_valid(),
         }
     }
 }

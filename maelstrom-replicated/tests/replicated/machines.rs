@@ -121,7 +121,7 @@ struct Process {
 
 impl Machines {
     /// Returns machines that are not started yet.
-    pub(crate) fn new(founders: &[Name], speed: Speed, seed: u64) -> Self {
+    pub(crate) fn new(founders: &[Name], speed: Speed, case: u64) -> Self {
         LOAD_TIME.set(0);
 
         Self {
@@ -139,7 +139,7 @@ impl Machines {
             floors: BTreeMap::new(),
             acknowledged: BTreeSet::new(),
             replies: BTreeMap::new(),
-            next_id: seed << 32,
+            next_id: case << 32,
         }
     }
 

@@ -47,7 +47,9 @@ fn an_old_disk_becomes_whole_while_the_others_serve() {
             rig.pay("n0", 1);
             rig.run(200);
 
-            down.into_iter().for_each(|down| rig.kill(down));
+            if let Some(down) = down {
+                rig.kill(down);
+            }
             rig.disks.insert(old, copy);
             rig.start::<Bank>(old, &names[..count]);
             rig.run(4_000);

@@ -25,6 +25,8 @@ use crate::{
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same, once the member has had no leader for that long. It ends before a caller's default timeout, which is indefinite.
 const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
+/// The most in a slow cluster. A request that is held for much longer could outlast its idempotency key.
+const MAX_LEADER_TIMEOUT: Duration = Duration::from_secs(8);
 /// How often a member with pending requests looks for a new leader. This time adds to each failover.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// After this time, a request without a reply makes room for a new one. The network may have lost it.
@@ -168,7 +170,7 @@ impl Member {
         if self.raft.silence().min(self.node.now()) > LEADER_TIMEOUT {
             SHORT_LEADER_TIMEOUT
         } else {
-            self.clock.stretch(LEADER_TIMEOUT)
+            self.clock.stretch(LEADER_TIMEOUT).min(MAX_LEADER_TIMEOUT)
         }
     }
 

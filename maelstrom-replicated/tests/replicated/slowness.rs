@@ -155,3 +155,17 @@ fn a_follower_that_is_always_too_slow_does_not_let_the_log_grow() {
         }
     }
 }
+
+#[test]
+fn no_member_holds_a_request_until_its_key_expires() {
+    let mut machines = Machines::new(&THREE, FAST, 0);
+    machines.deployment["election_timeout_ms"] = json!(80_000);
+
+    let mut machines = machines.serving();
+    machines.isolated.insert("n1");
+    machines.run(20_000);
+
+    let sent = machines.now;
+    assert_eq!(machines.call("n1", add(0))["code"], 11);
+    assert_eq!(machines.now - sent, 8_000);
+}

@@ -50,7 +50,7 @@ pub use crate::{
 };
 // For generated code, like all that is defined below.
 pub use crate::{
-    context::{ForTasks, Work, run_with_handle},
+    context::{Atomic, ForTasks, Work, run_with_handle},
     engine::hooks::event_fields::EventField,
     part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},

@@ -4,13 +4,13 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
-use super::{Names, allow_lints, parts};
+use super::{Names, allow_lints, parts, relocated};
 use crate::model::{Block, Model, PartKind};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
     let of_block = match model.block {
-        Block::Node => [only_block(model), listed_blocks(model, names)].into_iter().collect(),
+        Block::Node => [only_block(model), listed_blocks(model, names), atomic(model)].into_iter().collect(),
         Block::Handlers => unless_listed(model, names),
         Block::Protocol => TokenStream::new(),
     };
@@ -66,6 +66,25 @@ fn only_block(model: &Model) -> TokenStream {
         #allow_lints
         impl #impl_generics #krate::__private::only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers
             for #self_ty #where_clause {}
+    }
+}
+
+/// Generates the mark of an atomic node, and the check that it lists all its fields.
+fn atomic(model: &Model) -> TokenStream {
+    let Model { krate, self_ty, atomic: Some(word), .. } = model else { return TokenStream::new() };
+    let (impl_generics, _, where_clause) = model.generics.split_for_impl();
+    let allow_lints = allow_lints(model);
+
+    let check = (model.volatile.is_none() && !model.has_errors).then(|| {
+        let node = relocated(quote!(<#self_ty as #krate::Node>), word.span());
+        quote_spanned!(word.span()=> const _: () = #node::MESSAGES.check_atomic_fields();)
+    });
+
+    quote! {
+        #allow_lints
+        impl #impl_generics #krate::__private::Atomic for #self_ty #where_clause {}
+
+        #check
     }
 }
 

@@ -18,6 +18,7 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     let methods = &implementation.methods;
     let comparisons = methods.iter().map(|method| comparison(method, protocol, model));
     let arms = methods.iter().filter(|method| method.is_valid).map(|method| arm(method, model, names));
+    let reads = methods.iter().filter_map(read_arm);
     let has_fallback = methods.iter().any(|method| method.is_fallback);
     let mark = has_fallback.then(|| quote!(#module::fallback_runs::<Self, dyn #protocol>(#ctx, #message);));
 
@@ -43,6 +44,14 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
         #[automatically_derived]
         #allow_lints
         impl #impl_generics #module::Implements<dyn #protocol> for #self_ty #where_clause {
+            #[allow(unreachable_patterns)]
+            fn is_read(#request: &::core::primitive::str) -> ::core::primitive::bool {
+                match #request {
+                    #(#reads)*
+                    _ => false,
+                }
+            }
+
             fn receive(
                 #state: &mut <Self as #krate::Node>::State,
                 #ctx: &#krate::Context<Self>,
@@ -80,6 +89,15 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
 
         #checks
     }
+}
+
+/// Generates the match arm for the names of the protocol's methods that this one implements as reads.
+fn read_arm(method: &Implemented) -> Option<TokenStream> {
+    let Callee { method: name, cfg, only_reads, .. } = &method.callee;
+    let name = name.unraw().to_string();
+    let pattern = if method.is_fallback { quote!(_) } else { quote!(#name) };
+
+    (*only_reads && !method.is_later).then(|| quote!(#cfg #pattern => true,))
 }
 
 fn id(method: &Implemented, model: &Model) -> TokenStream {

@@ -106,7 +106,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> impl Iterator<Item = Tok
         };
         let messages = item(part, model, names, "MESSAGES");
 
-        declared::part(model, part.name(), &part.prefix, &kind, &messages)
+        declared::part(model, part.name(), &part.prefix, &kind, &messages, None)
     })
 }
 

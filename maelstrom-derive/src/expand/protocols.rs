@@ -23,7 +23,12 @@ pub(super) fn listed(model: &Model) -> TokenStream {
 pub(super) fn messages(model: &Model) -> impl Iterator<Item = TokenStream> {
     model.protocols.iter().map(|protocol| {
         let messages = declares(protocol, model, &quote!(DECLARED));
-        declared::part(model, &protocol.name, "", &quote!(Protocol), &messages)
+        let (krate, path) = (relocated(&model.krate, protocol.path.span()), &protocol.path);
+        let is_read = model.atomic.is_some().then(|| {
+            quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::is_read)
+        });
+
+        declared::part(model, &protocol.name, "", &quote!(Protocol), &messages, is_read)
     })
 }
 

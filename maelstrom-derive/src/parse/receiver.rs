@@ -16,7 +16,7 @@ const NEVER_ASYNC: [&str; 3] = ["fallback", STATUS, LOADED];
 
 /// Returns the `async` handler because of which all handlers share the node. Its `cfg` is ignored, because the receivers of other
 /// handlers cannot depend on it.
-pub(super) fn first_sharing(block: &Impl) -> Option<&Ident> {
+pub(super) fn first_sharing(block: &Impl, is_atomic: bool) -> Option<&Ident> {
     let handlers = || block.methods().filter_map(|method| Some((block.annotation_of(method)?, &method.sig)));
     let mutability = |sig: &Signature| Some(reference(sig.receiver()?, |_| true)?.is_some());
 
@@ -29,7 +29,7 @@ pub(super) fn first_sharing(block: &Impl) -> Option<&Ident> {
     // An `async` `#[init]` needs no sharing, but released programs rely on the `Rc` that it has given them.
     let mut others = handlers().filter(|(name, _)| *name != "init");
     let changes_node = others.any(|(_, sig)| mutability(sig) == Some(true) || handle(sig).is_some());
-    waiting.find(|(name, _)| *name == "init" && !changes_node).map(|(_, sig)| &sig.ident)
+    waiting.find(|(name, _)| *name == "init" && !changes_node && !is_atomic).map(|(_, sig)| &sig.ident)
 }
 
 /// Returns the type of the first parameter, if that is the node's `Handle`. An `async` handler cannot borrow from its message, so
@@ -99,6 +99,11 @@ impl MethodParser<'_> {
             }
             _ => errors.add(receiver, expected),
         }
+    }
+
+    pub(super) fn takes_shared_self(&self) -> bool {
+        let receiver = self.method.sig.receiver();
+        matches!(receiver.and_then(|receiver| reference(receiver, |ty| self.is_node(ty))), Some(None))
     }
 
     fn check_handle(&self, ty: &Type, errors: &mut Errors) {

@@ -9,7 +9,7 @@ use std::{
 
 use crate::{
     any_node::{AnyEvent, Event},
-    engine::Waker,
+    engine::{Waker, atomic::Ticket},
 };
 
 /// The maximum number of queued events. The node takes all of them at each step.
@@ -41,8 +41,14 @@ pub struct Injector<E>(Arc<Inbox<E>>);
 
 struct Inbox<E> {
     /// `None` if the node has ended.
-    events: Mutex<Option<VecDeque<E>>>,
+    events: Mutex<Option<VecDeque<Injected<E>>>>,
     waker: Waker,
+}
+
+struct Injected<E> {
+    event: E,
+    /// Only an event from a handler of an atomic node has one.
+    ticket: Option<Ticket>,
 }
 
 /// The node's own injector, from which the engine takes the events.
@@ -80,7 +86,7 @@ impl<E> Injector<E> {
             if events.len() >= MAX_QUEUED_EVENTS {
                 return Err(InjectError::Full(event));
             }
-            events.push_back(event);
+            events.push_back(Injected { event, ticket: Ticket::current() });
         }
         (self.0.waker)();
         Ok(())
@@ -91,7 +97,7 @@ impl<E> Injector<E> {
     }
 
     /// Ignores poisoning: nothing that can panic runs under the lock.
-    fn lock(&self) -> MutexGuard<'_, Option<VecDeque<E>>> {
+    fn lock(&self) -> MutexGuard<'_, Option<VecDeque<Injected<E>>>> {
         self.0.events.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -102,8 +108,13 @@ impl<E: Event> AnyInjector for Injector<E> {
     }
 
     fn pop(&self) -> Option<AnyEvent> {
-        let event = self.lock().as_mut()?.pop_front()?;
-        Some(Box::new(event))
+        loop {
+            let Injected { event, ticket } = self.lock().as_mut()?.pop_front()?;
+
+            if !ticket.is_some_and(|ticket| ticket.is_undone()) {
+                return Some(Box::new(event));
+            }
+        }
     }
 
     fn len(&self) -> usize {

@@ -1,5 +1,7 @@
 //! Sending and replying.
 
+use std::rc::Rc;
+
 use serde::Serialize;
 
 use super::{
@@ -8,6 +10,7 @@ use super::{
 };
 use crate::{
     client::{Call, KeyValue, PeerHandle, Request, Timestamps, reply},
+    engine::atomic::Action,
     error::Error,
     node::Node,
     protocol::Protocol,
@@ -196,11 +199,23 @@ impl<N: Node> Context<N> {
         respond: impl FnOnce(&Self, T) -> Result<(), Error> + 'static,
     ) {
         let ctx = Self::typed(self.any.with_request_of(&self.any));
-        let complete = move |result: Result<T, Error>| {
-            if let Err(error) = result.and_then(|value| respond(&ctx, value)) {
+        let step = self.runtime().step_name();
+        let complete = move |ctx: &Self, result: Result<T, Error>| {
+            if let Err(error) = result.and_then(|value| respond(ctx, value)) {
                 ctx.any.send_error(&error);
             }
         };
-        later.attach(self.runtime().step_name(), Box::new(complete));
+
+        if const { N::MESSAGES.is_atomic } && self.runtime().transactions.is_open() {
+            // A volatile field keeps the `Reply` of a handler that is undone, and could later complete it with a success.
+            let ctx = Rc::new(ctx);
+            let undone = Rc::clone(&ctx);
+
+            self.runtime()
+                .transactions
+                .add(Action::OnUndo(Box::new(move |error| undone.any.send_error(error))));
+            return later.attach(step, Box::new(move |result| complete(&ctx, result)));
+        }
+        later.attach(step, Box::new(move |result| complete(&ctx, result)));
     }
 }

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use crate::{
-    error::Error,
+    error::{Error, Result},
     limits::{MAX_LINE_BYTES, MAX_WAITING_MESSAGES},
 };
 
@@ -23,6 +23,21 @@ impl Backlog {
     pub(crate) fn add(&self, bytes: usize) {
         self.messages.set(self.messages.get() + 1);
         self.bytes.set(self.bytes.get() + bytes);
+    }
+
+    /// Adds a message that waits for a condition. These get half of the room, so they can't keep out the write that they wait for.
+    pub(crate) fn add_waiter(&self, bytes: usize) -> Result<()> {
+        let (max_messages, max_bytes) = (MAX_WAITING_MESSAGES / 2, MAX_LINE_BYTES / 2);
+
+        if self.messages.get() == max_messages || self.bytes.get() + bytes > max_bytes {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "too many requests wait for a condition; the limits are {max_messages} and {} MiB",
+                max_bytes >> 20
+            )));
+        }
+
+        self.add(bytes);
+        Ok(())
     }
 
     pub(crate) fn remove(&self, bytes: usize) {

@@ -12,7 +12,7 @@ use crate::context::Immediate;
 /// It is small, because a node may divide long work into events in order to take input in between.
 const MAX_ROUNDS_OF_TIMERS: usize = 16;
 /// Only a mistake should reach it.
-const MAX_ROUNDS_OF_CALLBACKS: usize = 100_000;
+pub(super) const MAX_ROUNDS_OF_CALLBACKS: usize = 100_000;
 
 impl AnyEngine {
     /// Handles the events without a delay, and runs the tasks that they wake.
@@ -40,7 +40,7 @@ impl AnyEngine {
                 if self.admit_to_round(&immediate, round)
                     && let Some(event) = self.timers.pop(immediate.key)
                 {
-                    self.run_event_handler(event);
+                    self.run_event_handler(event, None);
                 }
             }
             self.runtime().handled.set(line);
@@ -65,6 +65,7 @@ impl AnyEngine {
             ));
         }
 
-        round < MAX_ROUNDS_OF_TIMERS || immediate.is_callback && !self.has_endless_callbacks
+        let has_room = round < MAX_ROUNDS_OF_TIMERS && !self.runtime().is_step_full();
+        has_room || immediate.is_callback && !self.has_endless_callbacks
     }
 }

@@ -1,5 +1,6 @@
 //! [`Part`], a node within another node.
 
+mod atomic;
 mod handlers;
 mod layout;
 mod messages;

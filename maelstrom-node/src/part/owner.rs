@@ -89,7 +89,13 @@ fn shut_down_all(
 /// The runtime must not keep a part alive.
 fn lent_state<P: Node>(part: &Running<P>) -> PartState {
     let cell = Rc::downgrade(&part.state);
-    Box::new(move |work| <P::State as NodeState<P>>::access(&*cell.upgrade()?, |state| work(state)))
+
+    PartState {
+        lend: Box::new(move |work| {
+            <P::State as NodeState<P>>::access(&*cell.upgrade()?, |state| work(state))
+        }),
+        wrap_event: part.ctx.any.event_wrapper(),
+    }
 }
 
 fn wrapper<Inner: 'static, Outer: Event>(wrap: fn(Inner) -> Outer) -> WrapEvent {

@@ -77,7 +77,7 @@ impl Messages {
     /// The macro can't see the fields, but each one that holds anything takes room.
     ///
     /// Durable fields and parts are aligned like a `u128`. So a node has no padding between them, which would look like a field.
-    const fn has_unlisted_field(&self) -> bool {
+    pub(super) const fn has_unlisted_field(&self) -> bool {
         self.unchecked_size > self.listed_size()
     }
 

@@ -51,6 +51,9 @@ type Read<P> = fn(&RawPayload<'_>) -> Result<Option<P>>;
     note = "implement it, with the attribute: `#[maelstrom::handlers] impl … for {Self} {{ … }}`"
 )]
 pub trait Implements<P: ?Sized>: Node {
+    /// Whether the method of this name is synchronous, and takes `&self` and no context.
+    fn is_read(method: &str) -> bool;
+
     fn receive(state: &mut Self::State, ctx: &Context<Self>, message: &RawMessage<'_>) -> Result<()>;
 
     fn run(state: &mut Self::State, ctx: &Context<Self>, request: Request<'_>) -> Result<()>;

@@ -140,7 +140,12 @@ impl Outbox {
 
     /// Returns whether a receiver has messages to acknowledge.
     pub(crate) fn waits_for(&self, receiver: &NodeId) -> bool {
-        self.links.get(receiver).is_some_and(|link| !link.queue.is_empty())
+        self.queued(receiver) > 0
+    }
+
+    /// Returns the number of those messages.
+    pub(crate) fn queued(&self, receiver: &NodeId) -> usize {
+        self.links.get(receiver).map_or(0, |link| link.queue.len())
     }
 
     #[inline]

@@ -49,6 +49,15 @@ impl LogEntries {
         self.reclaim_slots();
     }
 
+    /// Puts removed entries back before the first.
+    pub(super) fn prepend(&mut self, entries: Vec<Json>) {
+        let first = self.vacant.saturating_sub(entries.len());
+
+        self.text_bytes += entries.iter().map(|entry| entry.as_str().len()).sum::<usize>();
+        self.slots.splice(first..self.vacant, entries);
+        self.vacant = first;
+    }
+
     /// Moves the entries to the front only when they are fewer than those removed since the last move.
     fn reclaim_slots(&mut self) {
         if self.vacant > self.len() {

@@ -79,7 +79,8 @@ mod snapshot;
 mod store;
 #[cfg(test)]
 pub(crate) mod tests;
-mod text_size;
+pub(crate) mod text_size;
+mod undo;
 mod wal_format;
 mod write_ahead_log;
 

@@ -1,12 +1,23 @@
-//! The lengths of [records](super::Record) as text, each with a comma, found without formatting them.
+//! The lengths of [records](Record) as text, each with a comma, found without formatting them.
 //!
 //! They are exact. If data took much more room in a file than it is said to, a fresh file would count as mostly outdated, and
 //! each write would rewrite it.
 
-use super::Json;
+use super::{Json, Record};
 
 /// Without the entry.
 pub(super) const APPEND: usize = r#"["append",],"#.len();
+
+pub(crate) fn record(written: &Record) -> usize {
+    match written {
+        Record::Put { key, value } => put(key, value),
+        Record::Remove { key } => r#"["remove",""],"#.len() + escaped(key),
+        Record::Append { entry } => APPEND + entry.as_str().len(),
+        Record::Truncate { len } => r#"["truncate",1],"#.len() + len.checked_ilog10().unwrap_or(0) as usize,
+        Record::DropPrefix { first_index } => drop_prefix(*first_index),
+        Record::Part { name, record: inner } => part(name) + record(inner),
+    }
+}
 
 pub(super) fn put(key: &str, value: &Json) -> usize {
     r#"["put","",],"#.len() + escaped(key) + value.as_str().len()

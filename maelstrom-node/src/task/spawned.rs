@@ -92,7 +92,9 @@ impl<T> Task<T> {
         if !self.abort.is_aborted() && matches!(*self.progress.borrow(), Progress::Running { .. }) {
             self.runtime.note_effect();
         }
-        self.abort.abort();
+
+        let abort = self.abort.clone();
+        self.runtime.on_commit(move |_| abort.abort());
     }
 
     /// Returns whether the task has ended.

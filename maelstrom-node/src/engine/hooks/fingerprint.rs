@@ -226,6 +226,8 @@ impl AnyEngine {
         write!(hasher, "{:?}", runtime.store.snapshot()).ok()?;
         runtime.links.hash_pending(runtime.now(), &mut hasher.0);
         runtime.keys.hash_pending(&mut hasher.0);
+        runtime.waiters.hash_pending(&mut hasher.0);
+        runtime.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher.0);
         fingerprints.hash_pending(&mut hasher.0);
         Some(hasher.0.finish())
     }

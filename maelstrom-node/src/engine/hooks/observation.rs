@@ -181,6 +181,7 @@ impl AnyEngine {
         self.timers.list_deadlines(&mut deadlines);
         self.runtime().sleepers.list_deadlines(&mut deadlines);
         self.runtime().links.list_deadlines(&mut deadlines);
+        self.runtime().durable.schedule.list_deadlines(self.runtime(), &mut deadlines);
         drop(deadlines);
 
         self.begin_sandboxed_step(seed);
@@ -266,6 +267,8 @@ impl AnyEngine {
         }
         runtime.links.hash_pending(now, &mut hasher);
         runtime.keys.hash_pending(&mut hasher);
+        runtime.waiters.hash_pending(&mut hasher);
+        runtime.durable.schedule.hash_pending(runtime, now, &mut hasher);
         fingerprints.hash_pending(&mut hasher);
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));

@@ -15,7 +15,7 @@ pub(in crate::engine) fn hash(value: &impl Hash) -> u64 {
 
 /// A [`SipHasher13`] that gives the same values on 32-bit machines.
 #[derive(Default)]
-pub(super) struct StableHasher(SipHasher13);
+pub(in crate::engine) struct StableHasher(SipHasher13);
 
 impl Hasher for StableHasher {
     fn write(&mut self, bytes: &[u8]) {

@@ -1,5 +1,7 @@
 //! The timers of `#[every]` and of `Context::after`.
 
+mod journal;
+
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
@@ -11,6 +13,7 @@ use std::{
 
 use rand::RngExt;
 
+use self::journal::{Change, Journal};
 use crate::{
     any_node::{AnyEvent, Event},
     engine::{Runtime, hooks::event_fields::hash_event},
@@ -72,30 +75,37 @@ impl<E> fmt::Debug for Every<E> {
 pub struct Timer {
     /// The timer's current key in the queue.
     key: Cell<Key>,
+    /// The key that it has again if the transaction that has last reset it was undone.
+    key_before_reset: Cell<Option<Key>>,
     queue: Weak<Timers>,
 }
 
 impl Timer {
     /// Cancels the timer. Returns whether it was pending.
     pub fn cancel(&self) -> bool {
-        self.queue.upgrade().is_some_and(|queue| queue.cancel(self.key.get()))
+        self.queue.upgrade().is_some_and(|queue| queue.cancel(self.key_in(&queue)))
     }
 
     /// Changes the time of the event to `delay` from now. Returns whether the timer was pending: if not, nothing
     /// happens, and a new timer is needed.
     pub fn reset(&self, delay: Duration) -> bool {
-        self.queue.upgrade().is_some_and(|queue| queue.reset(&self.key, delay))
+        self.queue.upgrade().is_some_and(|queue| queue.reset(self, delay))
     }
 
     /// Returns whether the event is still to come.
     pub fn is_pending(&self) -> bool {
-        self.queue.upgrade().is_some_and(|queue| queue.is_pending(self.key.get()))
+        self.queue.upgrade().is_some_and(|queue| queue.is_pending(self.key_in(&queue)))
+    }
+
+    fn key_in(&self, queue: &Timers) -> Key {
+        let restored = self.key_before_reset.get().filter(|key| queue.pending.borrow().contains_key(key));
+        restored.unwrap_or(self.key.get())
     }
 }
 
 impl fmt::Debug for Timer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let position = self.queue.upgrade().and_then(|queue| queue.position(self.key.get()));
+        let position = self.queue.upgrade().and_then(|queue| queue.position(self.key_in(&queue)));
 
         // For fingerprints, which have to tell the handles of two timers apart.
         if f.sign_minus() {
@@ -116,6 +126,7 @@ pub(crate) struct Timers {
     /// In the order in which they were set. Some may no longer be pending.
     immediate: RefCell<Vec<Immediate>>,
     next_id: Cell<u64>,
+    journal: Journal,
     pub(super) runtime: Rc<Runtime>,
 }
 
@@ -152,7 +163,13 @@ enum Pending {
 
 impl Timers {
     pub(crate) fn new(runtime: Rc<Runtime>) -> Self {
-        Self { pending: RefCell::default(), immediate: RefCell::default(), next_id: Cell::new(0), runtime }
+        Self {
+            pending: RefCell::default(),
+            immediate: RefCell::default(),
+            next_id: Cell::new(0),
+            journal: Journal::default(),
+            runtime,
+        }
     }
 
     /// Starts the recurring timers. Fails if an interval is zero.
@@ -287,16 +304,28 @@ impl Timers {
     pub(super) fn set(self: &Rc<Self>, due: Due, event: AnyEvent) -> Timer {
         let pending = Pending::Once { event, origin: self.runtime.name_event() };
         let key = self.schedule(due, pending);
-        Timer { key: Cell::new(key), queue: Rc::downgrade(self) }
+
+        self.journal.note(Change::Set(key));
+        Timer { key: Cell::new(key), key_before_reset: Cell::new(None), queue: Rc::downgrade(self) }
     }
 
     fn cancel(&self, key: Key) -> bool {
-        self.remove(key).is_some()
+        let Some(pending) = self.remove(key) else { return false };
+
+        self.journal.note(Change::Cancelled(key, pending));
+        true
     }
 
-    fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool {
-        let Some(timer) = self.remove(key.get()) else { return false };
-        key.set(self.schedule(Due::After(delay), timer));
+    fn reset(&self, timer: &Timer, delay: Duration) -> bool {
+        let from = timer.key_in(self);
+        let Some(pending) = self.remove(from) else { return false };
+        let to = self.schedule(Due::After(delay), pending);
+
+        timer.key.set(to);
+        if self.journal.began_after(from) {
+            timer.key_before_reset.set(Some(from));
+        }
+        self.journal.note(Change::Reset { from, to });
         true
     }
 

@@ -1,0 +1,40 @@
+//! What a node with the option `atomic` can't have, because a failed handler could not be undone.
+
+use proc_macro2::Ident;
+
+use super::Arguments;
+use crate::{errors::Errors, model::Volatile, syntax::Impl};
+
+/// `first_sharing` is the handler or the option because of which handlers share the node.
+pub(super) fn check(arguments: &Arguments, first_sharing: Option<&Ident>, errors: &mut Errors) {
+    if arguments.atomic.is_none() {
+        return;
+    }
+
+    if let Some(word) = &arguments.tokio {
+        errors.add(
+            word,
+            "an `atomic` node can't undo what tokio's tasks do: remove `tokio`, and use `ctx.spawn(…)`",
+        );
+    }
+    for part in arguments.parts.iter().filter(|part| part.gossip.is_some()) {
+        errors.add(
+            &part.field,
+            "an `atomic` node can't undo gossip: make this field durable, or remove `atomic`",
+        );
+    }
+
+    if let Some(first) = first_sharing {
+        let fix = if first == "async" { "remove this option, and let them take" } else { "take" };
+        let message = format_args!(
+            "the `async` handlers of an `atomic` node can't keep `&self` while they wait: {fix} `node: &Handle<Self>` in its place"
+        );
+        errors.add(first, message);
+    }
+}
+
+/// An atomic node lists all its fields. The size of one with type parameters is unknown, so rustc has to find the missing ones.
+pub(super) fn implied_volatile(arguments: &Arguments, block: &Impl) -> Option<Volatile> {
+    let word = arguments.atomic.clone().filter(|_| !block.header.generics.params.is_empty())?;
+    Some(Volatile { word, fields: Vec::new() })
+}

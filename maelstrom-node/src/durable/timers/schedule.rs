@@ -1,0 +1,194 @@
+//! When the durable timers of a node and its parts are due, and which fires next.
+
+use std::{
+    any::Any,
+    cell::{Cell, RefCell},
+    hash::{Hash, Hasher},
+    time::Duration,
+};
+
+use super::{Clock, Deadline, TimerField, field::Retry, running_time::RunningTime};
+use crate::{any_node::AnyEvent, durable::Registry, engine::Runtime};
+
+/// No host says when its wall clock is set, so the node looks this often.
+const WALL_CLOCK_INTERVAL: Duration = Duration::from_secs(10);
+/// The pause after a failed event begins at a second, and doubles this often.
+const MAX_DOUBLINGS: u32 = 6;
+
+/// What the engine knows of the timers between two steps, when it can't borrow their fields.
+#[derive(Default)]
+pub(crate) struct Schedule {
+    /// The indices of the group and the slot of each field with timers.
+    fields: RefCell<Vec<FieldId>>,
+    running_time: RunningTime,
+    first_by_clock: Cell<[Option<Deadline>; 2]>,
+    /// All timers, but only in an engine with fingerprints.
+    listed: RefCell<Vec<(Deadline, Option<Retry>)>>,
+}
+
+type FieldId = (usize, usize);
+
+/// A timer whose event is about to run.
+pub(crate) struct DueTimer {
+    field: FieldId,
+    key: Box<dyn Any>,
+    failures: u32,
+}
+
+impl Schedule {
+    pub(in crate::durable) fn add_field(&self, field: FieldId) {
+        self.fields.borrow_mut().push(field);
+    }
+
+    #[inline]
+    pub(crate) fn has_fields(&self) -> bool {
+        !self.fields.borrow().is_empty()
+    }
+
+    /// Returns the engine's time at which a timer is due, or a clock needs attention.
+    pub(crate) fn deadline(&self, runtime: &Runtime) -> Option<Duration> {
+        let next = |first: Deadline| {
+            let due = self.engine_time(runtime, first);
+
+            match first.clock {
+                _ if runtime.fingerprints().is_some() => due,
+                Clock::Running => due.min(self.running_time.next_write(runtime)),
+                Clock::Wall => due.min(runtime.now().saturating_add(WALL_CLOCK_INTERVAL)),
+            }
+        };
+        self.first_by_clock.get().into_iter().flatten().map(next).min()
+    }
+
+    pub(crate) fn list_deadlines(&self, runtime: &Runtime, deadlines: &mut Vec<Duration>) {
+        for (stored, retry) in &*self.listed.borrow() {
+            deadlines.push(self.engine_time(runtime, retry.map_or(*stored, |retry| retry.deadline)));
+        }
+    }
+
+    /// Hashes how far away each timer is, now and after a restart. The hash of the state has their keys.
+    pub(crate) fn hash_pending(&self, runtime: &Runtime, now: Duration, hasher: &mut impl Hasher) {
+        let left = |deadline| self.engine_time(runtime, deadline).saturating_sub(now);
+
+        for &(stored, retry) in &*self.listed.borrow() {
+            let after_restart = || match stored.clock {
+                Clock::Running => stored.time().saturating_sub(self.running_time.stored(runtime)),
+                Clock::Wall => stored.time(),
+            };
+
+            (!stored.is_never()).then(|| (left(stored), after_restart())).hash(hasher);
+            retry.map(|retry| (left(retry.deadline), retry.failures)).hash(hasher);
+        }
+    }
+
+    /// Returns the deadline of a timer that is set now, in place of another.
+    pub(super) fn deadline_after(
+        &self,
+        runtime: &Runtime,
+        delay: Duration,
+        replaced: Option<Deadline>,
+    ) -> Deadline {
+        runtime.mix("durable timer");
+        if let Some(replaced) = replaced {
+            runtime.deadline_cancelled(self.engine_time(runtime, replaced));
+        }
+
+        Deadline::new(Clock::Running, self.running_time.at(runtime, runtime.deadline_after(delay)))
+    }
+
+    /// Returns the engine's time of a deadline, or now if that has passed.
+    fn engine_time(&self, runtime: &Runtime, deadline: Deadline) -> Duration {
+        let reading = match deadline.clock {
+            Clock::Running => self.running_time.at(runtime, runtime.now()),
+            Clock::Wall => runtime.unix_time(),
+        };
+        runtime.now().saturating_add(deadline.time().saturating_sub(reading))
+    }
+}
+
+impl Registry {
+    /// Looks at the fields once they are saved, and stores the running time if a timer needs that.
+    pub(crate) fn update_schedule(&self, runtime: &Runtime, node: &mut dyn Any) {
+        let schedule = &self.schedule;
+        let mut first_by_clock = [None; 2];
+        let mut has_changed = false;
+        let mut listed = Vec::new();
+
+        for field in &*schedule.fields.borrow() {
+            self.with_timers(*field, node, |timers| {
+                for (first, clock) in first_by_clock.iter_mut().zip(Clock::BOTH) {
+                    *first =
+                        timers.first_deadline(clock).into_iter().chain(*first).min_by_key(|due| due.nanos);
+                }
+
+                has_changed |= timers.take_change();
+                if runtime.fingerprints().is_some() {
+                    listed.extend(timers.list());
+                }
+            });
+        }
+
+        let [running, wall] = first_by_clock;
+        let [_, earlier_wall] = schedule.first_by_clock.replace(first_by_clock);
+        schedule.listed.replace(listed);
+
+        if running.is_some() {
+            schedule.running_time.save(runtime, has_changed);
+        }
+        // The time that is left depends on the clock. While one such timer is pending, its hash covers that.
+        if let (Some(fingerprints), Some(_)) = (runtime.fingerprints(), wall)
+            && (has_changed || earlier_wall.is_none())
+        {
+            fingerprints.clock_read(runtime.unix_time());
+        }
+    }
+
+    /// Returns the first timer of a clock with its event, if it is due.
+    pub(crate) fn due_timer(
+        &self,
+        runtime: &Runtime,
+        node: &mut dyn Any,
+        clock: Clock,
+    ) -> Option<(DueTimer, AnyEvent)> {
+        let fields = self.schedule.fields.borrow();
+        let firsts = fields.iter().filter_map(|field| {
+            Some((*field, self.with_timers(*field, node, |timers| timers.first_deadline(clock))??))
+        });
+
+        let (field, deadline) = firsts.min_by_key(|(_, deadline)| deadline.nanos)?;
+        if self.schedule.engine_time(runtime, deadline) > runtime.now() {
+            return None;
+        }
+
+        let mut first_key = || self.with_timers(field, node, |timers| timers.first_key(clock));
+        let ((key, failures), (key_for_event, _)) = (first_key()?, first_key()?);
+
+        let event = self.groups.borrow()[field.0].due_event(field.1, key_for_event);
+        Some((DueTimer { field, key, failures }, event))
+    }
+
+    /// Returns `None` if the field is borrowed, which saving it reports.
+    fn with_timers<R>(
+        &self,
+        (group, slot): FieldId,
+        node: &mut dyn Any,
+        mut work: impl FnMut(&mut dyn TimerField) -> R,
+    ) -> Option<R> {
+        let groups = self.groups.borrow();
+        groups.get(group)?.with_field(slot, node, |field| field.as_timers().map(&mut work))?
+    }
+}
+
+impl DueTimer {
+    pub(crate) fn remove(&self, runtime: &Runtime, node: &mut dyn Any) {
+        runtime.durable.with_timers(self.field, node, |timers| timers.remove(&*self.key));
+    }
+
+    /// Lets the timer fire again after a pause, since its removal was undone.
+    pub(crate) fn postpone(&self, runtime: &Runtime, node: &mut dyn Any) {
+        let pause = Duration::from_secs(1 << self.failures);
+        let deadline = runtime.durable.schedule.deadline_after(runtime, pause, None);
+        let retry = Retry { deadline, failures: (self.failures + 1).min(MAX_DOUBLINGS) };
+
+        runtime.durable.with_timers(self.field, node, |timers| timers.postpone(&*self.key, retry));
+    }
+}

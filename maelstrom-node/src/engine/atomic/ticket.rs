@@ -1,0 +1,86 @@
+//! [`Ticket`], by which the receiver of an effect learns that its transaction was undone.
+//!
+//! Injectors and wakers work on any thread, and so can't refer to their runtime. Hence the thread knows its open transaction.
+
+use std::{
+    cell::{Cell, RefCell},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+thread_local! {
+    static IS_OPEN: Cell<bool> = const { Cell::new(false) };
+    static HAS_NODE: Cell<bool> = const { Cell::new(false) };
+    /// Made on demand, since few transactions need one.
+    static ISSUED: RefCell<Option<Ticket>> = const { RefCell::new(None) };
+}
+
+/// Refers to the transaction that has caused something.
+#[derive(Clone, Default)]
+pub(crate) struct Ticket {
+    is_undone: Arc<AtomicBool>,
+}
+
+/// Lets this thread issue the ticket of a transaction. A handler may run another engine, so these nest.
+pub(super) struct Issuer {
+    was_open: bool,
+    outer: Option<Ticket>,
+}
+
+/// Exists while code has the node: a synchronous handler, or the closure of `with`.
+pub(crate) struct NodeAccess {
+    had_node: bool,
+}
+
+impl Ticket {
+    /// Returns the ticket of this thread's open transaction.
+    pub(crate) fn current() -> Option<Self> {
+        IS_OPEN.get().then(|| ISSUED.with_borrow_mut(|issued| issued.get_or_insert_default().clone()))
+    }
+
+    /// Returns the ticket for a wake. Without the node, a failing handler may just be unlocking a mutex, which has to hold.
+    pub(super) fn of_wake() -> Option<Self> {
+        HAS_NODE.get().then(Self::current)?
+    }
+
+    pub(crate) fn is_undone(&self) -> bool {
+        self.is_undone.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn is_issued() -> bool {
+        ISSUED.with_borrow(Option::is_some)
+    }
+
+    pub(super) fn mark_undone() {
+        if let Some(ticket) = ISSUED.take() {
+            ticket.is_undone.store(true, Ordering::Relaxed);
+        }
+    }
+}
+
+impl Issuer {
+    pub(super) fn begin() -> Self {
+        Self { was_open: IS_OPEN.replace(true), outer: ISSUED.take() }
+    }
+}
+
+impl Drop for Issuer {
+    fn drop(&mut self) {
+        IS_OPEN.set(self.was_open);
+        ISSUED.set(self.outer.take());
+    }
+}
+
+impl NodeAccess {
+    pub(crate) fn begin() -> Self {
+        Self { had_node: HAS_NODE.replace(true) }
+    }
+}
+
+impl Drop for NodeAccess {
+    fn drop(&mut self) {
+        HAS_NODE.set(self.had_node);
+    }
+}

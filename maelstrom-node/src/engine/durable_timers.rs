@@ -1,0 +1,37 @@
+//! Fires the [durable timers](crate::DurableTimers) that are due.
+
+use std::hash::Hasher;
+
+use super::{any_engine::AnyEngine, hooks::stable_hasher::StableHasher};
+use crate::durable::Clock;
+
+/// A step stays small, also after a long outage.
+const MAX_TIMERS_PER_STEP: usize = 256;
+
+impl AnyEngine {
+    #[inline(never)]
+    pub(super) fn fire_durable_timers(&mut self) {
+        let mut clocks = Clock::BOTH;
+
+        for _ in 0..MAX_TIMERS_PER_STEP {
+            let runtime = &self.shared.runtime;
+            let Some(node) = self.state.as_mut().filter(|_| !runtime.is_step_full()) else { return };
+            let due =
+                clocks.iter().find_map(|clock| runtime.durable.due_timer(runtime, node.any_state(), *clock));
+            let Some((timer, event)) = due else { return };
+
+            // The state has only the keys, so the step's name does not yet say which timer fires.
+            if runtime.fingerprints().is_some() {
+                let mut hasher = StableHasher::default();
+                runtime.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher);
+                runtime.mix(hasher.finish());
+            }
+
+            self.run_event_handler(event, Some(&timer));
+            self.handle_immediate_events();
+
+            // Neither clock may keep the other waiting.
+            clocks.reverse();
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! What the option `atomic` means for a node with parts, modules and protocols.
+
+use super::{Messages, PartKind, PartMessages, text::Text};
+
+impl Messages {
+    /// Fails if the node has a field that would silently keep the changes of a failed handler.
+    #[track_caller]
+    pub const fn check_atomic_fields(&self) {
+        if self.has_unlisted_field() {
+            let fix = "` has to be listed in `durable(…)`, or in `volatile(…)` if it need not be undone. Add the option \
+                       `volatile()`, and the compiler names the missing fields";
+            Text::new("each field of the atomic node `").push(self.name).push(fix).fail()
+        }
+    }
+
+    /// Returns whether a type goes to a synchronous `#[rpc]` that takes `&self` and no context.
+    pub(crate) fn is_read(&self, kind: &str) -> bool {
+        match self.handled.iter().find(|handled| handled.message.kind == kind) {
+            Some(handled) => handled.is_read,
+            None => self.part_for(kind).is_some_and(|index| self.parts[index].is_read(kind)),
+        }
+    }
+}
+
+impl PartMessages {
+    fn is_read(&self, kind: &str) -> bool {
+        let Some(kind) = self.strip_prefix(kind) else { return false };
+        if self.kind != PartKind::Protocol {
+            return self.messages.is_read(kind);
+        }
+
+        self.messages
+            .own(kind)
+            .is_some_and(|handled| handled.reply.is_some() && (self.is_read)(handled.method))
+    }
+}
+
+/// Fails unless a part agrees with its owner. Each is written for one rule about failed handlers, and they share their transactions.
+#[track_caller]
+pub(super) const fn check(owner: &Messages, part: &PartMessages) {
+    if !matches!(part.kind, PartKind::Node | PartKind::Extended) || owner.is_atomic == part.messages.is_atomic
+    {
+        return;
+    }
+
+    let (with, without) = if owner.is_atomic { (owner, part.messages) } else { (part.messages, owner) };
+    let about = Text::new("a node and its parts are undone together, but only `").push(with.name);
+    about.push("` is `atomic`: add that option to `").push(without.name).push("`").fail()
+}

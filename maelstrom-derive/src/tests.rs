@@ -47,6 +47,13 @@ fn snapshot_of_a_node_with_durable_fields() {
 }
 
 #[test]
+fn snapshot_of_an_atomic_node() {
+    let source = include_str!("../tests/snapshots/atomic.in.rs");
+    let options = "atomic, version = 2, durable(leases(on_due = expire))";
+    expect_file!["../tests/snapshots/atomic.out.rs"].assert_eq(&expand_with(options, source));
+}
+
+#[test]
 fn snapshot_of_a_node_with_parts() {
     let source = include_str!("../tests/snapshots/parts.in.rs");
     let parts = r#"parts(raft: Raft<Accounts> as "raft.", detector: Detector)"#;

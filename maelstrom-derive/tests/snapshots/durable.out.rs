@@ -162,6 +162,7 @@ impl ::maelstrom::Node for Shop {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_read: false,
                     is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
@@ -183,6 +184,7 @@ impl ::maelstrom::Node for Shop {
                         &mut ::maelstrom::__private::durable::state::<Self>(state).sold,
                         work,
                     ),
+                    on_due: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::durable::Listed {
                     field: "items",
@@ -195,8 +197,11 @@ impl ::maelstrom::Node for Shop {
                         &mut ::maelstrom::__private::durable::state::<Self>(state).items,
                         work,
                     ),
+                    on_due: ::core::option::Option::None,
                 },
             ],
+            is_atomic: false,
+            version: 0u32,
             loaded: ::core::option::Option::Some(|state, ctx| {
                 let state = ::maelstrom::__private::durable::state::<Self>(state);
                 let ctx = ctx.of::<Self>();

@@ -111,6 +111,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_read: true,
                     is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
@@ -153,6 +154,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     reply: ::core::option::Option::None,
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_read: false,
                     is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
@@ -163,6 +165,8 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             handlers: ::core::option::Option::Some(&["get", "put"]),
             embedded: ::core::option::Option::None,
             durable: &[],
+            is_atomic: false,
+            version: 0u32,
             loaded: ::core::option::Option::None,
             unchecked_size: 0,
             wrapped: ::core::option::Option::None,
@@ -441,6 +445,12 @@ impl Kv for Store {}
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 impl ::maelstrom::__private::protocol::Implements<dyn Kv> for Store {
+    #[allow(unreachable_patterns)]
+    fn is_read(request: &::core::primitive::str) -> ::core::primitive::bool {
+        match request {
+            _ => false,
+        }
+    }
     fn receive(
         state: &mut <Self as ::maelstrom::Node>::State,
         ctx: &::maelstrom::Context<Self>,

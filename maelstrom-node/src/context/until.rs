@@ -41,7 +41,8 @@ impl<N: Node<State = N>> Handle<N> {
     ///
     /// The oldest waiter is tested first, and runs before the next is tested. So one job wakes one worker. Each change of the node tests
     /// all conditions, so prefer [`until_entry`](Self::until_entry) for thousands of waiters. A condition should depend only on the
-    /// node. Write `move` before one that uses the handler's parameters.
+    /// node, and may miss a state that another task or waiter changes again at once. Write `move` before a condition that uses the
+    /// handler's parameters.
     ///
     /// A call with an idempotency key that has stored and sent nothing runs again when it is retried after a restart or a failover. Its
     /// limit then begins anew. The node does not notice a caller that has left, so keep the limit short.

@@ -28,7 +28,7 @@ impl AnyEngine {
             }
 
             self.run_event_handler(event, Some(&timer));
-            self.handle_immediate_events();
+            self.follow_handler();
 
             // Neither clock may keep the other waiting.
             clocks.reverse();

@@ -24,7 +24,7 @@ use crate::{
     durable::{FoundFields, version::Conversion},
     error::{Error, Result},
     logging::Scope,
-    part::{self, FoundData, Started},
+    part::{self, FoundData, KeptParts, Started},
     task::{BoxFuture, HandlerTask, Sleep},
     wire::{RawMessage, write_json},
     wrapper,
@@ -87,6 +87,10 @@ impl AnyEngine {
                 } else {
                     json!({"type": "init_ok"})
                 };
+
+                if self.messages.is_atomic {
+                    self.runtime().transactions.parts.replace(KeptParts::of(state.parts()));
+                }
 
                 ctx.send_reply(&|text| write_json(text, &reply));
                 self.phase = Phase::Running;

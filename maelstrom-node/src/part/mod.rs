@@ -2,6 +2,7 @@
 
 mod atomic;
 mod handlers;
+mod kept;
 mod layout;
 mod messages;
 mod overrides;
@@ -30,6 +31,7 @@ pub use self::{
     state::NodeState,
 };
 pub(crate) use self::{
+    kept::KeptParts,
     layout::Location,
     owner::{Member, parts, receive, shutdown, status, timers},
     ownerless::FoundData,

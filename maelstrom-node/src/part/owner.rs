@@ -115,12 +115,24 @@ fn wrap_timers(timers: Vec<Every<AnyEvent>>, wrap: &WrapEvent) -> Vec<Every<AnyE
 pub struct BoundPart<N: Node>(Box<dyn Member>, PhantomData<fn(N) -> N>);
 
 /// A part of any type, or another block of handlers, as its owner sees it.
-pub(crate) trait Member {
+pub(crate) trait Member: Any {
     fn start(&self, _owner: &AnyContext, _messages: &'static PartMessages) -> BoxFuture<Result<()>> {
         Box::pin(ready(Ok(())))
     }
 
     fn timers(&self, owner: &dyn Any) -> Vec<Every<AnyEvent>>;
+
+    fn parts(&self) -> Vec<Box<dyn Member>> {
+        Vec::new()
+    }
+
+    /// Whether nothing else refers to the part any more.
+    fn is_dropped(&self) -> bool {
+        false
+    }
+
+    /// Becomes the running part that was in the same field, unless it has started itself.
+    fn take_over(&self, _earlier: &dyn Member) {}
 
     fn status(&self) -> Option<String> {
         None
@@ -185,6 +197,21 @@ impl<P: Node> Member for Binding<P> {
             assert!(part.running.set(running).is_ok(), "a part is started once");
             Ok(())
         })
+    }
+
+    fn parts(&self) -> Vec<Box<dyn Member>> {
+        self.part.running().with_state(|state| parts::<P>((*state).borrow()))
+    }
+
+    fn is_dropped(&self) -> bool {
+        Rc::strong_count(&self.part.0) == 1
+    }
+
+    fn take_over(&self, earlier: &dyn Member) {
+        let earlier: &Self = (earlier as &dyn Any).downcast_ref().expect("a field has one type");
+        let Running { state, ctx, prefix } = earlier.part.running();
+
+        self.part.0.running.get_or_init(|| Running { state: Rc::clone(state), ctx: ctx.detached(), prefix });
     }
 
     fn timers(&self, _owner: &dyn Any) -> Vec<Every<AnyEvent>> {

@@ -3,7 +3,6 @@
 use std::{
     any::Any,
     collections::{BTreeMap, BTreeSet},
-    mem,
     sync::Arc,
 };
 
@@ -29,9 +28,6 @@ pub trait TimerField {
 
     /// Lets a timer fire later than its stored deadline, if it is pending.
     fn postpone(&mut self, key: &dyn Any, retry: Retry);
-
-    /// Returns whether a change was saved since the last call.
-    fn take_change(&mut self) -> bool;
 
     /// Returns all timers, in the order of their keys.
     fn list(&self) -> Vec<(Deadline, Option<Retry>)>;
@@ -130,14 +126,9 @@ impl<K: Key> Field for DurableTimers<K> {
     }
 
     fn save(&mut self, records: &FieldRecords<'_>) -> Result<()> {
-        if self.deadlines.changes.is_empty() {
-            return Ok(());
-        }
         if !self.queues.retries.is_empty() {
             self.end_retries_of_touched();
         }
-
-        self.has_changed = true;
         self.deadlines.save(records)
     }
 
@@ -195,10 +186,6 @@ impl<K: Key> TimerField for DurableTimers<K> {
                 timers.queues.retries.insert(key.clone(), retry)
             });
         }
-    }
-
-    fn take_change(&mut self) -> bool {
-        mem::take(&mut self.has_changed)
     }
 
     fn list(&self) -> Vec<(Deadline, Option<Retry>)> {

@@ -66,15 +66,13 @@ use crate::{context::Context, node::Node};
 pub struct DurableTimers<K> {
     deadlines: DurableMap<K, Deadline>,
     queues: Queues<K>,
-    /// Whether a change was saved since the schedule has last looked.
-    has_changed: bool,
 }
 
 impl<K> DurableTimers<K> {
     /// Returns a value without timers.
     pub fn new() -> Self {
         let deadlines = DurableMap { entries: BTreeMap::new(), changes: Changes::new(Tag::new::<Self>()) };
-        Self { deadlines, queues: Queues::new(), has_changed: false }
+        Self { deadlines, queues: Queues::new() }
     }
 
     /// The running time is left out, or the model checker would never see the same state twice.

@@ -19,7 +19,7 @@ const MAX_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct RunningTime {
-    /// Set when the first timer of this life needs it.
+    /// Set when the node has started, or earlier if its start sets a timer.
     origin: OnceCell<Origin>,
     /// The time from the origin to the last write.
     stored_age: Cell<Duration>,
@@ -33,6 +33,11 @@ struct Origin {
 }
 
 impl RunningTime {
+    /// Begins to count, unless it has.
+    pub(super) fn start(&self, runtime: &Runtime) {
+        self.origin(runtime);
+    }
+
     /// Returns the running time at a time of the engine.
     pub(super) fn at(&self, runtime: &Runtime, engine_time: Duration) -> Duration {
         let origin = self.origin(runtime);

@@ -8,7 +8,11 @@ use std::{
 };
 
 use super::{Clock, Deadline, TimerField, field::Retry, running_time::RunningTime};
-use crate::{any_node::AnyEvent, durable::Registry, engine::Runtime};
+use crate::{
+    any_node::AnyEvent,
+    durable::{Registry, registry::part_and_key},
+    engine::Runtime,
+};
 
 /// No host says when its wall clock is set, so the node looks this often.
 const WALL_CLOCK_INTERVAL: Duration = Duration::from_secs(10);
@@ -106,11 +110,10 @@ impl Schedule {
 }
 
 impl Registry {
-    /// Looks at the fields once they are saved, and stores the running time if a timer needs that.
-    pub(crate) fn update_schedule(&self, runtime: &Runtime, node: &mut dyn Any) {
+    /// Looks at the saved fields after a step whose records begin with this number. Stores the running time if a timer needs that.
+    pub(crate) fn update_schedule(&self, runtime: &Runtime, node: &mut dyn Any, first_record: u64) {
         let schedule = &self.schedule;
         let mut first_by_clock = [None; 2];
-        let mut has_changed = false;
         let mut listed = Vec::new();
 
         for field in &*schedule.fields.borrow() {
@@ -120,7 +123,6 @@ impl Registry {
                         timers.first_deadline(clock).into_iter().chain(*first).min_by_key(|due| due.nanos);
                 }
 
-                has_changed |= timers.take_change();
                 if runtime.fingerprints().is_some() {
                     listed.extend(timers.list());
                 }
@@ -131,9 +133,12 @@ impl Registry {
         let [_, earlier_wall] = schedule.first_by_clock.replace(first_by_clock);
         schedule.listed.replace(listed);
 
+        let has_changed = self.has_written_timers(runtime, first_record);
+        schedule.running_time.start(runtime);
         if running.is_some() {
             schedule.running_time.save(runtime, has_changed);
         }
+
         // The time that is left depends on the clock. While one such timer is pending, its hash covers that.
         if let (Some(fingerprints), Some(_)) = (runtime.fingerprints(), wall)
             && (has_changed || earlier_wall.is_none())
@@ -164,6 +169,13 @@ impl Registry {
 
         let event = self.groups.borrow()[field.0].due_event(field.1, key_for_event);
         Some((DueTimer { field, key, failures }, event))
+    }
+
+    fn has_written_timers(&self, runtime: &Runtime, first_record: u64) -> bool {
+        let (groups, records) = (self.groups.borrow(), runtime.store.records_from(first_record));
+        let slot_of = |(part, key)| groups.iter().find_map(|group| group.slot_of(part, key));
+
+        records.iter().filter_map(part_and_key).filter_map(slot_of).any(|slot| slot.listed.on_due.is_some())
     }
 
     /// Returns `None` if the field is borrowed, which saving it reports.

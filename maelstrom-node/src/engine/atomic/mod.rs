@@ -33,6 +33,7 @@ use super::{Runtime, keys::HeldReply};
 use crate::{
     context::{Shared, Timers},
     error::Error,
+    part::KeptParts,
 };
 
 /// What the transactions of a node share. At most one of them is open.
@@ -45,6 +46,7 @@ pub(crate) struct Transactions {
     failure: Cell<Option<Error>>,
     pub(super) held_replies: RefCell<Vec<HeldReply>>,
     actions: RefCell<Vec<Action>>,
+    pub(super) parts: RefCell<KeptParts>,
     pub(super) step_size: StepSize,
     /// Why the fields may differ from the storage outside of any transaction, which stops the node.
     pub(super) fatal: Cell<Option<Error>>,

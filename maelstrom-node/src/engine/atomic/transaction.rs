@@ -166,6 +166,7 @@ impl<'e> Transaction<'e> {
         let runtime = &self.shared.runtime;
         let unstorable = |error: Error| report(runtime, SAVING, error.text());
 
+        runtime.transactions.parts.borrow().refuse_replaced().map_err(unstorable)?;
         self.first_saved = Some(runtime.store.next_record());
         runtime.durable.save(runtime, Some(node.any_state()), self.before.next_record).map_err(unstorable)?;
 
@@ -207,6 +208,11 @@ impl<'e> Transaction<'e> {
         // Timers go first, since their events may send or store when they are dropped.
         self.timers.undo();
         Ticket::mark_undone();
+
+        let mut parts = runtime.transactions.parts.borrow_mut();
+        if parts.has_replaced() {
+            parts.restore(node.parts());
+        }
 
         let saved = self.first_saved.map(|first| runtime.store.records_from(first).to_vec());
         runtime.store.undo();

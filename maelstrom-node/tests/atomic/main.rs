@@ -1,0 +1,12 @@
+//! Tests of atomic nodes, durable timers and waiting for conditions.
+
+#![allow(clippy::unwrap_used)]
+
+mod awaits;
+mod effects;
+mod fingerprints;
+mod parts;
+mod support;
+mod timers;
+mod twin;
+mod waiters;

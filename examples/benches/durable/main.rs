@@ -1,7 +1,8 @@
-//! Compares durable fields with handwritten storage: `cargo bench -p examples --bench durable`.
+//! Compares durable fields with handwritten storage, and with an atomic node: `cargo bench -p examples --bench durable`.
 //!
 //! The nodes run in an engine, without a disk or pipes, which would cost both the same and hide the difference.
 
+mod atomic;
 mod nodes;
 
 use std::{env, fs, process::Command, time::Duration};
@@ -36,6 +37,7 @@ fn compare() {
     for keys in sizes {
         println!("{keys} keys");
         compare_changes(keys, requests);
+        atomic::compare(keys, requests);
 
         for option in ["--start-fields", "--start-by-hand"] {
             let mut command = Command::new(env::current_exe().expect("it has a path"));

@@ -62,6 +62,8 @@ impl Registry {
         }
     }
 
+    // Out of line, so that the check before it is inlined into each step.
+    #[inline(never)]
     fn note_records(&self, runtime: &Runtime, first: u64) {
         let groups = self.groups.borrow();
 

@@ -103,6 +103,7 @@ impl Timer {
     }
 }
 
+#[expect(clippy::missing_fields_in_debug, reason = "the position stands for both keys")]
 impl fmt::Debug for Timer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let position = self.queue.upgrade().and_then(|queue| queue.position(self.key_in(&queue)));

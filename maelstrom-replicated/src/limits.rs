@@ -32,6 +32,11 @@ impl Limits {
         slice: NonZeroUsize::new(10_000).expect("it is not zero"),
     };
 
+    /// Returns how much one step of an atomic node may write. The rest of a batch is for earlier steps, and the runtime's own records.
+    pub(crate) fn step_bytes(&self) -> usize {
+        self.batch_bytes - self.batch_bytes / 16
+    }
+
     pub(crate) fn check_batch(&self, bytes: usize) -> Result<()> {
         let limit = self.batch_bytes;
 

@@ -54,6 +54,7 @@ impl Service {
 
         let mut engine = AnyEngine::new((self.make)(), options);
         engine.load_in_slices(replica.limits.slice);
+        engine.limit_step_bytes(replica.limits.step_bytes());
 
         let of_other_roles = node.node_ids().iter().filter(|name| name.role() != node.id().role());
         let names: Vec<&str> = of_other_roles.map(NodeId::as_str).chain([NAME]).collect();

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod atomic;
 mod bad_days;
 mod failover;
 mod generated;

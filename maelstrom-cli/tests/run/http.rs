@@ -1,8 +1,13 @@
 //! Requests and their statuses.
 
-use std::thread;
+use std::{
+    io::{self, Write},
+    net::TcpStream,
+    sync::mpsc,
+    thread,
+};
 
-use rustix::process::Signal;
+use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
 use serde_json::Value;
 use test_support::{Trial, live::Live};
 
@@ -24,6 +29,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         each_legal_spelling_of_a_request_is_served,
         a_body_arrives_however_it_is_framed,
         concurrent_clients_get_their_own_replies_beside_stalled_ones,
+        requests_that_wait_do_not_keep_out_another,
     ]
 }
 
@@ -251,4 +257,30 @@ fn concurrent_clients_get_their_own_replies_beside_stalled_ones() {
         }
     });
     assert_eq!(stalled[0].send("}").response().0, 200);
+}
+
+fn requests_that_wait_do_not_keep_out_another() {
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: files.current.map(|limit| limit.max(2_048)), ..files })
+        .unwrap();
+
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+    let (responses, received) = mpsc::channel();
+
+    // More than there are connections.
+    for _ in 0..1_100 {
+        let mut stream = TcpStream::connect(("127.0.0.1", live.port)).unwrap();
+        stream
+            .write_all(b"POST /n0/ignore HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n")
+            .unwrap();
+
+        let responses = responses.clone();
+        thread::spawn(move || responses.send(io::read_to_string(stream)).ok());
+    }
+    assert_eq!(live.post("/n0/mirror", r#"{"value":1}"#), mirrored("1"));
+
+    let oldest = received.recv().unwrap().unwrap();
+    assert_has(&oldest, "too many requests wait");
+    assert_has(&oldest, "Connection: close");
 }

@@ -54,10 +54,11 @@ impl Read for Input<'_> {
     }
 }
 
+/// `offer` is asked after each request whether the connection may stay open.
 pub(super) fn serve(
     stream: &TcpStream,
     timeout: Duration,
-    reuse: Reuse,
+    offer: &dyn Fn() -> Reuse,
     respond: &Respond<'_>,
 ) -> io::Result<()> {
     stream.set_read_timeout(Some(timeout))?;
@@ -65,7 +66,7 @@ pub(super) fn serve(
     stream.set_nodelay(true)?;
 
     let mut input = BufReader::new(Input { stream, begun: Instant::now(), timeout });
-    while exchange(&mut input, reuse, respond)? == Reuse::KeepAlive {}
+    while exchange(&mut input, offer, respond)? == Reuse::KeepAlive {}
 
     // Closing with unread input resets the connection, and the client might never see the response.
     stream.shutdown(Shutdown::Write)?;
@@ -73,7 +74,11 @@ pub(super) fn serve(
 }
 
 /// Answers one request.
-fn exchange(input: &mut BufReader<Input<'_>>, offered: Reuse, respond: &Respond<'_>) -> io::Result<Reuse> {
+fn exchange(
+    input: &mut BufReader<Input<'_>>,
+    offer: &dyn Fn() -> Reuse,
+    respond: &Respond<'_>,
+) -> io::Result<Reuse> {
     let mut stream = input.get_ref().stream;
 
     // Waiting for a request takes none of its time.
@@ -100,7 +105,7 @@ fn exchange(input: &mut BufReader<Input<'_>>, offered: Reuse, respond: &Respond<
         response.omit_body();
     }
 
-    let reuse = if head.keeps_alive && read.is_ok() { offered } else { Reuse::Close };
+    let reuse = if head.keeps_alive && read.is_ok() { offer() } else { Reuse::Close };
     send(response, stream, reuse)
 }
 

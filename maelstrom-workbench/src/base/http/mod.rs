@@ -58,6 +58,10 @@ impl Server {
 
     fn accept(&self, reuse: Reuse, respond: &Respond<'_>) {
         let connections = Connections::default();
+        // The last eighth is for new clients, which those that poll would otherwise keep out.
+        let max_reused = self.max_connections - self.max_connections / 8;
+        let offer = || if connections.count() <= max_reused { reuse } else { Reuse::Close };
+
         thread::scope(|scope| {
             loop {
                 let connection = connections.open(self.max_connections);
@@ -68,7 +72,7 @@ impl Server {
                 let serve = move || {
                     let _connection = connection;
                     // A client that has disconnected, or was too slow, gets no response.
-                    let _ = connection::serve(&stream, self.timeout, reuse, respond);
+                    let _ = connection::serve(&stream, self.timeout, &offer, respond);
                 };
                 // Without another thread the connection is closed.
                 let _ = thread::Builder::new().spawn_scoped(scope, serve);
@@ -94,6 +98,10 @@ struct Connections {
 struct Connection<'c>(&'c Connections);
 
 impl Connections {
+    fn count(&self) -> usize {
+        *self.count.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Waits until there are fewer than `max`, and adds one.
     fn open(&self, max: usize) -> Connection<'_> {
         let count = self.count.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,6 +1,6 @@
 //! A request from outside, and its outcome. Values pass as text, so that no number is rounded.
 
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, time::Duration};
 
 use maelstrom::{
     __private::once::{KEYED, check_key},
@@ -62,6 +62,8 @@ pub enum CallOutcome {
     NodeEnded,
     /// No reply came in time.
     TimedOut {
+        /// The timeout, which is shorter while very many calls wait.
+        limit: Duration,
         /// The mistake of a node that explains this, as a sentence.
         mistake: Option<String>,
     },

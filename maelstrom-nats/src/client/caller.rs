@@ -116,6 +116,13 @@ impl Caller {
                 self.receive_replies(reply);
             }
 
+            for msg_id in self.transport.take_lost_attempts() {
+                self.answer(
+                    msg_id,
+                    &Error::timeout("the host has fallen silent, and the request may have taken effect"),
+                );
+            }
+
             for job in jobs.drain(..) {
                 job(&self.ctx, Rc::clone(&self.finished));
             }

@@ -64,6 +64,9 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     ///
     /// A call to a replicated service that sets its timeout or its retries has fixed attempts instead: by default, 25 of 1 s each.
     ///
+    /// Give a long poll a [`timeout`](maelstrom::Call::timeout) that exceeds its wait. The attempt still ends early if its host falls
+    /// silent and another leads. A client runs 4,096 functions at a time, so give that many long polls a client of their own.
+    ///
     /// No request runs twice unless you ask for that. If an error [is definite](Error::is_definite), the request has had no
     /// effect. A one-way message may be lost without an error. Dropping the future does not cancel a function that has begun.
     ///

@@ -8,6 +8,7 @@
 use std::{
     collections::BTreeMap,
     future::pending,
+    mem,
     time::{Duration, Instant},
 };
 
@@ -33,6 +34,8 @@ const OFFER_LIFE: Duration = Duration::from_millis(550);
 const DISCOVERY_TIME: Duration = Duration::from_secs(10);
 /// How long the first message on a subject waits for its refusal, if no host answers.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
+/// The number of unanswered attempts whose host is remembered. Older ones can only time out.
+const MAX_OPEN_ATTEMPTS: usize = 1 << 16;
 
 // The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
 const OF_OFFER: &str = "offer";
@@ -53,6 +56,12 @@ pub(super) struct Transport {
     has_had_offers: bool,
     /// Spreads the attempts over equally good hosts.
     attempts: usize,
+    /// The host of each attempt without a reply, by its `msg_id`. `None` stands for the queue group.
+    open: BTreeMap<u64, Option<String>>,
+    /// Those of them whose host has fallen silent while another leads.
+    lost: Vec<u64>,
+    /// The host that led when those were last looked for.
+    leader: Option<String>,
 }
 
 pub(super) struct Reply {
@@ -73,7 +82,8 @@ impl Transport {
         let connection = Connection::begin(&self.options, settings).await?;
 
         let new = Self::new(self.options.clone(), connection, self.permissions.clone()).await?;
-        *self = Self { has_had_offers: self.has_had_offers, ..new };
+        let (open, lost) = (mem::take(&mut self.open), mem::take(&mut self.lost));
+        *self = Self { has_had_offers: self.has_had_offers, open, lost, leader: self.leader.take(), ..new };
         Ok(())
     }
 
@@ -93,6 +103,9 @@ impl Transport {
             last_asked: None,
             has_had_offers: false,
             attempts: 0,
+            open: BTreeMap::new(),
+            lost: Vec::new(),
+            leader: None,
         })
     }
 
@@ -136,9 +149,16 @@ impl Transport {
         }
 
         self.offers.retain(|_, (_, time)| time.elapsed() < OFFER_LIFE);
+        self.find_lost_attempts();
+
         self.last_asked = Some(Instant::now());
         self.ask(self.subjects.hosts(), OF_OFFER).await;
         OFFER_INTERVAL
+    }
+
+    /// Returns the attempts to which no reply is to be expected. A long poll would otherwise notice a failover only at its timeout.
+    pub(super) fn take_lost_attempts(&mut self) -> Vec<u64> {
+        mem::take(&mut self.lost)
     }
 
     /// Waits briefly for an offer, if those of an idle client have expired. It drops replies, so no call may be waiting.
@@ -159,6 +179,11 @@ impl Transport {
     pub(super) async fn send(&mut self, msg_id: Option<u64>, payload: &RawPayload<'_>) -> Result<()> {
         self.attempts = self.attempts.wrapping_add(1);
         let inbox = msg_id.map_or_else(|| self.inbox_for(OF_ONE_WAY), |id| self.inbox_for(id));
+
+        self.open.extend(msg_id.map(|id| (id, self.best_host().map(str::to_owned))));
+        if self.open.len() > MAX_OPEN_ATTEMPTS {
+            self.open.pop_first();
+        }
 
         if self.send_if_permitted(payload.kind(), payload, &inbox).await? {
             return Ok(());
@@ -181,7 +206,10 @@ impl Transport {
             let message = self.replies.next().await?;
 
             match purpose_of(&message).parse() {
-                Ok(msg_id) => return Some(Reply { msg_id, message }),
+                Ok(msg_id) => {
+                    self.open.remove(&msg_id);
+                    return Some(Reply { msg_id, message });
+                }
                 Err(_) => _ = self.note_offer(&message),
             }
         }
@@ -277,9 +305,28 @@ impl Transport {
             serde_json::from_slice(&message.payload).ok().filter(|_| purpose_of(message) == OF_OFFER)?;
         let host = offer.host.clone();
 
+        if offer.leads {
+            self.leader.get_or_insert_with(|| host.clone());
+        }
+
         self.has_had_offers = true;
         self.offers.insert(host.clone(), (offer, Instant::now()));
         Some(&self.offers[&host].0)
+    }
+
+    /// Without a leader's offer, the silence may be that of this client's own link.
+    fn find_lost_attempts(&mut self) {
+        let Some((leader, _)) = self.offers.iter().find(|(_, (offer, _))| offer.leads) else { return };
+        let is_same_leader = self.leader.replace(leader.clone()).as_ref() == Some(leader);
+
+        self.open.retain(|msg_id, host| {
+            // The queue group may have chosen the former leader.
+            let is_alive = host.as_ref().map_or(is_same_leader, |host| self.offers.contains_key(host));
+            if !is_alive {
+                self.lost.push(*msg_id);
+            }
+            is_alive
+        });
     }
 
     fn best_host(&self) -> Option<&str> {

@@ -391,7 +391,7 @@ impl Host {
     fn is_drained(&self) -> bool {
         self.stopping.as_ref().is_some_and(|Stopping { since, .. }| {
             since.elapsed() > self.stop_time()
-                || since.elapsed() > NOTICE_TIME && self.requests.are_all_answered()
+                || since.elapsed() > NOTICE_TIME && self.requests.are_recent_ones_answered()
         })
     }
 

@@ -7,8 +7,12 @@ use std::{
 
 use maelstrom::Error;
 
-/// A request is forgotten after this time, since a one-way message gets no reply. A later reply is still delivered.
-const MEMORY: Duration = Duration::from_secs(10);
+/// An older request is a long poll, or a one-way message, which gets no reply. A stopping host waits for neither.
+const USUAL_TIME: Duration = Duration::from_secs(10);
+/// A request is forgotten after this time, so it gets no error if the node ends. A later reply is still delivered.
+const MEMORY: Duration = Duration::from_secs(120);
+/// With more open requests, they are forgotten after [`USUAL_TIME`].
+const MAX_LONG_REQUESTS: usize = 100_000;
 
 #[derive(Default)]
 pub(super) struct Requests {
@@ -37,8 +41,8 @@ impl Requests {
         }
     }
 
-    pub(super) fn are_all_answered(&self) -> bool {
-        self.open.is_empty()
+    pub(super) fn are_recent_ones_answered(&self) -> bool {
+        self.open.values().all(|arrival| arrival.elapsed() >= USUAL_TIME)
     }
 
     pub(super) fn open_inboxes(&self) -> Vec<String> {
@@ -46,6 +50,7 @@ impl Requests {
     }
 
     pub(super) fn forget_old(&mut self) {
-        self.open.retain(|_, arrival| arrival.elapsed() < MEMORY);
+        let memory = if self.open.len() > MAX_LONG_REQUESTS { USUAL_TIME } else { MEMORY };
+        self.open.retain(|_, arrival| arrival.elapsed() < memory);
     }
 }

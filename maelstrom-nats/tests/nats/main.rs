@@ -30,6 +30,7 @@ mod service;
 mod slow_link;
 mod slowness;
 mod support;
+mod waits;
 
 use futures_util::future::LocalBoxFuture;
 use libtest_mimic::{Arguments, Trial};
@@ -53,6 +54,7 @@ fn main() -> maelstrom::Result<()> {
         released::trials(),
         security::trials(),
         slowness::trials(),
+        waits::trials(),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()
 }

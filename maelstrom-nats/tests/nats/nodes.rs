@@ -13,6 +13,7 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "replicated" => maelstrom::run::<Replicated<Store>>(),
         "upgraded" => maelstrom::run::<Replicated<Store<2>>>(),
         "incompatible" => maelstrom::run::<Replicated<Incompatible>>(),
+        "mailboxes" => maelstrom::run::<Replicated<crate::waits::Mailboxes>>(),
         "bare" => maelstrom::run::<Store>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
         _ => panic!("there is no node `{name}`"),

@@ -8,8 +8,8 @@ struct Shop {
     stock: DurableMap<String, u64>,
 }
 
-// List each field: in `durable`, or in `volatile` if a failover may reset it.
-#[maelstrom::node(durable(stock), volatile())]
+// With `atomic`, an error or a panic undoes what its handler has done. List each field in `durable`.
+#[maelstrom::node(atomic, durable(stock))]
 impl Shop {
     #[rpc(reply(left))]
     fn restock(&mut self, item: String, count: u64) -> u64 {
@@ -20,10 +20,8 @@ impl Shop {
 
     #[rpc(reply(left))]
     fn buy(&mut self, item: String) -> Result<u64> {
-        let left = self.stock.get_mut(&item).filter(|left| **left > 0);
-        let left = left.ok_or_else(|| Error::precondition_failed("sold out"))?;
-
-        *left -= 1;
+        let left = self.stock.entry(item).or_default();
+        *left = left.checked_sub(1).ok_or_else(|| Error::precondition_failed("sold out"))?;
         Ok(*left)
     }
 }

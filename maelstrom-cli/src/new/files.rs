@@ -14,6 +14,9 @@ const FOR_REAL_TIME: &str = include_str!("real_time.toml");
 const REPLICATED_NODE: &str = include_str!("../../templates/replicated.rs");
 /// It continues the last table of [`PROFILES`].
 const FOR_OPENRAFT: &str = "openraft.debug-assertions = false\nvalidit.debug-assertions = false\n";
+const RELEASE_PROFILE: &str = "[profile.release]\n";
+const OVERFLOW_CHECKS: &str =
+    "# An overflow fails its request, instead of storing a wrong number.\noverflow-checks = true\n";
 
 /// The features and the optimisation of a new crate's libraries.
 #[derive(Clone, Copy)]
@@ -97,15 +100,19 @@ impl Files<'_> {
 }
 
 fn manifest(name: &str, template: Template, origin: &Origin, libraries: Libraries) -> String {
+    let mut profiles = profiles(origin, libraries);
+    if let Template::Replicated = template {
+        profiles =
+            profiles.replace(RELEASE_PROFILE, &[RELEASE_PROFILE, OVERFLOW_CHECKS].concat()) + FOR_OPENRAFT;
+    }
+
     format!(
         "{package}
 # Not part of a workspace in a directory above, whose profiles would replace these.
 [workspace]
 
-{profiles}{for_openraft}",
-        for_openraft = if let Template::Replicated = template { FOR_OPENRAFT } else { "" },
+{profiles}",
         package = package(name, template, origin, libraries),
-        profiles = profiles(origin, libraries),
     )
 }
 
@@ -246,6 +253,14 @@ mod tests {
 
         assert!(service.contains("\nmaelstrom-replicated = { version = "), "{service}");
         assert!(!node.contains("replicated") && !node.contains("openraft"), "{node}");
+    }
+
+    #[test]
+    fn a_service_checks_overflows_in_release_builds() {
+        let manifest = manifest("node", Template::Replicated, &registry(), Libraries::Minimal);
+        let release = manifest.split("\n[").find(|table| table.starts_with("profile.release]")).unwrap();
+
+        assert!(release.contains("\noverflow-checks = true\n"), "{manifest}");
     }
 
     fn registry() -> Origin {

@@ -70,6 +70,12 @@ pub(super) fn run(new: &New) -> Result<Status, Failure> {
     println!("{}", next_steps(&files, target));
     if let Some(outer) = &outer {
         println!("The crate is a member of the workspace at {}, and has its profiles.", outer.root.display());
+
+        if new.replicated {
+            println!(
+                "Set `overflow-checks = true` in its `[profile.release]`, or an overflow stores a wrong number."
+            );
+        }
     }
     println!("{}", describe_dependency(&origin));
     Ok(Status::Judged(Verdict::Valid))

@@ -27,11 +27,14 @@ use maelstrom_workbench::{
     workload::Broadcast,
 };
 
-use crate::lockstep_tests::{compatibility, switches};
+use crate::lockstep_tests::{atomic, compatibility, switches};
 
 fn main() {
     match env::var("NODE_UNDER_TEST").as_deref() {
         Ok("relays") => return maelstrom::run::<Relays>().unwrap(),
+        Ok("list") => return maelstrom::run::<atomic::List>().unwrap(),
+        Ok("board") => return maelstrom::run::<atomic::Board<true>>().unwrap(),
+        Ok("forgetful_board") => return maelstrom::run::<atomic::Board<false>>().unwrap(),
         Ok("beats") => return maelstrom::run::<compatibility::Beats>().unwrap(),
         Ok("needs_load") => return maelstrom::run::<compatibility::NeedsLoad>().unwrap(),
         Ok("asks") => return maelstrom::run::<compatibility::Asks>().unwrap(),
@@ -51,6 +54,8 @@ fn main() {
         a_program_that_does_not_support_lock_step_is_a_clear_error,
         a_missing_program_is_a_clear_error,
         a_program_on_the_runtime_is_recognised_behind_a_slow_wrapper,
+        atomic::an_atomic_program_makes_the_same_run_as_in_process,
+        atomic::a_model_check_of_programs_finds_a_timer_that_is_not_durable,
         compatibility::a_message_that_a_program_cannot_read_is_named_in_lock_step,
         compatibility::a_message_that_a_program_cannot_read_is_named_in_a_model_check,
         compatibility::a_message_that_a_program_cannot_read_is_named_in_real_time,

@@ -25,8 +25,8 @@ use crate::{
 /// Some outlines have hardly any suitable protocol.
 const MAX_ATTEMPTS_PER_OUTLINE: usize = 16;
 
-/// One of this many protocols has reliable messages, another one gossips, and two have idempotency keys.
-const SEEDS_PER_CYCLE: u64 = 12;
+/// One of this many protocols has reliable messages, another one gossips, two have idempotency keys, and three are atomic.
+const SEEDS_PER_CYCLE: u64 = 15;
 
 const TIMED_RUNS: usize = 3;
 
@@ -51,6 +51,7 @@ impl Case {
                 0 => Outline::draw_reliable(&mut random),
                 1 => Outline::draw_gossiping(&mut random),
                 2 | 3 => Outline::draw_keyed(&mut random),
+                4..=6 => Outline::draw_atomic(&mut random),
                 _ => Outline::draw(&mut random),
             };
 

@@ -54,7 +54,7 @@ pub(crate) enum Unsuitable {
     Tie,
     /// The verdict would rightly be unknown.
     ClientNeverFinishes,
-    /// It would too if clients finished only because their first attempts were cut short.
+    /// It would too if clients finished only because their handlers failed, or were cut short.
     NeverServed,
 }
 
@@ -488,7 +488,8 @@ impl Enumeration<'_> {
         }
 
         let shows_success = |entry: (&Observation, &Reach)| matches!(entry, (Observation::Replies { values, .. }, Reach::After(_)) if values.last() != Some(&REFUSED));
-        if self.protocol.keys.is_some() && !self.observations.iter().any(shows_success) {
+        let may_fail = self.protocol.keys.is_some() || self.protocol.node_type.is_atomic;
+        if may_fail && !self.observations.iter().any(shows_success) {
             return Err(Unsuitable::NeverServed);
         }
 

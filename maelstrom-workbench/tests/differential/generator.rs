@@ -5,6 +5,7 @@
 use maelstrom_workbench::random::Stream;
 
 use crate::{
+    atomic,
     coverage::Feature,
     nodes::SUBJECTS,
     protocol::{
@@ -17,6 +18,7 @@ const HANDLERS: usize = 3;
 
 // No two kinds of timers have the same duration. Protocols in which sums of them tie are replaced.
 const TIMER_DELAYS: [Grains; 5] = [0, 3, 3, 3, 13];
+const DURABLE_DELAYS: [Grains; 3] = [3, 3, 17];
 const SLEEPS: [Grains; 4] = [0, 7, 7, 7];
 const SHORT_INTERVAL: Grains = 4;
 const LONG_INTERVAL: Grains = 23;
@@ -25,7 +27,7 @@ const LONG_INTERVAL: Grains = 23;
 const AGES: [Grains; 5] = [2, 2, 5, 10, 50];
 
 /// The idioms, with what they need.
-const IDIOMS: [Idiom; 20] = [
+const IDIOMS: [Idiom; 24] = [
     Idiom { theme: None, waits: false, triggers: false, draw: update },
     Idiom { theme: None, waits: false, triggers: false, draw: read },
     Idiom { theme: None, waits: false, triggers: false, draw: guard },
@@ -33,6 +35,10 @@ const IDIOMS: [Idiom; 20] = [
     Idiom { theme: Some(Theme::Gossip), waits: false, triggers: false, draw: use_gossip },
     Idiom { theme: Some(Theme::Gossip), waits: true, triggers: false, draw: await_gossip },
     Idiom { theme: Some(Theme::Timers), waits: false, triggers: true, draw: set_timer },
+    Idiom { theme: Some(Theme::Callbacks), waits: false, triggers: true, draw: call_back },
+    Idiom { theme: Some(Theme::Failures), waits: false, triggers: false, draw: fail },
+    Idiom { theme: Some(Theme::DurableTimers), waits: false, triggers: true, draw: use_durable_timer },
+    Idiom { theme: Some(Theme::Waits), waits: true, triggers: false, draw: wait },
     Idiom { theme: Some(Theme::Deferral), waits: false, triggers: false, draw: release },
     Idiom { theme: Some(Theme::Clocks), waits: false, triggers: false, draw: keep_time },
     Idiom { theme: Some(Theme::Clocks), waits: false, triggers: false, draw: check_kept_time },
@@ -63,6 +69,10 @@ struct Idiom {
 enum Theme {
     Storage,
     Timers,
+    Callbacks,
+    Failures,
+    DurableTimers,
+    Waits,
     Deferral,
     Clocks,
     Messages,
@@ -101,7 +111,7 @@ impl Outline {
         let node_type = draw_node_type(random, |node_type| !node_type.gossips);
         let nodes = [1, 1, 2, 2, 2, 3][random.index(6)];
 
-        let mut themes = vec![Theme::Timers, Theme::Deferral];
+        let mut themes = vec![Theme::Timers, Theme::Deferral, Theme::Callbacks];
         if node_type.is_async {
             themes.extend([Theme::Sleeps, Theme::LinKv, Theme::SeqKv, Theme::LinTso]);
         }
@@ -216,6 +226,39 @@ impl Outline {
         }
     }
 
+    /// Draws atomic nodes, with the theme of their goal and up to two more.
+    pub(crate) fn draw_atomic(random: &mut Stream) -> Self {
+        let goals = [
+            (Feature::UndoneHandler, Theme::Failures),
+            (Feature::DurableTimer, Theme::DurableTimers),
+            (Feature::LoadedTimer, Theme::DurableTimers),
+            (Feature::WokenWaiter, Theme::Waits),
+            (Feature::WokenWatcher, Theme::Waits),
+        ];
+        let (goal, theme) = goals[random.index(goals.len())];
+
+        let mut themes = vec![
+            Theme::Failures,
+            Theme::DurableTimers,
+            Theme::Waits,
+            Theme::Callbacks,
+            Theme::Messages,
+            Theme::Keys,
+        ];
+        random.shuffle(&mut themes);
+        themes.truncate(random.index(3));
+        themes.extend([theme, Theme::Storage]);
+
+        Self {
+            node_type: atomic::SUBJECT.node_type,
+            nodes: 1 + usize::from(themes.contains(&Theme::Messages)),
+            themes,
+            recovers: random.below(3) == 0,
+            has_ordered_links: false,
+            goal: Some(goal),
+        }
+    }
+
     pub(crate) fn protocol(&self, random: &mut Stream) -> Protocol {
         Generator { outline: self, random, first_target: 0 }.protocol()
     }
@@ -288,6 +331,7 @@ impl Generator<'_> {
                 }
             }
             Some(Feature::RepeatedKeyOfNode) => protocol.budget.duplicates = 1,
+            Some(Feature::LoadedTimer) => protocol.budget.kills = 1,
             Some(Feature::Gossip) => {
                 protocol.handlers[0].insert(0, Spread);
 
@@ -300,7 +344,11 @@ impl Generator<'_> {
 
     fn handlers(&mut self) -> Vec<Handler> {
         let may_wait = self.outline.node_type.is_async && !self.has(Theme::Reliability);
-        let mut handlers: Vec<Handler> = (0..HANDLERS).map(|id| self.handler(id + 1, may_wait)).collect();
+
+        // The events of an atomic node are synchronous, and may run any handler but the first.
+        let waiting = if self.outline.node_type.is_atomic { 1 } else { HANDLERS };
+        let mut handlers: Vec<Handler> =
+            (0..HANDLERS).map(|id| self.handler(id + 1, may_wait && id < waiting)).collect();
 
         // Otherwise most of the protocols that are small enough would be those whose nodes never talk.
         let talks = |instruction: &Instruction| {
@@ -373,7 +421,9 @@ impl Generator<'_> {
     fn budget(&mut self) -> Budget {
         let mut budget = Budget::default();
 
-        let sets_timers = self.outline.node_type.ticks || self.has(Theme::Timers) || self.has(Theme::Sleeps);
+        let with_timers = [Theme::Timers, Theme::Sleeps, Theme::DurableTimers, Theme::Waits];
+        let sets_timers =
+            self.outline.node_type.ticks || with_timers.into_iter().any(|theme| self.has(theme));
         budget.timers = if sets_timers { self.pick(&[0, 1, 1, 2, 2, 3]) } else { self.pick(&[0, 1]) };
 
         let kills: &[u8] = if self.has(Theme::Storage) { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1] };
@@ -454,7 +504,8 @@ impl Generator<'_> {
 
 fn draw_node_type(random: &mut Stream, is_suitable: fn(&NodeType) -> bool) -> NodeType {
     let node_types = SUBJECTS.iter().map(|subject| subject.node_type());
-    let node_types: Vec<NodeType> = node_types.filter(is_suitable).collect();
+    let node_types: Vec<NodeType> =
+        node_types.filter(|node_type| !node_type.is_atomic).filter(is_suitable).collect();
 
     node_types[random.index(node_types.len())]
 }
@@ -501,6 +552,26 @@ fn await_gossip(generator: &mut Generator<'_>) -> Handler {
 fn set_timer(generator: &mut Generator<'_>) -> Handler {
     let instruction = After(generator.pick(&TIMER_DELAYS), generator.target());
     generator.stamped(instruction)
+}
+
+fn call_back(generator: &mut Generator<'_>) -> Handler {
+    vec![Callback(generator.target())]
+}
+
+fn fail(generator: &mut Generator<'_>) -> Handler {
+    vec![Increment(Place::Storage), Add(generator.place()), FailUnless(generator.value())]
+}
+
+fn use_durable_timer(generator: &mut Generator<'_>) -> Handler {
+    let target = generator.target();
+    let setting = AfterDurably(generator.pick(&DURABLE_DELAYS), target);
+    vec![generator.pick(&[setting, setting, setting, CancelDurably(target)])]
+}
+
+fn wait(generator: &mut Generator<'_>) -> Handler {
+    let place = generator.place();
+    let is_for_entry = place == Place::Storage && generator.random.below(3) > 0;
+    generator.across(if is_for_entry { UntilEntry } else { Until(place) })
 }
 
 fn release(_: &mut Generator<'_>) -> Handler {

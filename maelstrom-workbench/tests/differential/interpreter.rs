@@ -137,6 +137,14 @@ impl<H: Register> State<H> {
         }
     }
 
+    pub(crate) fn protocol(&self) -> Arc<Protocol> {
+        Arc::clone(&self.program.protocol)
+    }
+
+    pub(crate) fn witness(&self) -> &Witness {
+        &self.program.witness
+    }
+
     pub(crate) fn interval(&self) -> Grains {
         self.program.protocol.interval_of(self.program.node)
     }
@@ -167,7 +175,7 @@ pub(crate) fn init<N: Interpreter>(node: &N, ctx: &Context<N>) {
         witness.event_set(|| ctx.now(), state.interval());
     }
     if protocol.node_type.gossips {
-        witness.gossip_started();
+        witness.runtime_timer_used();
     }
     if node.durable().is_some_and(|fields| fields.get() > 0) {
         witness.note(Feature::LoadedField);
@@ -241,7 +249,12 @@ pub(crate) fn without_waiting<T>(handler: impl Future<Output = T>) -> T {
     handler.now_or_never().expect("the generator puts no `.await` into sync handlers")
 }
 
-async fn run<N: Interpreter>(node: &N, ctx: &Context<N>, handler: &[Instruction], locals: Locals) -> u8 {
+pub(crate) async fn run<N: Interpreter>(
+    node: &N,
+    ctx: &Context<N>,
+    handler: &[Instruction],
+    locals: Locals,
+) -> u8 {
     let mut frame =
         Frame { node, state: node.state(), ctx, locals, origin: None, lifetime: None, guard: None };
 
@@ -306,6 +319,15 @@ impl<'f, N: Interpreter> Frame<'f, N> {
                 self.witness().event_set(|| ctx.now(), delay);
                 ctx.after(duration(delay), N::alarm_event(delay, handler, self.locals));
             }
+            Instruction::Callback(handler) => {
+                self.witness().note(Feature::Callback);
+                ctx.callback(move |locals| N::alarm_event(0, handler, locals))(self.locals);
+            }
+            Instruction::FailUnless(_)
+            | Instruction::AfterDurably(..)
+            | Instruction::CancelDurably(_)
+            | Instruction::Until(_)
+            | Instruction::UntilEntry => unreachable!("the atomic node executes these itself"),
             Instruction::Release => self.release(),
             Instruction::ReadClock(lifetime) => {
                 self.locals.stamp = self.read_clock() + duration(lifetime);

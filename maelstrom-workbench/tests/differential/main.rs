@@ -7,11 +7,12 @@
 //!
 //! | Job | Files |
 //! | --- | --- |
-//! | protocols | `protocol` is their language, `generator` draws them, `interpreter`, `nodes`, `durable` and `with_handles` run them |
+//! | protocols | `protocol` is their language, `generator` draws them, `interpreter`, `nodes`, `durable`, `with_handles` and `atomic` run them |
 //! | the oracle | `enumeration` schedules the steps of `histories`, `replica` and `services` |
 //! | the comparison | `comparison` and `timed` run a `subject`, and compare `observation`s |
 //! | the test's own evidence | `witness` watches the nodes, and `coverage` lists what has to occur |
 
+mod atomic;
 mod comparison;
 mod coverage;
 mod durable;
@@ -41,7 +42,7 @@ use test_support::soak::{check_on_all_cores, variable};
 use crate::{comparison::Case, coverage::Coverage};
 
 /// Fewer protocols than these need not cover every feature.
-const DEFAULT_PROTOCOLS: u64 = 300;
+const DEFAULT_PROTOCOLS: u64 = 375;
 
 /// Further disagreements are printed as one line each.
 const MAX_DETAILED_DISAGREEMENTS: usize = 5;

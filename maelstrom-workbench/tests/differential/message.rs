@@ -46,7 +46,11 @@ impl Body {
         body
     }
 
-    /// Generated handlers never fail, so only a retry gets this error.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.code == Some(22)
+    }
+
+    /// A retry gets this error, and so does a handler that fails after it has committed something.
     pub(crate) fn is_cut_short(&self) -> bool {
         self.code == Some(13)
     }
@@ -65,7 +69,8 @@ impl Message {
         }
 
         let client = dest.trim_start_matches('c').parse().expect("all other receivers are clients");
-        let value = if body.peers_only || body.is_cut_short() { Some(REFUSED) } else { body.value };
+        let is_refused = body.peers_only || body.has_failed() || body.is_cut_short();
+        let value = if is_refused { Some(REFUSED) } else { body.value };
         let value = value.unwrap_or_else(|| panic!("a client got no value: {line}"));
         Self::ToClient { client, value }
     }

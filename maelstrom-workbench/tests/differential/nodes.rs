@@ -5,6 +5,7 @@ use std::{cell::Cell, fmt, marker::PhantomData, time::Duration};
 use maelstrom::{Context, Later, lock::Mutex};
 
 use crate::{
+    atomic,
     durable::{DurableFields, HighBits, LowBit},
     interpreter::{self, Config, Interpreter, Locals, Register, Spread, State, without_waiting},
     protocol::{Grains, HandlerId, NodeType, Visibility, duration},
@@ -53,10 +54,11 @@ macro_rules! node_types {
                     gossips: $gossips,
                     has_tasks: false,
                     is_durable: $durable,
+                    is_atomic: false,
                 },
                 node: PhantomData,
             },
-        )* &with_handles::SUBJECT];
+        )* &with_handles::SUBJECT, &atomic::SUBJECT];
 
         $(pub(crate) mod $module {
             use super::*;

@@ -7,7 +7,7 @@ use maelstrom_workbench::Bounds;
 /// The number of different values. It is small, so that different traces often lead to states that look equal.
 pub(crate) const VALUES: u8 = 4;
 
-/// The value that a client takes for the refusal of a request that is only for peers, or whose first attempt was cut short.
+/// The value that a client takes for the refusal of a request that is only for peers, that fails, or whose first attempt was cut short.
 pub(crate) const REFUSED: u8 = VALUES - 1;
 
 /// The number of keys in each key-value service.
@@ -79,6 +79,8 @@ pub(crate) struct NodeType {
     pub(crate) has_tasks: bool,
     /// Whether it has durable fields for [`Place::Storage`].
     pub(crate) is_durable: bool,
+    /// Whether its handlers are transactions, which can set durable timers and wait for its fields.
+    pub(crate) is_atomic: bool,
 }
 
 /// What the model checker can see of [`Place::Hidden`].
@@ -153,6 +155,17 @@ pub(crate) enum Instruction {
     /// Waits until the other node has that set.
     AwaitSpread,
     After(Grains, HandlerId),
+    /// Runs a handler through a callback.
+    Callback(HandlerId),
+    /// Ends the handler with an error, unless the value is this one.
+    FailUnless(u8),
+    /// Sets the durable timer of a handler and the value, by the protocol's clock.
+    AfterDurably(Grains, HandlerId),
+    CancelDurably(HandlerId),
+    /// Waits until a place holds another value. Adds to the value whether it does.
+    Until(Place),
+    /// The same for the map's entry that holds [`Place::Storage`].
+    UntilEntry,
     /// Completes the oldest deferred reply with the value.
     Release,
     /// Sets the stamp to the clock's reading plus this time: a deadline, unless it is zero.

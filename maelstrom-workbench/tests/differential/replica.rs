@@ -250,7 +250,12 @@ impl<N: Interpreter> AnyEngine for Engine<N> {
 fn new_engine(config: &Config, restarts: u64, epoch: Duration, disk: Snapshot) -> Box<dyn AnyEngine> {
     // The ids of calls follow from the seed, so a restarted node ignores the replies to its predecessor.
     let seed = (restarts + 1) << 32 | config.node as u64;
-    let options = EngineOptions::new(seed).unix_epoch(epoch).stored(disk);
+    let mut options = EngineOptions::new(seed).unix_epoch(epoch).stored(disk);
+
+    // As in the model checker, no timer step is then spent on storing the running time.
+    if config.protocol.node_type.is_atomic {
+        options = options.fingerprints(true);
+    }
 
     nodes::subject(config.protocol.node_type).engine(config.clone(), options)
 }

@@ -131,10 +131,16 @@ async fn run_client<N: Interpreter>(
         }
 
         let is_for_peers = matches!(call.request, Request::Confide(_));
+        let may_fail = test.protocol.node_type.is_atomic;
         let reply = match request.await {
             Ok(_) if is_for_peers => panic!("a client's request for peers was served"),
             Err(error) if is_for_peers && error.code() == ErrorCode::NotSupported => REFUSED,
             Err(error) if has_key && error.code() == ErrorCode::Crash => REFUSED,
+            Err(error)
+                if may_fail && matches!(error.code(), ErrorCode::PreconditionFailed | ErrorCode::Crash) =>
+            {
+                REFUSED
+            }
             reply => reply?,
         };
         values.push(reply);

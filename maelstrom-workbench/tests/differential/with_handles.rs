@@ -19,6 +19,7 @@ pub(crate) const SUBJECT: SubjectOf<Generated> = SubjectOf {
         gossips: false,
         has_tasks: true,
         is_durable: false,
+        is_atomic: false,
     },
     node: PhantomData,
 };

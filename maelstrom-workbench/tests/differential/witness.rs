@@ -96,8 +96,8 @@ impl Witness {
         self.update(|findings| findings.has_unmodelled_time = true);
     }
 
-    /// So are those of gossip, which run from a node's start.
-    pub(crate) fn gossip_started(&self) {
+    /// So are those of gossip, and durable ones.
+    pub(crate) fn runtime_timer_used(&self) {
         self.update(|findings| findings.has_unmodelled_time = true);
     }
 

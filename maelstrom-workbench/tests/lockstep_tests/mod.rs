@@ -1,5 +1,6 @@
 //! Tests of programs that are this test's binary, by subject.
 
+pub(crate) mod atomic;
 pub(crate) mod budgets;
 pub(crate) mod compatibility;
 pub(crate) mod switches;

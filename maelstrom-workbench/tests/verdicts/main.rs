@@ -11,11 +11,13 @@
 //! | how it is tested | `test` and `limits` are drawn to suit these facts, and `subject` gives them to the workbench |
 //! | what has to hold | `case` has the `rule`s, and asks `declared` about schedules, and `evidence` about single runs |
 //! | laws that need no known answer | `added_properties`, `ignored_options`, and `runs` for models, clients, endings and names |
+//! | fixed cases, whose mistake each mode has to find | `atomic_nodes` |
 //! | the test's own evidence | `coverage` lists what has to occur |
 //!
 //! `declared` shares no code with the workbench's `Tolerance`, so that a mistake in one shows as a difference from the other.
 
 mod added_properties;
+mod atomic_nodes;
 mod case;
 mod coverage;
 mod declared;

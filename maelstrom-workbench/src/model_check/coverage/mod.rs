@@ -131,6 +131,11 @@ impl Coverage {
                 "a restart between a write and the messages that wait for it (bound `kills`)"
             };
             self.not_checked.push(gap.to_owned());
+
+            // Here a node stores its running time only when such a timer changes.
+            if space.setup.bounds.timers > 0 {
+                self.sampled.push("one remaining delay of any durable timer after a restart".to_owned());
+            }
         }
     }
 

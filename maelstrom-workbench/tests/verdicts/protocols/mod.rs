@@ -3,6 +3,7 @@
 mod bank;
 mod collector;
 mod declared_set;
+pub(crate) mod depot;
 mod election;
 mod gossip;
 mod lease;
@@ -17,6 +18,7 @@ mod seats;
 mod stamps;
 mod store;
 mod tally;
+pub(crate) mod till;
 mod versions;
 mod weighted;
 mod worker;
@@ -28,6 +30,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
         bank::PLANTED,
         collector::PLANTED,
         declared_set::PLANTED,
+        depot::PLANTED,
         election::PLANTED,
         gossip::PLANTED,
         lease::PLANTED,
@@ -42,6 +45,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
         stamps::PLANTED,
         store::PLANTED,
         tally::PLANTED,
+        till::PLANTED,
         versions::PLANTED,
         weighted::PLANTED,
         worker::PLANTED,

@@ -205,6 +205,38 @@ mod replication {
 
 mod storage {
     page!("docs/guide/storage.md");
+
+    #[derive(Default)]
+    struct FormerTill {
+        euros: Durable<u32>,
+    }
+
+    #[maelstrom::node(atomic, durable(euros))]
+    impl FormerTill {
+        #[rpc]
+        fn sell(&mut self) {
+            *self.euros += 3;
+        }
+    }
+
+    #[test]
+    fn the_till_is_converted_once() {
+        maelstrom_workbench::Simulation::<FormerTill>::without_model()
+            .nodes(1)
+            .upgrade::<FormerTill, Till>()
+            .scenario(async |cluster| {
+                cluster.client("n0").sell().await?;
+                cluster.upgrade("n0").await;
+                assert_eq!(cluster.client_as::<Till>("n0").total().await?, 300);
+
+                cluster.kill("n0").await;
+                cluster.restart().await;
+                assert_eq!(cluster.client_as::<Till>("n0").total().await?, 300);
+                Ok(())
+            })
+            .run()
+            .assert_valid();
+    }
 }
 
 #[allow(unreachable_pub, reason = "the page shows the items of a library")]

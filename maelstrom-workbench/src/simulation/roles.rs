@@ -89,11 +89,6 @@ impl Roles {
         let mut layout = Layout {
             spare_nodes: spare_nodes.collect(),
             versions: self.iter().map(|role| (role.name.clone(), names(role))).compact_collect(),
-            converting_roles: self
-                .iter()
-                .filter(|role| role.converts())
-                .map(|role| role.name.clone())
-                .compact_collect(),
             ..given.clone()
         };
         if layout.client_roles.is_empty() && self.all.len() > 1 {
@@ -149,13 +144,6 @@ impl Roles {
 impl Role {
     pub(super) fn new(name: &str, founders: usize, first_version: NodeType) -> Self {
         Self { name: name.to_owned(), founders, spares: 0, versions: vec![first_version] }
-    }
-
-    fn converts(&self) -> bool {
-        let [_, .., last] = &self.versions[..] else { return false };
-        maelstrom::__private::wrapper::program_versions(last.messages.declared())
-            .values()
-            .any(|version| *version > 0)
     }
 
     fn node_names(&self) -> impl Iterator<Item = String> {

@@ -93,7 +93,8 @@ impl<const IS_DURABLE: bool> Board<IS_DURABLE> {
 
 pub(crate) fn an_atomic_program_makes_the_same_run_as_in_process() {
     let upgrades = || Nemesis::upgrades().interval(Duration::from_secs(1));
-    let simulation = || in_process::<List>().nodes(1).concurrency(5).upgrade::<List, Board<true>>();
+    let simulation =
+        in_process::<List>().nodes(1).concurrency(5).upgrade::<List, Board<true>>().nemesis(upgrades());
     let programs = Programs::new("n", program("list")).upgrade("n", program("board"));
     let mut has_undone = false;
 
@@ -103,9 +104,7 @@ pub(crate) fn an_atomic_program_makes_the_same_run_as_in_process() {
 
         let run = run_programs(&programs, options).unwrap();
         assert_eq!(run.verdict(), Verdict::Valid, "{:?}", run.explanations());
-
-        // In process, the nemesis would see the option `version`, and add a second start.
-        assert_eq!(lines(&run), lines(&simulation().schedule(run.schedule.clone()).run_seed(seed)));
+        assert_eq!(lines(&run), lines(&simulation.run_seed(seed)));
         has_undone |= lines(&run).concat().contains("this is undone");
     }
     assert!(has_undone);

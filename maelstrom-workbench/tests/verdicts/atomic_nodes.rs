@@ -82,20 +82,6 @@ fn a_repeated_conversion_is_found() {
 }
 
 #[test]
-fn an_upgrade_without_kills_starts_the_new_version_twice() {
-    let run = |is_wrong| {
-        till::simulation(is_wrong)
-            .nemesis(Nemesis::upgrades().interval(SECOND))
-            .time_limit(10 * SECOND)
-            .seeds(0..3)
-            .run()
-    };
-
-    run(false).assert_valid();
-    assert_eq!(run(true).violated_property(), Some("each sale is 100 cents"));
-}
-
-#[test]
 fn a_downgrade_after_a_conversion_fails_with_its_reason() {
     const REASON: &str = "this data needs a program of version 1";
     let test = till(false).nemesis(Nemesis::downgrades().interval(SECOND).recovery(Duration::ZERO));

@@ -28,8 +28,6 @@ pub struct Layout {
     pub(crate) has_administration: bool,
     /// Whether operations are calls in the node's own types. The released `ClusterOptions` can't carry this fact, so the layout does.
     pub(crate) has_calls: bool,
-    /// The roles whose last version declares a `version` of its data.
-    pub(crate) converting_roles: BTreeSet<String>,
 }
 
 impl Layout {

@@ -16,8 +16,6 @@ struct Seat {
     /// From 0.
     version: usize,
     last_version: usize,
-    /// Whether one more upgrade restarts its last version. Only a second start shows a conversion that runs twice.
-    has_second_start: bool,
     /// The members when it joined, itself included. A founder has none.
     joined_with: Option<Vec<usize>>,
     is_founder: bool,
@@ -45,7 +43,6 @@ impl Roster {
                     .versions
                     .get(&role)
                     .map_or(0, |versions| versions.len().saturating_sub(1)),
-                has_second_start: layout.converting_roles.contains(&role),
                 joined_with: None,
                 is_founder,
                 role,
@@ -91,10 +88,6 @@ impl Roster {
         self.seats[node].version
     }
 
-    pub(crate) fn has_later_version(&self, node: usize) -> bool {
-        self.seats[node].version < self.seats[node].last_version
-    }
-
     /// Returns the `node_ids` of a node's `init`: the members at its first start. Like a file of settings, they do not
     /// follow later changes; telling nodes of those is the protocol's job.
     pub(crate) fn node_ids(&self, node: usize) -> Vec<usize> {
@@ -111,9 +104,7 @@ impl Roster {
             (NodeChange::Join, Presence::Spare) => None,
             (NodeChange::Join, Presence::Member) => Some("is a member already"),
             // A spare node can be made to join in another version.
-            (NodeChange::Upgrade, _) => {
-                (!self.has_later_version(node) && !seat.has_second_start).then_some("has no later version")
-            }
+            (NodeChange::Upgrade, _) => (seat.version == seat.last_version).then_some("has no later version"),
             (NodeChange::Downgrade, _) => (seat.version == 0).then_some("has no earlier version"),
             (_, Presence::Spare) => Some("has not joined"),
             (_, Presence::Member) => None,
@@ -127,8 +118,7 @@ impl Roster {
         }
 
         match change {
-            NodeChange::Upgrade if self.has_later_version(node) => self.seats[node].version += 1,
-            NodeChange::Upgrade => self.seats[node].has_second_start = false,
+            NodeChange::Upgrade => self.seats[node].version += 1,
             NodeChange::Downgrade => self.seats[node].version -= 1,
             NodeChange::DiskLoss => {}
             NodeChange::Join => {

@@ -213,9 +213,6 @@ impl Nemesis {
     }
 
     /// Upgrades nodes one by one, in random order: see [`Simulation::upgrade`](crate::Simulation::upgrade).
-    ///
-    /// If the last type of node has the option `version`, each node is then "upgraded" once more, which only restarts it. That finds a
-    /// conversion that runs twice. For programs and in a model check, add kills for this.
     pub fn upgrades() -> Self {
         Self::of_kind(FaultKind::Node(NodeChange::Upgrade))
     }

@@ -113,10 +113,6 @@ impl Rosters {
 
         // The test has said already which roles have versions and spare nodes.
         let is_aimed = matches!(change, NodeChange::DiskLoss | NodeChange::Leave);
-        let mut nodes = roster.candidates(change, self.bounds.faults_at.filter(|_| is_aimed));
-
-        // The bounds count a second start as a kill.
-        nodes.retain(|node| change != NodeChange::Upgrade || roster.has_later_version(*node));
-        nodes
+        roster.candidates(change, self.bounds.faults_at.filter(|_| is_aimed))
     }
 }

@@ -23,8 +23,19 @@ pub struct Bootstrap {
 pub struct BootstrapOptions {
     /// Greater for a later cluster. Hosts compare it.
     pub generation: u64,
+    /// The generation of the first cluster in its line of descent. A restoration continues the line of its backup, unless it is for
+    /// another service. `None` if the backup does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<u64>,
     /// The checksum of the backup that has to be loaded before the service runs.
     pub backup: Option<String>,
+}
+
+impl BootstrapOptions {
+    /// Returns the origin, if it is known. An empty cluster is its own.
+    pub fn known_origin(&self) -> Option<u64> {
+        self.origin.or(self.backup.is_none().then_some(self.generation))
+    }
 }
 
 /// Asks the leader for the voters. Any member passes this on, and the two changes too.

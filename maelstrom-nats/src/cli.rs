@@ -3,7 +3,6 @@
 use std::{
     env,
     ffi::OsString,
-    fmt,
     io::{self, Write},
     path::PathBuf,
     process::ExitCode,
@@ -14,7 +13,7 @@ use maelstrom::{Error, NodeId, Result};
 
 use crate::{
     host::{self, Hosting, Timing},
-    operator::Operator,
+    operator::{OperatorCommand, operate},
     options::Options,
 };
 
@@ -48,38 +47,6 @@ enum Command {
     },
     #[command(flatten)]
     Operator(OperatorCommand),
-}
-
-#[derive(Subcommand)]
-enum OperatorCommand {
-    /// Show each node's role, lag and size. The exit status is 1 if there is a problem
-    Status {
-        /// Print JSON
-        #[arg(long)]
-        json: bool,
-    },
-    /// Found the cluster of a new replicated service, whose hosts all run with empty directories
-    Init,
-    /// Make a running node a member, and wait until it has the data and a vote
-    AddMember {
-        /// The node's id
-        id: String,
-    },
-    /// Remove a member, which need not be running
-    RemoveMember {
-        /// The member's id
-        id: String,
-    },
-    /// Write the data of a replicated service to a new text file, while it serves
-    Backup {
-        /// The file to create
-        file: PathBuf,
-    },
-    /// Like `init`, with the data of a backup
-    Restore {
-        /// The file that `backup` has written
-        file: PathBuf,
-    },
 }
 
 /// Each flag overrides its variable, which `Options::from_env` reads.
@@ -186,36 +153,6 @@ fn run_host(hosting: Hosting, options: Options) -> ExitCode {
     }
 }
 
-async fn operate(command: OperatorCommand, options: &Options) -> Result<ExitCode> {
-    let operator = Operator::connect(options).await?;
-
-    match command {
-        OperatorCommand::Status { json } => {
-            let status = operator.status().await?;
-
-            print(if json { serde_json::to_string(&status)? } else { status.to_string() });
-            return Ok(if status.is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE });
-        }
-        OperatorCommand::Init => print_members(&operator.init().await?),
-        OperatorCommand::AddMember { id } => print_members(&operator.add_member(&id.into()).await?),
-        OperatorCommand::RemoveMember { id } => print_members(&operator.remove_member(&id.into()).await?),
-        OperatorCommand::Backup { file } => {
-            print(format_args!(
-                "Wrote {} records to {}.",
-                operator.backup(&file).await?.records,
-                file.display()
-            ));
-        }
-        OperatorCommand::Restore { file } => {
-            let (summary, members) = operator.restore(&file).await?;
-
-            print(format_args!("Restored {} records.", summary.records));
-            print_members(&members);
-        }
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
 fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::from)?;
     let result = runtime.block_on(work);
@@ -227,16 +164,4 @@ fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 
 fn split(node_ids: &str) -> Vec<NodeId> {
     node_ids.split(',').map(NodeId::from).collect()
-}
-
-fn print_members(members: &[NodeId]) {
-    print(format_args!(
-        "The members are {}.",
-        members.iter().map(NodeId::as_str).collect::<Vec<_>>().join(", ")
-    ));
-}
-
-/// Unlike `println!`, it does not panic if stdout is closed.
-fn print(line: impl fmt::Display) {
-    writeln!(io::stdout(), "{line}").ok();
 }

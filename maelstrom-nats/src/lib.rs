@@ -7,11 +7,13 @@ mod cli;
 mod client;
 mod connection;
 mod host;
+mod identity;
 mod keepalive;
 mod operator;
 mod options;
 mod pieces;
 mod report;
+mod rules;
 mod subjects;
 
 pub use self::{client::Client, options::Options};

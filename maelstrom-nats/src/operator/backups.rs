@@ -53,7 +53,8 @@ impl Operator {
         if awaited != Some(&backup) {
             // The clock orders two restorations of one file.
             let generation = unix_millis().max(header.generation.saturating_add(1));
-            self.bootstrap(&BootstrapOptions { generation, backup: Some(backup.clone()) }).await?;
+            self.bootstrap(&BootstrapOptions { generation, origin: None, backup: Some(backup.clone()) })
+                .await?;
         }
 
         let loaded = self.load(path, &backup, &summary).await;

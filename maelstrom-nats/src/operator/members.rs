@@ -21,7 +21,7 @@ const CHANGE_TIME: Duration = Duration::from_secs(600);
 impl Operator {
     /// Bootstraps an empty cluster. Returns its members.
     pub(crate) async fn init(&self) -> Result<Vec<NodeId>> {
-        self.bootstrap(&BootstrapOptions { generation: unix_millis(), backup: None }).await?;
+        self.bootstrap(&BootstrapOptions { generation: unix_millis(), origin: None, backup: None }).await?;
         self.members_once_serving().await
     }
 

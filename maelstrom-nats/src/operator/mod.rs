@@ -2,6 +2,7 @@
 
 mod backup_file;
 mod backups;
+mod commands;
 mod members;
 mod status;
 
@@ -17,7 +18,8 @@ use maelstrom::{Error, ErrorCode, NodeId, RawPayload, Result};
 use maelstrom_admin::{Request, Role};
 use tokio::time::{sleep, timeout};
 
-pub(crate) use self::status::Status;
+pub(crate) use self::commands::{OperatorCommand, operate};
+use self::status::Status;
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,

@@ -17,6 +17,7 @@ mod backups;
 mod clients;
 mod history;
 mod hosts;
+mod last_disk;
 mod lin_kv;
 mod machines;
 mod nodes;
@@ -27,8 +28,10 @@ mod raw_client;
 mod released;
 mod security;
 mod service;
+mod slips;
 mod slow_link;
 mod slowness;
+mod supervision;
 mod support;
 mod waits;
 
@@ -46,6 +49,7 @@ fn main() -> maelstrom::Result<()> {
         backups::trials(),
         clients::trials(),
         hosts::trials(),
+        last_disk::trials(),
         lin_kv::trials(),
         machines::trials(),
         operators::trials(),
@@ -53,7 +57,9 @@ fn main() -> maelstrom::Result<()> {
         permissions::trials(),
         released::trials(),
         security::trials(),
+        slips::trials(),
         slowness::trials(),
+        supervision::trials(),
         waits::trials(),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()

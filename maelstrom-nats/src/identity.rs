@@ -1,0 +1,66 @@
+//! The file `host.identity`, which says whose data a directory has. It is one line of JSON:
+//!
+//! ```text
+//! {"service":"shop","cluster":{"id":7,"generation":1798700000000,"origin":1798700000000,"is_restored":false}}
+//! ```
+
+use std::{
+    fs::{self, File},
+    io::{self, Write},
+    path::{Path, PathBuf},
+};
+
+use maelstrom::{Error, Result};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Identity {
+    /// `None` for the service without a name.
+    pub(crate) service: Option<String>,
+    /// `None` for a node that is not replicated.
+    pub(crate) cluster: Option<Lineage>,
+}
+
+/// A cluster, and its place in a line of descent. [`maelstrom_admin::BootstrapOptions`] explains the numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Lineage {
+    pub(crate) id: u64,
+    pub(crate) generation: u64,
+    pub(crate) origin: Option<u64>,
+    pub(crate) is_restored: bool,
+}
+
+impl Identity {
+    pub(crate) fn path(data: &Path) -> PathBuf {
+        data.join("host.identity")
+    }
+
+    /// Returns `None` for a directory that no host has adopted yet.
+    pub(crate) fn read(data: &Path) -> Result<Option<Self>> {
+        let path = Self::path(data);
+        let bytes = match fs::read(&path) {
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(Error::from(error).context(format_args!("reading {}", path.display()))),
+        };
+
+        let text = String::from_utf8_lossy(&bytes);
+        serde_json::from_str(text.trim_start_matches('\u{feff}')).map(Some).map_err(|error| {
+            Error::precondition_failed(format_args!(
+                "{} is damaged ({error}): check which service the directory belongs to, and remove that file",
+                path.display()
+            ))
+        })
+    }
+
+    pub(crate) fn write(&self, data: &Path) -> io::Result<()> {
+        let next = data.join("host.identity.new");
+        let mut file = File::create(&next)?;
+
+        writeln!(file, "{}", serde_json::to_string(self)?)?;
+        file.sync_all()?;
+
+        fs::rename(next, Self::path(data))?;
+        File::open(data)?.sync_all()
+    }
+}

@@ -1,0 +1,3 @@
+//! Recovery from one disk.
+
+trials![];

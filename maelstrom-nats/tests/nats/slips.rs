@@ -1,0 +1,3 @@
+//! An operator's slips, and the steps that `status` names.
+
+trials![];

@@ -1,0 +1,3 @@
+//! How a host bounds and watches its node.
+
+trials![];

@@ -71,6 +71,7 @@ macro_rules! operations {
 
 operations! {
     "status": GetStatus -> Status,
+    "check_data": CheckData -> DataCheck,
     "found": Bootstrap -> Done,
     "members": ListMembers -> Membership,
     "add_member": AddMember -> Membership,

@@ -1,6 +1,9 @@
 //! What a member says of itself.
 
-use std::{collections::BTreeMap, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use maelstrom::NodeId;
 use serde::{Deserialize, Serialize};
@@ -35,6 +38,36 @@ pub struct Status {
     pub recovery: Option<Recovery>,
     /// How long it now waits for a silent leader. Slowness raises this from [`ELECTION_TIMEOUT_MS`].
     pub election_timeout_ms: Option<u64>,
+    /// The cluster's [origin](crate::BootstrapOptions::origin).
+    pub origin: Option<u64>,
+    /// What it runs. A member that does not say can't answer [`CheckData`] either.
+    pub program: Option<Program>,
+    /// The version of its copy of the node's data.
+    pub data_version: Option<u32>,
+}
+
+/// The node that a member replicates.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Program {
+    /// The name of its type.
+    pub name: String,
+    /// The `version` in its annotation.
+    pub version: u32,
+    /// The types of messages that it handles. `None` if it takes any.
+    pub types: Option<BTreeSet<String>>,
+}
+
+/// Asks a member to find out whether it can start the service on the present data.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct CheckData {}
+
+/// The reply to [`CheckData`].
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct DataCheck {
+    /// Whether the service has started.
+    pub is_fit: bool,
+    /// How many seconds of writes the check has missed. A member with much data does not repeat it at once.
+    pub age_s: u64,
 }
 
 /// The shortest election timeout, which is also the default.

@@ -2,7 +2,7 @@
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 
-use std::{rc::Rc, time::Duration};
+use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
 use serde::Serialize;
 use serde_json::Value;
@@ -10,6 +10,7 @@ use serde_json::Value;
 use crate::{
     client::Request,
     context::Context,
+    durable::catalog,
     engine::{EngineOptions, Failure, any_engine::AnyEngine},
     error::{Error, Result},
     node::Node,
@@ -20,7 +21,10 @@ use crate::{
     wire::{Body, NodeId, RawMessage, RawPayload},
 };
 pub use crate::{
-    durable::version::{Versions, nested_version, program_versions},
+    durable::{
+        catalog::{Names, nested_fields},
+        version::{Versions, nested_version, program_versions},
+    },
     storage::nested::{Nested, chunks, part_bytes},
 };
 
@@ -151,6 +155,28 @@ pub fn pending_bytes(engine: &AnyEngine) -> usize {
 /// Whether a call of an engine's node still waits for the reply to this request.
 pub fn awaits_reply(engine: &AnyEngine, msg_id: u64) -> bool {
     engine.runtime().calls.contains(msg_id)
+}
+
+/// Returns the stored names of the durable fields of a node and its parts.
+pub fn program_fields(node: &Messages) -> Names {
+    let own = node.durable.iter().map(|field| field.name.to_owned());
+    own.chain(node.parts.iter().flat_map(|part| program_fields(part.messages))).collect()
+}
+
+/// Returns the fields whose data a start has moved away.
+pub fn moved_fields(engine: &AnyEngine) -> Names {
+    catalog::moved_fields(engine.runtime().storage())
+}
+
+/// Returns the types of messages that a node and its parts handle, or `None` if they take any.
+pub fn handled_types(node: &Messages) -> Option<BTreeSet<String>> {
+    let mut types: BTreeSet<String> =
+        node.handled.iter().map(|handled| handled.message.kind.to_owned()).collect();
+
+    for part in node.parts {
+        types.extend(handled_types(part.messages)?.iter().map(|kind| format!("{}{kind}", part.prefix)));
+    }
+    (!node.has_fallback).then_some(types)
 }
 
 /// A bare node would find none of its data there, and start empty.

@@ -83,8 +83,7 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
 
         let limits = Limits::of(&config);
         let make = Box::new(move || UnstartedNode::new::<S>(config.clone()));
-        let service =
-            Service { messages: S::MESSAGES, versions: wrapper::program_versions(S::MESSAGES), make };
+        let service = Service::new(S::MESSAGES, make);
 
         let member = Member::start(node, service, limits);
         MaybeFuture::Future(Box::pin(async { Ok(Self { member: member.await?, service: PhantomData }) }))

@@ -104,6 +104,11 @@ impl Replica {
         wrapper::nested_version(self.node.storage(), &name_of_copy(self.copies.borrow().current), part)
     }
 
+    /// Returns the names of the service's durable fields, likewise.
+    pub(crate) fn stored_fields(&self) -> BTreeSet<String> {
+        wrapper::nested_fields(self.node.storage(), &name_of_copy(self.copies.borrow().current))
+    }
+
     /// Returns the highest entry that this disk has had since the member's start.
     pub(crate) fn highest_log_id(&self) -> Option<LogId> {
         self.highest_logged.get().max(self.header().applied)

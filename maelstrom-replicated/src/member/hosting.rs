@@ -63,6 +63,11 @@ impl Member {
                 continue;
             };
 
+            if let Err(error) = self.refuse_foreign_data().await {
+                self.resign(&error).await;
+                continue;
+            }
+
             let instance = Instance::start(begun.index, &self.service, &self.clock, &self.replica);
             self.instance.replace(Some(instance));
 
@@ -71,16 +76,21 @@ impl Member {
             let Err(error) = ended;
 
             if self.instance.take().is_some_and(|instance| instance.has_failed_to_start()) {
-                self.report_unfit(&error);
-
-                // Meanwhile the slower members catch up, one of which may be the only fit transferee.
-                self.node.sleep(self.clock.stretch(RPC_TIMEOUT)).await;
-                self.hand_over().await;
+                self.resign(&error).await;
             } else {
                 self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
                 self.node.sleep(RETRY_DELAY).await;
             }
         }
+    }
+
+    /// Leaves the service to another member, because it can't start here.
+    async fn resign(&self, error: &Error) {
+        self.report_unfit(error);
+
+        // Meanwhile the slower members catch up, one of which may be the only fit transferee.
+        self.node.sleep(self.clock.stretch(RPC_TIMEOUT)).await;
+        self.hand_over().await;
     }
 
     /// Counts the checks without a quorum, and not the time, because the member's own slow step is no isolation.
@@ -121,7 +131,7 @@ impl Member {
             }
             let timer = self.with_instance(Instance::advance).map(|time| self.node.sleep(time));
             if self.with_instance(|instance| instance.has_started) {
-                self.has_failed_to_start.set(false);
+                self.fitness.has_failed.set(false);
             }
 
             let woken = select(signal.wait(), if_any(timer));

@@ -8,7 +8,8 @@
 //! | `converting.rs` | as a leader with a newer program, decide whether the data may be converted |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
 //! | `roster.rs` | as the leader, add and remove members |
-//! | `upkeep.rs` | store the replica, shorten the log, and check that the service can start |
+//! | `upkeep.rs` | store the replica, and shorten the log |
+//! | `fitness.rs` | check that the service could start here |
 //! | `status.rs` | log each change of the leader, of the members and of the timeouts |
 //!
 //! `receiving.rs` passes each message to one of them. `operating.rs` serves an operator, with `backups.rs` and `status.rs`.
@@ -16,6 +17,7 @@
 mod backups;
 mod converting;
 mod enrolling;
+mod fitness;
 mod forwarding;
 mod hosting;
 mod operating;
@@ -40,7 +42,7 @@ use maelstrom::{
     future::{FutureExt, LocalBoxFuture},
 };
 
-use self::{backups::Backup, enrolling::Contacts, forwarding::PendingRequests};
+use self::{backups::Backup, enrolling::Contacts, fitness::Fitness, forwarding::PendingRequests};
 use crate::{
     disk_check::DiskCheck,
     limits::Limits,
@@ -69,10 +71,7 @@ pub(crate) struct Member {
     backup: RefCell<Option<Backup>>,
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
-    /// Whether its last attempt to start the service has failed.
-    has_failed_to_start: Cell<bool>,
-    /// Whether the trial of the service after this member's start has ended.
-    is_tried: Cell<bool>,
+    fitness: Fitness,
 }
 
 impl Member {
@@ -107,8 +106,7 @@ impl Member {
             contacts: RefCell::new(contacts),
             backup: RefCell::default(),
             known_commit: Cell::default(),
-            has_failed_to_start: Cell::default(),
-            is_tried: Cell::default(),
+            fitness: Fitness::default(),
         });
 
         member.spawn(async |member| member.enrol().await);
@@ -141,11 +139,6 @@ impl Member {
     /// Returns the engine of the service, if it runs here.
     pub(crate) fn engine(&self) -> Option<Ref<'_, AnyEngine>> {
         Ref::filter_map(self.instance.borrow(), |instance| Some(&instance.as_ref()?.engine)).ok()
-    }
-
-    /// Whether it can't start the service on the present data.
-    fn is_unfit(&self) -> bool {
-        self.has_failed_to_start.get() || self.is_outdated()
     }
 
     /// Stores what need not be durable at once.

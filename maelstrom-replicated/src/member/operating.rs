@@ -6,7 +6,8 @@ use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
 use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::{
-    BeginBackup, Bootstrap, Done, GetStatus, LoadBackup, Membership, Operation, ReadBackup, Request,
+    BeginBackup, Bootstrap, CheckData, Done, GetStatus, LoadBackup, Membership, Operation, ReadBackup,
+    Request,
 };
 
 use super::Member;
@@ -30,6 +31,7 @@ impl Member {
     async fn perform(self: &Rc<Self>, operation: Operation) -> Result<Raw> {
         match operation {
             Operation::GetStatus(_) => Ok(reply::<GetStatus>(self.status())),
+            Operation::CheckData(_) => Ok(reply::<CheckData>(self.check_data().await)),
             Operation::Bootstrap(request) => {
                 self.bootstrap_with(request.options).await?;
                 Ok(reply::<Bootstrap>(Done {}))

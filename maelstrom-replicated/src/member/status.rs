@@ -16,7 +16,7 @@ impl Member {
             lag: self.lag(),
             data_bytes: self.replica.data_bytes() as u64,
             has_leader: self.address().is_some(),
-            is_fit: self.is_tried.get().then(|| !self.is_unfit()),
+            is_fit: self.fitness.is_known.get().then(|| !self.is_unfit()),
             cluster: self.link.cluster().map(|cluster| cluster.id),
             generation: self.generation(),
             is_restored: self.bootstrap_backup().is_some(),
@@ -24,6 +24,9 @@ impl Member {
             members: self.seats(),
             recovery: self.recovery(),
             election_timeout_ms: Some(self.election_timeout_ms()),
+            origin: self.link.cluster().and_then(|cluster| cluster.options.as_ref()?.known_origin()),
+            program: Some(self.service.program.clone()),
+            data_version: Some(self.replica.data_version("")),
         }
     }
 

@@ -1,4 +1,4 @@
-//! What every member does for its own disk and health.
+//! What every member does for its own disk.
 
 use std::{convert::Infallible, pin::pin, time::Duration};
 
@@ -10,7 +10,7 @@ use maelstrom::{
 };
 
 use super::Member;
-use crate::{raft::LOG, timing::POLL_INTERVAL};
+use crate::raft::LOG;
 
 /// How often the replica is stored, and the log is shortened.
 const UPKEEP_INTERVAL: Duration = Duration::from_millis(100);
@@ -18,8 +18,6 @@ const UPKEEP_INTERVAL: Duration = Duration::from_millis(100);
 const CATCH_UP_TIME: Duration = Duration::from_secs(5);
 /// At this multiple of its limit, the log is shortened even though a slow member still needs it.
 const LOG_SLACK: usize = 8;
-/// How long a member waits for a leader before it tries the service on the data that it has.
-const TRIAL_DELAY: Duration = Duration::from_secs(1);
 
 impl Member {
     /// Stops the node if it can't go on as a member.
@@ -38,41 +36,7 @@ impl Member {
         }
     }
 
-    /// Only the leader runs the service, so a version that can't read the data would otherwise show at the last upgrade.
-    pub(super) async fn check_fitness(&self) {
-        loop {
-            self.node.sleep(POLL_INTERVAL).await;
-
-            let has_data = self.replica.header().begun.is_some();
-            let is_current = self.known_commit.get() > 0 && self.lag() == 0;
-            if has_data && (is_current || self.node.now() > TRIAL_DELAY) {
-                break;
-            }
-        }
-
-        // A leader starts the service anyway, unless it may have to leave a conversion for later.
-        if (self.raft.led_term().is_none() || self.would_convert())
-            && let Err(error) = self.service.try_start(&self.node, &self.replica).await
-        {
-            self.report_unfit(&error);
-        }
-        self.is_tried.set(true);
-    }
-
-    /// It still votes and keeps its copy, so the others go on serving.
-    pub(super) fn report_unfit(&self, error: &Error) {
-        let doing = format!("starting `{}` on the replicated data", self.service.messages.name);
-        self.has_failed_to_start.set(true);
-
-        // A member that was down during an upgrade has made no mistake, so it fails no test.
-        if self.replica.store().is_ok() && self.is_outdated() {
-            self.node.log(format_args!("{doing}: {}", error.text()));
-        } else {
-            self.report(&doing, error);
-        }
-    }
-
-    fn report(&self, doing: &str, error: &Error) {
+    pub(super) fn report(&self, doing: &str, error: &Error) {
         let failure = Failure { doing: doing.to_owned(), text: error.text().to_owned(), panic: None };
 
         self.node.log(&failure);

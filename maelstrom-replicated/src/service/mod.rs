@@ -8,12 +8,13 @@ use std::{sync::Arc, time::Duration};
 use maelstrom::{
     __private::{
         AnyEngine, Messages, UnstartedNode,
-        wrapper::{self, Outer, Versions},
+        wrapper::{self, Names, Outer, Versions},
     },
     NodeId, Result,
     engine::Output,
     rand::Rng,
 };
+use maelstrom_admin::Program;
 use serde_json::json;
 
 pub(crate) use self::instance::{Held, Instance};
@@ -26,12 +27,30 @@ pub(crate) const NAME: &str = "service";
 pub(crate) struct Service {
     pub(crate) messages: &'static Messages,
     pub(crate) versions: Versions,
-    pub(crate) make: Box<dyn Fn() -> UnstartedNode>,
+    pub(crate) fields: Names,
+    pub(crate) program: Program,
+    make: Box<dyn Fn() -> UnstartedNode>,
 }
 
 impl Service {
-    /// Finds out whether the node can start on the replica's data. All its output is dropped.
-    pub(crate) async fn try_start(&self, node: &Outer, replica: &Replica) -> Result<()> {
+    pub(crate) fn new(messages: &'static Messages, make: Box<dyn Fn() -> UnstartedNode>) -> Self {
+        let program = Program {
+            name: messages.name.to_owned(),
+            version: messages.version,
+            types: wrapper::handled_types(messages),
+        };
+
+        Self {
+            messages,
+            versions: wrapper::program_versions(messages),
+            fields: wrapper::program_fields(messages),
+            program,
+            make,
+        }
+    }
+
+    /// Finds out whether the node can start on the replica's data, and returns the fields whose data is then moved. All its output is dropped.
+    pub(crate) async fn try_start(&self, node: &Outer, replica: &Replica) -> Result<Names> {
         let mut engine = self.start(node, replica, Arc::default());
 
         // An `#[init]` that waits for a time or a reply gets no further here.
@@ -43,7 +62,8 @@ impl Service {
 
         let mut output = Output::default();
         engine.take_output(&mut output);
-        replica.limits.check_batch(output.writes.to_string().len())
+        replica.limits.check_batch(output.writes.to_string().len())?;
+        Ok(wrapper::moved_fields(&engine))
     }
 
     /// Returns an engine that has received `init`.

@@ -1,0 +1,153 @@
+//! Whether this member could run the service on the present data.
+//!
+//! Only the leader runs the service, so a program that can't read the data would otherwise show at the next failover. A member
+//! therefore makes a *trial*: it starts the service on its copy, and drops the output. It does so after its own start, and when an
+//! operator asks.
+
+use std::{cell::Cell, time::Duration};
+
+use maelstrom::{Error, Result};
+use maelstrom_admin::DataCheck;
+
+use super::Member;
+use crate::{format::InstanceId, runtime::Signal, timing::POLL_INTERVAL};
+
+/// How long a member waits for a leader before it tries the service on the data that it has.
+const TRIAL_DELAY: Duration = Duration::from_secs(1);
+/// Under one leader, a trial counts for this many times its duration. So a monitor can't keep a member with much data busy.
+const TRIAL_REUSE: u32 = 20;
+
+#[derive(Default)]
+pub(super) struct Fitness {
+    /// Whether its last attempt to start the service has failed.
+    pub(super) has_failed: Cell<bool>,
+    /// Whether it has made an attempt since its own start.
+    pub(super) is_known: Cell<bool>,
+    last_trial: Cell<Option<Trial>>,
+    is_trial_wanted: Cell<bool>,
+    trial_wanted: Signal,
+}
+
+#[derive(Clone, Copy)]
+struct Trial {
+    instance: Option<InstanceId>,
+    batches: u64,
+    began: Duration,
+    duration: Duration,
+}
+
+impl Member {
+    pub(super) async fn check_fitness(&self) {
+        loop {
+            self.node.sleep(POLL_INTERVAL).await;
+
+            let has_data = self.replica.header().begun.is_some();
+            let is_current = self.known_commit.get() > 0 && self.lag() == 0;
+            if has_data && (is_current || self.node.now() > TRIAL_DELAY) {
+                break;
+            }
+        }
+
+        loop {
+            // A leader starts the service anyway, unless it may have to leave a conversion for later.
+            if self.raft.led_term().is_none() || self.would_convert() {
+                self.make_trial().await;
+            }
+            self.fitness.is_known.set(true);
+            self.fitness.is_trial_wanted.set(false);
+
+            while !self.fitness.is_trial_wanted.get() {
+                self.fitness.trial_wanted.wait().await;
+            }
+        }
+    }
+
+    /// Answers an operator. The trial runs in the task above, so it outlasts a request that times out.
+    pub(super) async fn check_data(&self) -> DataCheck {
+        let age = self.age_of_reusable_trial();
+
+        if age.is_none() {
+            self.fitness.is_trial_wanted.set(true);
+            self.fitness.trial_wanted.raise();
+
+            while self.fitness.is_trial_wanted.get() {
+                self.node.sleep(POLL_INTERVAL).await;
+            }
+        }
+        DataCheck { is_fit: !self.is_unfit(), age_s: age.unwrap_or_default().as_secs() }
+    }
+
+    /// Whether it can't start the service on the present data.
+    pub(super) fn is_unfit(&self) -> bool {
+        self.fitness.has_failed.get() || self.is_outdated()
+    }
+
+    /// Fails for the program of another service, before an instance of it can write anything.
+    pub(super) async fn refuse_foreign_data(&self) -> Result<()> {
+        if self.may_be_foreign() { self.try_service().await } else { Ok(()) }
+    }
+
+    /// The member still votes and keeps its copy, so the others go on serving.
+    pub(super) fn report_unfit(&self, error: &Error) {
+        let doing = format!("starting `{}` on the replicated data", self.service.messages.name);
+        self.fitness.has_failed.set(true);
+
+        // A member that was down during an upgrade has made no mistake, so it fails no test.
+        if self.replica.store().is_ok() && self.is_outdated() {
+            self.node.log(format_args!("{doing}: {}", error.text()));
+        } else {
+            self.report(&doing, error);
+        }
+    }
+
+    /// The age is zero if nothing was written since.
+    fn age_of_reusable_trial(&self) -> Option<Duration> {
+        let header = self.replica.header();
+        let trial = self.fitness.last_trial.get().filter(|trial| trial.instance == header.instance())?;
+        if trial.batches == header.batches {
+            return Some(Duration::ZERO);
+        }
+
+        let age = self.node.now().saturating_sub(trial.began);
+        (age < trial.duration * TRIAL_REUSE).then_some(age)
+    }
+
+    async fn make_trial(&self) {
+        let instance = self.replica.header().instance();
+        let batches = self.replica.header().batches;
+        let began = self.node.now();
+
+        match self.try_service().await {
+            Ok(()) => self.fitness.has_failed.set(false),
+            Err(error) => self.report_unfit(&error),
+        }
+
+        // The clock stands still within a step.
+        self.node.sleep(Duration::from_millis(1)).await;
+        let duration = self.node.now().saturating_sub(began);
+        self.fitness.last_trial.set(Some(Trial { instance, batches, began, duration }));
+    }
+
+    async fn try_service(&self) -> Result<()> {
+        let moved = self.service.try_start(&self.node, &self.replica).await?;
+
+        if self.may_be_foreign() && moved.is_disjoint(&self.replica.stored_fields()) {
+            return Err(Error::precondition_failed(format_args!(
+                "it has none of the stored fields {:?}, so it seems to be the program of another service; if it is a new version \
+                 of this one, raise its `version`",
+                self.replica.stored_fields()
+            )));
+        }
+        Ok(())
+    }
+
+    /// A node without durable fields may use the stored ones through `ctx.storage()`. Only an operator can mix up programs.
+    fn may_be_foreign(&self) -> bool {
+        if !self.has_operator() || self.service.fields.is_empty() || self.replica.store().is_err() {
+            return false;
+        }
+
+        let stored = self.replica.stored_fields();
+        !stored.is_empty() && stored.is_disjoint(&self.service.fields) && !self.would_convert()
+    }
+}

@@ -1,7 +1,7 @@
 //! The file `host.identity`, which says whose data a directory has. It is one line of JSON:
 //!
 //! ```text
-//! {"service":"shop","cluster":{"id":7,"generation":1798700000000,"origin":1798700000000,"is_restored":false}}
+//! {"service":"shop","node":"n1","cluster":{"id":7,"generation":1798700000000,"origin":1798700000000,"is_restored":false}}
 //! ```
 
 use std::{
@@ -10,13 +10,15 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use maelstrom::{Error, Result};
+use maelstrom::{Error, NodeId, Result};
+use maelstrom_admin::Status;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     /// `None` for the service without a name.
     pub(crate) service: Option<String>,
+    pub(crate) node: NodeId,
     /// `None` for a node that is not replicated.
     pub(crate) cluster: Option<Lineage>,
 }
@@ -28,6 +30,16 @@ pub(crate) struct Lineage {
     pub(crate) generation: u64,
     pub(crate) origin: Option<u64>,
     pub(crate) is_restored: bool,
+}
+
+impl Lineage {
+    pub(crate) fn of(member: &Status) -> Option<Self> {
+        let Status { cluster, generation, origin, is_restored, .. } = *member;
+
+        // A member of an earlier release reports no origin.
+        let origin = origin.or((!is_restored).then_some(generation));
+        Some(Self { id: cluster?, generation, origin, is_restored })
+    }
 }
 
 impl Identity {

@@ -3,8 +3,10 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{ELECTION_TIMEOUT_MS, Status};
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
 use serde::{Deserialize, Serialize};
+
+use crate::identity::Lineage;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Report {
@@ -20,6 +22,21 @@ pub(crate) struct Report {
     pub(crate) takes_requests: bool,
     /// Only a replicated node that answers has one.
     pub(crate) member: Option<Status>,
+    /// A host of an earlier release sends none, so use [`claim`](Self::claim()).
+    pub(crate) claim: Option<Claim>,
+    /// Whether its storage was deleted or moved while it ran.
+    #[serde(default)]
+    pub(crate) has_lost_directory: bool,
+}
+
+/// A host's grounds for serving under its service's name. They last while its node is down.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Claim {
+    pub(crate) cluster: Option<Lineage>,
+    /// Whether its data is known to be this service's, because its directory has said so or has been empty.
+    pub(crate) is_verified: bool,
+    /// Whether it has taken requests in this run, at a time when they could succeed.
+    pub(crate) has_served: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +62,27 @@ pub(crate) struct Offer {
 }
 
 impl Report {
+    pub(crate) fn claim(&self) -> Claim {
+        let has_served = self.takes_requests && (self.has_leader() || self.is_plain());
+        let claim = self.claim.unwrap_or(Claim { has_served, ..Claim::default() });
+
+        // The host updates its claim only at its next decision.
+        Claim { cluster: claim.cluster.or_else(|| Lineage::of(self.member.as_ref()?)), ..claim }
+    }
+
+    pub(crate) fn cluster_id(&self) -> Option<u64> {
+        Some(self.claim().cluster?.id)
+    }
+
+    pub(crate) fn program(&self) -> Option<&Program> {
+        self.member.as_ref()?.program.as_ref()
+    }
+
+    /// Whether its node or its data is known to be replicated.
+    pub(crate) fn is_replicated(&self) -> bool {
+        self.member.is_some() || self.cluster_id().is_some()
+    }
+
     /// Returns its status, if its node is replicated and belongs to a cluster.
     pub(crate) fn in_cluster(&self) -> Option<&Status> {
         self.member.as_ref().filter(|member| member.cluster.is_some())

@@ -1,15 +1,16 @@
 //! Runs a node's program on one machine: carries its lines over NATS, and restarts it with its storage after a crash.
 //!
-//! One loop owns everything. `routing.rs` handles its messages, and its ticks look after the node.
+//! One loop owns everything. `routing.rs` handles its messages, and its ticks do what the [rules](crate::rules) decide.
 
 mod client_connection;
 mod conversion;
+mod directory;
 mod lines;
 mod log;
 mod mailboxes;
-mod neighbours;
 mod node;
 mod process;
+mod refusals;
 mod requests;
 mod routing;
 mod service_api;
@@ -17,8 +18,8 @@ mod stamp;
 mod timing;
 
 use std::{
+    collections::BTreeSet,
     ffi::OsString,
-    fs,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant, SystemTime},
@@ -30,15 +31,15 @@ use maelstrom::{Error, NodeId, Result};
 use tokio::{
     select,
     signal::unix::{SignalKind, signal},
-    task::JoinHandle,
     time::{MissedTickBehavior, interval, timeout},
 };
+use tracing::{info, warn};
 
 use self::{
     conversion::{Converted, Converter},
+    directory::Directory,
     log::Rare,
     mailboxes::{Mail, Mailboxes},
-    neighbours::{Conflict, Neighbours, ROLL_CALL_INTERVAL},
     node::{Kind, Node},
     requests::Requests,
 };
@@ -49,16 +50,11 @@ use crate::{
     pieces::Joiner,
     random_number,
     report::{NodeState, Report, unix_millis},
+    rules::{Admission, Decision, Neighbours, ROLL_CALL_INTERVAL, Refusal},
     subjects::{Subjects, check_id},
 };
 
 const TICK: Duration = Duration::from_millis(100);
-/// How long the host listens to its first roll call, before it starts its node.
-const PROBATION: Duration = Duration::from_millis(300);
-/// After this time, a node that has not answered `init` gets requests anyway.
-const INIT_TIME: Duration = Duration::from_secs(1);
-/// A member goes on taking requests for this long without a leader, since they can wait out an election.
-const ELECTION_TIME: Duration = Duration::from_secs(2);
 /// How long a stopping host goes on serving, until the server and the clients know that it takes no more requests.
 const NOTICE_TIME: Duration = Duration::from_millis(600);
 /// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
@@ -88,13 +84,13 @@ struct Host {
     mailboxes: Mailboxes,
     node: Node,
     requests: Requests,
+    directory: Directory,
+    admission: Admission,
     neighbours: Neighbours,
     converter: Converter,
     joiner: Joiner,
     /// When the first and the latest roll call have left.
     roll_calls: Option<(Instant, Instant)>,
-    /// When the latest renewal of the stamp began. It syncs, so it has a thread.
-    stamping: Option<(Instant, JoinHandle<()>)>,
     /// By the wall clock, which goes on while a machine is suspended.
     last_event: SystemTime,
     stopping: Option<Stopping>,
@@ -117,17 +113,19 @@ enum Event {
     Signal,
 }
 
-/// Runs until SIGTERM or SIGINT. It fails if the program can't be started at all, or this host must not run.
+/// Runs until SIGTERM, SIGINT or SIGHUP. It fails if the program can't be started at all, or this host must not run.
 pub(crate) async fn run(mut hosting: Hosting, options: Options) -> Result<()> {
     hosting.timing.fill_from_env()?;
     hosting.check()?;
 
     let mut terminations = signal(SignalKind::terminate())?;
     let mut interrupts = signal(SignalKind::interrupt())?;
+    let mut hangups = signal(SignalKind::hangup())?;
     let mut next_signal = async || {
         select! {
             _ = terminations.recv() => {}
             _ = interrupts.recv() => {}
+            _ = hangups.recv() => {}
         }
     };
 
@@ -157,29 +155,25 @@ impl Hosting {
             return Err(Error::malformed_request(format_args!("the node {id:?} is not among {node_ids:?}")));
         }
 
-        if stamp::replacement_mark(&self.data).exists() {
-            return Err(self.replaced());
+        let mut seen = BTreeSet::new();
+        match self.node_ids.iter().find(|id| !seen.insert(*id)) {
+            Some(id) => Err(Error::malformed_request(format_args!("the id {id} is listed twice"))),
+            None => Ok(()),
         }
-        Ok(())
-    }
-
-    fn replaced(&self) -> Error {
-        Error::precondition_failed(format_args!(
-            "the service was restored from a backup, and {} has data of the cluster before that: to join, start it with an \
-             empty directory; to go back to that cluster, stop the new one and remove {}",
-            self.id,
-            stamp::replacement_mark(&self.data).display()
-        ))
     }
 }
 
 impl Host {
     async fn new(hosting: Hosting, options: Options) -> Result<Self> {
+        let subjects = options.subjects()?;
+        let (directory, contents) = Directory::open(&hosting.data)?;
+        let admission = Admission::new(options.service.clone(), &hosting.id, contents)
+            .map_err(|refusal| hosting.explain(&refusal))?;
+
         let id = format!("{:016x}", random_number());
         let mailboxes = Mailboxes::open(&options, &hosting.id, &id).await?;
 
         Ok(Self {
-            subjects: options.subjects()?,
             id,
             started: unix_millis(),
             node: Node::new(),
@@ -188,7 +182,6 @@ impl Host {
             converter: Converter::default(),
             joiner: Joiner::default(),
             roll_calls: None,
-            stamping: None,
             last_event: SystemTime::now(),
             stopping: None,
             complaints: Rare::default(),
@@ -197,6 +190,9 @@ impl Host {
             hosting,
             options,
             mailboxes,
+            subjects,
+            directory,
+            admission,
         })
     }
 
@@ -229,10 +225,7 @@ impl Host {
 
     /// Ends the node and the connections, with all that waits in them. A client may have repeated those requests elsewhere.
     async fn drop_stale_messages(&mut self) -> Result<()> {
-        log(format_args!(
-            "{} has stalled for over {STALL_TIME:?}, so its requests are dropped",
-            self.hosting.id
-        ));
+        warn!("{} has stalled for over {STALL_TIME:?}, so its requests are dropped", self.hosting.id);
         self.node.kill();
         self.reap_node().await?;
         self.reconnect().await
@@ -255,6 +248,7 @@ impl Host {
     async fn reap_node(&mut self) -> Result<()> {
         self.mailboxes.take_requests(false);
         self.fail_open_requests();
+        self.directory.notice_end_of_node(self.report().is_replicated());
         self.node.reap(&self.hosting).await
     }
 
@@ -262,36 +256,44 @@ impl Host {
         self.mailboxes.connect_clients_if_due();
         self.call_the_roll_if_due().await;
 
-        let report = self.report();
-        if let Some(conflict) = self.neighbours.conflict(&report) {
-            self.give_way(conflict)?;
+        if self.stopping.is_some() {
+            self.mailboxes.take_requests(false);
+            return Ok(());
         }
 
-        if self.stopping.is_none() {
-            self.tend_node()?;
+        match self.admission.decide(self.observe(), &self.neighbours, self.listening_time()) {
+            Ok(decision) => self.follow(decision),
+            Err(refusal) => self.give_way(&refusal),
+        }
+    }
+
+    fn follow(&mut self, decision: Decision) -> Result<()> {
+        if self.node.state() == NodeState::Unstarted && decision.may_start {
+            self.node.start(&self.hosting)?;
+            info!("started {} of the service `{}`", self.hosting.id, self.subjects.service());
+        }
+        self.node.restart_if_due(&self.hosting);
+        self.node.ask_for_status(&self.hosting.id);
+
+        // Only now, because a member that has refused a copy has to refuse it again.
+        if self.node.state() == NodeState::Running {
+            self.directory.tend(decision.identity, self.node.kind() == Kind::Replicated);
         }
 
-        let is_wanted = self.should_take_requests(&report);
-        self.mailboxes.take_requests(is_wanted);
+        if let Some(obstacle) = decision.obstacle {
+            self.complaints.log(format_args!("{} takes no requests, because {obstacle}", self.hosting.id));
+        }
+        self.mailboxes.take_requests(decision.takes_requests);
         Ok(())
     }
 
-    fn give_way(&mut self, conflict: Conflict) -> Result<()> {
-        let error = match conflict {
-            Conflict::Replaced => {
-                // The conflict is found again at each tick, until the host has ended.
-                if !stamp::replacement_mark(&self.hosting.data).exists() {
-                    stamp::mark_as_replaced(&self.hosting.data)?;
-                }
-                self.hosting.replaced()
-            }
-            Conflict::SameId => Error::precondition_failed(format_args!(
-                "another host already runs {}: stop it, or give this one its own id or `--service`",
-                self.hosting.id
-            )),
-        };
+    fn give_way(&mut self, refusal: &Refusal) -> Result<()> {
+        if *refusal == Refusal::Replaced {
+            self.directory.mark_as_replaced()?;
+        }
 
-        self.begin_stop(Err(error));
+        self.mailboxes.take_requests(false);
+        self.begin_stop(Err(self.hosting.explain(refusal)));
         Ok(())
     }
 
@@ -300,72 +302,27 @@ impl Host {
             return;
         }
 
-        self.neighbours.forget_silent();
         self.requests.forget_old();
 
         if self.mailboxes.call_the_roll().await.is_ok() {
             let now = Instant::now();
+
             self.roll_calls = Some((self.roll_calls.map_or(now, |(first, _)| first), now));
+            self.neighbours.count_roll_call();
         }
     }
 
-    fn tend_node(&mut self) -> Result<()> {
-        let is_past_probation = self.roll_calls.is_some_and(|(first, _)| first.elapsed() >= PROBATION);
-
-        if self.node.state() == NodeState::Unstarted && is_past_probation {
-            self.node.start(&self.hosting)?;
-            log(format_args!("started {} of the service `{}`", self.hosting.id, self.subjects.service()));
-        }
-        self.node.restart_if_due(&self.hosting);
-        self.node.ask_for_status(&self.hosting.id);
-
-        // Only now, because a member that has refused a copy has to refuse it again.
-        if self.node.kind() == Kind::Replicated {
-            self.renew_stamp_if_due();
-        }
-        Ok(())
-    }
-
-    fn renew_stamp_if_due(&mut self) {
-        let is_due = |(began, task): &(Instant, JoinHandle<()>)| {
-            task.is_finished() && began.elapsed() >= stamp::RENEWAL_INTERVAL
-        };
-
-        if self.stamping.as_ref().is_none_or(is_due) {
-            // A disk that fails stops the node, which says why.
-            let data = self.hosting.data.clone();
-            self.stamping =
-                Some((Instant::now(), tokio::task::spawn_blocking(move || drop(stamp::renew(&data)))));
-        }
-    }
-
-    /// A host leaves the requests to the others if its node would only fail them.
-    fn should_take_requests(&mut self, report: &Report) -> bool {
-        if let Some(rival) = self.neighbours.rival(report) {
-            self.complaints.log(format_args!(
-                "{} takes no requests, because {} serves another cluster as the same service: stop the hosts of one",
-                report.node, rival.node
-            ));
-            return false;
-        }
-
-        self.stopping.is_none()
-            && match (self.node.kind(), report.state) {
-                (Kind::Plain, _) => true,
-                (Kind::Unknown, _) => self.node.age() > INIT_TIME && !self.neighbours.is_any_replicated(),
-                // If nobody has a leader, a definite error is better than no reply.
-                (Kind::Replicated, NodeState::Running) => {
-                    self.node.has_had_leader_within(ELECTION_TIME) || !self.neighbours.has_any_a_leader()
-                }
-                // All members may be slow at once, and then a late reply is better than none.
-                (Kind::Replicated, NodeState::Stuck) => !self.neighbours.has_any_a_leader(),
-                (Kind::Replicated, _) => false,
-            }
+    /// Returns the time since the first roll call, which is the clock of the rules.
+    fn listening_time(&self) -> Duration {
+        self.roll_calls.map_or(Duration::ZERO, |(first, _)| first.elapsed())
     }
 
     fn report(&self) -> Report {
-        let files = fs::read_dir(&self.hosting.data).into_iter().flatten();
+        self.admission.complete(self.observe())
+    }
 
+    /// Returns the report without its claim.
+    fn observe(&self) -> Report {
         Report {
             node: self.hosting.id.clone(),
             node_ids: self.hosting.node_ids.clone(),
@@ -373,9 +330,11 @@ impl Host {
             started: self.started,
             state: self.node.state(),
             restarts: self.node.starts.saturating_sub(1),
-            disk_bytes: files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum(),
+            disk_bytes: self.directory.bytes(),
             takes_requests: self.mailboxes.takes_requests(),
             member: self.node.status().cloned(),
+            claim: None,
+            has_lost_directory: self.directory.is_lost(),
         }
     }
 
@@ -417,16 +376,15 @@ impl Host {
             self.mailboxes.close().await;
 
             if waits_for_node && timeout(STOP_TIME, process.wait()).await.is_err() {
-                log(format_args!(
-                    "waiting for {} to end; another SIGTERM or SIGINT kills it",
-                    self.hosting.id
-                ));
+                info!("waiting for {} to end; another SIGTERM or SIGINT kills it", self.hosting.id);
                 select! {
                     () = process.wait() => {}
                     () = next_signal => process.kill(),
                 }
             }
-            log(format_args!("{} has stopped ({})", self.hosting.id, process.end().await?));
+
+            let status = process.end().await?;
+            info!("{} has stopped ({status})", self.hosting.id);
         }
         outcome
     }

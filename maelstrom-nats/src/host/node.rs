@@ -9,11 +9,11 @@ use bytes::Bytes;
 use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
 use serde_json::{Value, json};
+use tracing::warn;
 
 use super::{
     Hosting,
     lines::{STARTER, WATCHER, request_line},
-    log::log,
     process::Process,
     stamp,
 };
@@ -43,7 +43,6 @@ struct Life {
     status: Option<Status>,
     /// When the host has asked for the status, if the answer is missing.
     asked: Option<Instant>,
-    last_leader: Option<Instant>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -77,15 +76,7 @@ impl Node {
         process.send(json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into())?;
 
         let began = Instant::now();
-        self.life = Some(Life {
-            process,
-            began,
-            is_on_copy,
-            kind: Kind::Unknown,
-            status: None,
-            asked: None,
-            last_leader: None,
-        });
+        self.life = Some(Life { process, began, is_on_copy, kind: Kind::Unknown, status: None, asked: None });
         Ok(())
     }
 
@@ -95,7 +86,8 @@ impl Node {
             && self.restart_at.is_some_and(|time| time <= Instant::now())
             && let Err(error) = self.start(hosting)
         {
-            log(format_args!("{}; the next attempt is in {:?}", error.text(), self.schedule_restart()));
+            let pause = self.schedule_restart();
+            warn!("{}; the next attempt is in {pause:?}", error.text());
         }
     }
 
@@ -105,26 +97,24 @@ impl Node {
         let status = process.end().await?;
 
         if is_on_copy && kind == Kind::Unknown {
-            log(format_args!(
+            warn!(
                 "if the directory was moved while {} was stopped, and so is its latest state, remove {}",
                 hosting.id,
                 stamp::path(&hosting.data).display()
-            ));
+            );
         } else if kind == Kind::Unknown && self.starts == 1 {
-            log(format_args!(
+            warn!(
                 "{} has not accepted `init`; if it refuses unknown fields, let it ignore `$deployment`",
                 hosting.id
-            ));
+            );
         }
 
         if began.elapsed() > STEADY_LIFE {
             self.pause = FIRST_PAUSE;
         }
-        log(format_args!(
-            "{} ended ({status}), and is restarted with its storage in {:?}",
-            hosting.id,
-            self.schedule_restart()
-        ));
+
+        let pause = self.schedule_restart();
+        warn!("{} ended ({status}), and is restarted with its storage in {pause:?}", hosting.id);
         Ok(())
     }
 
@@ -183,11 +173,7 @@ impl Node {
         let Some(life) = &mut self.life else { return Ok(()) };
         life.asked = None;
 
-        let status: Status = serde_json::from_str(body)?;
-        if status.has_leader {
-            life.last_leader = Some(Instant::now());
-        }
-        life.status = Some(status);
+        life.status = Some(serde_json::from_str(body)?);
         Ok(())
     }
 
@@ -218,16 +204,8 @@ impl Node {
         self.life.as_ref().map_or(Kind::Unknown, |life| life.kind)
     }
 
-    pub(super) fn age(&self) -> Duration {
-        self.life.as_ref().map_or(Duration::ZERO, |life| life.began.elapsed())
-    }
-
     pub(super) fn status(&self) -> Option<&Status> {
         self.life.as_ref().filter(|_| self.state() == NodeState::Running)?.status.as_ref()
-    }
-
-    pub(super) fn has_had_leader_within(&self, time: Duration) -> bool {
-        self.life.as_ref().and_then(|life| life.last_leader).is_some_and(|last| last.elapsed() < time)
     }
 
     /// Returns the pause.

@@ -70,7 +70,7 @@ impl Host {
                 if let Ok(report) = serde_json::from_slice::<Report>(&message.payload)
                     && report.host != self.id
                 {
-                    self.neighbours.add(report);
+                    self.neighbours.add(report, self.listening_time());
                 }
                 Ok(())
             }

@@ -1,4 +1,4 @@
-//! The files by which a host knows that a member must not start on its directory.
+//! The file by which a host knows that a directory is a copy.
 //!
 //! On a copy, a member would have forgotten votes and acknowledged writes.
 //! The stamp is a file that holds its own time of creation, which no tool can copy. The host replaces it all the time, so an old stamp
@@ -13,16 +13,6 @@ use std::{
 };
 
 pub(super) const RENEWAL_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The file that keeps a member of a replaced cluster from serving again, even when it does not hear of the new cluster.
-pub(super) fn replacement_mark(data: &Path) -> PathBuf {
-    data.join("host.replaced")
-}
-
-pub(super) fn mark_as_replaced(data: &Path) -> io::Result<()> {
-    File::create(replacement_mark(data))?;
-    File::open(data)?.sync_all()
-}
 
 pub(super) fn path(data: &Path) -> PathBuf {
     data.join("host.stamp")

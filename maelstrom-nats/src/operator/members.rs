@@ -9,7 +9,7 @@ use maelstrom_admin::{
     AddMember, Bootstrap, BootstrapOptions, ListMembers, Membership, RemoveMember, Request,
 };
 
-use super::{Operator, RETRY_TIMEOUT, Roll};
+use super::{Operator, RETRY_TIMEOUT};
 use crate::{
     report::{Report, unix_millis},
     subjects::check_id,
@@ -29,22 +29,13 @@ impl Operator {
         check_id(node)?;
 
         // A misspelt name would be waited for until the end.
-        self.retry(RETRY_TIMEOUT, async || {
-            let roll = self.call_the_roll().await?;
-            roll.require_replicated()?;
-            roll.of(node).and_then(|report| report.member.as_ref()).map(drop).ok_or_else(|| {
-                Error::temporarily_unavailable(format_args!(
-                    "{node} is not running: start its host, with an empty directory"
-                ))
-            })
-        })
-        .await?;
+        self.retry(RETRY_TIMEOUT, async || self.call_the_roll().await?.check_applicant(node)).await?;
 
         self.change(&AddMember { node: node.clone() }).await
     }
 
     pub(crate) async fn remove_member(&self, node: &NodeId) -> Result<Vec<NodeId>> {
-        let members = self.leader().await?.member.unwrap_or_default().members;
+        let members = self.serving_leader().await?.member.unwrap_or_default().members;
 
         if !members.contains_key(node) {
             let names: Vec<&str> = members.keys().map(NodeId::as_str).collect();
@@ -98,39 +89,29 @@ impl Operator {
     }
 
     async fn change(&self, request: &impl Request<Reply = Membership>) -> Result<Vec<NodeId>> {
-        let mut leader = self.leader().await?;
+        let mut leader = self.serving_leader().await?;
 
         self.retry(CHANGE_TIME, async || {
             let reply = self.call(&leader.node, request).await;
             if reply.is_err() {
-                leader = self.leader().await?;
+                leader = self.serving_leader().await?;
             }
             reply.map(voters)
         })
         .await
     }
-}
 
-impl Roll {
-    fn first_founder(&self) -> Result<NodeId> {
-        self.require_replicated()?;
+    /// The error is final, because a change that waits for a lost majority would never end.
+    async fn serving_leader(&self) -> Result<Report> {
+        let leader = self.retry(RETRY_TIMEOUT, async || {
+            let roll = self.call_the_roll().await?;
+            roll.require_replicated()?;
 
-        if let Some(report) = self.0.iter().find(|report| report.in_cluster().is_some()) {
-            return Err(Error::precondition_failed(format_args!(
-                "{} already belongs to a cluster, and nothing was changed: a new one needs all hosts started with empty directories",
-                report.node
-            )));
-        }
-
-        let founders = self.expected();
-        if let Some(name) =
-            founders.iter().find(|name| self.of(name).is_none_or(|report| report.member.is_none()))
-        {
-            return Err(Error::temporarily_unavailable(format_args!(
-                "{name} is not running, and a new cluster needs all the ids that its hosts list"
-            )));
-        }
-        founders.into_iter().next().ok_or_else(|| Error::crash("the hosts list no nodes"))
+            roll.leader().filter(|leader| leader.has_leader()).cloned().ok_or_else(|| {
+                Error::temporarily_unavailable("the service has no leader, and a change of its members needs a majority of them: see `status`")
+            })
+        });
+        leader.await.map_err(|error| Error::crash(error.text()))
     }
 }
 

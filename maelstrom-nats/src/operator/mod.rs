@@ -4,27 +4,28 @@ mod backup_file;
 mod backups;
 mod commands;
 mod members;
+mod progress;
 mod status;
 
 use std::{
     cell::Cell,
-    collections::BTreeSet,
     time::{Duration, Instant},
 };
 
 use async_nats::StatusCode;
 use futures_util::StreamExt;
 use maelstrom::{Error, ErrorCode, NodeId, RawPayload, Result};
-use maelstrom_admin::{Request, Role};
+use maelstrom_admin::Request;
 use tokio::time::{sleep, timeout};
 
 pub(crate) use self::commands::{OperatorCommand, operate};
-use self::status::Status;
+use self::progress::{Progress, QUIET_TIME};
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
     pieces::{self, Joiner},
-    report::{NodeState, Report, slowdown},
+    report::Report,
+    rules::Roll,
     subjects::{Subjects, new_reserved_inbox},
 };
 
@@ -40,31 +41,28 @@ const REPLY_TIME: Duration = Duration::from_secs(12);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 /// No slowdown lengthens a wait beyond this.
 const MAX_WAIT: Duration = Duration::from_secs(1_800);
-/// The least slowdown while a member is too busy to report one, or sits out its startup wait.
-const BUSY_SLOWDOWN: u32 = 3;
 const PAUSE: Duration = Duration::from_millis(200);
 
 pub(crate) struct Operator {
     connection: Connection,
     subjects: Subjects,
-    /// The greatest [`slowdown`] that a roll call has shown.
+    /// The greatest slowdown that a roll call has shown.
     slowdown: Cell<u32>,
+    progress: Progress,
 }
-
-/// The answers to a roll call, by the names of their nodes.
-struct Roll(Vec<Report>);
 
 impl Operator {
     pub(crate) async fn connect(options: &Options) -> Result<Self> {
+        let progress = Progress::default();
+
         Ok(Self {
             subjects: options.subjects()?,
-            connection: Connection::open(options, "operator").await?,
+            connection: progress
+                .wait("no NATS server has answered yet", Connection::open(options, "operator"))
+                .await?,
             slowdown: Cell::new(1),
+            progress,
         })
-    }
-
-    pub(crate) async fn status(&self) -> Result<Status> {
-        Ok(Status::of(&self.call_the_roll().await?))
     }
 
     /// Fails if nobody answers.
@@ -81,7 +79,8 @@ impl Operator {
             let wait = if is_complete { STRANGER_TIME } else { ROLL_CALL_TIME };
             let end = round_trip.map_or(FIRST_ANSWER_TIME, |time| time * 2 + wait);
 
-            let Ok(Some(answer)) = timeout(end.saturating_sub(began.elapsed()), answers.next()).await else {
+            let answer = self.progress.wait("not all hosts have answered yet", answers.next());
+            let Ok(Some(answer)) = timeout(end.saturating_sub(began.elapsed()), answer).await else {
                 break;
             };
             round_trip.get_or_insert(began.elapsed());
@@ -90,7 +89,7 @@ impl Operator {
 
         if roll.0.is_empty() {
             return Err(Error::temporarily_unavailable(format_args!(
-                "no host of the service `{}` answers on `{}`: check that one runs, and that this user is an operator",
+                "no host of the service `{}` answers on `{}`: check `--service`, that a host runs, and that this user is an operator",
                 self.subjects.service(),
                 self.subjects.roll_call()
             )));
@@ -109,8 +108,10 @@ impl Operator {
 
         let began = Instant::now();
         let mut joiner = Joiner::default();
+        let cause = format!("{node} has not replied to `{}` yet", R::NAME);
         let body = loop {
-            let Ok(Some(piece)) = timeout(REPLY_TIME, answers.next()).await else {
+            let Ok(Some(piece)) = timeout(REPLY_TIME, self.progress.wait(&cause, answers.next())).await
+            else {
                 // The member may have become slower since the request has left.
                 let is_running = self.call_the_roll().await.is_ok_and(|roll| roll.of(node).is_some());
                 if is_running
@@ -152,15 +153,24 @@ impl Operator {
 
     /// Repeats work that is safe to repeat, for as long as its error may pass. The limit counts from the first failure.
     async fn retry<T>(&self, limit: Duration, mut work: impl AsyncFnMut() -> Result<T>) -> Result<T> {
+        let began = Instant::now();
         let mut first_failure = None;
 
         loop {
-            match work().await {
+            let error = match work().await {
                 Err(error)
-                    if matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
-                        && first_failure.get_or_insert_with(Instant::now).elapsed()
-                            < self.lengthen(limit) => {}
+                    if matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable) =>
+                {
+                    error
+                }
                 result => return result,
+            };
+            if first_failure.get_or_insert_with(Instant::now).elapsed() >= self.lengthen(limit) {
+                return Err(error);
+            }
+
+            if began.elapsed() >= QUIET_TIME {
+                self.progress.say(error.text());
             }
             sleep(PAUSE).await;
         }
@@ -168,57 +178,5 @@ impl Operator {
 
     fn lengthen(&self, time: Duration) -> Duration {
         (time * self.slowdown.get()).min(MAX_WAIT)
-    }
-}
-
-impl Roll {
-    fn slowdown(&self) -> u32 {
-        let of_host = |report: &Report| match &report.member {
-            Some(member)
-                if member.recovery.as_ref().is_some_and(|recovery| recovery.remaining_ms.is_some()) =>
-            {
-                slowdown(member).max(BUSY_SLOWDOWN)
-            }
-            Some(member) => slowdown(member),
-            None if report.state == NodeState::Stuck => BUSY_SLOWDOWN,
-            None => 1,
-        };
-        self.0.iter().map(of_host).max().unwrap_or(1)
-    }
-
-    fn of(&self, name: &NodeId) -> Option<&Report> {
-        self.0.iter().find(|report| report.node == *name)
-    }
-
-    /// A deposed leader may not know it yet.
-    fn leader(&self) -> Option<&Report> {
-        self.most_recent(|member| member.role == Role::Leader)
-    }
-
-    /// Returns the report whose list of members counts.
-    fn best_informed(&self) -> Option<&Report> {
-        self.leader().or_else(|| self.most_recent(|member| !member.members.is_empty()))
-    }
-
-    fn most_recent(&self, is_wanted: impl Fn(&maelstrom_admin::Status) -> bool) -> Option<&Report> {
-        let wanted = self.0.iter().filter(|report| report.in_cluster().is_some_and(&is_wanted));
-        wanted.max_by_key(|report| report.in_cluster().map(|member| (member.generation, member.term)))
-    }
-
-    /// Returns the nodes that should answer: the members of a cluster, or else all that any host lists.
-    fn expected(&self) -> BTreeSet<NodeId> {
-        match self.best_informed().and_then(Report::in_cluster) {
-            Some(informed) => informed.members.keys().cloned().collect(),
-            None => self.0.iter().flat_map(|report| report.node_ids.clone()).collect(),
-        }
-    }
-
-    fn require_replicated(&self) -> Result<()> {
-        if self.0.iter().all(Report::is_plain) {
-            return Err(Error::not_supported(
-                "this command is for a service of `Replicated` nodes, and these are others",
-            ));
-        }
-        Ok(())
     }
 }

@@ -16,7 +16,7 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "mailboxes" => maelstrom::run::<Replicated<crate::waits::Mailboxes>>(),
         "bare" => maelstrom::run::<Store>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
-        _ => panic!("there is no node `{name}`"),
+        _ => crate::slips::run_node(name),
     }
 }
 

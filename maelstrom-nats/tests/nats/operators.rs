@@ -4,7 +4,7 @@ use std::{fs, process::Command};
 
 use async_nats::{ConnectOptions, service};
 use futures_util::StreamExt;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     nodes,
@@ -23,7 +23,7 @@ trials![
     the_tools_of_nats_see_each_host_and_its_requests,
 ];
 
-fn row<'s>(status: &'s Value, node: &str) -> &'s Value {
+pub(crate) fn row<'s>(status: &'s Value, node: &str) -> &'s Value {
     status["nodes"].as_array().unwrap().iter().find(|row| row["node"] == node).unwrap_or(&Value::Null)
 }
 
@@ -219,12 +219,7 @@ async fn two_clusters_under_one_name_take_no_requests() {
     };
     let status =
         service.until_status("both wait", |status| is_idle(status, "n1") && is_idle(status, "n2")).await;
-    assert!(
-        status["problems"]
-            .as_array()
-            .unwrap()
-            .contains(&json!("the hosts have the data of different clusters"))
-    );
+    assert!(status["problems"].to_string().contains("the hosts have the data of different clusters"));
 
     service.stop("n2").await;
     service.until_healthy().await;

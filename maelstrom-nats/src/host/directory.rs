@@ -1,0 +1,128 @@
+//! The node's directory: what the host finds there, the files that it adds, and whether the storage is still in it.
+
+use std::{
+    fs::{self, File},
+    io,
+    os::unix::fs::MetadataExt,
+    path::{Path, PathBuf},
+    time::Instant,
+};
+
+use maelstrom::Result;
+use tokio::task::{JoinHandle, spawn_blocking};
+use tracing::warn;
+
+use super::stamp;
+use crate::{identity::Identity, rules::Contents};
+
+const STORAGE: &str = "storage.wal";
+
+pub(super) struct Directory {
+    path: PathBuf,
+    storage: Storage,
+    /// The latest update of the host's files. It syncs, so it has a thread.
+    update: Option<Update>,
+}
+
+enum Storage {
+    Unseen,
+    /// The handle keeps the system from giving the directory's number to a new one.
+    SeenIn(File),
+    /// The node has ended without its storage, so a later one has other data.
+    Lost,
+}
+
+struct Update {
+    began: Instant,
+    identity: Option<Identity>,
+    task: JoinHandle<()>,
+}
+
+/// The file that keeps a member of a replaced cluster from serving again, even when it does not hear of the new cluster.
+pub(super) fn replacement_mark(data: &Path) -> PathBuf {
+    data.join("host.replaced")
+}
+
+impl Directory {
+    pub(super) fn open(path: &Path) -> Result<(Self, Contents)> {
+        let directory = Self { path: path.to_owned(), storage: Storage::Unseen, update: None };
+        let has_storage = directory.has_storage();
+
+        let identity = if has_storage {
+            Identity::read(path)?
+        } else {
+            // An identity speaks of the storage beside it, and must not pass to the next one.
+            fs::remove_file(Identity::path(path)).ok();
+            None
+        };
+        Ok((directory, Contents { has_storage, identity, is_replaced: replacement_mark(path).exists() }))
+    }
+
+    pub(super) fn bytes(&self) -> u64 {
+        let files = fs::read_dir(&self.path).into_iter().flatten();
+        files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum()
+    }
+
+    pub(super) fn mark_as_replaced(&self) -> io::Result<()> {
+        File::create(replacement_mark(&self.path))?;
+        File::open(&self.path)?.sync_all()
+    }
+
+    /// A node notices nothing when its open file is deleted or moved.
+    pub(super) fn is_lost(&self) -> bool {
+        let number =
+            |metadata: io::Result<fs::Metadata>| metadata.map(|found| (found.dev(), found.ino())).ok();
+
+        match &self.storage {
+            Storage::Unseen => false,
+            Storage::SeenIn(handle) => {
+                !self.has_storage() || number(handle.metadata()) != number(self.path.metadata())
+            }
+            Storage::Lost => true,
+        }
+    }
+
+    /// A member that starts empty copies the data from the others. Any other node would serve without its data.
+    pub(super) fn notice_end_of_node(&mut self, is_replicated: bool) {
+        if is_replicated {
+            self.storage = Storage::Unseen;
+        } else if self.is_lost() {
+            self.storage = Storage::Lost;
+        }
+    }
+
+    /// Keeps the host's files up to date, while the node runs. A directory without a storage is left alone, since nodes may share it.
+    pub(super) fn tend(&mut self, identity: Option<Identity>, needs_stamp: bool) {
+        if matches!(self.storage, Storage::Unseen) && self.has_storage() {
+            self.storage = File::open(&self.path).map_or(Storage::Unseen, Storage::SeenIn);
+        }
+
+        let is_due = |last: &Update| {
+            last.task.is_finished()
+                && (last.identity != identity || last.began.elapsed() >= stamp::RENEWAL_INTERVAL)
+        };
+        if self.update.as_ref().is_none_or(is_due) && self.has_storage() && !self.is_lost() {
+            let (path, wanted) = (self.path.clone(), identity.clone());
+            let task = spawn_blocking(move || {
+                if let Err(error) = update_files(&path, wanted, needs_stamp) {
+                    warn!("writing the host's files in {}: {error}", path.display());
+                }
+            });
+
+            self.update = Some(Update { began: Instant::now(), identity, task });
+        }
+    }
+
+    fn has_storage(&self) -> bool {
+        self.path.join(STORAGE).exists()
+    }
+}
+
+fn update_files(path: &Path, identity: Option<Identity>, needs_stamp: bool) -> io::Result<()> {
+    let stored = Identity::read(path).ok().flatten();
+
+    if let Some(identity) = identity.filter(|identity| Some(identity) != stored.as_ref()) {
+        identity.write(path)?;
+    }
+    if needs_stamp { stamp::renew(path) } else { Ok(()) }
+}

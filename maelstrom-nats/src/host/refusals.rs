@@ -1,0 +1,50 @@
+//! What a host says when it must not run. No advice destroys data, since any directory may have the last copy.
+
+use maelstrom::Error;
+
+use super::{Hosting, directory::replacement_mark};
+use crate::{identity::Identity, rules::Refusal};
+
+impl Hosting {
+    pub(super) fn explain(&self, refusal: &Refusal) -> Error {
+        let (id, data) = (&self.id, self.data.display());
+
+        Error::precondition_failed(match refusal {
+            Refusal::OtherService(service) => {
+                let owner_and_step = match service {
+                    Some(name) => format!("`{name}`: start this host with `--service {name}`"),
+                    None => {
+                        "without a name: start this host without `--service` and MAELSTROM_SERVICE".to_owned()
+                    }
+                };
+                format!(
+                    "{data} belongs to the service {owner_and_step}, or in another directory. To rename that service, stop all its \
+                     hosts, and remove {} on each machine",
+                    Identity::path(&self.data).display()
+                )
+            }
+            Refusal::OtherNode(owner) => {
+                format!(
+                    "{data} belongs to {owner}, but this node is {id}: start this host as {owner}, or in another directory"
+                )
+            }
+            Refusal::Replaced => format!(
+                "the service was restored from a backup, and {data} has data of the cluster before that. To join, move that directory \
+                 aside and keep it, since it may have later writes. To go back to the earlier cluster, stop the new one and remove {}",
+                replacement_mark(&self.data).display()
+            ),
+            Refusal::OtherCluster(other) => format!(
+                "{other} serves another cluster under this service's name, so {id} does not run: check `--service` and the directory. \
+                 If {data} has the right data, stop the hosts of that other cluster first"
+            ),
+            Refusal::OtherProgram(other) => format!(
+                "{} is the program of another service, since it handles none of the requests that {other} does: start this host \
+                 with the members' program",
+                self.program.display()
+            ),
+            Refusal::SameId => {
+                format!("another host already runs {id}: stop it, or give this one its own id or `--service`")
+            }
+        })
+    }
+}

@@ -1,0 +1,310 @@
+//! Whether a host may run its node, and take requests.
+
+use std::{fmt, time::Duration};
+
+use maelstrom::NodeId;
+
+use super::{
+    Neighbours,
+    clusters::{Cluster, have_unrelated_programs},
+};
+use crate::{
+    identity::{Identity, Lineage},
+    report::{Claim, NodeState, Report},
+};
+
+/// How long a host listens to its first roll call, before it starts its node.
+const PROBATION: Duration = Duration::from_millis(300);
+/// After this time, a node that has not answered `init` gets requests anyway.
+const INIT_TIME: Duration = Duration::from_secs(1);
+/// A member goes on taking requests for this long without a leader, since they can wait out an election.
+const ELECTION_TIME: Duration = Duration::from_secs(2);
+
+/// What a host finds in its directory.
+#[derive(Clone, Default)]
+pub(crate) struct Contents {
+    pub(crate) has_storage: bool,
+    pub(crate) identity: Option<Identity>,
+    pub(crate) is_replaced: bool,
+}
+
+/// What one run of a host remembers of earlier reports. Times count from its first roll call.
+pub(crate) struct Admission {
+    service: Option<String>,
+    claim: Claim,
+    /// A node that is not replicated must not take over while the members restart.
+    has_seen_members_serve: bool,
+    last_leader: Option<Duration>,
+    starting_since: Option<Duration>,
+}
+
+#[derive(Default)]
+pub(crate) struct Decision {
+    pub(crate) may_start: bool,
+    pub(crate) takes_requests: bool,
+    pub(crate) obstacle: Option<Obstacle>,
+    /// What the directory should say from now on.
+    pub(crate) identity: Option<Identity>,
+}
+
+/// Why a host has to stop.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Refusal {
+    /// Its directory belongs to this service,
+    OtherService(Option<String>),
+    /// or to this node.
+    OtherNode(NodeId),
+    /// A restored cluster replaces its own. This lasts, even while that cluster is down.
+    Replaced,
+    /// This node serves another cluster.
+    OtherCluster(NodeId),
+    /// Most members run the program of another service, such as this one.
+    OtherProgram(NodeId),
+    SameId,
+}
+
+/// Why a host takes no requests until an operator acts.
+pub(crate) enum Obstacle {
+    Rival(NodeId),
+    NotReplicated,
+    PlainService(NodeId),
+    LostDirectory,
+}
+
+/// The reports, as one host sees them.
+struct View<'r> {
+    own: &'r Report,
+    others: Vec<&'r Report>,
+    cluster: Option<Cluster<'r>>,
+    other_clusters: Vec<Cluster<'r>>,
+}
+
+impl Admission {
+    pub(crate) fn new(service: Option<String>, node: &NodeId, found: Contents) -> Result<Self, Refusal> {
+        let claim = match found.identity {
+            Some(identity) if identity.service != service => {
+                return Err(Refusal::OtherService(identity.service));
+            }
+            Some(identity) if identity.node != *node => return Err(Refusal::OtherNode(identity.node)),
+            _ if found.is_replaced => return Err(Refusal::Replaced),
+            Some(identity) => Claim { cluster: identity.cluster, is_verified: true, has_served: false },
+            None => Claim { is_verified: !found.has_storage, ..Claim::default() },
+        };
+        Ok(Self { service, claim, has_seen_members_serve: false, last_leader: None, starting_since: None })
+    }
+
+    /// Returns a host's report with its claim.
+    pub(crate) fn complete(&self, mut own: Report) -> Report {
+        own.claim = Some(self.claim);
+
+        // A host of an earlier release gives way to any member that says this.
+        if let Some(member) = &mut own.member {
+            member.is_restored &= self.claim.is_verified;
+        }
+        own
+    }
+
+    pub(crate) fn decide(
+        &mut self,
+        own: Report,
+        neighbours: &Neighbours,
+        now: Duration,
+    ) -> Result<Decision, Refusal> {
+        self.remember(&own, neighbours, now);
+
+        let own = self.complete(own);
+        let view = View::new(&own, neighbours);
+        view.check_cluster()?;
+        view.check_id()?;
+        view.check_program()?;
+
+        let obstacle = view.obstacle(self.has_seen_members_serve);
+        let takes_requests = obstacle.is_none() && self.is_useful(&own, neighbours, now);
+        self.claim.has_served |= takes_requests && (own.has_leader() || own.is_plain());
+
+        Ok(Decision {
+            may_start: now >= PROBATION && view.may_start(),
+            takes_requests,
+            obstacle,
+            identity: self.identity(&own),
+        })
+    }
+
+    fn remember(&mut self, own: &Report, neighbours: &Neighbours, now: Duration) {
+        if let Some(member) = &own.member {
+            match (self.claim.cluster, member.cluster) {
+                (_, None) => self.claim = Claim { is_verified: true, ..Claim::default() },
+                // The storage was exchanged, so what the directory has said is void.
+                (Some(stated), Some(found)) if stated.id != found => self.claim = Claim::default(),
+                _ => {}
+            }
+            self.claim.cluster = Lineage::of(member);
+        }
+
+        self.has_seen_members_serve |=
+            neighbours.all().any(|other| other.is_replicated() && other.claim().has_served);
+        self.starting_since = (own.state == NodeState::Starting).then(|| self.starting_since.unwrap_or(now));
+
+        if own.has_leader() {
+            self.last_leader = Some(now);
+        } else if own.state == NodeState::Down {
+            self.last_leader = None;
+        }
+    }
+
+    /// A host leaves the requests to the others if its node would only fail them.
+    fn is_useful(&self, own: &Report, neighbours: &Neighbours, now: Duration) -> bool {
+        let is_within = |time: Option<Duration>, limit| time.is_some_and(|time| now < time + limit);
+        let has_other_a_leader = neighbours.has_any_a_leader(now);
+        let is_any_replicated = own.is_replicated() || neighbours.all().any(Report::is_replicated);
+
+        match own.state {
+            NodeState::Unstarted | NodeState::Down => false,
+            NodeState::Starting => !is_within(self.starting_since, INIT_TIME) && !is_any_replicated,
+            // If nobody has a leader, a definite error is better than no reply.
+            NodeState::Running => {
+                own.is_plain() || is_within(self.last_leader, ELECTION_TIME) || !has_other_a_leader
+            }
+            // All members may be slow at once, and then a late reply is better than none.
+            NodeState::Stuck => !has_other_a_leader,
+        }
+    }
+
+    /// Data without an identity is adopted only once it has served. Its first host may have the wrong `--service`.
+    fn identity(&self, own: &Report) -> Option<Identity> {
+        let Claim { cluster, is_verified, has_served } = self.claim;
+
+        (has_served || is_verified && cluster.is_some()).then(|| Identity {
+            service: self.service.clone(),
+            node: own.node.clone(),
+            cluster,
+        })
+    }
+}
+
+impl<'r> View<'r> {
+    fn new(own: &'r Report, neighbours: &'r Neighbours) -> Self {
+        let others: Vec<&Report> = neighbours.all().collect();
+        let mut clusters = Cluster::all(others.iter().copied().chain([own]));
+        let cluster = own.cluster_id().and_then(|id| clusters.remove(&id));
+
+        Self { own, others, cluster, other_clusters: clusters.into_values().collect() }
+    }
+
+    /// Returns another cluster that passes a test together with this host's, which comes first.
+    fn other_cluster(&self, passes: impl Fn(&Cluster<'r>, &Cluster<'r>) -> bool) -> Option<&Cluster<'r>> {
+        let own = self.cluster.as_ref()?;
+        self.other_clusters.iter().find(|other| passes(own, other))
+    }
+
+    fn check_cluster(&self) -> Result<(), Refusal> {
+        if self.other_cluster(|own, other| other.expels(own) && other.replaces(own)).is_some() {
+            return Err(Refusal::Replaced);
+        }
+
+        match self.other_cluster(|own, other| other.expels(own)) {
+            Some(other) => Err(Refusal::OtherCluster(other.hosts[0].node.clone())),
+            None => Ok(()),
+        }
+    }
+
+    /// Of two hosts with one id, exactly one stops.
+    fn check_id(&self) -> Result<(), Refusal> {
+        // A host that has started its node goes first, whatever the clocks say.
+        let rank = |report: &'r Report| (report.state == NodeState::Unstarted, report.started, &report.host);
+        // Then `check_cluster` stops the right one, as soon as either cluster serves.
+        let is_of_other_cluster = |report: &Report| {
+            self.other_cluster(|_, other| Some(other.lineage.id) == report.cluster_id()).is_some()
+        };
+
+        if self.with_same_id().any(|other| rank(other) < rank(self.own) && !is_of_other_cluster(other)) {
+            return Err(Refusal::SameId);
+        }
+        Ok(())
+    }
+
+    /// A member that knows itself to be unfit never leads, so it may go on voting.
+    fn check_program(&self) -> Result<(), Refusal> {
+        let (Some(cluster), Some(member)) = (&self.cluster, &self.own.member) else { return Ok(()) };
+        let is_unrelated = |other: &&&Report| {
+            let is_fit = other.member.as_ref().is_some_and(|other| other.is_fit == Some(true));
+            is_fit && member.members.contains_key(&other.node) && have_unrelated_programs(self.own, other)
+        };
+
+        let unrelated: Vec<_> = cluster.hosts.iter().filter(is_unrelated).collect();
+        if member.is_fit == Some(true) && self.is_majority(unrelated.len()) {
+            return Err(Refusal::OtherProgram(unrelated[0].node.clone()));
+        }
+        Ok(())
+    }
+
+    /// An empty member joins the first cluster that it hears of, so a stranger's node does not even start.
+    fn may_start(&self) -> bool {
+        self.with_same_id().all(|other| other.state == NodeState::Unstarted)
+            && self.other_cluster(|own, other| other.precedes(own)).is_none()
+    }
+
+    fn obstacle(&self, has_seen_members_serve: bool) -> Option<Obstacle> {
+        let fellows = self.cluster.iter().flat_map(|cluster| &cluster.hosts);
+        if self.own.has_lost_directory
+            || self.is_majority(fellows.filter(|host| host.has_lost_directory).count())
+        {
+            return Some(Obstacle::LostDirectory);
+        }
+
+        if self.own.is_plain() {
+            return (has_seen_members_serve || self.is_meant_to_be_replicated())
+                .then_some(Obstacle::NotReplicated);
+        }
+        if let Some(rival) = self.other_cluster(|own, other| !own.precedes(other)) {
+            return Some(Obstacle::Rival(rival.hosts[0].node.clone()));
+        }
+
+        let is_at_home =
+            |cluster: &Cluster<'_>| cluster.is_verified() || cluster.has_served() || cluster.hosts.len() > 1;
+        let may_be_stray = self.own.is_replicated() && !self.cluster.as_ref().is_some_and(is_at_home);
+        let plain =
+            self.others.iter().find(|other| may_be_stray && other.is_plain() && other.takes_requests)?;
+        Some(Obstacle::PlainService(plain.node.clone()))
+    }
+
+    /// For a plain node beside members that don't serve yet. One stray member must not stop a service of plain nodes.
+    fn is_meant_to_be_replicated(&self) -> bool {
+        let plain: Vec<_> = self.others.iter().chain([&self.own]).filter(|host| host.is_plain()).collect();
+        let listed_members = self.others.iter().filter(|other| {
+            other.is_replicated() && self.own.node_ids.contains(&other.node) && other.node != self.own.node
+        });
+        let has_plain_served = plain.iter().any(|host| host.claim().has_served);
+
+        self.cluster.is_some()
+            || listed_members.count() >= plain.len()
+            || !self.other_clusters.is_empty() && !has_plain_served
+    }
+
+    fn with_same_id(&self) -> impl Iterator<Item = &'r Report> {
+        self.others.iter().copied().filter(|other| other.node == self.own.node)
+    }
+
+    fn is_majority(&self, count: usize) -> bool {
+        self.own.member.as_ref().is_some_and(|member| (1..2 * count).contains(&member.members.len()))
+    }
+}
+
+impl fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Rival(node) => {
+                write!(f, "{node} serves another cluster as the same service: stop the hosts of one")
+            }
+            Self::NotReplicated => {
+                f.write_str("it is not replicated, and the service is: check its program and its `--service`")
+            }
+            Self::PlainService(node) => {
+                write!(f, "{node} serves without replication: check the program and the `--service` of both")
+            }
+            Self::LostDirectory => f.write_str(
+                "writes would go to deleted or moved files: see `status` before you stop any host",
+            ),
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! What `status` can find. The text of each problem ends with the next step, and no step destroys data.
+
+use std::fmt;
+
+use maelstrom::NodeId;
+use maelstrom_admin::Recovery;
+
+use super::roll::ID_RULE;
+
+#[derive(Debug)]
+pub(crate) enum Problem {
+    NoCluster,
+    /// The reason for which `init` would fail.
+    MismatchedFounders(String),
+    /// The hosts of each.
+    SeveralClusters(Vec<Vec<NodeId>>),
+    Restoring,
+    NoLeader,
+    Node(NodeId, Fault),
+}
+
+#[derive(Debug)]
+pub(crate) enum Fault {
+    Silent,
+    SameId,
+    OtherCluster,
+    NotReplicated,
+    OtherProgram,
+    LeftOut,
+    LostDirectory { is_replicated: bool },
+    Diverged,
+    Crashed,
+    Stuck,
+    Starting,
+    Unfit,
+    Unchecked,
+    Recovering(Option<Recovery>),
+    Inactive,
+    Joining,
+    Behind,
+    Idle,
+}
+
+#[derive(Debug)]
+pub(crate) enum Note {
+    TooFewMembers,
+    NoMember(NodeId),
+    CheckedOnlyAtStart(NodeId),
+    CheckedEarlier { node: NodeId, age_s: u64 },
+    Slow { node: NodeId, timeout_ms: u64 },
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoCluster => f.write_str(
+                "the service has no cluster yet: run `init`, or `restore`; if it should have data, first check the hosts' directories",
+            ),
+            Self::MismatchedFounders(reason) => f.write_str(reason),
+            Self::SeveralClusters(clusters) => {
+                let clusters: Vec<String> = clusters.iter().map(|hosts| hosts.join(", ")).collect();
+                write!(f, "the hosts have the data of different clusters ({}): stop the hosts of all but one", clusters.join("; "))
+            }
+            Self::Restoring => f.write_str("a restoration is not complete: let `restore` finish, or repeat it"),
+            Self::NoLeader => f.write_str(
+                "no leader runs the service: bring back a majority of the members; if their disks are lost, save a surviving one \
+                 with `backup FILE --member ID`, and `restore` that file",
+            ),
+            Self::Node(node, fault) => write!(f, "{node} {}", fault.describe(node)),
+        }
+    }
+}
+
+impl Fault {
+    /// Returns a sentence without its subject.
+    fn describe(&self, node: &NodeId) -> String {
+        let text = match self {
+            Self::Silent => "does not answer: start its host, or see why its log says that it has stopped",
+            Self::SameId => "is the id of two hosts: stop the one that does not belong here",
+            Self::OtherCluster => {
+                "has the data of another cluster: stop its host, and check its `--service` and its directory"
+            }
+            Self::NotReplicated => {
+                "is not replicated, unlike the service: stop its host, move its directory aside, and start it with the members' program"
+            }
+            Self::OtherProgram => {
+                "runs the program of another service: restart its host with the members' program"
+            }
+            Self::LeftOut => &format!(
+                "is no member, because {ID_RULE}: start its host with such an id in a new directory, and run `add-member`"
+            ),
+            Self::LostDirectory { is_replicated: true } => &format!(
+                "has lost its directory: if that was moved, move it back; otherwise run `backup FILE --member {node}`, and only then restart its host"
+            ),
+            Self::LostDirectory { is_replicated: false } => {
+                "has lost its directory: if that was moved, move it back; otherwise copy the deleted `storage.wal` from the \
+                 node's /proc/PID/fd into a new directory, and only then restart its host there"
+            }
+            Self::Diverged => {
+                "has applied other writes than its leader, and takes no part: stop its host, move its directory aside, and start it \
+                 empty; keep that directory, since it may hold acknowledged writes that the others lack"
+            }
+            Self::Crashed => "has crashed, and waits for its restart: see its log",
+            Self::Stuck => "does not answer its host: wait, since the host restarts it after 20 s",
+            Self::Starting => "is starting: wait, or see its log",
+            Self::Unfit => {
+                "can't start the service on the present data: restart its host with the program that has written the data; its log has the cause"
+            }
+            Self::Unchecked => "is still checking that it can read the data: wait",
+            Self::Recovering(None) => "does not trust its disk yet: see its log",
+            Self::Recovering(Some(recovery)) => &format!("{recovery}: {}", step_of_recovery(recovery)),
+            Self::Inactive => "takes no part: see its log",
+            Self::Joining => "has no vote yet: wait while it copies the data from a leader",
+            Self::Behind => "has not caught up with the leader: wait, or check its link to NATS",
+            Self::Idle => "takes no requests: see its log",
+        };
+        text.to_owned()
+    }
+}
+
+fn step_of_recovery(recovery: &Recovery) -> &'static str {
+    match recovery.remaining_ms {
+        _ if recovery.awaited.is_empty() => "keep the other members running",
+        Some(_) => "start those members, or wait",
+        None => "start those members, or restore a backup if they are lost",
+    }
+}
+
+impl fmt::Display for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooFewMembers => {
+                f.write_str("with fewer than three members, the loss of one stops the service")
+            }
+            Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
+            Self::CheckedOnlyAtStart(node) => {
+                write!(
+                    f,
+                    "{node} has an earlier release, which checks only at its start that it can read the data"
+                )
+            }
+            Self::CheckedEarlier { node, age_s } => {
+                write!(f, "{node} has checked {age_s} s ago that it can read the data")
+            }
+            Self::Slow { node, timeout_ms } => write!(
+                f,
+                "{node} waits {timeout_ms} ms for a silent leader, because of `--election-timeout` or a slow disk, link or handler"
+            ),
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! The verdict of `status`. A service is healthy only if each member has the data on its disk, has a vote, and could lead.
+
+use std::collections::BTreeMap;
+
+use maelstrom::NodeId;
+use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status};
+
+use super::{
+    Roll,
+    clusters::{Cluster, have_unrelated_programs},
+    findings::{Fault, Note, Problem},
+};
+use crate::report::{NodeState, Report};
+
+/// A member that keeps up lacks only the few entries that are on their way.
+const USUAL_LAG: u64 = 100;
+
+/// The members' replies to `CheckData`.
+pub(crate) type Checks = BTreeMap<NodeId, DataCheck>;
+
+pub(crate) struct Health {
+    pub(crate) problems: Vec<Problem>,
+    /// What an operator should know, although it is no problem.
+    pub(crate) notes: Vec<Note>,
+}
+
+impl Health {
+    /// Returns the members that have to check the data. A check is work for a member, so a service in trouble is spared.
+    pub(crate) fn to_check(roll: &Roll) -> Vec<NodeId> {
+        let problems = Self::of(roll, &Checks::new()).problems;
+        if !problems
+            .iter()
+            .all(|problem| matches!(problem, Problem::Node(_, Fault::Unfit | Fault::Unchecked)))
+        {
+            return Vec::new();
+        }
+
+        roll.0.iter().filter(|report| needs_check(roll, report)).map(|report| report.node.clone()).collect()
+    }
+
+    pub(crate) fn of(roll: &Roll, checks: &Checks) -> Self {
+        let mut problems = problems_of_service(roll);
+
+        let silent = roll.expected().into_iter().filter(|name| roll.of(name).is_none());
+        problems.extend(silent.map(|name| Problem::Node(name, Fault::Silent)));
+
+        for report in &roll.0 {
+            let fault = fault_of_host(roll, report, checks.get(&report.node));
+            problems.extend(fault.map(|fault| Problem::Node(report.node.clone(), fault)));
+        }
+
+        if problems.is_empty() {
+            let unchecked = roll
+                .0
+                .iter()
+                .filter(|report| needs_check(roll, report) && !checks.contains_key(&report.node));
+            problems.extend(unchecked.map(|report| Problem::Node(report.node.clone(), Fault::Unchecked)));
+        }
+        Self { problems, notes: notes(roll, checks) }
+    }
+}
+
+/// Hosts and members of earlier releases know no such request.
+fn needs_check(roll: &Roll, report: &Report) -> bool {
+    roll.role_of(report) == Some(Role::Follower) && report.claim.is_some() && report.program().is_some()
+}
+
+fn problems_of_service(roll: &Roll) -> Vec<Problem> {
+    let clusters = Cluster::all(&roll.0);
+    let leader = roll.leader().and_then(Report::in_cluster);
+    let mut problems = Vec::new();
+
+    if clusters.is_empty() {
+        if roll.0.iter().any(Report::is_replicated) {
+            problems
+                .push(roll.mismatch_of_founders().map_or(Problem::NoCluster, Problem::MismatchedFounders));
+        }
+    } else if roll.cluster_id().is_none() {
+        let names = |cluster: &Cluster<'_>| cluster.hosts.iter().map(|host| host.node.clone()).collect();
+        problems.push(Problem::SeveralClusters(clusters.values().map(names).collect()));
+    } else if leader.is_some_and(|leader| leader.awaited_backup.is_some()) {
+        // Only the leader knows. A member without the data awaits the backup too.
+        problems.push(Problem::Restoring);
+    } else if !leader.is_some_and(|leader| leader.has_leader) {
+        problems.push(Problem::NoLeader);
+    }
+
+    for pair in roll.0.windows(2).filter(|pair| pair[0].node == pair[1].node) {
+        problems.push(Problem::Node(pair[0].node.clone(), Fault::SameId));
+    }
+    problems
+}
+
+fn fault_of_host(roll: &Roll, report: &Report, check: Option<&DataCheck>) -> Option<Fault> {
+    let has_cluster = roll.cluster_id().is_some();
+    let is_expected = roll.expected().contains(&report.node);
+
+    Some(match report.state {
+        _ if has_cluster && report.cluster_id().is_some() && report.cluster_id() != roll.cluster_id() => {
+            Fault::OtherCluster
+        }
+        _ if has_cluster && report.is_plain() && (is_expected || report.takes_requests) => {
+            Fault::NotReplicated
+        }
+        _ if roll.role_of(report) == Some(Role::Diverged) => Fault::Diverged,
+        _ if !is_expected => return is_left_out(roll, report).then_some(Fault::LeftOut),
+        _ if report.has_lost_directory => Fault::LostDirectory { is_replicated: report.is_replicated() },
+        NodeState::Down => Fault::Crashed,
+        NodeState::Stuck => Fault::Stuck,
+        NodeState::Unstarted | NodeState::Starting => Fault::Starting,
+        NodeState::Running => {
+            let fault =
+                report.member.as_ref().and_then(|member| fault_of_member(roll, report, member, check));
+            return fault.or((!report.takes_requests).then_some(Fault::Idle));
+        }
+    })
+}
+
+/// The `init` of an earlier release has skipped ids of another form without a word.
+fn is_left_out(roll: &Roll, report: &Report) -> bool {
+    report.is_replicated()
+        && roll.leader().is_some_and(|leader| {
+            leader.node_ids.contains(&report.node) && leader.node.role() != report.node.role()
+        })
+}
+
+fn fault_of_member(
+    roll: &Roll,
+    report: &Report,
+    member: &Status,
+    check: Option<&DataCheck>,
+) -> Option<Fault> {
+    let seat = roll.seats().and_then(|seats| seats.get(&report.node));
+    let leader = roll.leader().and_then(Report::in_cluster).filter(|leader| leader.has_leader);
+    let is_fit = check.map(|check| check.is_fit).or(member.is_fit);
+
+    // A member that names no program knows no versions.
+    let version = member.program.as_ref().map_or(0, |program| program.version);
+    let is_outdated = leader.is_some_and(|leader| leader.data_version > Some(version));
+
+    Some(match member.role {
+        _ if seat.is_some() && runs_other_program(roll, report) => Fault::OtherProgram,
+        _ if is_fit == Some(false) || is_outdated => Fault::Unfit,
+        role if role == Role::Recovering || member.recovery.is_some() => {
+            Fault::Recovering(member.recovery.clone())
+        }
+        // An earlier host reports a recovering or diverged member like this.
+        Role::Other | Role::Stopped => Fault::Inactive,
+        Role::New | Role::Joining | Role::NotAMember if seat.is_some() => Fault::Joining,
+        _ if seat.is_some_and(|seat| !seat.is_voter) => Fault::Joining,
+        _ if leader.is_some() && !member.has_leader => Fault::Behind,
+        _ if roll.lag_of(&report.node) > Some(USUAL_LAG) => Fault::Behind,
+        _ if is_fit.is_none() && member.has_leader => Fault::Unchecked,
+        _ => return None,
+    })
+}
+
+/// Whether at least half of the running members have a program that is unrelated to this one's.
+fn runs_other_program(roll: &Roll, report: &Report) -> bool {
+    let members: Vec<&Report> = roll.expected().iter().filter_map(|name| roll.of(name)).collect();
+    let unrelated = members.iter().filter(|other| have_unrelated_programs(report, other));
+
+    2 * unrelated.count() >= members.len()
+}
+
+fn notes(roll: &Roll, checks: &Checks) -> Vec<Note> {
+    let mut notes = Vec::new();
+    if roll.seats().is_some_and(|seats| seats.len() < 3) {
+        notes.push(Note::TooFewMembers);
+    }
+
+    for report @ Report { node, member, .. } in &roll.0 {
+        if !roll.expected().contains(node) {
+            notes.push(Note::NoMember(node.clone()));
+            continue;
+        }
+
+        if roll.role_of(report) == Some(Role::Follower) && !needs_check(roll, report) {
+            notes.push(Note::CheckedOnlyAtStart(node.clone()));
+        }
+        if let Some(check) = checks.get(node).filter(|check| check.age_s > 0) {
+            notes.push(Note::CheckedEarlier { node: node.clone(), age_s: check.age_s });
+        }
+
+        let timeout = member.as_ref().and_then(|member| member.election_timeout_ms);
+        if let Some(timeout_ms) = timeout.filter(|time| *time > ELECTION_TIMEOUT_MS) {
+            notes.push(Note::Slow { node: node.clone(), timeout_ms });
+        }
+    }
+    notes
+}

@@ -172,8 +172,11 @@ pub(crate) struct Packet {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Request {
-    /// `None` for a one-way message.
+    /// `None` for a message without a `msg_id`.
     pub(crate) ticket: Option<Ticket>,
+    /// Whether it has a ticket although its handler is one-way, so that only an error is to be expected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_one_way: bool,
     pub(crate) sender: NodeId,
     pub(crate) payload: Raw,
 }

@@ -9,7 +9,11 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{__private::wrapper, Error, NodeId, RawMessage, Result, future::select};
+use maelstrom::{
+    __private::{Messages, once::KEYED, wrapper},
+    Error, NodeId, RawMessage, RawPayload, Result,
+    future::select,
+};
 
 use super::Member;
 use crate::{
@@ -42,12 +46,15 @@ pub(super) struct PendingRequests {
     /// All of these were sent to `instance`.
     sent: BTreeMap<Ticket, Client>,
     sent_bytes: usize,
+    /// The latest one-way messages with a `msg_id`, which a host gives to all. These take no room, and stay only for their errors.
+    one_way: BTreeMap<Ticket, Client>,
     instance: Option<InstanceId>,
 }
 
 struct Client {
     name: NodeId,
     msg_id: Option<u64>,
+    is_one_way: bool,
     since: Duration,
     /// The size of its request, with [`TICKET_BYTES`].
     bytes: usize,
@@ -60,8 +67,22 @@ impl PendingRequests {
         self.waiting.len() + counted >= limits.requests
     }
 
+    fn add_sent(&mut self, ticket: Ticket, client: Client, limits: &Limits) {
+        if client.is_one_way {
+            self.one_way.insert(ticket, client);
+        } else {
+            self.sent_bytes += client.bytes;
+            self.sent.insert(ticket, client);
+        }
+
+        if self.one_way.len() > limits.requests {
+            self.one_way.pop_first();
+        }
+    }
+
     fn remove_sent(&mut self, ticket: Ticket) -> Option<Client> {
-        self.sent.remove(&ticket).inspect(|client| self.sent_bytes -= client.bytes)
+        let client = self.sent.remove(&ticket).inspect(|client| self.sent_bytes -= client.bytes);
+        client.or_else(|| self.one_way.remove(&ticket))
     }
 
     fn pop_waiting(&mut self) -> Option<(Client, Raw)> {
@@ -91,6 +112,8 @@ impl Member {
         let client = Client {
             name: message.src.clone(),
             msg_id: message.body.msg_id,
+            is_one_way: message.body.msg_id.is_some()
+                && is_one_way(self.service.messages, &message.body.payload),
             since: self.node.now(),
             bytes: request.get().len() + TICKET_BYTES,
         };
@@ -217,10 +240,14 @@ impl Member {
             let ticket = client.msg_id.map(|_| self.link.next_ticket());
             bytes += payload.get().len() + client.name.len();
 
-            requests.push(Request { ticket, sender: client.name.clone(), payload });
+            requests.push(Request {
+                ticket,
+                is_one_way: client.is_one_way,
+                sender: client.name.clone(),
+                payload,
+            });
             if let Some(ticket) = ticket {
-                pending.sent_bytes += client.bytes;
-                pending.sent.insert(ticket, client);
+                pending.add_sent(ticket, client, &self.replica.limits);
             }
         }
         requests
@@ -259,6 +286,27 @@ impl Member {
         match msg_id {
             Some(msg_id) => wrapper::reply(&self.node, name, *msg_id, error),
             None => wrapper::warn(&self.node, format_args!("dropped a message from {name}: {error}")),
+        }
+    }
+}
+
+fn is_one_way(messages: &Messages, payload: &RawPayload<'_>) -> bool {
+    match payload.kind() {
+        KEYED => payload
+            .field("request")
+            .is_ok_and(|request: RawPayload<'_>| has_one_way_handler(messages, request.kind())),
+        kind => has_one_way_handler(messages, kind),
+    }
+}
+
+/// Whether a `#[message]` of the node or of one of its parts handles this type.
+fn has_one_way_handler(messages: &Messages, kind: &str) -> bool {
+    match messages.part_for(kind).map(|index| &messages.parts[index]) {
+        Some(part) => {
+            kind.strip_prefix(part.prefix).is_some_and(|kind| has_one_way_handler(part.messages, kind))
+        }
+        None => {
+            messages.handled.iter().any(|handled| handled.message.kind == kind && handled.reply.is_none())
         }
     }
 }

@@ -43,6 +43,8 @@ pub(crate) struct Instance {
     seen: BTreeMap<MemberId, SeenPackets>,
     /// By the `msg_id` that the service has got.
     callers: BTreeMap<u64, Caller>,
+    /// The same for the latest one-way messages, which must not displace a long poll.
+    one_way_callers: BTreeMap<u64, Caller>,
     next_msg_id: u64,
     /// The batches that are complete, and not yet on their way into the log.
     queue: VecDeque<Held>,
@@ -85,6 +87,7 @@ impl Instance {
             started_at: node.now(),
             seen: BTreeMap::new(),
             callers: BTreeMap::new(),
+            one_way_callers: BTreeMap::new(),
             next_msg_id: 0,
             queue: VecDeque::new(),
             queued_bytes: 0,
@@ -113,15 +116,15 @@ impl Instance {
             return refusals;
         }
 
-        for Request { ticket, sender, payload: request } in requests {
+        for Request { ticket, is_one_way, sender, payload: request } in requests {
             match (self.refusal(), ticket) {
                 (Some(error), Some(ticket)) => refusals.push(Reply { ticket, payload: payload(&error) }),
                 (Some(error), None) => {
                     wrapper::warn(&self.node, format_args!("dropped a message from {sender}: {error}"));
                 }
                 (None, ticket) => {
-                    let msg_id =
-                        ticket.map(|ticket| self.add_caller(Caller { member: member.clone(), ticket }));
+                    let caller = ticket.map(|ticket| Caller { member: member.clone(), ticket });
+                    let msg_id = caller.map(|caller| self.add_caller(caller, is_one_way));
                     self.receive(&sender, Body { msg_id, in_reply_to: None, payload: &request });
                 }
             }
@@ -198,13 +201,18 @@ impl Instance {
         age
     }
 
-    fn add_caller(&mut self, caller: Caller) -> u64 {
-        if self.callers.len() == MAX_CALLERS {
-            self.callers.pop_first();
+    fn add_caller(&mut self, caller: Caller, is_one_way: bool) -> u64 {
+        let (callers, limit) = if is_one_way {
+            (&mut self.one_way_callers, self.limits.requests)
+        } else {
+            (&mut self.callers, MAX_CALLERS)
+        };
+        if callers.len() == limit {
+            callers.pop_first();
         }
 
         self.next_msg_id += 1;
-        self.callers.insert(self.next_msg_id, caller);
+        callers.insert(self.next_msg_id, caller);
         self.next_msg_id
     }
 
@@ -258,7 +266,8 @@ impl Instance {
                 batch.messages.push(Message { src, dest, body });
                 continue;
             };
-            if let Some(Caller { member, ticket }) = self.callers.remove(&request) {
+            let caller = self.callers.remove(&request).or_else(|| self.one_way_callers.remove(&request));
+            if let Some(Caller { member, ticket }) = caller {
                 batch.replies.entry(member).or_default().push(Reply { ticket, payload: body.payload });
             }
         }

@@ -2,20 +2,25 @@
 
 use std::{
     env,
-    ffi::OsString,
+    ffi::{OsStr, OsString},
     io::{self, Write},
     path::PathBuf,
     process::ExitCode,
 };
 
-use clap::{Args, Parser, Subcommand};
-use maelstrom::{Error, NodeId, Result};
+use clap::{Arg, Args, Parser, Subcommand};
+use maelstrom::{Error, ErrorCode, NodeId, Result};
+use tracing::error;
 
 use crate::{
     host::{self, Hosting, Timing},
+    logging,
     operator::{OperatorCommand, operate},
-    options::Options,
+    options::{Options, variable, warn_of_ignored_variables},
 };
+
+/// The status of a host whose failure may pass, as in `sysexits.h`. After 1, its supervisor should not start it again.
+const EX_TEMPFAIL: u8 = 75;
 
 /// Runs Maelstrom nodes as a service on several machines, over NATS, and looks after that service.
 #[derive(Parser)]
@@ -49,56 +54,54 @@ enum Command {
     Operator(OperatorCommand),
 }
 
-/// Each flag overrides its variable, which `Options::from_env` reads.
+// `nats-host` has only the variables of these flags.
+#[derive(Parser)]
+struct NatsHostVariables {
+    #[command(flatten)]
+    timing: Timing,
+}
+
+// The variables are those of `Options::from_env`.
 #[derive(Args)]
 #[command(next_help_heading = "Connection")]
 struct ConnectionFlags {
-    #[arg(
-        short,
-        long,
-        global = true,
-        value_name = "URLS",
-        help = "NATS servers, with commas between them [env: NATS_URL] [default: nats://127.0.0.1:4222]"
-    )]
+    #[arg(help = "NATS servers, with commas between them [default: nats://127.0.0.1:4222]")]
+    #[arg(short, long, global = true, env = "NATS_URL", value_name = "URLS")]
     server: Option<String>,
-    #[arg(
-        long,
-        global = true,
-        value_name = "NAME",
-        help = "The service, if several share these servers [env: MAELSTROM_SERVICE]"
-    )]
+    /// The service, if several share these servers
+    #[arg(long, global = true, env = "MAELSTROM_SERVICE", value_name = "NAME")]
     service: Option<String>,
-    #[arg(
-        long,
-        global = true,
-        help = "The user [env: NATS_USER] [default: node for a host, and otherwise operator]"
-    )]
+    #[arg(help = "The user [default: node for a host, and otherwise operator]")]
+    #[arg(long, global = true, env = "NATS_USER")]
     user: Option<String>,
-    #[arg(long, global = true, help = "The user's password [env: NATS_PASSWORD]")]
+    /// The user's password
+    #[arg(long, global = true, env = "NATS_PASSWORD")]
     password: Option<String>,
-    #[arg(long, global = true, value_name = "FILE", help = "The user's JWT and key [env: NATS_CREDS]")]
+    /// The user's JWT and key
+    #[arg(long, global = true, env = "NATS_CREDS", value_name = "FILE")]
     creds: Option<PathBuf>,
-    #[arg(
-        long,
-        global = true,
-        value_name = "FILE",
-        help = "The authorities to trust; it requires TLS [env: NATS_CA]"
-    )]
+    /// The authorities to trust; it requires TLS
+    #[arg(long, global = true, env = "NATS_CA", value_name = "FILE")]
     tlsca: Option<PathBuf>,
-    #[arg(long, global = true, value_name = "FILE", help = "A client certificate [env: NATS_CERT]")]
+    /// A client certificate
+    #[arg(long, global = true, env = "NATS_CERT", value_name = "FILE")]
     tlscert: Option<PathBuf>,
-    #[arg(long, global = true, value_name = "FILE", help = "Its private key [env: NATS_KEY]")]
+    /// Its private key
+    #[arg(long, global = true, env = "NATS_KEY", value_name = "FILE")]
     tlskey: Option<PathBuf>,
 }
 
 /// The program `maelstrom-nats`.
 pub fn main() -> ExitCode {
-    let CommandLine { command, connection } = CommandLine::parse();
-    let options = connection.over(Options::from_env());
+    logging::init();
+
+    let CommandLine { command, connection } = parse(env::args_os());
+    let options = connection.into_options();
+    warn_of_ignored_variables();
 
     match command {
         Command::Host { id, node_ids, data, program, arguments, timing } => run_host(
-            Hosting { id: id.into(), node_ids: split(&node_ids), data, program, arguments, timing },
+            Hosting { id: trim(&id).into(), node_ids: split(&node_ids), data, program, arguments, timing },
             options,
         ),
         Command::Operator(command) => block_on(operate(command, &options)).unwrap_or_else(|error| {
@@ -110,46 +113,63 @@ pub fn main() -> ExitCode {
 
 /// The program `nats-host`. It has no flags, so its arguments may begin with a dash.
 pub fn main_of_nats_host() -> ExitCode {
+    logging::init();
+
     let Ok([id, node_ids, data, program]) =
         <[OsString; 4]>::try_from(env::args_os().skip(1).collect::<Vec<_>>())
     else {
-        host::log("usage: nats-host NODE-ID NODE-ID,… DATA-DIRECTORY PROGRAM");
+        error!("usage: nats-host NODE-ID NODE-ID,… DATA-DIRECTORY PROGRAM");
         return ExitCode::FAILURE;
     };
 
+    let NatsHostVariables { timing } = parse(env::args_os().take(1));
     let hosting = Hosting {
-        id: (*id.to_string_lossy()).into(),
+        id: trim(&id.to_string_lossy()).into(),
         node_ids: split(&node_ids.to_string_lossy()),
         data: data.into(),
         program: program.into(),
         arguments: Vec::new(),
-        timing: Timing::default(),
+        timing,
     };
     run_host(hosting, Options { user: Some("node".to_owned()), ..Options::from_env() })
 }
 
 impl ConnectionFlags {
-    fn over(self, variables: Options) -> Options {
-        Options {
-            servers: self.server.or(variables.servers),
-            service: self.service.or(variables.service),
-            user: self.user.or(variables.user),
-            password: self.password.or(variables.password),
-            credentials: self.creds.or(variables.credentials),
-            ca: self.tlsca.or(variables.ca),
-            certificate: self.tlscert.or(variables.certificate),
-            key: self.tlskey.or(variables.key),
-        }
+    fn into_options(self) -> Options {
+        let options = Options {
+            servers: self.server,
+            service: self.service,
+            user: self.user,
+            password: self.password,
+            credentials: self.creds,
+            ca: self.tlsca,
+            certificate: self.tlscert,
+            key: self.tlskey,
+        };
+        options.trimmed()
     }
 }
 
+/// Unlike [`Parser::parse_from`], it takes a blank variable for unset, and its help shows no variable's value, which may be secret.
+fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
+    let is_blank = |name: &OsStr| env::var_os(name).is_some() && variable(name).is_none();
+    let adjust = |flag: Arg| match flag.get_env() {
+        Some(name) if is_blank(name) => flag.env(None),
+        Some(_) => flag.hide_env_values(true),
+        None => flag,
+    };
+
+    let command = P::command().mut_args(adjust).mut_subcommands(|command| command.mut_args(adjust));
+    P::from_arg_matches(&command.get_matches_from(arguments)).unwrap_or_else(|error| error.exit())
+}
+
 fn run_host(hosting: Hosting, options: Options) -> ExitCode {
-    match block_on(host::run(hosting, options)) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            host::log(format_args!("error: {}", error.text()));
-            ExitCode::FAILURE
-        }
+    let Err(error) = block_on(host::run(hosting, options)) else { return ExitCode::SUCCESS };
+    error!("{}", error.text());
+
+    match error.code() {
+        ErrorCode::PreconditionFailed | ErrorCode::MalformedRequest => ExitCode::FAILURE,
+        _ => ExitCode::from(EX_TEMPFAIL),
     }
 }
 
@@ -162,6 +182,37 @@ fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     result
 }
 
+/// Commas separate the ids, or else blanks and line breaks do. A gap between commas stays and is refused, since an id may be missing.
 fn split(node_ids: &str) -> Vec<NodeId> {
-    node_ids.split(',').map(NodeId::from).collect()
+    let list = trim(node_ids);
+
+    if list.contains(',') {
+        list.split_terminator(',').map(|id| trim(id).into()).collect()
+    } else {
+        list.split_whitespace().map(NodeId::from).collect()
+    }
+}
+
+/// Also removes the byte order mark of a file.
+fn trim(text: &str) -> &str {
+    text.trim_start_matches('\u{feff}').trim()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_of_ids_is_read_as_people_type_and_save_it() {
+        let ids = ["n1", "db.example.org", "n3"];
+
+        for start in ["", " ", "\u{feff}", "\r\n"] {
+            for separator in [",", ", ", " , ", ",\r\n", " ", "\t", "\r\n", ",\u{a0}"] {
+                for end in ["", " ", "\r", "\r\n\r\n", separator] {
+                    let list = format!("{start}{}{end}", ids.join(separator));
+                    assert_eq!(split(&list), ids.map(NodeId::from), "{list:?}");
+                }
+            }
+        }
+    }
 }

@@ -137,6 +137,17 @@ impl Connection {
         self.client.max_payload()
     }
 
+    pub(crate) fn supports_headers(&self) -> bool {
+        self.client.server_info().headers
+    }
+
+    /// Goes on with the next server, unless this one knows of no other that runs.
+    pub(crate) async fn leave_server(&self) {
+        if !self.client.server_info().connect_urls.is_empty() {
+            self.keepalive.reconnect().await;
+        }
+    }
+
     /// The subscription ends when the connection gives up.
     pub(crate) async fn subscribe(&self, subject: String) -> Result<Subscriber> {
         self.client

@@ -61,7 +61,7 @@ impl Keepalive {
         self.grace.fetch_update(Relaxed, Relaxed, |intervals| intervals.checked_sub(1)).is_ok()
     }
 
-    async fn reconnect(&self) {
+    pub(crate) async fn reconnect(&self) {
         // The library would wait without a limit to close a socket that is full. Its own pings end such a connection.
         if timeout(PING_INTERVAL, self.client.flush()).await.is_ok() {
             self.client.force_reconnect().await.ok();

@@ -3,12 +3,14 @@
 // A `host` carries the lines of one node's program over NATS. The typed `client` calls a service, and an `operator` looks after
 // one. All three know the members of a replicated service only through `maelstrom-admin`, so this crate does not link openraft.
 
+mod budget;
 mod cli;
 mod client;
 mod connection;
 mod host;
 mod identity;
 mod keepalive;
+mod logging;
 mod operator;
 mod options;
 mod pieces;
@@ -24,9 +26,6 @@ pub mod __private {
     pub use crate::cli::{main, main_of_nats_host};
 }
 
-/// The standard library seeds each `RandomState` anew, from the system's random source.
 fn random_number() -> u64 {
-    use std::hash::{BuildHasher, RandomState};
-
-    RandomState::new().hash_one(())
+    rand::random()
 }

@@ -1,13 +1,29 @@
 //! [`Options`]: where NATS is, and who connects to it.
 
-use std::{env, fmt, path::PathBuf};
+use std::{
+    env,
+    ffi::{OsStr, OsString},
+    fmt,
+    path::PathBuf,
+};
 
 use async_nats::{ConnectOptions, ServerAddr};
 use maelstrom::{Error, Result};
+use percent_encoding::percent_decode_str;
+use tracing::warn;
 
 use crate::subjects::Subjects;
 
 const DEFAULT_SERVER: &str = "nats://127.0.0.1:4222";
+
+/// The variables for features of NATS that this crate lacks, and what to do without each.
+const IGNORED_VARIABLES: [(&[&str], &str); 5] = [
+    (&["NATS_CONTEXT"], "set `NATS_URL` and the login's variables"),
+    (&["NATS_NKEY", "NATS_JWT", "NATS_SEED"], "log in with `NATS_CREDS` or `NATS_PASSWORD`"),
+    (&["NATS_TOKEN"], "give the token as `NATS_USER`, without a password"),
+    (&["NATS_TLSFIRST", "NATS_TLS_FIRST"], "let the server send its `INFO` before TLS begins"),
+    (&["NATS_SOCKS_PROXY"], "name servers that this machine reaches directly"),
+];
 
 /// The NATS servers, the credentials, and the name of the service.
 #[derive(Clone, Default)]
@@ -33,7 +49,7 @@ pub(crate) struct Login {
 }
 
 impl Options {
-    /// Returns options for these servers, whose URLs are separated by commas.
+    /// Returns options for these servers, whose URLs are separated by commas. A user and a password in a URL are percent-encoded.
     pub fn new(servers: impl Into<String>) -> Self {
         Self { servers: Some(servers.into()), ..Self::default() }
     }
@@ -48,8 +64,12 @@ impl Options {
     /// | `NATS_CA` | [`ca`](Self::ca) | the system's authorities |
     /// | `NATS_CERT`, `NATS_KEY` | [`certificate`](Self::certificate) | |
     /// | `MAELSTROM_SERVICE` | [`service`](Self::service) | the service without a name |
+    ///
+    /// An empty variable counts as unset. Blanks around a value are ignored, except in a password, and so is a carriage return at
+    /// its end. A variable that this crate can't follow, such as `NATS_CONTEXT` or `NATS_NKEY`, gets a warning through `tracing`.
     pub fn from_env() -> Self {
-        let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
+        warn_of_ignored_variables();
+
         let text = |name| variable(name).map(|value| value.to_string_lossy().into_owned());
         let path = |name| variable(name).map(PathBuf::from);
 
@@ -63,6 +83,7 @@ impl Options {
             certificate: path("NATS_CERT"),
             key: path("NATS_KEY"),
         }
+        .trimmed()
     }
 
     /// Names the service, if several share these servers.
@@ -90,6 +111,23 @@ impl Options {
         Self { certificate: Some(certificate.into()), key: Some(key.into()), ..self }
     }
 
+    /// Removes what a file of variables leaves around its values. A password may have blanks anywhere.
+    pub(crate) fn trimmed(self) -> Self {
+        let text = |text: String| text.trim().to_owned();
+        let path = |path: PathBuf| path.to_str().map(|text| text.trim().into()).unwrap_or(path);
+
+        Self {
+            servers: self.servers.map(text),
+            service: self.service.map(text),
+            user: self.user.map(text),
+            password: self.password.map(|password| password.trim_end_matches('\r').to_owned()),
+            credentials: self.credentials.map(path),
+            ca: self.ca.map(path),
+            certificate: self.certificate.map(path),
+            key: self.key.map(path),
+        }
+    }
+
     pub(crate) fn subjects(&self) -> Result<Subjects> {
         Subjects::of(self.service.as_deref())
     }
@@ -101,22 +139,24 @@ impl Options {
                 .parse()
                 .map_err(|error| invalid(format_args!("the URL of NATS server {number}: {error}")))
         };
-        (1..).zip(self.servers.as_deref().unwrap_or(DEFAULT_SERVER).split(',')).map(parse).collect()
+        let urls = self.servers.as_deref().unwrap_or(DEFAULT_SERVER).trim_end().trim_end_matches(',');
+
+        (1..).zip(urls.split(',')).map(parse).collect()
     }
 
     /// `default_user` is the user in `nats.conf`.
     pub(crate) fn login(&self, default_user: &str) -> Result<Login> {
         let addresses = self.addresses()?;
-        let in_url = addresses.iter().find(|address| address.has_user_pass());
+        let in_url = addresses.iter().find(|address| address.username().or(address.password()).is_some());
 
-        let user = self.user.as_deref().or(in_url.and_then(ServerAddr::username));
-        let password = self.password.as_deref().or(in_url.and_then(ServerAddr::password));
+        let user = self.user.clone().or_else(|| in_url?.username().map(percent_decoded));
+        let password = self.password.clone().or_else(|| in_url?.password().map(percent_decoded));
 
         Ok(Login {
-            user_and_password: password
-                .map(|password| (user.unwrap_or(default_user).to_owned(), password.to_owned())),
             // As in NATS's own tools.
-            token: user.filter(|_| password.is_none()).map(str::to_owned),
+            token: user.clone().filter(|_| password.is_none()),
+            user_and_password: password
+                .map(|password| (user.unwrap_or_else(|| default_user.to_owned()), password)),
             credentials: self.credentials.as_ref().map(read).transpose()?,
         })
     }
@@ -173,6 +213,24 @@ impl fmt::Debug for Options {
     }
 }
 
+/// Returns `None` for a variable that is unset or blank.
+pub(crate) fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
+    env::var_os(name).filter(|value| !value.to_string_lossy().trim().is_empty())
+}
+
+pub(crate) fn warn_of_ignored_variables() {
+    for (names, advice) in IGNORED_VARIABLES {
+        for name in names.iter().filter(|name| variable(name).is_some()) {
+            warn!("`{name}` is ignored: {advice}");
+        }
+    }
+}
+
+/// A text that would not become UTF-8 was never encoded.
+fn percent_decoded(text: &str) -> String {
+    percent_decode_str(text).decode_utf8().unwrap_or(text.into()).into_owned()
+}
+
 fn read(file: &PathBuf) -> Result<String> {
     std::fs::read_to_string(file)
         .map_err(|error| invalid(format_args!("reading {}: {error}", file.display())))
@@ -180,4 +238,36 @@ fn read(file: &PathBuf) -> Result<String> {
 
 fn invalid(text: impl fmt::Display) -> Error {
     Error::malformed_request(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+
+    use super::*;
+
+    #[test]
+    fn any_user_password_or_token_can_be_in_a_url() {
+        let login =
+            |text: &str| Options::new(format!("m1, nats://{text}@m2,\r")).login("node").expect("it is valid");
+
+        for letter in '\0'..'\u{200}' {
+            let secret = format!("a{letter}41");
+            let encoded = utf8_percent_encode(&secret, NON_ALPHANUMERIC).to_string();
+
+            assert_eq!(
+                login(&format!("{encoded}:{encoded}")).user_and_password,
+                Some((secret.clone(), secret.clone()))
+            );
+            assert_eq!(
+                login(&format!(":{encoded}")).user_and_password,
+                Some(("node".into(), secret.clone()))
+            );
+            assert_eq!(login(&encoded).token, Some(secret));
+        }
+
+        for unencoded in ["a=b", "a@b", "100%", "%ff"] {
+            assert_eq!(login(unencoded).token.as_deref(), Some(unencoded));
+        }
+    }
 }

@@ -13,12 +13,10 @@
 
 use maelstrom::{Error, Result};
 
-use crate::random_number;
-
 /// Clients receive replies on subjects that begin with this.
 pub(crate) const INBOX: &str = "_INBOX.";
 /// What the server replaces such a subject with if the client has another account.
-const FOREIGN_INBOX: &str = "_R_.";
+pub(crate) const FOREIGN_INBOX: &str = "_R_.";
 /// The inboxes of hosts and operators begin with this. A client in their account could otherwise have its reply sent to one.
 const RESERVED_INBOX: &str = "_INBOX.$reserved-";
 
@@ -109,7 +107,7 @@ pub(crate) fn is_client_inbox(subject: &str) -> bool {
 
 /// Returns an inbox for a host or an operator.
 pub(crate) fn new_reserved_inbox() -> String {
-    format!("{RESERVED_INBOX}{:016x}{:016x}", random_number(), random_number())
+    format!("{RESERVED_INBOX}{:032x}", rand::random::<u128>())
 }
 
 /// Returns whether a part of a subject has arrived as UTF-8, and has no control characters.

@@ -21,7 +21,7 @@ use super::{
     clock::Clock,
     transport::{Reply, Transport},
 };
-use crate::{options::Options, random_number};
+use crate::options::Options;
 
 /// The engine's name for whichever node gets a request.
 pub(super) const SERVICE: &str = "the service";
@@ -63,10 +63,10 @@ impl Caller {
         let waker = Arc::clone(&woken);
         let attempt_time = if is_replicated { ATTEMPT_TIME } else { ONLY_ATTEMPT_TIME };
         let settings =
-            EngineOptions::new(random_number()).call_timeout(attempt_time).waker(move || waker.notify_one());
+            EngineOptions::new(rand::random()).call_timeout(attempt_time).waker(move || waker.notify_one());
 
         // Keys follow from the seed and the name, so both are random.
-        let name = format!("c{}", random_number());
+        let name = format!("c{}", rand::random::<u64>());
         let (engine, ctx) = Participant::start(&name.into(), &[SERVICE.into()], settings);
         if is_replicated {
             retry_with_keys(&ctx, RETRIES, Backoff::exponential(FIRST_PAUSE, LONGEST_PAUSE));

@@ -17,6 +17,7 @@ use futures_util::{FutureExt, StreamExt};
 use maelstrom::{__private::once::KEYED, Error, RawPayload, Result};
 use serde::Serialize;
 use tokio::{select, task::yield_now, time::timeout};
+use tracing::warn;
 
 use super::permissions::{Permission, Permissions};
 use crate::{
@@ -209,6 +210,10 @@ impl Transport {
                 Ok(msg_id) => {
                     self.open.remove(&msg_id);
                     return Some(Reply { msg_id, message });
+                }
+                Err(_) if purpose_of(&message) == OF_ONE_WAY => {
+                    let answer = String::from_utf8_lossy(&message.payload);
+                    warn!(status = ?message.status, "dropped the answer to a one-way message: {answer:.200}");
                 }
                 Err(_) => _ = self.note_offer(&message),
             }

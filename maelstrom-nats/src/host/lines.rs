@@ -113,8 +113,16 @@ pub(super) fn error_of(body: &str) -> Option<Error> {
     is_error.then(|| serde_json::from_str(body).unwrap_or_else(Error::from))
 }
 
-/// Returns the fields of a request, without those that only the host sets.
+pub(super) fn is_reply(body: &str) -> bool {
+    serde_json::from_str(body).is_ok_and(|fields: Fields<'_>| fields.contains_key("in_reply_to"))
+}
+
+/// Returns the fields of a request, without those that only the host sets. An empty payload has none.
 fn read_fields(payload: &[u8]) -> Result<Fields<'_>> {
+    if payload.trim_ascii().is_empty() {
+        return Ok(Fields::new());
+    }
+
     let read = || {
         require_object(payload)?;
         Ok(serde_json::from_slice::<Fields<'_>>(payload)?)

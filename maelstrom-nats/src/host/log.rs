@@ -1,10 +1,14 @@
-//! The host's log, on stderr. Each line begins with the date and the time in UTC.
+//! The lines of the host's log that come from its node, or that others can cause at will.
 
 use std::{
     fmt,
     io::{self, Write},
-    time::{Duration, Instant, SystemTime},
+    time::{Duration, Instant},
 };
+
+use tracing::warn;
+
+use crate::logging::timestamp;
 
 /// Within this time, a [`Rare`] kind repeats no line,
 const QUIET_TIME: Duration = Duration::from_secs(10);
@@ -19,10 +23,8 @@ pub(super) struct Rare {
     recent: Vec<(String, Instant)>,
 }
 
-/// Unlike `eprintln!`, it does not panic if stderr is closed.
 pub(crate) fn log(text: impl fmt::Display) {
-    let line = format!("{} {text}\n", humantime::format_rfc3339_millis(SystemTime::now()));
-    io::stderr().write_all(line.as_bytes()).ok();
+    tracing::info!("{text}");
 }
 
 /// Passes on a line of the node. Our runtime begins it with the time of day, which would then be there twice.
@@ -33,7 +35,10 @@ pub(super) fn log_of_node(line: &str) {
         |(byte, pattern): (u8, &u8)| byte == *pattern || byte.is_ascii_digit() && pattern.is_ascii_digit();
     let has_time = line.len() > TIME.len() && line.bytes().zip(TIME).all(fits);
 
-    log(if has_time { &line[TIME.len()..] } else { line });
+    let text = if has_time { &line[TIME.len()..] } else { line };
+
+    // An event of `tracing` would escape the node's colours.
+    io::stderr().write_all(format!("{} {text}\n", timestamp()).as_bytes()).ok();
 }
 
 impl Rare {
@@ -46,7 +51,7 @@ impl Rare {
 
         let line = escape(&text.to_string());
         if self.recent.iter().all(|(recent, _)| *recent != line) {
-            log(&line);
+            warn!("{line}");
             self.recent.push((line, Instant::now()));
         }
     }

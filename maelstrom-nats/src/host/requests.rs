@@ -7,31 +7,55 @@ use std::{
 
 use maelstrom::Error;
 
+use crate::budget::{Budget, Reservation};
+
 /// An older request is a long poll, or a one-way message, which gets no reply. A stopping host waits for neither.
 const USUAL_TIME: Duration = Duration::from_secs(10);
 /// A request is forgotten after this time, so it gets no error if the node ends. A later reply is still delivered.
 const MEMORY: Duration = Duration::from_secs(120);
 /// With more open requests, they are forgotten after [`USUAL_TIME`].
 const MAX_LONG_REQUESTS: usize = 100_000;
+/// A further request is served, but forgotten at once.
+const MAX_OPEN_BYTES: usize = 64 << 20;
 
-#[derive(Default)]
 pub(super) struct Requests {
     /// When each arrived, by its inbox.
-    open: HashMap<String, Instant>,
+    open: HashMap<String, (Instant, Reservation)>,
+    budget: Budget,
     pub(super) count: u64,
     pub(super) errors: u64,
     pub(super) last_error: Option<Error>,
     pub(super) processing_time: Duration,
 }
 
+impl Default for Requests {
+    fn default() -> Self {
+        Self {
+            open: HashMap::new(),
+            budget: Budget::new(MAX_OPEN_BYTES),
+            count: 0,
+            errors: 0,
+            last_error: None,
+            processing_time: Duration::ZERO,
+        }
+    }
+}
+
 impl Requests {
     pub(super) fn begin(&mut self, inbox: &str) {
         self.count += 1;
-        self.open.insert(inbox.to_owned(), Instant::now());
+
+        if let Some(reservation) = self.budget.try_reserve(inbox.len()) {
+            self.open.insert(inbox.to_owned(), (Instant::now(), reservation));
+        }
+    }
+
+    pub(super) fn is_open(&self, inbox: &str) -> bool {
+        self.open.contains_key(inbox)
     }
 
     pub(super) fn end(&mut self, inbox: &str, error: Option<Error>) {
-        if let Some(arrival) = self.open.remove(inbox) {
+        if let Some((arrival, _)) = self.open.remove(inbox) {
             self.processing_time += arrival.elapsed();
         }
 
@@ -42,7 +66,7 @@ impl Requests {
     }
 
     pub(super) fn are_recent_ones_answered(&self) -> bool {
-        self.open.values().all(|arrival| arrival.elapsed() >= USUAL_TIME)
+        self.open.values().all(|(arrival, _)| arrival.elapsed() >= USUAL_TIME)
     }
 
     pub(super) fn open_inboxes(&self) -> Vec<String> {
@@ -51,6 +75,6 @@ impl Requests {
 
     pub(super) fn forget_old(&mut self) {
         let memory = if self.open.len() > MAX_LONG_REQUESTS { USUAL_TIME } else { MEMORY };
-        self.open.retain(|_, arrival| arrival.elapsed() < memory);
+        self.open.retain(|_, (arrival, _)| arrival.elapsed() < memory);
     }
 }

@@ -8,16 +8,16 @@ use maelstrom_admin::{Operation, PREFIX, Role};
 use super::{
     Host,
     conversion::Converted,
-    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, request_line},
+    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line},
     mailboxes::{ClientMail, Mail, MemberMail},
     node::Kind,
     service_api,
 };
 use crate::{
     connection::Outgoing,
-    pieces::{self, MAX_LINE_BYTES, SMALL_PIECE_BYTES},
+    pieces::{MAX_LINE_BYTES, SMALL_PIECE_BYTES},
     report::{Offer, Report},
-    subjects::{DISCOVERY, INBOX, is_client_inbox, is_inbox, is_printable},
+    subjects::{DISCOVERY, FOREIGN_INBOX, INBOX, check_id, is_client_inbox, is_inbox, is_printable},
 };
 
 impl Host {
@@ -31,12 +31,6 @@ impl Host {
 
         if let Err(error) = outcome {
             complaints.log(format_args!("{}: {}", self.hosting.id, error.text()));
-        }
-    }
-
-    pub(super) fn receive_converted(&mut self, inbox: &str, request: Result<Converted>) {
-        if let Err(error) = self.deliver_request(inbox, request) {
-            self.complaints_about_clients.log(format_args!("{}: {}", self.hosting.id, error.text()));
         }
     }
 
@@ -56,7 +50,7 @@ impl Host {
         self.converter.cancel();
 
         for inbox in self.requests.open_inboxes() {
-            self.answer_client(&inbox, &error_body(&error), Some(error.clone())).ok();
+            self.answer_client(&inbox, &error_body(&error), Some(error.clone()));
         }
     }
 
@@ -65,6 +59,12 @@ impl Host {
             MemberMail::FromPeer => self.receive_from_peer(message),
             MemberMail::Operation => self.receive_operation(message).await,
             MemberMail::RollCall => self.answer(message, serde_json::to_vec(&self.report())?).await,
+            MemberMail::NoReceiver => {
+                let receiver = message.subject.trim_start_matches(&self.mailboxes.notice_subject(""));
+                Err(Error::crash(format_args!(
+                    "a message was dropped: its receiver `{receiver}` is neither a running node nor a client's inbox"
+                )))
+            }
             MemberMail::Report => {
                 // The server answers too, if nobody else does.
                 if let Ok(report) = serde_json::from_slice::<Report>(&message.payload)
@@ -100,7 +100,9 @@ impl Host {
             ClientMail::CallForOffers => self.make_offer(inbox),
             ClientMail::ServiceApi => {
                 match service_api::answer(&message.subject, &self.subjects, &self.report(), &self.requests) {
-                    Some(answer) => self.mailboxes.reply_to_client(inbox, answer.to_string().as_bytes()),
+                    Some(answer) => {
+                        self.mailboxes.reply_to_client(inbox, answer.to_string().as_bytes(), None)
+                    }
                     None => Ok(()),
                 }
             }
@@ -127,10 +129,14 @@ impl Host {
             Ok(()) => self.converter.begin(inbox, &self.hosting.id, kind, payload),
             Err(error) => Some(Err(error)),
         };
-        request.map_or(Ok(()), |request| self.deliver_request(inbox, request))
+
+        if let Some(request) = request {
+            self.receive_converted(inbox, request);
+        }
+        Ok(())
     }
 
-    fn deliver_request(&mut self, inbox: &str, request: Result<Converted>) -> Result<()> {
+    pub(super) fn receive_converted(&mut self, inbox: &str, request: Result<Converted>) {
         let outcome = request.and_then(|Converted { line, has_key }| {
             if has_key {
                 self.admit_key()?;
@@ -138,9 +144,8 @@ impl Host {
             self.node.send(line)
         });
 
-        match outcome {
-            Ok(()) => Ok(()),
-            Err(error) => self.answer_client(inbox, &error_body(&error), Some(error)),
+        if let Err(error) = outcome {
+            self.answer_client(inbox, &error_body(&error), Some(error));
         }
     }
 
@@ -178,7 +183,7 @@ impl Host {
             is_replicated: self.node.kind() == Kind::Replicated,
             leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
         };
-        self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?)
+        self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)
     }
 
     async fn receive_operation(&mut self, request: &Message) -> Result<()> {
@@ -217,33 +222,58 @@ impl Host {
         }
 
         let line = Line::read(text)?;
-        let message = match line.receiver() {
+        match line.receiver() {
             Receiver::Client => {
-                return self.answer_client(&line.dest, line.body()?, error_of(line.body()?));
+                self.send_to_client(&line.dest, line.body()?);
+                Ok(())
             }
-            Receiver::Watcher => return self.node.take_status(line.body()?),
-            Receiver::Operator { inbox } => Outgoing::new(inbox, text.slice_ref(line.body()?.as_bytes())),
-            Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => {
-                return Ok(());
+            Receiver::Watcher => self.node.take_status(line.body()?),
+            Receiver::Operator { inbox } => {
+                let body = text.slice_ref(line.body()?.as_bytes());
+                self.mailboxes.publish(Outgoing::new(inbox, body), usize::MAX).await
             }
-            Receiver::Node if self.node.kind() == Kind::Replicated => {
-                let message = Outgoing::new(self.subjects.node(&line.dest), text.clone());
-                return pieces::publish_within(&self.mailboxes.members, message, SMALL_PIECE_BYTES).await;
-            }
-            Receiver::Node => Outgoing::new(self.subjects.node(&line.dest), text.clone()),
-        };
-        pieces::publish(&self.mailboxes.members, message).await
+            Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => Ok(()),
+            Receiver::Node => self.send_to_node(&line.dest, text.clone()).await,
+        }
     }
 
-    /// If the reply can't be sent, the client gets the reason in its place.
-    fn answer_client(&mut self, inbox: &str, body: &str, error: Option<Error>) -> Result<()> {
-        let outcome = self.mailboxes.reply_to_client(inbox, body.as_bytes());
-        self.requests.end(inbox, outcome.clone().err().or(error));
+    async fn send_to_node(&self, id: &str, line: Bytes) -> Result<()> {
+        let mut message = Outgoing::new(self.subjects.node(id), line);
 
-        if let Err(failure) = &outcome {
-            self.mailboxes.reply_to_client(inbox, error_body(failure).as_bytes())?;
+        // Only the server can tell a node that has joined from a name such as `c1`, which reaches nobody here.
+        if self.hosting.node_ids.iter().all(|listed| listed.as_str() != id) {
+            check_id(id)?;
+            message = message.reply_to(self.mailboxes.notice_subject(id));
         }
-        outcome
+
+        let piece_bytes = if self.node.kind() == Kind::Replicated { SMALL_PIECE_BYTES } else { usize::MAX };
+        self.mailboxes.publish(message, piece_bytes).await
+    }
+
+    fn send_to_client(&mut self, inbox: &str, body: &str) {
+        // The server drops such a message without a notice. Only in the host's own account can a client use an inbox again.
+        if !self.requests.is_open(inbox) && (inbox.starts_with(FOREIGN_INBOX) || !is_reply(body)) {
+            self.complaints_about_clients.log(format_args!(
+                "{}: a message to a client is probably dropped: a client gets one message for each request, and this one has no open request here",
+                self.hosting.id
+            ));
+        }
+        self.answer_client(inbox, body, error_of(body));
+    }
+
+    /// If the reply can't be sent, the log and the client get the reason.
+    fn answer_client(&mut self, inbox: &str, body: &str, error: Option<Error>) {
+        let failure = self.mailboxes.reply_to_client(inbox, body.as_bytes(), error.as_ref()).err();
+
+        if let Some(failure) = &failure {
+            self.complaints_about_clients.log(format_args!(
+                "{}: a message was dropped: {}",
+                self.hosting.id,
+                failure.text()
+            ));
+            self.mailboxes.reply_to_client(inbox, error_body(failure).as_bytes(), Some(failure)).ok();
+        }
+        self.requests.end(inbox, failure.or(error));
     }
 
     async fn answer(&self, request: &Message, payload: impl Into<Bytes>) -> Result<()> {

@@ -5,12 +5,15 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
+use maelstrom::Error;
 use serde_json::{Value, json};
 
 use super::{mailboxes::QUEUE_GROUP, requests::Requests};
 use crate::{report::Report, subjects::Subjects};
 
 pub(super) const SUBJECTS: &str = "$SRV.>";
+/// The body has the whole text of an error.
+const MAX_HEADER_CHARS: usize = 200;
 
 /// Returns `None` unless the subject asks this host.
 pub(super) fn answer(
@@ -37,6 +40,7 @@ pub(super) fn answer(
     match verb {
         "PING" => {}
         "INFO" => {
+            endpoint["metadata"] = json!({});
             answer["description"] = format!("the host of the node {}", report.node).into();
             answer["endpoints"] = json!([endpoint]);
         }
@@ -62,4 +66,15 @@ pub(super) fn answer(
         _ => return None,
     }
     is_for_this_host.then_some(answer)
+}
+
+/// Returns the headers by which NATS's tools know an error. The text may quote a client, and some libraries accept only ASCII.
+pub(super) fn error_headers(error: &Error) -> String {
+    let printable = |letter: char| if matches!(letter, ' '..='~') { letter } else { '?' };
+    let text: String = error.text().trim().chars().take(MAX_HEADER_CHARS).map(printable).collect();
+    // Tools take an empty header for a success.
+    let text = if text.is_empty() { "error" } else { &text };
+    let code = error.code().number();
+
+    format!("NATS/1.0\r\nNats-Service-Error: {text}\r\nNats-Service-Error-Code: {code}\r\n\r\n")
 }

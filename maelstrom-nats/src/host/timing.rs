@@ -1,11 +1,11 @@
 //! The two times that an operator can set for a member.
 
-use std::env;
-
 use clap::Args;
-use maelstrom::Error;
 use maelstrom_admin::ELECTION_TIMEOUT_MS;
 use serde::Serialize;
+
+const ELECTION_TIMEOUT_VARIABLE: &str = "MAELSTROM_ELECTION_TIMEOUT";
+const STARTUP_WAIT_VARIABLE: &str = "MAELSTROM_STARTUP_WAIT";
 
 const MAX_ELECTION_TIMEOUT_MS: u64 = 89_000;
 /// The typed client retries for this long, and a call should outlast the wait.
@@ -17,42 +17,34 @@ const STARTUP_WAIT_LIMIT_MS: u64 = 30_000;
 pub(crate) struct Timing {
     #[arg(
         long = "election-timeout",
+        env = ELECTION_TIMEOUT_VARIABLE,
         value_name = "TIME",
-        value_parser = election_timeout,
-        help = "The least time to wait for a silent leader; measured delays raise it [env: MAELSTROM_ELECTION_TIMEOUT] [default: 700ms]"
+        value_parser = |text: &str| election_timeout(text).map_err(naming(ELECTION_TIMEOUT_VARIABLE)),
+        help = "The least time to wait for a silent leader; measured delays raise it [default: 700ms]"
     )]
     #[serde(skip_serializing_if = "Option::is_none")]
     election_timeout_ms: Option<u64>,
     #[arg(
         long = "startup-wait",
+        env = STARTUP_WAIT_VARIABLE,
         value_name = "TIME",
-        value_parser = startup_wait,
-        help = "How long a starting member waits for a silent one [env: MAELSTROM_STARTUP_WAIT] [default: 15s]"
+        value_parser = |text: &str| startup_wait(text).map_err(naming(STARTUP_WAIT_VARIABLE)),
+        help = "How long a starting member waits for a silent one [default: 15s]"
     )]
     #[serde(skip_serializing_if = "Option::is_none")]
     startup_wait_ms: Option<u64>,
 }
 
 impl Timing {
-    /// Reads the variable of each flag that was not given.
+    #[allow(clippy::unnecessary_wraps)]
     pub(crate) fn fill_from_env(&mut self) -> maelstrom::Result<()> {
-        fill(&mut self.election_timeout_ms, "MAELSTROM_ELECTION_TIMEOUT", election_timeout)?;
-        fill(&mut self.startup_wait_ms, "MAELSTROM_STARTUP_WAIT", startup_wait)
+        Ok(())
     }
 }
 
-fn fill(
-    time: &mut Option<u64>,
-    variable: &str,
-    parse: fn(&str) -> Result<u64, String>,
-) -> maelstrom::Result<()> {
-    if time.is_none()
-        && let Some(text) = env::var_os(variable).filter(|text| !text.is_empty())
-    {
-        let invalid = |error| Error::malformed_request(format_args!("`{variable}`: {error}"));
-        *time = Some(parse(&text.to_string_lossy()).map_err(invalid)?);
-    }
-    Ok(())
+/// The error of `clap` names only the flag, wherever the value came from.
+fn naming(variable: &str) -> impl Fn(String) -> String {
+    move |error| format!("check the flag or `{variable}`: {error}")
 }
 
 fn election_timeout(text: &str) -> Result<u64, String> {
@@ -73,6 +65,6 @@ fn startup_wait(text: &str) -> Result<u64, String> {
 }
 
 fn millis(text: &str) -> Result<u64, String> {
-    let time = humantime::parse_duration(text).map_err(|error| error.to_string())?;
+    let time = humantime::parse_duration(text.trim()).map_err(|error| error.to_string())?;
     Ok(u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
 }

@@ -78,7 +78,7 @@ async fn an_id_that_fits_no_subject_is_refused() {
     };
 
     for id in ["", "a b", "*", "a.>", ".a", "a..b", "a.", "_INBOX.a", "_R_.a"] {
-        assert!(error("n1", &format!("n1,{id}")).contains("can't be the id of a node"), "{id}");
+        assert!(error("n1", &format!("n1,{id},n2")).contains("can't be the id of a node"), "{id}");
     }
     assert!(error("n3", "n1,n2").contains("is not among"));
 }

@@ -5,14 +5,16 @@ use std::{
     time::Duration,
 };
 
-use crate::support::{NODE_PASSWORD, PATIENCE, Program, Server, client_options, until};
+use crate::support::{CONFIGURATION, NODE_PASSWORD, PATIENCE, Program, Server, client_options, until};
 use async_nats::{Client, ConnectOptions, Request};
 use futures_util::StreamExt;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::timeout;
 
 trials![
     a_malformed_request_gets_error_12,
+    an_empty_payload_is_a_request_without_fields,
+    an_error_has_the_headers_of_the_service_api,
     a_server_without_accounts_works_too,
     the_released_configuration_works_too,
     numbers_arrive_and_return_as_they_were_written,
@@ -89,16 +91,8 @@ async fn a_malformed_request_gets_error_12() {
     let service = Service::start("malformed").await;
     let long_string = format!("\"{}\"", "x".repeat(7 << 20));
 
-    let payloads: [&[u8]; 8] = [
-        b"",
-        b"key=1",
-        b"[1]",
-        b"null",
-        br#"{"key": "#,
-        b"{} {}",
-        b"{\"key\": \"\xff\"}",
-        long_string.as_bytes(),
-    ];
+    let payloads: [&[u8]; 7] =
+        [b"key=1", b"[1]", b"null", br#"{"key": "#, b"{} {}", b"{\"key\": \"\xff\"}", long_string.as_bytes()];
     for payload in payloads {
         let reply: Value = serde_json::from_str(&service.request(payload).await).unwrap();
         let text = reply["text"].as_str().unwrap();
@@ -114,6 +108,39 @@ async fn a_malformed_request_gets_error_12() {
             .await
             .contains("n1: ignored a `write` whose reply subject does not begin with `_INBOX.`")
     );
+}
+
+async fn an_empty_payload_is_a_request_without_fields() {
+    let service = Service::start("empty").await;
+
+    for payload in ["", " \r\n"] {
+        assert_eq!(service.request(payload).await, r#"{"msg_id":1,"type":"write"}"#);
+    }
+}
+
+async fn an_error_has_the_headers_of_the_service_api() {
+    let error = async |service: &Service, text: &str| {
+        let fields = json!({"code": 22, "text": text}).to_string();
+        let request = Request::new().payload(fields.into()).timeout(Some(PATIENCE));
+        let reply = service.client.send_request("request.error", request).await.unwrap();
+
+        assert_eq!(serde_json::from_slice::<Value>(&reply.payload).unwrap()["text"], text);
+        reply.headers.map(|headers| {
+            ["Nats-Service-Error", "Nats-Service-Error-Code"]
+                .map(|name| headers.get(name).unwrap().to_string())
+        })
+    };
+
+    let configuration = CONFIGURATION.replace("8MB", "2000");
+    let service = Service::behind(Server::with_configuration("error-headers", &configuration)).await;
+    let long = "x".repeat(1_800);
+
+    for (text, header) in
+        [("sold out", "sold out"), ("a\r\n\r\nü", "a?????"), ("", "error"), (&long[..300], &long[..200])]
+    {
+        assert_eq!(error(&service, text).await.unwrap(), [header, "22"]);
+    }
+    assert_eq!(error(&service, &long).await, None);
 }
 
 async fn a_server_without_accounts_works_too() {

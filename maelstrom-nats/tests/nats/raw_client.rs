@@ -71,7 +71,14 @@ impl RawClient {
         }
     }
 
-    /// Returns the next message without headers.
+    /// Waits until the server has handled all that was sent. Skips all messages.
+    pub(crate) async fn flush(&mut self) {
+        self.write("PING\r\n").await;
+
+        let mut lines = (&mut self.stream).lines();
+        while lines.next_line().await.unwrap().unwrap() != "PONG" {}
+    }
+
     pub(crate) async fn next(&mut self) -> Publication {
         loop {
             let mut line = String::new();
@@ -84,6 +91,13 @@ impl RawClient {
 
                     self.stream.read_exact(&mut payload).await.unwrap();
                     return Publication { payload, ..Publication::new(subject, &reply.concat(), "") };
+                }
+                ["HMSG", subject, _, header_bytes, size] => {
+                    let mut headers = vec![0; size.parse().unwrap()];
+                    self.stream.read_exact(&mut headers).await.unwrap();
+
+                    let payload = headers.split_off(header_bytes.parse().unwrap());
+                    return Publication { headers, payload, ..Publication::new(subject, "", "") };
                 }
                 ["PING"] => self.write("PONG\r\n").await,
                 _ => {}

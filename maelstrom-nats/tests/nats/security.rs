@@ -15,7 +15,7 @@ use crate::{
     service::{Service, increment},
     support::{
         CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OPERATOR_PASSWORD, Server, client_options,
-        empty_directory, free_port, until_logged,
+        empty_directory, free_port, until, until_logged,
     },
 };
 
@@ -26,6 +26,7 @@ trials![
     a_file_of_credentials_works,
     a_host_and_a_client_go_on_with_another_server,
     a_host_goes_on_with_an_advertised_server_over_tls,
+    a_host_leaves_a_server_in_lame_duck_mode,
     a_host_logs_a_refused_connection_for_clients_and_tries_again,
 ];
 
@@ -272,6 +273,33 @@ async fn a_host_goes_on_with_an_advertised_server_over_tls() {
     drop(first);
     service.until_healthy().await;
     assert_eq!(increment(&Client::connect(service.options().ca(ca)).await.unwrap()).await, 1);
+}
+
+async fn a_host_leaves_a_server_in_lame_duck_mode() {
+    let directory = empty_directory("lame-duck");
+    let ports = [free_port(), free_port()];
+    let routes = ports.map(|port| format!("\"nats://127.0.0.1:{port}\"")).join(", ");
+    let [first, second] = ports.map(|port| {
+        let cluster = format!("cluster {{ name: test, listen: \"127.0.0.1:{port}\", routes: [{routes}] }}");
+        let times = "lame_duck_grace_period: \"1h\", lame_duck_duration: \"2h\"";
+        Server::in_directory(directory.clone(), &format!("{CONFIGURATION}\n{cluster}\n{times}"))
+    });
+
+    let mut service = Service::new(&first.url, &directory);
+    service.variables.insert(nodes::VARIABLE, "bare".to_owned());
+    service.start("n1", "n1");
+    service.variables.insert("NATS_URL", second.url.clone());
+    service.until_healthy().await;
+
+    first.program.as_ref().unwrap().signal("USR2");
+    until("it connects again", async || {
+        let log = fs::read_to_string(service.log("n1")).unwrap();
+        log.split_once("lame duck")?.1.contains("NATS: connected").then_some(())
+    })
+    .await;
+
+    service.until_healthy().await;
+    assert_eq!(increment(&service.client().await).await, 1);
 }
 
 async fn a_host_logs_a_refused_connection_for_clients_and_tries_again() {

@@ -3,34 +3,46 @@
 //! One carries the messages of members and operators, and the other those of clients. A message's connection and its subject decide what
 //! it is. The subscription on which it arrives does not: a sender can make the library mistake that.
 
+mod members;
+
 use std::{
     future::pending,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
-use async_nats::{Event, Message, Subscriber};
-use futures_util::{StreamExt, stream::SelectAll};
+use async_nats::{Event, Message};
+use futures_util::stream::SelectAll;
 use maelstrom::{Error, Result};
-use tokio::select;
+use tokio::{
+    select,
+    sync::{Notify, mpsc},
+    time::timeout,
+};
 
 use super::{
-    client_connection::{ClientConnection, Handshake},
-    log::{Rare, log},
+    client_connection::{CLOSE_TIMEOUT, ClientConnection, Handshake},
+    lines::error_body,
+    log::Rare,
     service_api,
 };
 use crate::{
+    budget::{Budget, Reservation},
     connection::{Connection, Outgoing},
     options::Options,
-    subjects::{Subjects, is_client_inbox, matches, new_reserved_inbox},
+    pieces,
+    subjects::{DISCOVERY, Subjects, is_client_inbox, matches, new_reserved_inbox},
 };
 
 pub(super) const USER: &str = "node";
 /// NATS gives each request to one host of this group.
 pub(super) const QUEUE_GROUP: &str = "nodes";
-/// The host empties its subscriptions at once, so these are only for a burst.
+/// A task empties the subscriptions at once, so these are only for a burst.
 const CAPACITY: usize = 16_384;
 /// The host waits while its queue is full, so this has room for the pieces and pings of the longest line to four members.
 const QUEUE_CAPACITY: usize = 8_192;
+/// Further messages to nodes are dropped. The largest batch fits in once for each of four members.
+const MAX_UNSENT_BYTES: usize = 200 << 20;
 /// The least time between two attempts to open the clients' connection.
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -47,6 +59,8 @@ pub(super) enum MemberMail {
     RollCall,
     /// The answer to this host's roll call.
     Report,
+    /// The server's notice that a message has no receiver.
+    NoReceiver,
 }
 
 /// Its number is the id of its subscription.
@@ -62,9 +76,10 @@ pub(super) enum ClientMail {
 
 pub(super) struct Mailboxes {
     pub(super) members: Connection,
-    /// These end only when that connection gives up.
-    subscribers: SelectAll<Subscriber>,
-    member_subjects: [(MemberMail, String); 4],
+    /// This ends only when that connection gives up.
+    from_members: mpsc::UnboundedReceiver<(Message, Reservation)>,
+    unsent: Budget,
+    member_subjects: [(MemberMail, String); 5],
     clients: Option<Clients>,
     client_subjects: [(ClientMail, String); 4],
     handshake: Handshake,
@@ -84,16 +99,26 @@ struct Clients {
 impl Mailboxes {
     /// Returns at once, and connects in the background.
     pub(super) async fn open(options: &Options, id: &str, host: &str) -> Result<Self> {
-        let settings = options.identity(USER)?.name(id).client_capacity(QUEUE_CAPACITY);
-        let settings = settings.subscription_capacity(CAPACITY).event_callback(async |event| {
-            // A failed attempt has no useful text, and a full subscription would get a line for each message.
-            if !matches!(event, Event::ClientError(_) | Event::SlowConsumer(_) | Event::Closed) {
-                log(format_args!("NATS: {event}"));
+        let subjects = options.subjects()?;
+        options.addresses()?;
+
+        // Unlike a wrong name or URL, a file may be unreadable only for a moment, while it is renewed.
+        let may_pass = |error: Error| Error::temporarily_unavailable(error.text());
+        let login = options.login(USER).map_err(may_pass)?;
+        let settings = options.identity(USER).map_err(may_pass)?;
+
+        let lame_duck = Arc::new(Notify::new());
+        let notice = Arc::clone(&lame_duck);
+        let settings = settings.name(id).client_capacity(QUEUE_CAPACITY).subscription_capacity(CAPACITY);
+        let settings = settings.event_callback(move |event| {
+            members::log_event(&event);
+            if event == Event::LameDuckMode {
+                notice.notify_one();
             }
+            async {}
         });
 
         let members = Connection::begin(options, settings).await?;
-        let subjects = options.subjects()?;
         let inbox = new_reserved_inbox();
 
         let member_subjects = [
@@ -101,6 +126,7 @@ impl Mailboxes {
             (MemberMail::Operation, subjects.operation("*", id)),
             (MemberMail::RollCall, subjects.roll_call()),
             (MemberMail::Report, inbox.clone()),
+            (MemberMail::NoReceiver, format!("{inbox}.>")),
         ];
         let client_subjects = [
             (ClientMail::Request, subjects.request(">")),
@@ -114,15 +140,19 @@ impl Mailboxes {
             subscribers.push(members.subscribe(subject.clone()).await?);
         }
 
+        let (messages, from_members) = mpsc::unbounded_channel();
+        tokio::spawn(members::read(members.clone(), subscribers, lame_duck, messages));
+
         let handshake = Handshake {
             members: members.clone(),
             options: options.clone(),
-            login: options.login(USER)?,
+            login,
             name: format!("{id} for clients"),
         };
         Ok(Self {
             members,
-            subscribers,
+            from_members,
+            unsent: Budget::new(MAX_UNSENT_BYTES),
             member_subjects,
             clients: None,
             client_subjects,
@@ -138,8 +168,8 @@ impl Mailboxes {
     pub(super) async fn next(&mut self, includes_clients: bool) -> Option<(Mail, Message)> {
         loop {
             let (mail, message) = select! {
-                message = self.subscribers.next() => {
-                    let message = message?;
+                message = self.from_members.recv() => {
+                    let (message, _) = message?;
                     (classify(&self.member_subjects, &message).map(Mail::Member), message)
                 }
                 message = next_of_clients(&mut self.clients, &mut self.failures), if includes_clients => {
@@ -191,8 +221,24 @@ impl Mailboxes {
         clients.takes_requests = is_wanted;
     }
 
+    /// Publishes a message of the node to a node or an operator.
+    pub(super) async fn publish(&self, message: Outgoing, piece_bytes: usize) -> Result<()> {
+        let Some(payload) = self.unsent.admit(message.payload) else {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "{} MiB of messages wait for the network",
+                MAX_UNSENT_BYTES >> 20
+            )));
+        };
+        pieces::publish_within(&self.members, Outgoing { payload, ..message }, piece_bytes).await
+    }
+
+    /// Returns the reply subject that brings [`MemberMail::NoReceiver`] for a valid id.
+    pub(super) fn notice_subject(&self, receiver: &str) -> String {
+        format!("{}.{receiver}", self.inbox)
+    }
+
     /// A client may use any library, so it gets no pieces. The errors are indefinite, because the node may have handled the request.
-    pub(super) fn reply_to_client(&self, inbox: &str, payload: &[u8]) -> Result<()> {
+    pub(super) fn reply_to_client(&self, inbox: &str, payload: &[u8], error: Option<&Error>) -> Result<()> {
         // A node may have taken the name from a payload.
         if !is_client_inbox(inbox) {
             return Err(Error::crash("its receiver is no client's inbox"));
@@ -205,21 +251,46 @@ impl Mailboxes {
             )));
         }
 
+        // The server would close the connection over headers that it can't take.
+        let headers = error
+            .map(service_api::error_headers)
+            .filter(|headers| bytes + headers.len() <= limit && self.members.supports_headers());
+
         let clients =
             self.clients.as_ref().ok_or_else(|| Error::timeout("there is no connection to NATS"))?;
-        clients.connection.publish(inbox, payload)
+        clients.connection.publish(inbox, &headers.unwrap_or_default(), payload)
     }
 
     pub(super) async fn call_the_roll(&self) -> Result<()> {
         self.members.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(self.inbox.as_str())).await
     }
 
-    /// Waits a while for the published messages to leave.
-    pub(super) async fn close(self) {
+    /// Refuses the requests that are still on their way, and waits a while for the published messages to leave.
+    pub(super) async fn close(mut self) {
         self.members.flush().await;
+        timeout(CLOSE_TIMEOUT, self.refuse_last_requests()).await.ok();
 
         if let Some(clients) = self.clients {
             clients.connection.close().await;
+        }
+    }
+
+    async fn refuse_last_requests(&mut self) {
+        let Some(clients) = &self.clients else { return };
+        clients.connection.drain(self.client_subjects.iter().map(|(mail, _)| *mail as usize));
+
+        let error = Error::temporarily_unavailable("this host is stopping");
+        while let Some(clients) = &mut self.clients
+            && let Some(message) = clients.connection.next_until_drained().await
+        {
+            // A client would take any answer to its discovery for that of a plain node.
+            if let Ok(Message { subject, reply: Some(inbox), .. }) = message
+                && self.subjects.type_of(&subject).is_some_and(|kind| kind != DISCOVERY)
+                && let Err(failure) =
+                    self.reply_to_client(&inbox, error_body(&error).as_bytes(), Some(&error))
+            {
+                self.failures.log(format_args!("a message was dropped: {}", failure.text()));
+            }
         }
     }
 }

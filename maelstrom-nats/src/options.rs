@@ -116,11 +116,16 @@ impl Options {
         let text = |text: String| text.trim().to_owned();
         let path = |path: PathBuf| path.to_str().map(|text| text.trim().into()).unwrap_or(path);
 
+        let password = self.password.map(|password| password.trim_end_matches('\r').to_owned());
+        if password.as_ref().is_some_and(|password| password.trim() != password) {
+            warn!("the password begins or ends with white space, which counts as a part of it");
+        }
+
         Self {
             servers: self.servers.map(text),
             service: self.service.map(text),
             user: self.user.map(text),
-            password: self.password.map(|password| password.trim_end_matches('\r').to_owned()),
+            password,
             credentials: self.credentials.map(path),
             ca: self.ca.map(path),
             certificate: self.certificate.map(path),

@@ -25,7 +25,3 @@ pub use self::{client::Client, options::Options};
 pub mod __private {
     pub use crate::cli::{main, main_of_nats_host};
 }
-
-fn random_number() -> u64 {
-    rand::random()
-}

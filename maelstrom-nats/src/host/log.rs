@@ -23,10 +23,6 @@ pub(super) struct Rare {
     recent: Vec<(String, Instant)>,
 }
 
-pub(crate) fn log(text: impl fmt::Display) {
-    tracing::info!("{text}");
-}
-
 /// Passes on a line of the node. Our runtime begins it with the time of day, which would then be there twice.
 pub(super) fn log_of_node(line: &str) {
     const TIME: &[u8] = b"00:00:00.000000 ";

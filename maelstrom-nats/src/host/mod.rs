@@ -22,12 +22,13 @@ use std::{
     ffi::OsString,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
-    time::{Duration, Instant, SystemTime},
+    time::{Duration, Instant},
 };
 
 use async_nats::Message;
 use bytes::Bytes;
 use maelstrom::{Error, NodeId, Result};
+use rustix::time::{ClockId, clock_gettime};
 use tokio::{
     select,
     signal::unix::{SignalKind, signal},
@@ -35,6 +36,7 @@ use tokio::{
 };
 use tracing::{info, warn};
 
+pub(crate) use self::timing::Timing;
 use self::{
     conversion::{Converted, Converter},
     directory::Directory,
@@ -43,12 +45,10 @@ use self::{
     node::{Kind, Node},
     requests::Requests,
 };
-pub(crate) use self::{log::log, timing::Timing};
 use crate::{
     connection::Connection,
     options::Options,
     pieces::Joiner,
-    random_number,
     report::{NodeState, Report, unix_millis},
     rules::{Admission, Decision, Neighbours, ROLL_CALL_INTERVAL, Refusal},
     subjects::{Subjects, check_id},
@@ -91,8 +91,8 @@ struct Host {
     joiner: Joiner,
     /// When the first and the latest roll call have left.
     roll_calls: Option<(Instant, Instant)>,
-    /// By the wall clock, which goes on while a machine is suspended.
-    last_event: SystemTime,
+    /// By [`uptime`].
+    last_event: Duration,
     stopping: Option<Stopping>,
     complaints: Rare,
     /// Apart from the others, so that a client can't crowd those out of the log.
@@ -114,8 +114,7 @@ enum Event {
 }
 
 /// Runs until SIGTERM, SIGINT or SIGHUP. It fails if the program can't be started at all, or this host must not run.
-pub(crate) async fn run(mut hosting: Hosting, options: Options) -> Result<()> {
-    hosting.timing.fill_from_env()?;
+pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
     hosting.check()?;
 
     let mut terminations = signal(SignalKind::terminate())?;
@@ -170,7 +169,7 @@ impl Host {
         let admission = Admission::new(options.service.clone(), &hosting.id, contents)
             .map_err(|refusal| hosting.explain(&refusal))?;
 
-        let id = format!("{:016x}", random_number());
+        let id = format!("{:016x}", rand::random::<u64>());
         let mailboxes = Mailboxes::open(&options, &hosting.id, &id).await?;
 
         Ok(Self {
@@ -182,7 +181,7 @@ impl Host {
             converter: Converter::default(),
             joiner: Joiner::default(),
             roll_calls: None,
-            last_event: SystemTime::now(),
+            last_event: uptime(),
             stopping: None,
             complaints: Rare::default(),
             complaints_about_clients: Rare::default(),
@@ -217,8 +216,8 @@ impl Host {
 
     /// Returns whether a member has stood still, with or without its host. Other nodes get no retries that a late request could repeat.
     fn notice_stall(&mut self) -> bool {
-        let now = SystemTime::now();
-        let gap = now.duration_since(std::mem::replace(&mut self.last_event, now)).unwrap_or_default();
+        let now = uptime();
+        let gap = now.saturating_sub(std::mem::replace(&mut self.last_event, now));
 
         self.node.kind() == Kind::Replicated && gap.max(self.node.silence()) > STALL_TIME
     }
@@ -362,30 +361,42 @@ impl Host {
         let waits_for_node = outcome.is_ok() && self.node.kind() != Kind::Replicated;
 
         let stop_time = self.stop_time();
-        if let Some(mut process) = self.node.take_process() {
-            process.end_input();
-
-            let farewell = async {
-                while let Some(line) = process.next_line().await {
-                    self.send(line).await;
-                }
-            };
-            timeout(stop_time, farewell).await.ok();
-
-            self.fail_open_requests();
+        let Some(mut process) = self.node.take_process() else {
             self.mailboxes.close().await;
+            return outcome;
+        };
+        process.end_input();
 
-            if waits_for_node && timeout(STOP_TIME, process.wait()).await.is_err() {
-                info!("waiting for {} to end; another SIGTERM or SIGINT kills it", self.hosting.id);
-                select! {
-                    () = process.wait() => {}
-                    () = next_signal => process.kill(),
-                }
+        let farewell = async {
+            while let Some(line) = process.next_line().await {
+                self.send(line).await;
             }
+        };
+        timeout(stop_time, farewell).await.ok();
 
-            let status = process.end().await?;
-            info!("{} has stopped ({status})", self.hosting.id);
+        self.fail_open_requests();
+        self.mailboxes.close().await;
+
+        if waits_for_node && timeout(STOP_TIME, process.wait()).await.is_err() {
+            info!("waiting for {} to end; another SIGTERM or SIGINT kills it", self.hosting.id);
+            select! {
+                () = process.wait() => {}
+                () = next_signal => process.kill(),
+            }
         }
+
+        let status = process.end().await?;
+        info!("{} has stopped ({status})", self.hosting.id);
         outcome
     }
+}
+
+/// Unlike [`Instant`], this clock goes on while the machine is suspended. Unlike the wall clock, it never steps.
+fn uptime() -> Duration {
+    #[cfg(target_os = "linux")]
+    const CLOCK: ClockId = ClockId::Boottime;
+    #[cfg(not(target_os = "linux"))]
+    const CLOCK: ClockId = ClockId::Monotonic;
+
+    clock_gettime(CLOCK).try_into().unwrap_or_default()
 }

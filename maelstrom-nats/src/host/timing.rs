@@ -35,13 +35,6 @@ pub(crate) struct Timing {
     startup_wait_ms: Option<u64>,
 }
 
-impl Timing {
-    #[allow(clippy::unnecessary_wraps)]
-    pub(crate) fn fill_from_env(&mut self) -> maelstrom::Result<()> {
-        Ok(())
-    }
-}
-
 /// The error of `clap` names only the flag, wherever the value came from.
 fn naming(variable: &str) -> impl Fn(String) -> String {
     move |error| format!("check the flag or `{variable}`: {error}")

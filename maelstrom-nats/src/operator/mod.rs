@@ -58,7 +58,7 @@ impl Operator {
         Ok(Self {
             subjects: options.subjects()?,
             connection: progress
-                .wait("no NATS server has answered yet", Connection::open(options, "operator"))
+                .wait("no NATS server has answered yet", Box::pin(Connection::open(options, "operator")))
                 .await?,
             slowdown: Cell::new(1),
             progress,

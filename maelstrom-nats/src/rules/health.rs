@@ -141,7 +141,7 @@ fn fault_of_member(
     Some(match member.role {
         _ if seat.is_some() && runs_other_program(roll, report) => Fault::OtherProgram,
         _ if is_fit == Some(false) || is_outdated => Fault::Unfit,
-        role if role == Role::Recovering || member.recovery.is_some() => {
+        _ if member.role == Role::Recovering || member.recovery.is_some() => {
             Fault::Recovering(member.recovery.clone())
         }
         // An earlier host reports a recovering or diverged member like this.

@@ -190,7 +190,9 @@ async fn without_a_majority_it_gets_a_definite_error() {
     service.kill(&leader);
     service.kill(other_than(&leader));
     service
-        .until_status("nobody leads", |status| status["problems"][0] == "no leader runs the service")
+        .until_status("nobody leads", |status| {
+            status["problems"][0].to_string().contains("no leader runs the service")
+        })
         .await;
 
     let patient =

@@ -26,7 +26,6 @@ use tokio::{
 };
 
 use self::pipes::{BYTES_PER_LINE, pass_on_log, read_output, write_input};
-pub(super) use self::secrets::create_private_directory;
 use super::Hosting;
 use crate::budget::Reservation;
 
@@ -55,7 +54,7 @@ pub(super) struct Process {
 impl Process {
     pub(super) fn start(hosting: &Hosting) -> Result<Self> {
         // A node without storage needs no directory, and any other says what is wrong with it.
-        create_private_directory(&hosting.data).ok();
+        secrets::create_private_directory(&hosting.data).ok();
 
         let mut command = Command::new(&hosting.program);
         command.args(&hosting.arguments).env("MAELSTROM_DATA", &hosting.data);

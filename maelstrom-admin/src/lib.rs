@@ -1,10 +1,11 @@
-//! The requests that an operator sends to a member of a replicated service, and their replies.
+//! The requests that an operator sends to a member of a replicated service, their replies, and what a member [stores](stored).
 //!
 //! `maelstrom-replicated` answers them, and `maelstrom-nats` sends them. This crate lets both share one definition, although only
 //! the first links openraft. **Its Rust types are no public interface.** Their JSON is one, so each new field needs a default.
 
 mod requests;
 mod status;
+pub mod stored;
 
 use maelstrom::{Error, RawPayload, Result};
 use serde::{Serialize, de::DeserializeOwned};
@@ -79,6 +80,8 @@ operations! {
     "begin_backup": BeginBackup -> BegunBackup,
     "read_backup": ReadBackup -> Records,
     "load_backup": LoadBackup -> Done,
+    "begin_local_backup": BeginLocalBackup -> BegunBackup,
+    "last_entry": GetLastEntry -> LastEntry,
 }
 
 fn fields_of<R: Request>(payload: &RawPayload<'_>) -> Result<R> {

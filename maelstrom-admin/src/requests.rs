@@ -6,6 +6,8 @@ use maelstrom::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use crate::stored::LogId;
+
 /// Asks a member about itself. It needs no leader.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct GetStatus {}
@@ -71,7 +73,11 @@ pub struct Membership {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct BeginBackup {}
 
-/// A copy that waits at the leader.
+/// Asks any member to copy its own data, with the end of its log. It needs no leader.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct BeginLocalBackup {}
+
+/// A copy that waits at a member.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct BegunBackup {
     /// The id of the copy.
@@ -80,6 +86,36 @@ pub struct BegunBackup {
     pub chunks: u64,
     /// The cluster's [generation](BootstrapOptions::generation).
     pub generation: u64,
+    /// The cluster's [origin](BootstrapOptions::known_origin).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<u64>,
+    /// Only a local backup has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extent: Option<Extent>,
+}
+
+/// How far the data of one member goes.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Extent {
+    /// The term of the last entry that counts.
+    pub term: u64,
+    /// The index of that entry.
+    pub index: u64,
+    /// The number of batches at the end whose commit is not on its disk.
+    pub unconfirmed_batches: u64,
+    /// Whether it has other writes than its leader.
+    pub has_diverged: bool,
+}
+
+/// Asks a member how far its log goes. It needs no leader.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct GetLastEntry {}
+
+/// The end of a member's log.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct LastEntry {
+    /// `None` if it has never had an entry.
+    pub at: Option<LogId>,
 }
 
 /// Asks the member that has begun a backup for one chunk.

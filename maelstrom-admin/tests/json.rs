@@ -4,8 +4,8 @@
 
 use maelstrom::ErrorCode;
 use maelstrom_admin::{
-    AddMember, BeginBackup, Bootstrap, GetStatus, ListMembers, LoadBackup, Operation, ReadBackup,
-    RemoveMember, Request, Role, Status,
+    AddMember, BeginBackup, BeginLocalBackup, Bootstrap, CheckData, GetLastEntry, GetStatus, ListMembers,
+    LoadBackup, Operation, ReadBackup, RemoveMember, Request, Role, Status,
 };
 use serde_json::{from_str, from_value, json, to_string};
 
@@ -33,14 +33,20 @@ fn round_trip<R: Request>(name: &'static str, request: &str, reply: &str) -> &'s
 #[test]
 fn each_request_and_reply_keeps_its_json() {
     let recovery = r#"{"awaited":["n2"],"remaining_ms":900,"is_disk_old":false}"#;
-    let status = format!(r#"{FIRST_STATUS},"recovery":{recovery},"election_timeout_ms":700"#);
+    let program = r#""origin":4,"program":{"name":"Shop","version":1,"types":["buy"]},"data_version":1"#;
+    let status = format!(r#"{FIRST_STATUS},"recovery":{recovery},"election_timeout_ms":700,{program}"#);
     let members = r#","leader":"n1","term":2,"voters":["n1","n2"]"#;
     // A `Value` would round this number.
     let records = r#","records":[["put","wide",18446744073709551617]]"#;
     let chunk = format!(r#","chunk":{{"backup":"8e0c","number":0{records},"is_last":true}}"#);
+    let local_backup = concat!(
+        r#","backup":5,"chunks":1,"generation":9,"origin":4"#,
+        r#","extent":{"term":2,"index":8,"unconfirmed_batches":1,"has_diverged":false}"#
+    );
 
     let names = [
         round_trip::<GetStatus>("status", "", &status),
+        round_trip::<CheckData>("check_data", "", r#","is_fit":true,"age_s":0"#),
         round_trip::<Bootstrap>("found", r#","charter":{"generation":9,"backup":"8e0c"}"#, ""),
         round_trip::<ListMembers>("members", "", members),
         round_trip::<AddMember>("add_member", r#","node":"n2""#, members),
@@ -48,6 +54,8 @@ fn each_request_and_reply_keeps_its_json() {
         round_trip::<BeginBackup>("begin_backup", "", r#","backup":5,"chunks":1,"generation":9"#),
         round_trip::<ReadBackup>("read_backup", r#","backup":5,"number":0"#, records),
         round_trip::<LoadBackup>("load_backup", &chunk, ""),
+        round_trip::<BeginLocalBackup>("begin_local_backup", "", local_backup),
+        round_trip::<GetLastEntry>("last_entry", "", r#","at":{"term":2,"leader":6,"index":8}"#),
     ];
     assert_eq!(names, Operation::NAMES);
 }

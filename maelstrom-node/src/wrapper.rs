@@ -2,7 +2,7 @@
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 
-use std::{collections::BTreeSet, rc::Rc, time::Duration};
+use std::{cell::Ref, collections::BTreeSet, rc::Rc, time::Duration};
 
 use serde::Serialize;
 use serde_json::Value;
@@ -18,6 +18,7 @@ use crate::{
     part::Messages,
     participant::Participant,
     reliable,
+    storage::Snapshot,
     wire::{Body, NodeId, RawMessage, RawPayload},
 };
 pub use crate::{
@@ -25,7 +26,10 @@ pub use crate::{
         catalog::{Names, nested_fields},
         version::{Versions, nested_version, program_versions},
     },
-    storage::nested::{Nested, chunks, part_bytes},
+    storage::{
+        nested::{Nested, chunks, nested_snapshot, part_bytes},
+        offline::{StoredData, read_directory},
+    },
 };
 
 /// The part of the storage that only a replicated node has.
@@ -127,6 +131,12 @@ pub fn is_reliable(kind: &str) -> bool {
     [reliable::BATCH, reliable::ACKNOWLEDGEMENT].contains(&kind)
 }
 
+/// Returns the receivers that have not acknowledged all stored reliable messages.
+pub fn awaited_receivers(data: &Snapshot) -> Vec<&str> {
+    let queues = data.parts_within(reliable::STREAMS).filter(|(_, queue)| !queue.log().is_empty());
+    queues.map(|(name, _)| &name[reliable::STREAMS.len() + 1..]).collect()
+}
+
 /// Logs a line about input, unless there were too many.
 pub fn warn(ctx: &Outer, text: std::fmt::Arguments<'_>) {
     ctx.runtime().warn(text);
@@ -142,9 +152,9 @@ pub fn halt(ctx: &Outer, outcome: Result<()>) {
     ctx.runtime().halt(outcome);
 }
 
-/// Whether the node has stored nothing at all.
-pub fn is_blank(ctx: &Outer) -> bool {
-    ctx.runtime().store.snapshot().is_empty()
+/// Returns all that the node has stored.
+pub fn stored(ctx: &Outer) -> Ref<'_, Snapshot> {
+    ctx.runtime().store.snapshot()
 }
 
 /// Returns the approximate size of the records and messages that an engine has not given out yet, in bytes.

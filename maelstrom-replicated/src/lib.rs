@@ -9,10 +9,8 @@
 //
 // `safety.rs` says why this is correct. The test program `tests/mistakes` plants mistakes in a copy of this source.
 
-mod checksum;
 mod disk_check;
 mod format;
-mod history;
 mod limits;
 mod link;
 mod member;

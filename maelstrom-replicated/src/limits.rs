@@ -4,6 +4,8 @@ use std::{any::Any, num::NonZeroUsize};
 
 use maelstrom::{Error, Result};
 
+use crate::format::MAX_BATCH_BYTES;
+
 /// The limits that tests shrink, by making them the configuration of a service.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -25,7 +27,7 @@ impl Limits {
     /// The limits outside of tests.
     pub const USUAL: Self = Self {
         message_bytes: 256 << 10,
-        batch_bytes: 48 << 20,
+        batch_bytes: MAX_BATCH_BYTES,
         log_bytes: 1 << 20,
         requests: 10_000,
         waiting_bytes: 32 << 20,

@@ -31,7 +31,7 @@ use serde::{
 };
 
 use crate::{
-    format::{Cluster, MemberId, VERSION},
+    format::{Cluster, MemberId, VERSION, check_version},
     peers::{Answers, Peers},
     runtime::Clock,
     timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
@@ -72,17 +72,13 @@ impl Link {
         let storage = node.storage().part(REPLICATED);
 
         match storage.get("version")? {
-            Some(VERSION) => {}
-            None if wrapper::is_blank(&node) => storage.put("version", &VERSION)?,
+            Some(version) => check_version(version)?,
+            None if wrapper::stored(&node).is_empty() => storage.put("version", &VERSION)?,
             None => {
                 return Err(Error::crash(
-                    "the stored data belongs to a node that is not replicated: give each member an empty directory",
+                    "the stored data belongs to a node that is not replicated: keep this directory, save its data with \
+                     `maelstrom-nats backup FILE --directory DIR`, start the members on new directories, and `restore` that file",
                 ));
-            }
-            Some(version) => {
-                return Err(Error::crash(format_args!(
-                    "the replicated data has version {version}, and this release reads {VERSION}: upgrade the node"
-                )));
             }
         }
 
@@ -96,7 +92,8 @@ impl Link {
         {
             return Err(Error::precondition_failed(
                 "the data directory is a copy, so it may lack votes and writes that this member has acknowledged: \
-                 if the other members serve, start it with an empty directory, and it gets the data from them",
+                 if the other members serve, move it aside and keep it, and this member gets the data from them; \
+                 if their data is lost, save this copy with `maelstrom-nats backup FILE --directory DIR`, and `restore` that file",
             ));
         }
 

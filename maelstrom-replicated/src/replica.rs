@@ -14,10 +14,10 @@ use maelstrom::{
     Error, Result,
     storage::{Batch, Snapshot},
 };
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::{
-    format::{Command, Content, Entry, Header, LogId},
+    format::{Copies, Effect, Entry, Header, LogId, name_of_copy},
     limits::Limits,
     wire::{Chunk, Transfer},
 };
@@ -39,15 +39,6 @@ pub(crate) struct Replica {
     pub(crate) last_chunk_sent: Cell<Option<Duration>>,
     /// While the log is far too long, the index up to which no slow member may keep it.
     pub(crate) overdue_index: Cell<Option<u64>>,
-}
-
-/// The numbers of the copies in the storage.
-#[derive(Default, Serialize, Deserialize)]
-struct Copies {
-    current: u64,
-    last: u64,
-    /// Those that were replaced, and the snapshots that have not been installed.
-    others: BTreeSet<u64>,
 }
 
 /// The last snapshot that has begun to arrive.
@@ -144,36 +135,13 @@ impl Replica {
         }
 
         self.unstored_bytes.set(self.unstored_bytes.get() + entry.bytes());
-        let mut header = self.header.borrow_mut();
+        let effect = entry.apply_to(&mut self.header.borrow_mut())?;
 
-        match entry.content {
-            Content::Blank => {}
-            Content::Members(members) => (header.members, header.members_since) = (members, Some(entry.at)),
-            Content::Command(Command::Begin) => header.begin_instance(entry.at),
-            Content::Command(Command::Exclude(name)) => _ = header.chosen_mut().remove(&name),
-            Content::Command(Command::Admit(name)) => _ = header.chosen_mut().insert(name),
-            Content::Command(Command::Write { instance, number, records, seal }) => {
-                // Any other batch was computed from a state that is not this one.
-                if header.instance() == Some(instance) && header.batches == number {
-                    if !header.fits(&records, seal) {
-                        drop(header);
-                        return self.mark_diverged();
-                    }
-
-                    self.unstored.borrow_mut().push(records.get().parse()?);
-                    header.count_batch(seal);
-                }
-            }
-            Content::Command(Command::Load { number, records, is_last }) => {
-                if !header.is_loaded && header.loaded_chunks == number {
-                    self.unstored.borrow_mut().push(records.get().parse()?);
-                    header.loaded_chunks += 1;
-                    header.is_loaded = is_last;
-                }
-            }
+        match effect {
+            Effect::Nothing => {}
+            Effect::Write(batch) => self.unstored.borrow_mut().push(batch),
+            Effect::Diverged => return self.mark_diverged(),
         }
-        header.applied = Some(entry.at);
-        drop(header);
 
         if self.unstored_bytes.get() > self.limits.message_bytes {
             self.store()?;
@@ -286,10 +254,6 @@ impl Replica {
     }
 }
 
-fn name_of_copy(number: u64) -> String {
-    format!("{REPLICATED}/data/{number}")
-}
-
 fn broken_transfer() -> Error {
     Error::abort("this member does not have the earlier chunks of that snapshot")
 }
@@ -299,7 +263,10 @@ mod tests {
     use maelstrom::{engine::EngineOptions, testing::Participant};
 
     use super::*;
-    use crate::wire::payload;
+    use crate::{
+        format::{Command, Content},
+        wire::payload,
+    };
 
     #[test]
     fn only_the_next_batch_of_the_latest_instance_counts() {

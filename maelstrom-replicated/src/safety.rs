@@ -13,7 +13,7 @@
 //! latest instance, so `Begin` fences all earlier instances. The batches that count are therefore the writes of one node that is
 //! killed and restarted at each `Begin`.
 //!
-//! - **Code:** `Member::host` and `Replica::apply`.
+//! - **Code:** `Member::host` and `Entry::apply_to`.
 //! - **Mistakes:** `InstanceStartsBeforeBegin`, `MisfitBatchCounts`, `DeposedLeaderKeepsInstance`.
 //!
 //! # 2. Replies are linearizable
@@ -75,7 +75,7 @@
 //! snapshot changes its copy.
 //!
 //! - **Assumes** that the leader still remembers an instance that the member knows. Otherwise a snapshot replaces the member's copy.
-//! - **Code:** `history.rs`, `Member::compare_log` and `Member::check_install`.
+//! - **Code:** `stored/history.rs` of `maelstrom-admin`, `Member::compare_log` and `Member::check_install`.
 //! - **Mistakes:** `SealIsNotChecked`, `SnapshotReplacesAnyHistory`.
 //!
 //! # Liberties taken with openraft

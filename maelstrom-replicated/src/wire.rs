@@ -12,9 +12,8 @@ use std::collections::BTreeSet;
 use maelstrom::{__private::wrapper::Versions, NodeId};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    format::{Cluster, Entry, Header, InstanceId, LogId, Marks, MemberId, Members, Raw, Vote},
-    history::History,
+use crate::format::{
+    Cluster, Entry, Header, History, InstanceId, LogId, Marks, MemberId, Members, Raw, Vote,
 };
 
 pub(crate) const OK: &str = "$replicated.ok";

@@ -8,16 +8,23 @@ mod planting;
 use planting::Copy;
 
 /// What lets the crate be a module of a test program, without its documentation and its unit tests.
-const ADAPTATIONS: [(&str, &str); 4] = [
+const ADAPTATIONS: [(&str, &str); 6] = [
     ("crate::", "crate::copy::lib::"),
+    ("maelstrom_admin::stored::", "crate::copy::stored::"),
     ("#![doc = ", "// "),
     ("#[cfg(test)]", "#[cfg(any())]"),
+    // The copy has a `LogId` of its own, and no check sends this request.
+    ("LastEntry { at: self.replica.highest_log_id() }", "LastEntry { at: None }"),
     // A member forgets the requests that it has sent, and one mistake needs them.
     ("struct PendingRequests {", "struct PendingRequests { payloads: BTreeMap<Ticket, Raw>,"),
 ];
 
 fn main() {
     let mut copy = Copy::of("replicated", "../src", "lib");
+
+    // The rule by which entries count is in another crate.
+    let stored = Copy::of("stored", "../../maelstrom-admin/src", "stored");
+    copy.source += &stored.source.replace("crate::", "maelstrom_admin::");
 
     for (original, adapted) in ADAPTATIONS {
         copy.source = copy.source.replace(original, adapted);

@@ -26,6 +26,7 @@ mod wire;
 pub(crate) use self::{
     inbox::Inbox,
     outbox::Outbox,
+    queue::STREAMS,
     round_trips::RoundTrips,
     wire::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor},
 };

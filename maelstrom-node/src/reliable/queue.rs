@@ -14,7 +14,7 @@ use maelstrom::{
 use serde_json::value::RawValue;
 
 /// The part of the storage that maps each receiver to the stream that is being sent. The messages are the log of a part below it.
-pub(super) const STREAMS: &str = "$reliable/to";
+pub(crate) const STREAMS: &str = "$reliable/to";
 /// The [`Start`]s of a queue are the log of a part below this one.
 const STARTS: &str = "$reliable/starts";
 

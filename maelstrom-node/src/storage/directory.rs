@@ -13,6 +13,9 @@ use crate::{
     limits::shortened,
 };
 
+/// Windows can lock only a file.
+const LOCK_FILE: &str = "storage.lock";
+
 pub(crate) trait Directory {
     type File: DataFile;
 
@@ -93,6 +96,25 @@ impl Drop for SystemDirectory {
     }
 }
 
+/// Opens a file for reading. Returns `None` if it does not exist.
+pub(super) fn read_file(path: &Path) -> io::Result<Option<BufReader<File>>> {
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_file() => Ok(Some(BufReader::new(File::open(path)?))),
+        // Opening a pipe would block, and a device may have no end.
+        Ok(_) => Err(io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// Returns whether a node is known to run on a directory. A medium without locks has none.
+pub(super) fn is_locked(directory: &Path) -> bool {
+    let path = if cfg!(windows) { &directory.join(LOCK_FILE) } else { directory };
+    let is_held = |lock: File| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
+
+    directory.is_dir() && File::open(path).is_ok_and(is_held)
+}
+
 /// Creates a directory and its parents, if they do not exist.
 fn create(path: &Path) -> io::Result<()> {
     match fs::metadata(path) {
@@ -116,14 +138,7 @@ impl Directory for SystemDirectory {
     }
 
     fn read(&self, name: &str) -> io::Result<Option<impl BufRead + Seek>> {
-        let path = self.resolved.join(name);
-        match fs::metadata(&path) {
-            Ok(metadata) if metadata.is_file() => Ok(Some(BufReader::new(File::open(path)?))),
-            // Opening a pipe would block, and a device may have no end.
-            Ok(_) => Err(io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
+        read_file(&self.resolved.join(name))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
@@ -222,9 +237,8 @@ mod system {
     /// Without it, a directory can't be opened.
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 
-    /// Only a file can be locked.
     pub(super) fn open_lock(directory: &Path) -> io::Result<File> {
-        File::options().write(true).create(true).truncate(false).open(directory.join("storage.lock"))
+        File::options().write(true).create(true).truncate(false).open(directory.join(super::LOCK_FILE))
     }
 
     pub(super) fn sync_locked(_lock: &File, directory: &Path) -> io::Result<()> {

@@ -72,6 +72,7 @@ mod log_entries;
 mod map;
 mod map_index;
 pub(crate) mod nested;
+pub(crate) mod offline;
 mod owner;
 mod range;
 mod record;

@@ -31,13 +31,7 @@ impl<'s> Nested<'s> {
 
     /// Returns the data as the inner node has written it.
     pub fn to_snapshot(&self) -> Snapshot {
-        let all = self.storage.snapshot();
-        let mut own = all.part(&self.name).clone();
-
-        for (name, part) in all.parts_within(&self.name) {
-            own.add_part(&name[self.name.len() + 1..], part.clone());
-        }
-        own
+        nested_snapshot(&self.storage.snapshot(), &self.name)
     }
 
     /// Returns the approximate size of its records.
@@ -63,6 +57,16 @@ impl<'s> Nested<'s> {
         }
         count > 0
     }
+}
+
+/// Returns the data of the [`Nested`] storage of this name, as the inner node has written it.
+pub fn nested_snapshot(outer: &Snapshot, name: &str) -> Snapshot {
+    let mut own = outer.part(name).clone();
+
+    for (path, part) in outer.parts_within(name) {
+        own.add_part(&path[name.len() + 1..], part.clone());
+    }
+    own
 }
 
 /// Returns the records of a snapshot in batches that end after this many bytes.

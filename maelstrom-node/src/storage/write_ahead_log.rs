@@ -31,7 +31,7 @@ use super::{
 };
 use crate::error::{Error, Result};
 
-const FILE: &str = "storage.wal";
+pub(super) const FILE: &str = "storage.wal";
 /// The next file, until it is complete. One that exists at the start is the rest of a crash.
 const NEW_FILE: &str = "storage.wal.new";
 
@@ -100,7 +100,7 @@ impl<D: Directory> WriteAheadLog<D> {
     /// a node can be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
         let mut log = Self { directory, state: State::Missing, min_rewrite_bytes: MIN_REWRITE_BYTES };
-        let contents = log.read()?;
+        let contents = read_contents(log.directory.read(FILE), &log.path(FILE))?;
 
         log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
         let Some(contents) = contents else {
@@ -172,16 +172,6 @@ impl<D: Directory> WriteAheadLog<D> {
     /// Returns the path of the file, for messages.
     pub(crate) fn file_path(&self) -> String {
         self.path(FILE)
-    }
-
-    /// Reads the file, if it exists.
-    fn read(&self) -> Result<Option<Contents>> {
-        let file = self.directory.read(FILE).map_err(|error| self.error("reading", FILE, error))?;
-
-        file.map(wal_format::read).transpose().map_err(|unreadable| match unreadable {
-            Unreadable::Io(error) => self.error("reading", FILE, error),
-            _ => Error::crash(format_args!("{} is {unreadable}", self.path(FILE))),
-        })
     }
 
     /// Repeats the last change to the content of the existing file, and syncs it.
@@ -331,4 +321,17 @@ impl<F: DataFile> LogFile<F> {
     fn sync(&mut self) -> io::Result<()> {
         self.file.sync()
     }
+}
+
+/// Reads a file, if it exists. `path` is for messages.
+pub(super) fn read_contents(
+    file: io::Result<Option<impl BufRead + Seek>>,
+    path: &str,
+) -> Result<Option<Contents>> {
+    let failure = |error: io::Error| Error::from(error).context(format_args!("reading {path}"));
+
+    file.map_err(failure)?.map(wal_format::read).transpose().map_err(|unreadable| match unreadable {
+        Unreadable::Io(error) => failure(error),
+        _ => Error::crash(format_args!("{path} is {unreadable}")),
+    })
 }

@@ -18,8 +18,7 @@ use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
 
 pub(crate) use self::recovery::{Progress, Recovery, Review};
 use crate::{
-    format::{LogId, Marks, MemberId, Vote},
-    history::History,
+    format::{History, LogId, Marks, MemberId, Vote},
     link::Link,
     replica::Replica,
     wire::{Report, VoteRequest},

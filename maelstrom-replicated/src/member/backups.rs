@@ -1,16 +1,20 @@
 //! The member's side of a backup, and of its restoration.
 //!
-//! A backup is the leader's replica at one place in the log, which an operator fetches in chunks. A restoration bootstraps a new cluster
+//! A backup is a member's replica at one place in the log, which an operator fetches in chunks. A restoration bootstraps a new cluster
 //! that runs no instance until all chunks have gone through its log. So it survives a failover, and can be resumed.
 
 use std::time::Duration;
 
-use maelstrom::{__private::wrapper, Error, Result, storage::Batch};
-use maelstrom_admin::{BackupChunk, BegunBackup, ReadBackup, Records, Role};
+use maelstrom::{
+    __private::wrapper,
+    Error, Result,
+    storage::{Batch, Snapshot},
+};
+use maelstrom_admin::{BackupChunk, BegunBackup, Extent, ReadBackup, Records, Role};
 
 use super::Member;
 use crate::{
-    format::{Command, to_raw},
+    format::{Command, LocalCopy, to_raw},
     link::random_id,
 };
 
@@ -24,7 +28,7 @@ pub(super) struct Backup {
 }
 
 impl Member {
-    /// Copies all that was committed before the call. It replaces an earlier backup, so that the memory is bounded.
+    /// Copies all that was committed before the call.
     pub(super) async fn begin_backup(&self) -> Result<BegunBackup> {
         self.require_leadership()?;
         self.raft.confirm_leadership().await?;
@@ -33,7 +37,19 @@ impl Member {
         }
 
         self.clock.time_step();
-        let data = self.replica.data();
+        Ok(self.offer_backup(self.replica.data(), None).await)
+    }
+
+    /// Copies what a backup of this member's directory would have.
+    pub(super) async fn begin_local_backup(&self) -> Result<BegunBackup> {
+        self.clock.time_step();
+        let copy = LocalCopy::of(&wrapper::stored(&self.node))?;
+
+        Ok(self.offer_backup(copy.data, Some(copy.extent)).await)
+    }
+
+    /// Replaces an earlier backup, so that the memory is bounded.
+    async fn offer_backup(&self, data: Snapshot, extent: Option<Extent>) -> BegunBackup {
         let mut chunks = Vec::new();
         for chunk in wrapper::chunks(&data, self.replica.limits.message_bytes) {
             chunks.push(chunk);
@@ -44,9 +60,11 @@ impl Member {
             backup: random_id(&self.node),
             chunks: chunks.len() as u64,
             generation: self.generation(),
+            origin: self.link.cluster().and_then(|cluster| cluster.options.as_ref()?.known_origin()),
+            extent,
         };
         self.backup.replace(Some(Backup { id: begun.backup, chunks, last_use: self.node.now() }));
-        Ok(begun)
+        begun
     }
 
     pub(super) fn read_backup(&self, ReadBackup { backup: id, number }: ReadBackup) -> Result<Records> {

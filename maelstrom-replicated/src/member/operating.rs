@@ -6,8 +6,8 @@ use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
 use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::{
-    BeginBackup, Bootstrap, CheckData, Done, GetStatus, LoadBackup, Membership, Operation, ReadBackup,
-    Request,
+    BeginBackup, BeginLocalBackup, Bootstrap, CheckData, Done, GetLastEntry, GetStatus, LastEntry,
+    LoadBackup, Membership, Operation, ReadBackup, Request,
 };
 
 use super::Member;
@@ -42,6 +42,10 @@ impl Member {
                 self.at_leader(&request, self.remove_member(&request.node)).await
             }
             Operation::BeginBackup(_) => self.begin_backup().await.map(reply::<BeginBackup>),
+            Operation::BeginLocalBackup(_) => self.begin_local_backup().await.map(reply::<BeginLocalBackup>),
+            Operation::GetLastEntry(_) => {
+                Ok(reply::<GetLastEntry>(LastEntry { at: self.replica.highest_log_id() }))
+            }
             Operation::ReadBackup(request) => self.read_backup(request).map(reply::<ReadBackup>),
             Operation::LoadBackup(request) => {
                 self.load_backup(request.chunk).await?;

@@ -8,9 +8,8 @@ use maelstrom::{__private::wrapper, NodeId, Result, future::select};
 use super::Member;
 use crate::{
     disk_check::{Progress, Recovery, Review},
-    format::{Entry, LogId, Members},
+    format::{Entry, LOG, LogId, Members},
     link::{Peer, is_timeout},
-    raft::LOG,
     timing::{POLL_INTERVAL, RPC_TIMEOUT},
     wire::{Append, PRE_VOTE, VoteRequest, VoteResponse},
 };

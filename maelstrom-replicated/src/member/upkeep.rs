@@ -10,7 +10,7 @@ use maelstrom::{
 };
 
 use super::Member;
-use crate::raft::LOG;
+use crate::format::LOG;
 
 /// How often the replica is stored, and the log is shortened.
 const UPKEEP_INTERVAL: Duration = Duration::from_millis(100);

@@ -15,14 +15,28 @@ use crate::{
     wire::{Append, Appended, Handover, VoteRequest, VoteResponse},
 };
 
-impl From<LogIdOf<Types>> for LogId {
-    fn from(id: LogIdOf<Types>) -> Self {
+/// Like `From`, which can't be implemented between the types of two other crates.
+pub(super) trait ConvertFrom<T> {
+    fn convert_from(other: T) -> Self;
+}
+
+/// Like `Into`.
+pub(super) trait Convert: Sized {
+    fn convert<T: ConvertFrom<Self>>(self) -> T {
+        T::convert_from(self)
+    }
+}
+
+impl<T> Convert for T {}
+
+impl ConvertFrom<LogIdOf<Types>> for LogId {
+    fn convert_from(id: LogIdOf<Types>) -> Self {
         Self { term: id.leader_id.term, leader: id.leader_id.node_id, index: id.index }
     }
 }
 
-impl From<LogId> for LogIdOf<Types> {
-    fn from(LogId { term, leader, index }: LogId) -> Self {
+impl ConvertFrom<LogId> for LogIdOf<Types> {
+    fn convert_from(LogId { term, leader, index }: LogId) -> Self {
         Self::new(LeaderId { term, node_id: leader }, index)
     }
 }
@@ -39,48 +53,49 @@ impl From<Vote> for VoteOf<Types> {
     }
 }
 
-impl From<&Membership<MemberId, BasicNode>> for Members {
-    fn from(members: &Membership<MemberId, BasicNode>) -> Self {
+impl ConvertFrom<&Membership<MemberId, BasicNode>> for Members {
+    fn convert_from(members: &Membership<MemberId, BasicNode>) -> Self {
         let names = members.nodes().map(|(id, node)| (*id, node.addr.clone())).collect();
         Self { voters: members.get_joint_config().clone(), names }
     }
 }
 
-impl From<Members> for Membership<MemberId, BasicNode> {
-    fn from(Members { voters, names }: Members) -> Self {
+impl ConvertFrom<Members> for Membership<MemberId, BasicNode> {
+    fn convert_from(Members { voters, names }: Members) -> Self {
         let nodes: BTreeMap<_, _> = names.into_iter().map(|(id, name)| (id, BasicNode::new(name))).collect();
         Self::new(voters, nodes).expect("each voter has a name")
     }
 }
 
-impl From<EntryOf<Types>> for Entry {
-    fn from(entry: EntryOf<Types>) -> Self {
+impl ConvertFrom<EntryOf<Types>> for Entry {
+    fn convert_from(entry: EntryOf<Types>) -> Self {
         let content = match entry.payload {
             EntryPayload::Blank => Content::Blank,
             EntryPayload::Normal(command) => Content::Command(command),
-            EntryPayload::Membership(members) => Content::Members((&members).into()),
+            EntryPayload::Membership(members) => Content::Members((&members).convert()),
         };
-        Self { at: entry.log_id.into(), content }
+        Self { at: entry.log_id.convert(), content }
     }
 }
 
-impl From<Entry> for EntryOf<Types> {
-    fn from(entry: Entry) -> Self {
+impl ConvertFrom<Entry> for EntryOf<Types> {
+    fn convert_from(entry: Entry) -> Self {
         let payload = match entry.content {
             Content::Blank => EntryPayload::Blank,
             Content::Command(command) => EntryPayload::Normal(command),
-            Content::Members(members) => EntryPayload::Membership(members.into()),
+            Content::Members(members) => EntryPayload::Membership(members.convert()),
         };
-        Self { log_id: entry.at.into(), payload }
+        Self { log_id: entry.at.convert(), payload }
     }
 }
 
-impl From<&Header> for SnapshotMetaOf<Types> {
-    fn from(header: &Header) -> Self {
-        let members = |since: LogId| StoredMembership::new(Some(since.into()), header.members.clone().into());
+impl ConvertFrom<&Header> for SnapshotMetaOf<Types> {
+    fn convert_from(header: &Header) -> Self {
+        let members =
+            |since: LogId| StoredMembership::new(Some(since.convert()), header.members.clone().convert());
 
         Self {
-            last_log_id: header.applied.map(Into::into),
+            last_log_id: header.applied.map(Convert::convert),
             last_membership: header.members_since.map(members).unwrap_or_default(),
         }
     }
@@ -90,9 +105,9 @@ impl From<AppendEntriesRequest<Types>> for Append {
     fn from(request: AppendEntriesRequest<Types>) -> Self {
         Self {
             vote: request.vote.into(),
-            previous: request.prev_log_id.map(Into::into),
-            entries: all_into(request.entries),
-            committed: request.leader_commit.map(Into::into),
+            previous: request.prev_log_id.map(Convert::convert),
+            entries: convert_all(request.entries),
+            committed: request.leader_commit.map(Convert::convert),
             marks: BTreeMap::new(),
         }
     }
@@ -102,9 +117,9 @@ impl From<Append> for AppendEntriesRequest<Types> {
     fn from(append: Append) -> Self {
         Self {
             vote: append.vote.into(),
-            prev_log_id: append.previous.map(Into::into),
-            entries: all_into(append.entries),
-            leader_commit: append.committed.map(Into::into),
+            prev_log_id: append.previous.map(Convert::convert),
+            entries: convert_all(append.entries),
+            leader_commit: append.committed.map(Convert::convert),
         }
     }
 }
@@ -112,10 +127,10 @@ impl From<Append> for AppendEntriesRequest<Types> {
 impl From<AppendResult<Types>> for Appended {
     fn from(result: AppendResult<Types>) -> Self {
         match result {
-            Ok(last) => Self::Until(last.map(Into::into)),
+            Ok(last) => Self::Until(last.map(Convert::convert)),
             Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
             Err(AppendError::Conflict { log_id, hint }) => {
-                Self::Conflict { at: log_id.into(), samples: hint.map(|hint| all_into(hint.log_ids)) }
+                Self::Conflict { at: log_id.convert(), samples: hint.map(|hint| convert_all(hint.log_ids)) }
             }
         }
     }
@@ -124,11 +139,11 @@ impl From<AppendResult<Types>> for Appended {
 impl From<Appended> for AppendResult<Types> {
     fn from(appended: Appended) -> Self {
         match appended {
-            Appended::Until(last) => Ok(last.map(Into::into)),
+            Appended::Until(last) => Ok(last.map(Convert::convert)),
             Appended::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
             Appended::Conflict { at, samples } => Err(AppendError::Conflict {
-                log_id: at.into(),
-                hint: samples.map(all_into).map(ConflictHint::new),
+                log_id: at.convert(),
+                hint: samples.map(convert_all).map(ConflictHint::new),
             }),
         }
     }
@@ -138,7 +153,7 @@ impl From<raft::VoteRequest<Types>> for VoteRequest {
     fn from(request: raft::VoteRequest<Types>) -> Self {
         Self {
             vote: request.vote.into(),
-            last: request.last_log_id.map(Into::into),
+            last: request.last_log_id.map(Convert::convert),
             handover: request.leadership_transfer_from.map(Into::into),
             report: None,
         }
@@ -149,7 +164,7 @@ impl From<VoteRequest> for raft::VoteRequest<Types> {
     fn from(VoteRequest { vote, last, handover, .. }: VoteRequest) -> Self {
         Self {
             vote: vote.into(),
-            last_log_id: last.map(Into::into),
+            last_log_id: last.map(Convert::convert),
             leadership_transfer_from: handover.map(Into::into),
         }
     }
@@ -160,7 +175,7 @@ impl From<raft::VoteResponse<Types>> for VoteResponse {
         Self {
             vote: response.vote.into(),
             is_granted: response.vote_granted,
-            last: response.last_log_id.map(Into::into),
+            last: response.last_log_id.map(Convert::convert),
             report: None,
         }
     }
@@ -168,7 +183,7 @@ impl From<raft::VoteResponse<Types>> for VoteResponse {
 
 impl From<VoteResponse> for raft::VoteResponse<Types> {
     fn from(VoteResponse { vote, is_granted, last, .. }: VoteResponse) -> Self {
-        Self { vote: vote.into(), vote_granted: is_granted, last_log_id: last.map(Into::into) }
+        Self { vote: vote.into(), vote_granted: is_granted, last_log_id: last.map(Convert::convert) }
     }
 }
 
@@ -177,17 +192,17 @@ impl From<TransferLeaderRequest<Types>> for Handover {
         Self {
             vote: (*request.from_leader()).into(),
             transferee: *request.to_node_id(),
-            last: request.last_log_id().copied().map(Into::into),
+            last: request.last_log_id().copied().map(Convert::convert),
         }
     }
 }
 
 impl From<Handover> for TransferLeaderRequest<Types> {
     fn from(Handover { vote, transferee, last }: Handover) -> Self {
-        Self::new(vote.into(), transferee, last.map(Into::into))
+        Self::new(vote.into(), transferee, last.map(Convert::convert))
     }
 }
 
-pub(super) fn all_into<A: Into<B>, B>(items: Vec<A>) -> Vec<B> {
-    items.into_iter().map(Into::into).collect()
+pub(super) fn convert_all<A, B: ConvertFrom<A>>(items: Vec<A>) -> Vec<B> {
+    items.into_iter().map(Convert::convert).collect()
 }

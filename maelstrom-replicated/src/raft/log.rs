@@ -11,14 +11,14 @@ use openraft::{
     type_config::alias::{EntryOf, LogIdOf, VoteOf},
 };
 
-use super::{Types, conversions::all_into};
+use super::{
+    Types,
+    conversions::{Convert, convert_all},
+};
 use crate::{
-    format::{Entry, LogId, Vote},
+    format::{Entry, LOG, LogId, Vote},
     replica::Replica,
 };
-
-/// The part with the entries. Their indices in its log are Raft's.
-pub(crate) const LOG: &str = "$replicated/log";
 
 #[derive(Clone)]
 pub(super) struct Log {
@@ -45,7 +45,7 @@ impl RaftLogReader<Types> for Log {
         &mut self,
         range: R,
     ) -> io::Result<Vec<EntryOf<Types>>> {
-        self.entries().entries::<Entry>(range).map(all_into).map_err(io::Error::other)
+        self.entries().entries::<Entry>(range).map(convert_all).map_err(io::Error::other)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<EntryOf<Types>>> {
@@ -54,7 +54,7 @@ impl RaftLogReader<Types> for Log {
         for index in start..end {
             let Some(entry) = self.entry(index)? else { break };
             bytes += entry.bytes();
-            entries.push(entry.into());
+            entries.push(entry.convert());
 
             if bytes >= self.replica.limits.message_bytes {
                 break;
@@ -77,8 +77,8 @@ impl RaftLogStorage<Types> for Log {
 
         self.replica.note_logged(last);
         Ok(LogState {
-            last_purged_log_id: purged.map(Into::into),
-            last_log_id: last.or(purged).map(Into::into),
+            last_purged_log_id: purged.map(Convert::convert),
+            last_log_id: last.or(purged).map(Convert::convert),
         })
     }
 
@@ -108,8 +108,8 @@ impl RaftLogStorage<Types> for Log {
                 )));
             }
 
-            self.replica.note_logged(Some(entry.log_id.into()));
-            log.append(&Entry::from(entry)).map_err(io::Error::other)?;
+            self.replica.note_logged(Some(entry.log_id.convert()));
+            log.append(&entry.convert::<Entry>()).map_err(io::Error::other)?;
         }
 
         // They are as good as durable, because no message leaves a node before its earlier writes are.
@@ -124,6 +124,6 @@ impl RaftLogStorage<Types> for Log {
 
     async fn purge(&mut self, last: LogIdOf<Types>) -> io::Result<()> {
         self.entries().drop_prefix(last.index + 1);
-        self.values().put("purged", &LogId::from(last)).map_err(io::Error::other)
+        self.values().put("purged", &last.convert::<LogId>()).map_err(io::Error::other)
     }
 }

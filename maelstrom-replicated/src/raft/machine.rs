@@ -10,7 +10,7 @@ use openraft::{
     type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf},
 };
 
-use super::Types;
+use super::{Types, conversions::Convert};
 use crate::{
     format::Header,
     replica::{Replica, Staged},
@@ -40,7 +40,7 @@ impl Machine {
     }
 
     fn applied(&self) -> SnapshotMetaOf<Types> {
-        (&*self.replica.header()).into()
+        (&*self.replica.header()).convert()
     }
 
     fn with_image(&self, meta: SnapshotMetaOf<Types>) -> SnapshotOf<Types, Image> {
@@ -74,7 +74,7 @@ impl RaftStateMachine<Types> for Machine {
         S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin,
     {
         while let Some((entry, writer)) = entries.try_next().await? {
-            self.replica.apply(entry.into()).map_err(io::Error::other)?;
+            self.replica.apply(entry.convert()).map_err(io::Error::other)?;
 
             if let Some(writer) = writer {
                 writer.send(());

@@ -22,8 +22,8 @@ use openraft::{
     rt::{Instant as _, WatchReceiver as _},
 };
 
-pub(crate) use self::log::LOG;
 use self::{
+    conversions::Convert,
     error::RaftFailure,
     log::Log,
     machine::{Image, Machine},
@@ -117,7 +117,7 @@ impl Consensus {
 
     /// Returns the latest members in its log, which may not be committed.
     pub(crate) fn members(&self) -> Members {
-        self.0.metrics().borrow_watched().membership_config.membership().into()
+        self.0.metrics().borrow_watched().membership_config.membership().convert()
     }
 
     /// At the leader, returns the index up to which a member has the log.
@@ -198,7 +198,7 @@ impl Consensus {
 
     /// Returns once the command has been applied here.
     pub(crate) async fn write(&self, command: Command) -> Result<LogId> {
-        Ok(ask(self.0.client_write(command)).await?.log_id.into())
+        Ok(ask(self.0.client_write(command)).await?.log_id.convert())
     }
 
     /// Returns once this member has applied all that was committed before the call.
@@ -261,8 +261,10 @@ impl Consensus {
         Install { vote, header, .. }: Install,
         data: Staged,
     ) -> Result<Vote> {
-        let snapshot =
-            Snapshot { meta: (&header).into(), snapshot: Image::Received { header: Box::new(header), data } };
+        let snapshot = Snapshot {
+            meta: (&header).convert(),
+            snapshot: Image::Received { header: Box::new(header), data },
+        };
         Ok(ask(self.0.install_full_snapshot(vote.into(), snapshot)).await?.vote.into())
     }
 }

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use maelstrom::storage::Batch;
 
-pub(crate) use self::source::lib;
+pub(crate) use self::source::{lib, stored};
 use crate::mistakes::{Mistake, edits};
 
 #[allow(warnings, clippy::all, clippy::pedantic, clippy::unwrap_used, reason = "it is a copy with mistakes")]

@@ -7,6 +7,7 @@ mod bad_days;
 mod failover;
 mod generated;
 mod language;
+mod local_copies;
 mod machines;
 mod members;
 mod nodes;

@@ -138,6 +138,7 @@ fn check_fork<C: Config>(is_same_term: bool, is_restarted: bool, [lost, later]: 
     for _ in 0..2 {
         assert_eq!(status(&mut rig, witness)["role"], "diverged");
         assert_eq!(rig.member::<Bank<C>>(witness).stored(), kept);
+        assert_eq!(crate::local_copies::local_backup(&mut rig, witness).as_ref(), Some(&kept));
 
         rig.start::<Bank<C>>(witness, &THREE);
         rig.run(500);

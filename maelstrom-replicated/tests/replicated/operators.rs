@@ -18,7 +18,7 @@ fn deployed(seed: u64) -> Rig {
     rig
 }
 
-fn founded(seed: u64, backup: Option<&str>) -> Rig {
+pub(crate) fn founded(seed: u64, backup: Option<&str>) -> Rig {
     let mut rig = deployed(seed);
 
     assert_eq!(found(&mut rig, "n0", backup)["type"], "$replicated.found_ok");
@@ -26,7 +26,7 @@ fn founded(seed: u64, backup: Option<&str>) -> Rig {
     rig
 }
 
-fn operate(rig: &mut Rig, at: &str, operation: &str, mut fields: Value) -> Value {
+pub(crate) fn operate(rig: &mut Rig, at: &str, operation: &str, mut fields: Value) -> Value {
     fields["type"] = format!("$replicated.{operation}").into();
     rig.call_as("operator", at, fields)
 }

@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
+use super::{
     checksum::checksum,
     format::{Header, InstanceSummary, LogId, Raw, Seal},
 };
@@ -18,8 +18,8 @@ use crate::{
 /// The number of ended instances that a member remembers.
 const MAX_ENDED: usize = 32;
 
-#[derive(Serialize, Deserialize)]
-pub(crate) struct History {
+#[derive(Debug, Serialize, Deserialize)]
+pub struct History {
     applied: Option<LogId>,
     /// The latest instances, without a gap. All but the last have ended.
     instances: Vec<InstanceSummary>,
@@ -27,7 +27,7 @@ pub(crate) struct History {
 
 impl History {
     /// Whether neither of the two is a beginning of the other.
-    pub(crate) fn contradicts(&self, other: &Self) -> bool {
+    pub fn contradicts(&self, other: &Self) -> bool {
         let index = |history: &Self| history.applied.map(|applied| applied.index);
 
         // Within one log, ids grow with their indices.
@@ -52,14 +52,14 @@ impl History {
 }
 
 impl Header {
-    pub(crate) fn history(&self) -> History {
+    pub fn history(&self) -> History {
         History {
             applied: self.applied,
             instances: self.ended.iter().copied().chain(self.summary()).collect(),
         }
     }
 
-    pub(crate) fn begin_instance(&mut self, at: LogId) {
+    pub(super) fn begin_instance(&mut self, at: LogId) {
         self.ended.extend(self.summary());
         self.ended.drain(..self.ended.len().saturating_sub(MAX_ENDED));
 
@@ -69,7 +69,7 @@ impl Header {
     }
 
     /// Returns the seal of the next batch.
-    pub(crate) fn seal(&self, records: &Raw, nonce: impl FnOnce() -> u32) -> Seal {
+    pub fn seal(&self, records: &Raw, nonce: impl FnOnce() -> u32) -> Seal {
         Seal {
             before: self.checksum,
             after: checksum(self.checksum, records),
@@ -78,13 +78,13 @@ impl Header {
     }
 
     /// Whether a batch was computed from this state, and has arrived unchanged.
-    pub(crate) fn fits(&self, records: &Raw, seal: Option<Seal>) -> bool {
+    pub(super) fn fits(&self, records: &Raw, seal: Option<Seal>) -> bool {
         seal.is_none_or(|seal| {
             !differ(self.checksum, seal.before) && checksum(seal.before, records) == seal.after
         })
     }
 
-    pub(crate) fn count_batch(&mut self, seal: Option<Seal>) {
+    pub(super) fn count_batch(&mut self, seal: Option<Seal>) {
         self.batches += 1;
         self.checksum = seal.map(|seal| seal.after);
         self.nonce = self.nonce.or(seal.and_then(|seal| seal.nonce));

@@ -16,7 +16,7 @@ struct Level {
 }
 
 /// Continues a running checksum with a value.
-pub(crate) fn checksum(before: Option<u32>, value: &RawValue) -> u32 {
+pub(super) fn checksum(before: Option<u32>, value: &RawValue) -> u32 {
     let mut level = Level { chain: before.unwrap_or(0), ..Level::default() };
     let mut outer = Vec::new();
     let mut rest = value.get();

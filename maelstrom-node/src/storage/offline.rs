@@ -1,0 +1,35 @@
+//! Reads the directory of a stopped node, and changes nothing in it.
+
+use std::path::Path;
+
+use super::{
+    Snapshot, directory,
+    write_ahead_log::{FILE, read_contents},
+};
+use crate::error::{Error, Result};
+
+/// What a node would find in its directory.
+#[derive(Debug)]
+pub struct StoredData {
+    /// All complete batches.
+    pub snapshot: Snapshot,
+    /// The length of the incomplete line after them, or 0.
+    pub incomplete_bytes: u64,
+}
+
+/// Reads a directory, which may be read-only.
+///
+/// # Errors
+/// If a node runs on it, or its file is missing, damaged or of a newer version.
+pub fn read_directory(path: &Path) -> Result<StoredData> {
+    if directory::is_locked(path) {
+        return Err(Error::precondition_failed("a node is running on it: stop that first"));
+    }
+
+    let file = path.join(FILE);
+    let contents = read_contents(directory::read_file(&file), &file.to_string_lossy())?.ok_or_else(|| {
+        Error::precondition_failed(format_args!("it has no data, since {} does not exist", file.display()))
+    })?;
+
+    Ok(StoredData { snapshot: contents.snapshot, incomplete_bytes: contents.incomplete })
+}

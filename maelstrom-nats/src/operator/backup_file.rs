@@ -1,7 +1,7 @@
 //! The file of a backup. Each line is JSON: a header, the storage's records, and a summary.
 //!
 //! ```text
-//! {"format":"maelstrom backup","version":1,"service":"shop","time":"2026-12-30T18:00:00Z","generation":0}
+//! {"format":"maelstrom backup","version":1,"service":"shop","time":"2026-12-30T18:00:00Z","generation":9,"origin":4,"source":"majority"}
 //! ["put","$map/\"stock\"/\"tea\"",3]
 //! {"records":1,"crc32":"8e0c9b4f"}
 //! ```
@@ -11,59 +11,121 @@
 
 use std::{
     fmt,
-    fs::File,
-    io::{BufRead, BufReader, BufWriter, Read, Write},
-    path::{Path, PathBuf},
+    io::{self, BufRead, Read, Write},
     time::SystemTime,
 };
 
 use crc32fast::Hasher;
 use maelstrom::{Error, Result, storage::Record};
+use maelstrom_admin::{Extent, stored::MAX_BATCH_BYTES};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, value::RawValue};
-use tempfile::NamedTempFile;
+use serde_json::Value;
 
 use crate::pieces::MAX_LINE_BYTES;
 
 const FORMAT: &str = "maelstrom backup";
 const VERSION: u64 = 1;
+/// A record has to fit in one entry of the log, between brackets.
+pub(super) const MAX_RECORD_BYTES: usize = MAX_BATCH_BYTES - "[]".len();
 
+/// Earlier releases ignore the fields that they do not know, so an optional one needs no new version.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Header {
     format: String,
     version: u64,
-    service: String,
+    pub(super) service: String,
     time: String,
     /// The generation of its cluster, which a restored cluster exceeds.
     pub(super) generation: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<u64>,
+    #[serde(default)]
+    pub(super) source: Source,
+}
+
+/// Whose data a backup has.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Source {
+    #[default]
+    Majority,
+    Member(Extent),
+    BareNode,
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Summary {
-    pub(crate) records: u64,
+pub(super) struct Summary {
+    pub(super) records: u64,
     pub(super) crc32: String,
 }
 
-pub(super) struct Writer {
-    path: PathBuf,
-    /// It is removed unless it gets its name.
-    file: BufWriter<NamedTempFile>,
+pub(super) struct Writer<W> {
+    /// What errors call the file.
+    name: String,
+    file: W,
     checksum: Hasher,
     records: u64,
 }
 
-pub(super) struct Reader {
-    path: PathBuf,
-    file: BufReader<File>,
+pub(super) struct Reader<R> {
+    /// What errors call the file.
+    name: String,
+    file: R,
     checksum: Hasher,
     /// The number of lines that have been read.
     lines: u64,
 }
 
 impl Header {
-    pub(super) fn new(service: &str, generation: u64) -> Self {
+    pub(super) fn new(service: &str, source: Source, generation: u64, origin: Option<u64>) -> Self {
         let time = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
-        Self { format: FORMAT.to_owned(), version: VERSION, service: service.to_owned(), time, generation }
+        Self {
+            format: FORMAT.to_owned(),
+            version: VERSION,
+            service: service.to_owned(),
+            time,
+            generation,
+            origin,
+            source,
+        }
+    }
+
+    /// Returns the origin of a cluster that is restored from this backup.
+    pub(super) fn origin_for(&self, service: &str, generation: u64) -> Option<u64> {
+        let is_successor = self.service == service && !matches!(self.source, Source::BareNode);
+        if is_successor { self.origin } else { Some(generation) }
+    }
+}
+
+/// The sentences that tell an operator what a backup has.
+impl fmt::Display for Header {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "This is a backup of the service `{}`, taken at {}.",
+            self.service.escape_debug(),
+            self.time.escape_debug()
+        )?;
+
+        match self.source {
+            Source::Majority => {}
+            Source::BareNode => f.write_str(
+                "\nIt has the storage of one node that is not replicated. It lacks whatever only other nodes had, \
+                 and its last writes may never have been acknowledged.",
+            )?,
+            Source::Member(Extent { term, index, unconfirmed_batches, has_diverged }) => {
+                write!(
+                    f,
+                    "\nIt has the data of one member, up to term {term}, entry {index}. It may lack acknowledged writes \
+                     that never reached that member.\nIt includes the end of the log, so it may have writes that were never \
+                     acknowledged (batches in doubt: {unconfirmed_batches})."
+                )?;
+                if has_diverged {
+                    f.write_str("\nThat member has diverged: it has writes that the others lack, and lacks theirs.")?;
+                }
+            }
+        }
+        Ok(())
     }
 }
 
@@ -73,69 +135,38 @@ impl Summary {
     }
 }
 
-impl Writer {
-    pub(super) fn check_is_free(path: &Path) -> Result<()> {
-        if path.symlink_metadata().is_ok() {
-            return Err(Error::precondition_failed(format_args!(
-                "{} exists, and a backup replaces no file",
-                path.display()
-            )));
-        }
-        Ok(())
-    }
-
-    pub(super) fn create(path: &Path, header: &Header) -> Result<Self> {
-        let file =
-            NamedTempFile::new_in(directory_of(path)).map_err(|error| failure("writing", path, error))?;
-        let mut writer =
-            Self { path: path.to_owned(), file: BufWriter::new(file), checksum: Hasher::new(), records: 0 };
+impl<W: Write> Writer<W> {
+    pub(super) fn new(name: impl fmt::Display, file: W, header: &Header) -> Result<Self> {
+        let mut writer = Self { name: name.to_string(), file, checksum: Hasher::new(), records: 0 };
 
         writer.write_line(&serde_json::to_string(header)?)?;
         Ok(writer)
     }
 
-    pub(super) fn add(&mut self, record: &RawValue) -> Result<()> {
+    pub(super) fn add(&mut self, record: &str) -> Result<()> {
+        check_size(record)?;
+
         self.records += 1;
-        self.write_line(record.get())
+        self.write_line(record)
     }
 
-    /// Makes the file durable, under its name.
     pub(super) fn finish(mut self) -> Result<Summary> {
         let summary = Summary::new(self.records, &self.checksum);
-        self.write_line(&serde_json::to_string(&summary)?)?;
 
-        let publish = || {
-            let file = self.file.into_inner()?;
-            file.as_file().sync_all()?;
-            file.persist_noclobber(&self.path)?;
-            File::open(directory_of(&self.path))?.sync_all()
-        };
-        publish().map_err(|error| failure("writing", &self.path, error))?;
+        self.write_line(&serde_json::to_string(&summary)?)?;
+        self.file.flush().map_err(|error| failure("writing", &self.name, error))?;
         Ok(summary)
     }
 
     fn write_line(&mut self, line: &str) -> Result<()> {
         add_line(&mut self.checksum, line);
-        writeln!(self.file, "{line}").map_err(|error| failure("writing", &self.path, error))
+        writeln!(self.file, "{line}").map_err(|error| failure("writing", &self.name, error))
     }
 }
 
-impl Reader {
-    /// Reads a whole file, to see that it is sound.
-    pub(super) fn verify(path: &Path) -> Result<(Header, Summary)> {
-        let (header, mut reader) = Self::open(path)?;
-
-        loop {
-            if let (_, Some(summary)) = reader.next_chunk(1 << 20)? {
-                return Ok((header, summary));
-            }
-        }
-    }
-
-    pub(super) fn open(path: &Path) -> Result<(Header, Self)> {
-        let file = File::open(path).map_err(|error| failure("reading", path, error))?;
-        let mut reader =
-            Self { path: path.to_owned(), file: BufReader::new(file), checksum: Hasher::new(), lines: 0 };
+impl<R: BufRead> Reader<R> {
+    pub(super) fn open(name: impl fmt::Display, file: R) -> Result<(Header, Self)> {
+        let mut reader = Self { name: name.to_string(), file, checksum: Hasher::new(), lines: 0 };
 
         let bytes = reader.next_line()?.unwrap_or_default();
         let line = String::from_utf8_lossy(&bytes);
@@ -155,25 +186,23 @@ impl Reader {
         Ok((serde_json::from_value(header).map_err(|error| reader.damage(error))?, reader))
     }
 
-    /// Returns the records of about this many bytes. With the last ones, it has checked the summary and returns it.
-    pub(super) fn next_chunk(&mut self, bytes: usize) -> Result<(Vec<Box<RawValue>>, Option<Summary>)> {
-        let (mut records, mut size) = (Vec::new(), 0);
-
-        while size < bytes {
+    /// Passes on each record. They are sound only if this succeeds.
+    pub(super) fn read(mut self, mut take: impl FnMut(&str) -> Result<()>) -> Result<Summary> {
+        loop {
             let line = self
                 .next_line()?
                 .ok_or_else(|| self.refusal("is cut off: its last line, the summary, is missing"))?;
             let line = String::from_utf8(line).map_err(|_| self.damage("it is not UTF-8"))?;
             if line.starts_with('{') {
-                return Ok((records, Some(self.check_end(&line)?)));
+                return self.check_end(&line);
             }
 
+            check_size(&line)
+                .map_err(|error| error.context(format_args!("line {} of {}", self.lines, self.name)))?;
             line.parse::<Record>().map_err(|_| self.damage("it is no record"))?;
             add_line(&mut self.checksum, &line);
-            size += line.len();
-            records.push(RawValue::from_string(line)?);
+            take(&line)?;
         }
-        Ok((records, None))
     }
 
     fn check_end(&mut self, line: &str) -> Result<Summary> {
@@ -195,7 +224,7 @@ impl Reader {
     fn next_line(&mut self) -> Result<Option<Vec<u8>>> {
         let mut line = Vec::new();
         let length = (&mut self.file).take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut line);
-        if length.map_err(|error| failure("reading", &self.path, error))? == 0 {
+        if length.map_err(|error| failure("reading", &self.name, error))? == 0 {
             return Ok(None);
         }
 
@@ -210,7 +239,7 @@ impl Reader {
     }
 
     fn refusal(&self, reason: impl fmt::Display) -> Error {
-        Error::malformed_request(format_args!("{} {reason}", self.path.display()))
+        Error::malformed_request(format_args!("{} {reason}", self.name))
     }
 }
 
@@ -219,18 +248,23 @@ fn add_line(checksum: &mut Hasher, line: &str) {
     checksum.update(b"\n");
 }
 
-fn directory_of(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+fn check_size(record: &str) -> Result<()> {
+    if record.len() > MAX_RECORD_BYTES {
+        return Err(Error::malformed_request(format_args!(
+            "the record `{}…` is too large to be replicated: the limit is {} MiB",
+            record.chars().filter(|letter| !letter.is_control()).take(60).collect::<String>(),
+            MAX_BATCH_BYTES >> 20
+        )));
+    }
+    Ok(())
 }
 
-fn failure(doing: &str, path: &Path, error: std::io::Error) -> Error {
-    Error::crash(format_args!("{doing} {}: {error}", path.display()))
+pub(super) fn failure(doing: &str, file: impl fmt::Display, error: io::Error) -> Error {
+    Error::from(error).context(format_args!("{doing} {file}"))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     const RECORDS: [&str; 3] = [
@@ -240,27 +274,26 @@ mod tests {
     ];
 
     fn written() -> Vec<u8> {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("backup");
-        let mut writer = Writer::create(&path, &Header::new("shop", 7)).unwrap();
+        let mut bytes = Vec::new();
+        let mut writer =
+            Writer::new("file", &mut bytes, &Header::new("shop", Source::Majority, 7, Some(3))).unwrap();
 
         for record in RECORDS {
-            writer.add(serde_json::from_str(record).unwrap()).unwrap();
+            writer.add(record).unwrap();
         }
-        assert!(!path.exists());
 
         writer.finish().unwrap();
-        assert_eq!(fs::read_dir(&directory).unwrap().count(), 1);
-        fs::read(path).unwrap()
+        bytes
     }
 
     fn read(bytes: &[u8]) -> Result<Vec<String>> {
-        let file = NamedTempFile::new().unwrap();
-        fs::write(&file, bytes).unwrap();
+        let mut records = Vec::new();
 
-        Reader::verify(file.path())?;
-        let (records, _) = Reader::open(file.path())?.1.next_chunk(usize::MAX)?;
-        Ok(records.iter().map(ToString::to_string).collect())
+        Reader::open("file", bytes)?.1.read(|record| {
+            records.push(record.to_owned());
+            Ok(())
+        })?;
+        Ok(records)
     }
 
     #[test]
@@ -306,13 +339,14 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_appears_meanwhile_is_not_replaced() {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("backup");
-        let writer = Writer::create(&path, &Header::new("shop", 0)).unwrap();
+    fn a_record_that_no_entry_can_hold_is_neither_written_nor_read() {
+        let record = format!(r#"["put","large","{}"]"#, "x".repeat(MAX_RECORD_BYTES));
+        let mut bytes = Vec::new();
+        let mut writer =
+            Writer::new("file", &mut bytes, &Header::new("shop", Source::BareNode, 0, None)).unwrap();
+        assert!(writer.add(&record).unwrap_err().text().contains("too large"));
 
-        fs::write(&path, "other").unwrap();
-        assert!(writer.finish().is_err());
-        assert_eq!(fs::read(path).unwrap(), b"other");
+        bytes.extend(record.as_bytes());
+        assert!(read(&bytes).unwrap_err().text().contains("too large"));
     }
 }

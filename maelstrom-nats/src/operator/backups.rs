@@ -1,95 +1,111 @@
-//! Takes a backup from the leader, and loads one into a new cluster.
+//! Takes a backup from a running member. The modules below read a directory, and restore a backup.
 
-use std::path::Path;
+mod checked;
+mod destination;
+mod directory;
+mod majority;
+mod restoring;
 
-use maelstrom::{Error, NodeId, Result};
-use maelstrom_admin::{BackupChunk, BeginBackup, BootstrapOptions, LoadBackup, ReadBackup};
-use serde_json::value::{RawValue, to_raw_value};
+use std::time::Duration;
 
+use maelstrom::{Error, ErrorCode, NodeId, Result};
+use maelstrom_admin::{BeginBackup, BeginLocalBackup, BegunBackup, ReadBackup};
+use serde_json::value::RawValue;
+
+pub(super) use self::{checked::CheckedBackup, destination::Destination, directory::back_up_directory};
 use super::{
     Operator, RETRY_TIMEOUT,
-    backup_file::{Header, Reader, Summary, Writer},
+    backup_file::{Header, Source, Summary},
+    commands::note,
 };
-use crate::report::unix_millis;
+use crate::subjects::check_id;
 
-/// A chunk of a restoration ends after this many bytes.
-const CHUNK_BYTES: usize = 256 << 10;
+/// How long a named member may take to appear. The name may be misspelt, so this is short.
+const START_TIME: Duration = Duration::from_secs(3);
 
 impl Operator {
-    /// The file has all writes that were acknowledged before the call. It appears whole, or not at all.
-    pub(crate) async fn backup(&self, path: &Path) -> Result<Summary> {
-        Writer::check_is_free(path)?;
-        let mut known_leader = Some(self.leader().await?);
-
+    /// The backup has all writes that were acknowledged before the call.
+    pub(super) async fn back_up_service(&self, destination: &Destination) -> Result<Summary> {
         // A failover costs the chunks so far, since another member has no copy of that moment.
         self.retry(RETRY_TIMEOUT, async || {
-            let leader = match known_leader.take() {
-                Some(leader) => leader.node,
-                None => self.leader().await?.node,
-            };
-            let begun = self.call(&leader, &BeginBackup {}).await?;
-            let mut file = Writer::create(path, &Header::new(self.subjects.service(), begun.generation))?;
-
-            for number in 0..begun.chunks {
-                let chunk = self.call(&leader, &ReadBackup { backup: begun.backup, number }).await?;
-                let records: Vec<&RawValue> = serde_json::from_str(chunk.records.get())?;
-
-                records.into_iter().try_for_each(|record| file.add(record))?;
-            }
-            file.finish()
+            let (leader, begun) = self.with_majority(self.begin_at_leader()).await?;
+            self.fetch_backup(&leader, &begun, destination).await
         })
         .await
     }
 
-    /// Bootstraps a cluster with the data of a file, or goes on with an interrupted restoration of the same file.
-    pub(crate) async fn restore(&self, path: &Path) -> Result<(Summary, Vec<NodeId>)> {
-        let (header, summary) = Reader::verify(path)?;
-        // Chunks are known by their numbers, so their size belongs to the name.
-        let backup = format!("{}-{}-{CHUNK_BYTES}", summary.crc32, summary.records);
+    /// The backup has all writes that have reached this member.
+    pub(super) async fn back_up_member(&self, member: &NodeId, destination: &Destination) -> Result<Summary> {
+        const OTHERWISE: &str = "stop its host, and use `--directory DIR` on its machine";
+        check_id(member)?;
 
-        let roll = self.retry(RETRY_TIMEOUT, async || self.call_the_roll().await).await?;
-        let awaited = roll.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref());
+        let roll = self.retry(START_TIME, async || {
+            let roll = self.call_the_roll().await?;
+            roll.of(member).ok_or_else(|| {
+                Error::temporarily_unavailable(format_args!(
+                    "{member} does not answer: check the id, or {OTHERWISE}"
+                ))
+            })?;
+            Ok(roll)
+        });
+        let roll = roll.await?;
 
-        if awaited != Some(&backup) {
-            // The clock orders two restorations of one file.
-            let generation = unix_millis().max(header.generation.saturating_add(1));
-            self.bootstrap(&BootstrapOptions { generation, origin: None, backup: Some(backup.clone()) })
-                .await?;
+        let ranking = self.rank_members(&roll).await;
+        if let Some((best, _)) = ranking.first().filter(|(_, end)| !ranking.contains(&(member, *end))) {
+            note(format_args!("The log of {best} goes further than that of {member}."));
         }
 
-        let loaded = self.load(path, &backup, &summary).await;
-        loaded
-            .map_err(|error| error.context("the restoration is incomplete; repeat the command to go on"))?;
-        Ok((summary, self.members_once_serving().await?))
+        let begun = self.retry(RETRY_TIMEOUT, async || self.call(member, &BeginLocalBackup {}).await).await;
+        let begun = begun.map_err(|error| match error.code() {
+            ErrorCode::PreconditionFailed => error.context(member),
+            _ => error.context(format_args!("{member} can't copy its data while it runs, so {OTHERWISE}")),
+        })?;
+        self.fetch_backup(member, &begun, destination).await
     }
 
-    async fn load(&self, path: &Path, backup: &str, verified: &Summary) -> Result<()> {
-        let (_, mut file) = Reader::open(path)?;
-        let mut leader = self.leader().await?.node;
+    async fn begin_at_leader(&self) -> Result<(NodeId, BegunBackup)> {
+        let mut known_leader = Some(self.leader().await?);
 
-        for number in 0.. {
-            let (records, end) = file.next_chunk(CHUNK_BYTES)?;
-            if end.as_ref().is_some_and(|summary| summary != verified) {
-                return Err(Error::abort(format_args!("{} has changed meanwhile", path.display())));
+        self.retry(RETRY_TIMEOUT, async || {
+            let leader = match known_leader.take() {
+                Some(leader) => leader,
+                None => self.leader().await?,
+            };
+            let mut begun = self.call(&leader.node, &BeginBackup {}).await?;
+
+            // A member of an earlier release names no origin.
+            if leader.in_cluster().is_some_and(|member| !member.is_restored) {
+                begun.origin.get_or_insert(begun.generation);
             }
+            Ok((leader.node, begun))
+        })
+        .await
+    }
 
-            let records = to_raw_value(&records)?;
-            let chunk = BackupChunk { backup: backup.to_owned(), number, records, is_last: end.is_some() };
-            let request = LoadBackup { chunk };
+    async fn fetch_backup(
+        &self,
+        member: &NodeId,
+        begun: &BegunBackup,
+        destination: &Destination,
+    ) -> Result<Summary> {
+        let source = begun.extent.map_or(Source::Majority, Source::Member);
+        let header = Header::new(self.subjects.service(), source, begun.generation, begun.origin);
+        let mut draft = destination.draft()?;
+        let mut file = draft.writer(&header)?;
 
-            self.retry(RETRY_TIMEOUT, async || {
-                let reply = self.call(&leader, &request).await;
-                if reply.is_err() {
-                    leader = self.leader().await?.node;
-                }
-                reply
-            })
-            .await?;
+        for number in 0..begun.chunks {
+            let chunk = self.call(member, &ReadBackup { backup: begun.backup, number }).await?;
+            let records: Vec<&RawValue> = serde_json::from_str(chunk.records.get())?;
 
-            if end.is_some() {
-                break;
-            }
+            records.into_iter().try_for_each(|record| file.add(record.get()))?;
         }
-        Ok(())
+
+        let summary = file.finish()?;
+        draft.publish()?;
+
+        if begun.extent.is_some() {
+            note(header);
+        }
+        Ok(summary)
     }
 }

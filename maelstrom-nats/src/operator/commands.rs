@@ -7,10 +7,13 @@ use std::{
     process::ExitCode,
 };
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use maelstrom::{NodeId, Result};
 
-use super::Operator;
+use super::{
+    Operator,
+    backups::{CheckedBackup, Destination, back_up_directory},
+};
 use crate::options::Options;
 
 #[derive(Subcommand)]
@@ -33,46 +36,100 @@ pub(crate) enum OperatorCommand {
         /// The member's id
         id: String,
     },
-    /// Write the data of a replicated service to a new text file, while it serves
-    Backup {
-        /// The file to create
-        file: PathBuf,
-    },
+    /// Write the data of a service to a new text file, while it serves or from one disk
+    Backup(BackupArguments),
     /// Like `init`, with the data of a backup
-    Restore {
-        /// The file that `backup` has written
-        file: PathBuf,
-    },
+    Restore(RestoreArguments),
+}
+
+#[derive(Args)]
+pub(crate) struct BackupArguments {
+    /// The file to create, or `-` for stdout
+    file: PathBuf,
+    /// Read this running member, which needs no majority
+    #[arg(long, value_name = "ID", conflicts_with = "directory")]
+    member: Option<String>,
+    /// Read the directory of a stopped node, replicated or not, which needs no NATS
+    #[arg(long, value_name = "DIR")]
+    directory: Option<PathBuf>,
+}
+
+#[derive(Args)]
+pub(crate) struct RestoreArguments {
+    /// The file that `backup` has written, or `-` for stdin
+    file: PathBuf,
+    /// Only check and describe the file, which needs no NATS
+    #[arg(long)]
+    dry_run: bool,
 }
 
 pub(crate) async fn operate(command: OperatorCommand, options: &Options) -> Result<ExitCode> {
-    let operator = Operator::connect(options).await?;
+    let connect = || Operator::connect(options);
 
     match command {
         OperatorCommand::Status { json } => {
-            let status = operator.status().await?;
+            let status = connect().await?.status().await?;
 
             print(if json { serde_json::to_string(&status)? } else { status.to_string() });
             return Ok(if status.is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE });
         }
-        OperatorCommand::Init => print_members(&operator.init().await?),
-        OperatorCommand::AddMember { id } => print_members(&operator.add_member(&id.into()).await?),
-        OperatorCommand::RemoveMember { id } => print_members(&operator.remove_member(&id.into()).await?),
-        OperatorCommand::Backup { file } => {
-            print(format_args!(
-                "Wrote {} records to {}.",
-                operator.backup(&file).await?.records,
-                file.display()
-            ));
+        OperatorCommand::Init => print_members(&connect().await?.init().await?),
+        OperatorCommand::AddMember { id } => print_members(&connect().await?.add_member(&id.into()).await?),
+        OperatorCommand::RemoveMember { id } => {
+            print_members(&connect().await?.remove_member(&id.into()).await?);
         }
-        OperatorCommand::Restore { file } => {
-            let (summary, members) = operator.restore(&file).await?;
-
-            print(format_args!("Restored {} records.", summary.records));
-            print_members(&members);
-        }
+        OperatorCommand::Backup(arguments) => back_up(arguments, options).await?,
+        OperatorCommand::Restore(arguments) => restore(arguments, options).await?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn back_up(
+    BackupArguments { file, member, directory }: BackupArguments,
+    options: &Options,
+) -> Result<()> {
+    let destination = Destination::new(file)?;
+    let summary = match (directory, member) {
+        (Some(directory), _) => back_up_directory(&directory, options, &destination)?,
+        (None, Some(id)) => {
+            Operator::connect(options).await?.back_up_member(&id.into(), &destination).await?
+        }
+        (None, None) => Operator::connect(options).await?.back_up_service(&destination).await?,
+    };
+
+    let line = format!("Wrote {} records to {destination}.", summary.records);
+    match destination {
+        Destination::Stdout => note(line),
+        Destination::File(_) => print(line),
+    }
+    Ok(())
+}
+
+async fn restore(RestoreArguments { file, dry_run }: RestoreArguments, options: &Options) -> Result<()> {
+    let subjects = options.subjects()?;
+    let backup = CheckedBackup::read(&file)?;
+    let records = backup.summary.records;
+
+    // Scripts read the stdout of a real restoration, so its lines stay as they are.
+    let describe = if dry_run { print } else { note };
+    describe(backup.header.to_string());
+
+    if backup.header.service != subjects.service() {
+        describe(format!(
+            "warning: the target is another service, `{}`. It becomes a separate copy, and does not replace `{}`.",
+            subjects.service(),
+            backup.header.service.escape_debug()
+        ));
+    }
+    if dry_run {
+        print(format_args!("Its {records} records are sound. No host was asked, and nothing was changed."));
+        return Ok(());
+    }
+
+    let members = Operator::connect(options).await?.restore(backup).await?;
+    print(format_args!("Restored {records} records."));
+    print_members(&members);
+    Ok(())
 }
 
 fn print_members(members: &[NodeId]) {
@@ -85,4 +142,9 @@ fn print_members(members: &[NodeId]) {
 /// Unlike `println!`, it does not panic if stdout is closed.
 fn print(line: impl fmt::Display) {
     writeln!(io::stdout(), "{line}").ok();
+}
+
+/// Prints a remark on stderr, because stdout may carry a backup.
+pub(super) fn note(line: impl fmt::Display) {
+    writeln!(io::stderr(), "{line}").ok();
 }

@@ -1,12 +1,14 @@
 //! Backups, and the clusters that are restored from them.
 
-use std::{cell::Cell, fmt::Write, fs};
+use std::{cell::Cell, fmt::Write, fs, process::Stdio};
 
-use serde_json::Value;
+use async_nats::ConnectOptions;
+use serde_json::{Value, json};
+use tokio::io::AsyncWriteExt;
 
 use crate::{
     service::{Service, THREE, increment},
-    support::{CONFIGURATION, Program, Server, until, until_logged},
+    support::{CONFIGURATION, OPERATOR_PASSWORD, Program, Server, until, until_logged},
 };
 
 trials![
@@ -15,6 +17,9 @@ trials![
     an_interrupted_restoration_serves_nothing_until_it_is_repeated,
     a_backup_of_version_1_is_restored,
     a_restored_cluster_does_not_replace_a_later_one,
+    a_piped_backup_continues_its_line_only_under_its_own_name,
+    a_repeated_restoration_changes_nothing_and_says_so,
+    a_dry_run_checks_a_file_without_a_server,
 ];
 
 async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
@@ -122,20 +127,22 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     writeln!(text, r#"{{"records":{RECORDS},"crc32":"{checksum}"}}"#).unwrap();
     fs::write(service.directory.join("large"), &text).unwrap();
 
-    // The command reads its file twice. The second time it finds a pipe that ends in the middle.
-    let pipe = service.directory.join("pipe");
-    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    let feeding = tokio::task::spawn_blocking({
-        let (pipe, half) = (pipe.clone(), service.directory.join("half"));
-        move || {
-            let mut writer = fs::File::options().write(true).open(&pipe).unwrap();
-            fs::write(&half, &text[..text.len() / 2]).unwrap();
-            fs::rename(half, &pipe).unwrap();
-            std::io::Write::write_all(&mut writer, text.as_bytes()).unwrap();
-        }
-    });
-    assert!(service.operate(&["restore", "pipe"]).await.unwrap_err().contains("repeat the command"));
-    feeding.await.unwrap();
+    // These are the requests of a command that is killed after its first chunk.
+    let backup = format!("{checksum}-{RECORDS}-262144");
+    let records: Vec<Value> = text.lines().skip(1).take(3).map(|line| line.parse().unwrap()).collect();
+    let chunk = json!({"backup": backup, "number": 0, "records": records, "is_last": false});
+    let operator = ConnectOptions::with_user_and_password("operator".into(), OPERATOR_PASSWORD.into());
+    let operator = operator.connect(&server.url).await.unwrap();
+
+    until("a chunk is loaded", async || {
+        let charter = json!({"charter": {"generation": 1, "backup": backup}});
+        operator.request("operator.found.n1", charter.to_string().into()).await.ok()?;
+
+        let subject = format!("operator.load_backup.{}", fastrand::choice(THREE)?);
+        let reply = operator.request(subject, json!({"chunk": chunk}).to_string().into()).await.ok()?;
+        (serde_json::from_slice::<Value>(&reply.payload).ok()?["type"] != "error").then_some(())
+    })
+    .await;
 
     let is_incomplete = |status: &Value| {
         status["problems"][0].as_str().is_some_and(|problem| problem.contains("not complete"))
@@ -147,6 +154,9 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     let early = client
         .call(async |store| store.filled().timeout(std::time::Duration::from_secs(60)).retries(0).await);
     assert!(early.await.unwrap_err().text().contains("being restored"));
+
+    fs::write(service.directory.join("other"), include_str!("version-1.backup")).unwrap();
+    assert!(service.operate(&["restore", "other"]).await.unwrap_err().contains("another backup"));
 
     service.operate(&["restore", "large"]).await.unwrap();
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), RECORDS * 100_000);
@@ -183,4 +193,74 @@ async fn a_restored_cluster_does_not_replace_a_later_one() {
 
     service.stop("n1").await;
     assert_eq!(increment(&service.client().await).await, 1);
+}
+
+async fn a_piped_backup_continues_its_line_only_under_its_own_name() {
+    let server = Server::start("piped");
+    let start = |name: &str, directory| {
+        let mut service = Service::new(&server.url, &server.directory);
+        service.variables.insert("MAELSTROM_SERVICE", name.to_owned());
+        service.hosts.insert("n1".to_owned(), Program::start(&mut service.host("n1", "n1", directory)));
+        service
+    };
+
+    let mut first = start("shop", "first");
+    first.operate(&["init"]).await.unwrap();
+    increment(&first.client().await).await;
+    let backup = first.operate(&["backup", "-"]).await.unwrap();
+    first.stop("n1").await;
+
+    for name in ["shop", "drill"] {
+        let service = start(name, name);
+        let mut command = tokio::process::Command::from(service.operator(&["restore", "-"]));
+        let mut restore =
+            command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        restore.stdin.take().unwrap().write_all(backup.as_bytes()).await.unwrap();
+
+        let output = restore.wait_with_output().await.unwrap();
+        let said = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.success() && said.contains("`shop`, taken at"), "{said}");
+        assert_eq!(said.contains("another service"), name != "shop");
+        assert_eq!(increment(&service.client().await).await, 2);
+
+        let next = service.operate(&["backup", "-"]).await.unwrap();
+        let ancestor = if name == "shop" { &backup } else { &next };
+        assert_eq!(header_of(&next)["origin"], header_of(ancestor)["generation"]);
+    }
+}
+
+async fn a_repeated_restoration_changes_nothing_and_says_so() {
+    let server = Server::start("repeated-restore");
+    let service = Service::unfounded(&server);
+    fs::write(service.directory.join("same"), include_str!("version-1.backup")).unwrap();
+    service.operate(&["restore", "same"]).await.unwrap();
+    service.until_healthy().await;
+
+    let client = service.client().await;
+    assert_eq!(increment(&client).await, 42);
+    service.operate(&["backup", "other"]).await.unwrap();
+
+    for (file, reason) in [("same", "already been restored"), ("other", "already belongs")] {
+        let said = service.operate(&["restore", file]).await.unwrap_err();
+        assert!(said.contains(reason) && said.contains("nothing was changed"), "{said}");
+    }
+    assert_eq!(increment(&client).await, 43);
+}
+
+async fn a_dry_run_checks_a_file_without_a_server() {
+    let mut server = Server::start("dry-run");
+    server.program = None;
+    let service = Service::new(&server.url, &server.directory);
+    let backup = include_str!("version-1.backup");
+
+    fs::write(service.directory.join("good"), backup).unwrap();
+    let said = service.operate(&["restore", "good", "--dry-run"]).await.unwrap();
+    assert!(said.contains("`maelstrom`, taken at 2026-12-30T18:00:00Z"), "{said}");
+
+    fs::write(service.directory.join("bad"), backup.replace("41", "42")).unwrap();
+    assert!(service.operate(&["restore", "bad", "--dry-run"]).await.unwrap_err().contains("is damaged"));
+}
+
+pub(crate) fn header_of(backup: &str) -> Value {
+    backup.lines().next().unwrap().parse().unwrap()
 }

@@ -1,3 +1,211 @@
 //! Recovery from one disk.
 
-trials![];
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::Write,
+    path::{Path, PathBuf},
+};
+
+use serde_json::{Value, json};
+
+use crate::{
+    backups::header_of,
+    nodes,
+    service::{Service, THREE, increment, other_than},
+    support::{Server, append_to, client_options, until},
+};
+
+trials![
+    the_most_advanced_survivor_is_named_and_has_every_write,
+    a_directory_is_read_without_a_server_and_left_as_it_is,
+    a_member_outlives_its_deleted_directory,
+    what_has_no_data_is_refused,
+    a_bare_node_becomes_three_members_with_its_timers_keys_and_version,
+    undelivered_reliable_messages_are_refused,
+];
+
+async fn the_most_advanced_survivor_is_named_and_has_every_write() {
+    let server = Server::start("survivor");
+    let mut service = Service::founded(&server).await;
+    let survivor = leave_one_disk(&mut service).await;
+
+    service.start_three();
+    until("the survivor is named", async || {
+        let said = service.operate(&["backup", "file"]).await.unwrap_err();
+
+        assert!(said.contains("--member") && said.contains("--directory"), "{said}");
+        said.contains(&format!("answers is {survivor}")).then_some(())
+    })
+    .await;
+
+    let said = service.operate(&["backup", "file", "--member", other_than(survivor)]).await.unwrap_err();
+    assert!(said.contains("no data"), "{said}");
+    service.operate(&["backup", "file", "--member", survivor]).await.unwrap();
+
+    restore_on_three(&mut service).await;
+    assert_eq!(increment(&service.client().await).await, 6);
+}
+
+async fn a_directory_is_read_without_a_server_and_left_as_it_is() {
+    let mut server = Server::start("stopped-directory");
+    let mut service = Service::founded(&server).await;
+    let lineage = header_of(&service.operate(&["backup", "-"]).await.unwrap());
+    let survivor = leave_one_disk(&mut service).await;
+    server.program = None;
+
+    let directory = service.directory.join(survivor);
+    write!(append_to(&directory.join("storage.wal")), "0badc0de 99 500 [[").unwrap();
+    fs::write(directory.join("storage.wal.new"), "the rest of a compaction").unwrap();
+    let before = files_of(&directory);
+
+    let inside = format!("{survivor}/file");
+    assert!(
+        service.operate(&["backup", &inside, "--directory", survivor]).await.unwrap_err().contains("outside")
+    );
+    service.operate(&["backup", "file", "--directory", survivor]).await.unwrap();
+    assert_eq!(files_of(&directory), before);
+
+    let header = header_of(&fs::read_to_string(service.directory.join("file")).unwrap());
+    assert_eq!([&header["generation"], &header["origin"]], [&lineage["generation"]; 2]);
+
+    server.restart();
+    restore_on_three(&mut service).await;
+    assert_eq!(increment(&service.client().await).await, 6);
+}
+
+async fn a_member_outlives_its_deleted_directory() {
+    let server = Server::start("deleted-last-directory");
+    let mut service = Service::new(&server.url, &server.directory);
+    service.start("n1", "n1");
+    service.operate(&["init"]).await.unwrap();
+    increment(&service.client().await).await;
+
+    fs::remove_dir_all(service.directory.join("n1")).unwrap();
+
+    let backup = service.operate(&["backup", "-", "--member", "n1"]).await.unwrap();
+    assert!(backup.contains(r#"["put","total",1]"#), "{backup}");
+}
+
+async fn what_has_no_data_is_refused() {
+    let server = Server::start("no-data");
+    let mut service = Service::new(&server.url, &server.directory);
+    let refusal = async |service: &Service, option, value| {
+        service.operate(&["backup", "file", option, value]).await.unwrap_err()
+    };
+
+    service.start("n1", "n1");
+    until("it refuses", async || refusal(&service, "--member", "n1").await.contains("no data").then_some(()))
+        .await;
+    assert!(refusal(&service, "--member", "n7").await.contains("does not answer"));
+    assert!(refusal(&service, "--directory", "n1").await.contains("is running"));
+
+    service.stop("n1").await;
+    for directory in ["n1", "missing"] {
+        assert!(refusal(&service, "--directory", directory).await.contains("no data"));
+    }
+    assert!(["file", "missing"].iter().all(|name| !service.directory.join(name).exists()));
+}
+
+async fn a_bare_node_becomes_three_members_with_its_timers_keys_and_version() {
+    let server = Server::start("bare-to-three");
+    let mut service = Service::new(&server.url, &server.directory);
+    let increment = async |key| {
+        request(&server, "$once", json!({"key": key, "request": {"type": "increment"}})).await["total"].take()
+    };
+
+    service.variables.insert(nodes::VARIABLE, "bare-converted".to_owned());
+    service.start("n1", "n1");
+    assert_eq!(increment("first").await, 1);
+    request(&server, "set_alarm", json!({"key": 0})).await;
+    assert!(service.operate(&["backup", "file"]).await.unwrap_err().contains("--directory"));
+
+    service.stop("n1").await;
+    service.operate(&["backup", "file", "--directory", "n1"]).await.unwrap();
+    service.variables.insert(nodes::VARIABLE, "converted".to_owned());
+    restore_on_three(&mut service).await;
+    assert_eq!([increment("second").await, increment("first").await], [2, 1]);
+
+    let rings = async || request(&server, "read", json!({"key": 0})).await["value"].as_u64();
+    let before = rings().await;
+    until("the alarm rings", async || (rings().await > before).then_some(())).await;
+
+    let header = header_of(&service.operate(&["backup", "-"]).await.unwrap());
+    assert_eq!(header["origin"], header["generation"]);
+}
+
+async fn undelivered_reliable_messages_are_refused() {
+    let server = Server::start("undelivered");
+    let mut service = Service::new(&server.url, &server.directory);
+    service.variables.insert(nodes::VARIABLE, "courier".to_owned());
+
+    service.start("n1", "n1,n2");
+    request(&server, "post", json!({})).await;
+    kill_and_wait(&mut service, "n1").await;
+
+    let said = service.operate(&["backup", "file", "--directory", "n1"]).await.unwrap_err();
+    assert!(said.contains("reliable messages for n2"), "{said}");
+}
+
+/// Counts to 5, kills all members, and returns the follower whose disk is left.
+async fn leave_one_disk(service: &mut Service) -> &'static str {
+    let leader = service.until_healthy().await;
+    let absent = other_than(&leader);
+    let survivor = THREE.into_iter().find(|id| ![absent, &leader].contains(id)).unwrap();
+
+    // With one member down, each acknowledged write has reached both others.
+    kill_and_wait(service, absent).await;
+    let client = service.client().await;
+    for _ in 0..5 {
+        increment(&client).await;
+    }
+
+    for id in [survivor, &leader] {
+        kill_and_wait(service, id).await;
+    }
+    for id in [absent, &leader] {
+        fs::remove_dir_all(service.directory.join(id)).unwrap();
+    }
+    survivor
+}
+
+/// Returns once the node has let go of its directory.
+pub(crate) async fn kill_and_wait(service: &mut Service, id: &str) {
+    service.kill(id);
+
+    let directory = fs::File::open(service.directory.join(id)).unwrap();
+    until("the node has ended", async || directory.try_lock().ok()).await;
+    directory.unlock().unwrap();
+}
+
+async fn restore_on_three(service: &mut Service) {
+    for id in THREE {
+        if service.hosts.contains_key(id) {
+            service.stop(id).await;
+        }
+
+        let directory = service.directory.join(id);
+        if directory.exists() {
+            fs::rename(&directory, directory.with_extension("old")).unwrap();
+        }
+    }
+
+    service.start_three();
+    service.operate(&["restore", "file"]).await.unwrap();
+}
+
+/// Repeats a request until it succeeds.
+async fn request(server: &Server, kind: &str, fields: Value) -> Value {
+    let client = client_options().connect(&server.url).await.unwrap();
+
+    until(kind, async || {
+        let reply = client.request(format!("request.{kind}"), fields.to_string().into()).await.ok()?;
+        serde_json::from_slice(&reply.payload).ok().filter(|reply: &Value| reply["type"] != "error")
+    })
+    .await
+}
+
+fn files_of(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
+}

@@ -24,15 +24,18 @@ use tokio::{sync::RwLock, time::sleep};
 
 use crate::{
     history::History,
+    last_disk::kill_and_wait,
     nodes::{self, Store},
     service::{Service, THREE},
-    support::{CONFIGURATION, Program, append_to, empty_directory, until_logged, with_passwords},
+    support::{CONFIGURATION, Program, append_to, empty_directory, until, until_logged, with_passwords},
 };
 
 trials![
     soak_a_service_keeps_its_promise,
     soak_the_same_trial_finds_planted_mistakes,
     soak_a_release_is_upgraded_and_rolled_back,
+    soak_a_rolling_upgrade_converts_the_data,
+    soak_one_surviving_disk_has_every_write,
     soak_many_keys_survive_a_compaction_a_backup_and_a_failover
 ];
 
@@ -97,6 +100,72 @@ async fn soak_a_release_is_upgraded_and_rolled_back() {
     println!("the longest waits were {:.1?}", findings.outages);
     assert_eq!((findings.verdict, findings.repetitions), (Verdict::Valid, 0));
     assert!(findings.outages.iter().all(|outage| *outage < Duration::from_secs(10)));
+}
+
+async fn soak_a_rolling_upgrade_converts_the_data() {
+    let mut site = Site::new("machines-conversion");
+    site.service.start_three();
+    site.service.init().await;
+    site.service.variables.insert(nodes::VARIABLE, "converted".to_owned());
+
+    let is_converted = async |site: &Site| {
+        site.service.operate(&["backup", "-"]).await.unwrap().contains(r#"["put","tenths","#)
+    };
+    let findings = under_load(&mut site, false, async |site, load| {
+        load.progress().await;
+        let began = Instant::now();
+
+        for machine in THREE {
+            site.calm(&format!("{machine} is upgraded")).await;
+            assert!(!is_converted(site).await, "{machine} could not have served");
+            site.restart(machine).await;
+        }
+
+        site.calm("the load ends").await;
+        load.progress().await;
+        vec![load.longest_gap(began)]
+    })
+    .await;
+
+    println!("the longest wait was {:.1?}", findings.outages[0]);
+    assert_eq!((findings.verdict, findings.repetitions), (Verdict::Valid, 0));
+    assert!(findings.outages[0] < Duration::from_secs(10));
+    assert!(is_converted(&site).await);
+}
+
+/// The load never pauses, and one history spans all three clusters.
+async fn soak_one_surviving_disk_has_every_write() {
+    let mut site = Site::new("machines-last-disk");
+    site.service.start_three();
+    site.service.init().await;
+
+    let findings = under_load(&mut site, false, async |site, load| {
+        for option in ["--directory", "--member"] {
+            let leader = site.calm(&format!("two disks are lost, and {option} saves the third")).await;
+            let absent = crate::service::other_than(&leader);
+            let survivor = THREE.into_iter().find(|id| ![absent, &leader].contains(id)).unwrap();
+
+            // With one member down, each acknowledged write has reached both others.
+            site.lose_disk(absent).await;
+            load.progress().await;
+            if option == "--directory" {
+                kill_and_wait(&mut site.service, survivor).await;
+            }
+            site.lose_disk(&leader).await;
+
+            let file = format!("backup{option}");
+            site.service.operate(&["backup", &file, option, survivor]).await.unwrap();
+            site.lose_disk(survivor).await;
+
+            site.service.start_three();
+            site.service.operate(&["restore", &file]).await.unwrap();
+            load.progress().await;
+        }
+        Vec::new()
+    })
+    .await;
+
+    assert_eq!((findings.verdict, findings.repetitions), (Verdict::Valid, 0));
 }
 
 async fn soak_many_keys_survive_a_compaction_a_backup_and_a_failover() {
@@ -289,6 +358,12 @@ impl Load {
         }
     }
 
+    /// Waits for more increments than can be under way.
+    async fn progress(&self) {
+        let goal = self.totals.borrow().len() + 50;
+        until("the clients succeed", async || (self.totals.borrow().len() >= goal).then_some(())).await;
+    }
+
     /// Returns the longest time since then in which one client has had no success.
     fn longest_gap(&self, since: Instant) -> Duration {
         let of_client = |times: &Vec<Instant>| {
@@ -436,10 +511,16 @@ impl Site {
         self.service.until_healthy().await;
     }
 
+    async fn lose_disk(&mut self, machine: &str) {
+        if self.service.hosts.contains_key(machine) {
+            kill_and_wait(&mut self.service, machine).await;
+        }
+        fs::remove_dir_all(self.service.directory.join(machine)).unwrap();
+    }
+
     async fn restore_on_empty_disks(&mut self, members: [&str; 3], backup: &str) {
         for machine in members {
-            self.service.kill(machine);
-            fs::remove_dir_all(self.service.directory.join(machine)).unwrap();
+            self.lose_disk(machine).await;
         }
         for machine in members {
             self.service.start(machine, &members.join(","));

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
-use maelstrom::{Context, Durable, DurableMap, Error, Handle, Result};
+use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result};
 use maelstrom_replicated::Replicated;
 use serde::{Deserialize, Serialize};
 
@@ -15,6 +15,9 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "incompatible" => maelstrom::run::<Replicated<Incompatible>>(),
         "mailboxes" => maelstrom::run::<Replicated<crate::waits::Mailboxes>>(),
         "bare" => maelstrom::run::<Store>(),
+        "converted" => maelstrom::run::<Replicated<Converted>>(),
+        "bare-converted" => maelstrom::run::<Converted>(),
+        "courier" => maelstrom::run::<Courier>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
         _ => crate::slips::run_node(name),
     }
@@ -150,6 +153,86 @@ impl<const VERSION: u8> Store<VERSION> {
 
     #[rpc(peers_only)]
     fn audit() {}
+}
+
+/// A version of `Store` that converts its data. A missing or repeated conversion resets the total.
+#[derive(Default)]
+pub(crate) struct Converted {
+    registers: DurableMap<u64, u64>,
+    tenths: Durable<u64>,
+    alarms: DurableTimers<u64>,
+}
+
+#[maelstrom::node(version = 1, durable(registers, tenths, alarms(on_due = ring)))]
+impl Converted {
+    #[loaded]
+    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+        if ctx.stored_version() < 1 {
+            *self.tenths = 10 * ctx.storage().get::<u64>("total")?.unwrap_or_default();
+            ctx.storage().remove("total");
+            ctx.storage().remove("wide");
+        }
+        Ok(())
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self, key: u64) -> Option<u64> {
+        self.registers.get(&key).copied()
+    }
+
+    #[rpc]
+    fn write(&mut self, key: u64, value: u64) {
+        self.registers.insert(key, value);
+    }
+
+    #[rpc(typed_error)]
+    fn cas(&mut self, key: u64, from: u64, to: u64) -> Result<(), Differs> {
+        let actual = self.read(key);
+        if actual != Some(from) {
+            return Err(Differs { actual });
+        }
+
+        self.write(key, to);
+        Ok(())
+    }
+
+    #[rpc(reply(total))]
+    fn increment(&mut self) -> u64 {
+        *self.tenths += 10;
+        self.total()
+    }
+
+    #[rpc(reply(total))]
+    fn total(&self) -> u64 {
+        *self.tenths / 10
+    }
+
+    /// Makes a register count up for ever.
+    #[rpc]
+    fn set_alarm(&mut self, ctx: &Context<Self>, key: u64) {
+        self.alarms.after(ctx, key, Duration::from_millis(200));
+    }
+
+    #[event]
+    fn ring(&mut self, ctx: &Context<Self>, key: u64) {
+        *self.registers.entry(key).or_default() += 1;
+        self.set_alarm(ctx, key);
+    }
+}
+
+/// A node that can't be replicated.
+#[derive(Default)]
+struct Courier;
+
+#[maelstrom::node]
+impl Courier {
+    #[rpc]
+    fn post(ctx: &Context<Self>) -> Result<()> {
+        ctx.peer("n2").deliver()
+    }
+
+    #[message(reliable)]
+    fn deliver() {}
 }
 
 /// A version of `Store` that can't read its data.

@@ -18,6 +18,7 @@ trials![
     directories_are_served_in_place,
     a_copied_directory_is_served_once_its_stamp_is_removed,
     the_backup_is_restored,
+    each_directory_yields_the_records_of_the_backup,
 ];
 
 async fn directories_are_served_in_place() {
@@ -65,6 +66,17 @@ async fn the_backup_is_restored() {
     service.operate(&["restore", released_file("kv.backup").to_str().unwrap()]).await.unwrap();
 
     assert_whole(&server, &service).await;
+}
+
+async fn each_directory_yields_the_records_of_the_backup() {
+    let (_server, service) = deployment("released-directories");
+    let records = |backup: &str| backup.lines().filter(|line| line.starts_with('[')).collect::<String>();
+    let expected = records(&fs::read_to_string(released_file("kv.backup")).unwrap());
+
+    for directory in THREE.map(released_file) {
+        let backup = service.operate(&["backup", "-", "--directory", directory.to_str().unwrap()]).await;
+        assert_eq!(records(&backup.unwrap()), expected);
+    }
 }
 
 fn copy_directories(service: &Service, files: &[&str]) {

@@ -1,0 +1,123 @@
+//! A backup that has been read and checked to its end.
+//!
+//! A pipe can be read only once, and a file may change. So the chunks of the restoration wait in a temporary copy.
+
+use std::{
+    fmt,
+    fs::File,
+    io::{self, BufRead, BufReader, BufWriter, IsTerminal, Seek, Write},
+    path::Path,
+};
+
+use maelstrom::{Error, Result};
+use maelstrom_admin::BackupChunk;
+use serde_json::value::RawValue;
+use tempfile::SpooledTempFile;
+
+use super::destination::{SPOOL_BYTES, SPOOL_NAME};
+use crate::operator::backup_file::{Header, MAX_RECORD_BYTES, Reader, Summary, failure};
+
+/// A chunk ends after this many bytes of records.
+const CHUNK_BYTES: usize = 256 << 10;
+
+pub(in crate::operator) struct CheckedBackup {
+    pub(in crate::operator) header: Header,
+    pub(in crate::operator) summary: Summary,
+    /// A line for each chunk, with commas between its records. The last line has no line feed, and may be empty.
+    chunks: BufReader<SpooledTempFile>,
+    next_number: u64,
+}
+
+/// Divides records into the lines of [`CheckedBackup::chunks`].
+struct Chunker<W> {
+    lines: W,
+    /// The size and the number of the records in the last line.
+    bytes: usize,
+    records: usize,
+}
+
+impl CheckedBackup {
+    /// Reads a file, or stdin for `-`.
+    pub(in crate::operator) fn read(path: &Path) -> Result<Self> {
+        if path.as_os_str() != "-" {
+            let file = File::open(path).map_err(|error| failure("reading", path.display(), error))?;
+            return Self::read_from(path.display(), BufReader::new(file));
+        }
+
+        if io::stdin().is_terminal() {
+            return Err(Error::malformed_request("`-` reads the backup from stdin, which is a terminal"));
+        }
+        Self::read_from("stdin", io::stdin().lock())
+    }
+
+    /// Returns what a cluster knows this backup by. Chunks are known by their numbers, so their size belongs to the name.
+    pub(super) fn name(&self) -> String {
+        format!("{}-{}-{CHUNK_BYTES}", self.summary.crc32, self.summary.records)
+    }
+
+    pub(super) fn next_chunk(&mut self) -> Result<BackupChunk> {
+        let mut line = String::new();
+        self.chunks.read_line(&mut line).map_err(|error| failure("reading", SPOOL_NAME, error))?;
+
+        let number = self.next_number;
+        self.next_number += 1;
+
+        let records = RawValue::from_string(format!("[{}]", line.trim_end()))?;
+        Ok(BackupChunk { backup: self.name(), number, records, is_last: !line.ends_with('\n') })
+    }
+
+    fn read_from(name: impl fmt::Display, file: impl BufRead) -> Result<Self> {
+        let spooling = |error| failure("writing", SPOOL_NAME, error);
+        let mut chunker =
+            Chunker { lines: BufWriter::new(SpooledTempFile::new(SPOOL_BYTES)), bytes: 0, records: 0 };
+
+        let (header, reader) = Reader::open(name, file)?;
+        let summary = reader.read(|record| chunker.add(record).map_err(spooling))?;
+
+        let mut chunks = chunker.lines.into_inner().map_err(|error| spooling(error.into_error()))?;
+        chunks.rewind().map_err(spooling)?;
+        Ok(Self { header, summary, chunks: BufReader::new(chunks), next_number: 0 })
+    }
+}
+
+impl<W: Write> Chunker<W> {
+    /// The boundaries must never change, because one release may resume the restoration of another.
+    fn add(&mut self, record: &str) -> io::Result<()> {
+        let commas = self.records;
+        if self.bytes + commas + record.len() > MAX_RECORD_BYTES {
+            self.end_chunk()?;
+        }
+
+        let comma = if self.records > 0 { "," } else { "" };
+        write!(self.lines, "{comma}{record}")?;
+        self.bytes += record.len();
+        self.records += 1;
+
+        if self.bytes >= CHUNK_BYTES {
+            self.end_chunk()?;
+        }
+        Ok(())
+    }
+
+    fn end_chunk(&mut self) -> io::Result<()> {
+        self.bytes = 0;
+        self.records = 0;
+        writeln!(self.lines)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chunk_ends_when_it_is_full_or_the_next_record_would_not_fit() {
+        let mut chunker = Chunker { lines: Vec::new(), bytes: 0, records: 0 };
+        for bytes in [CHUNK_BYTES - 1, 1, 5, MAX_RECORD_BYTES - 5] {
+            chunker.add(&"x".repeat(bytes)).unwrap();
+        }
+
+        let lengths: Vec<usize> = str::from_utf8(&chunker.lines).unwrap().split('\n').map(str::len).collect();
+        assert_eq!(lengths, [CHUNK_BYTES + 1, 5, MAX_RECORD_BYTES - 5, 0]);
+    }
+}

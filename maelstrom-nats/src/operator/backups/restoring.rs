@@ -1,0 +1,94 @@
+//! Loads a backup into a new cluster.
+
+use maelstrom::{Error, NodeId, Result};
+use maelstrom_admin::{BootstrapOptions, LoadBackup};
+
+use super::CheckedBackup;
+use crate::{
+    operator::{Operator, RETRY_TIMEOUT, Roll},
+    report::unix_millis,
+};
+
+const HOW_TO_START_OVER: &str =
+    "stop all hosts, move their directories aside and keep them, and start the hosts again";
+
+impl Operator {
+    /// Bootstraps a cluster with the data of a backup, or goes on with an interrupted restoration of it. Returns the members.
+    pub(in crate::operator) async fn restore(&self, mut backup: CheckedBackup) -> Result<Vec<NodeId>> {
+        let roll = self.retry(RETRY_TIMEOUT, async || self.call_the_roll().await).await?;
+
+        // A member that lags still awaits a backup that its cluster has long loaded.
+        if let Some(member) = restored_member(&roll) {
+            return Err(self.refusal_by(member, backup).await?);
+        }
+
+        match roll.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref()) {
+            Some(awaited) if *awaited == backup.name() => {}
+            Some(_) => {
+                return Err(Error::precondition_failed(format_args!(
+                    "the cluster waits for the rest of another backup, and nothing was changed: restore that one, or {HOW_TO_START_OVER}"
+                )));
+            }
+            None => {
+                // The clock orders two restorations of one file.
+                let generation = unix_millis().max(backup.header.generation.saturating_add(1));
+                let origin = backup.header.origin_for(self.subjects.service(), generation);
+
+                self.bootstrap(&BootstrapOptions { generation, origin, backup: Some(backup.name()) }).await?;
+            }
+        }
+
+        let loaded = self.load(&mut backup).await;
+        loaded
+            .map_err(|error| error.context("the restoration is incomplete; repeat the command to go on"))?;
+        self.members_once_serving().await
+    }
+
+    /// A repetition fails too, because success would promise that the service now has the data of the backup.
+    async fn refusal_by(&self, member: &NodeId, mut backup: CheckedBackup) -> Result<Error> {
+        // A restored member ignores a chunk of its own backup, and refuses that of any other.
+        let is_same = self.call(member, &LoadBackup { chunk: backup.next_chunk()? }).await.is_ok();
+        let state = if is_same {
+            "this backup has already been restored completely".to_owned()
+        } else {
+            format!("{member} already belongs to a cluster")
+        };
+
+        Ok(Error::precondition_failed(format_args!(
+            "{state}, and nothing was changed; only if you want to give up all later writes, {HOW_TO_START_OVER}"
+        )))
+    }
+
+    async fn load(&self, backup: &mut CheckedBackup) -> Result<()> {
+        let mut leader = self.leader().await?.node;
+
+        loop {
+            let request = LoadBackup { chunk: backup.next_chunk()? };
+
+            self.retry(RETRY_TIMEOUT, async || {
+                let reply = self.call(&leader, &request).await;
+                if reply.is_err() {
+                    leader = self.leader().await?.node;
+                }
+                reply
+            })
+            .await?;
+
+            if request.chunk.is_last {
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Returns a member of the latest cluster that has loaded its whole backup.
+fn restored_member(roll: &Roll) -> Option<&NodeId> {
+    let members = || roll.0.iter().filter_map(|report| Some((&report.node, report.in_cluster()?)));
+    let latest = members().map(|(_, member)| member.generation).max()?;
+
+    members()
+        .find(|(_, member)| {
+            member.generation == latest && member.is_restored && member.awaited_backup.is_none()
+        })
+        .map(|(name, _)| name)
+}

@@ -23,7 +23,7 @@ use crate::{
 };
 pub use crate::{
     durable::{
-        catalog::{Names, nested_fields},
+        catalog::{Names, nested_fields, version_set_by},
         version::{Versions, nested_version, program_versions},
     },
     storage::{

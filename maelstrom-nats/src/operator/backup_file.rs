@@ -186,8 +186,8 @@ impl<R: BufRead> Reader<R> {
         Ok((serde_json::from_value(header).map_err(|error| reader.damage(error))?, reader))
     }
 
-    /// Passes on each record. They are sound only if this succeeds.
-    pub(super) fn read(mut self, mut take: impl FnMut(&str) -> Result<()>) -> Result<Summary> {
+    /// Passes on the text and the meaning of each record. They are sound only if this succeeds.
+    pub(super) fn read(mut self, mut take: impl FnMut(&str, &Record) -> Result<()>) -> Result<Summary> {
         loop {
             let line = self
                 .next_line()?
@@ -199,9 +199,9 @@ impl<R: BufRead> Reader<R> {
 
             check_size(&line)
                 .map_err(|error| error.context(format_args!("line {} of {}", self.lines, self.name)))?;
-            line.parse::<Record>().map_err(|_| self.damage("it is no record"))?;
+            let record = line.parse().map_err(|_| self.damage("it is no record"))?;
             add_line(&mut self.checksum, &line);
-            take(&line)?;
+            take(&line, &record)?;
         }
     }
 
@@ -289,7 +289,7 @@ mod tests {
     fn read(bytes: &[u8]) -> Result<Vec<String>> {
         let mut records = Vec::new();
 
-        Reader::open("file", bytes)?.1.read(|record| {
+        Reader::open("file", bytes)?.1.read(|record, _| {
             records.push(record.to_owned());
             Ok(())
         })?;

@@ -52,7 +52,7 @@ impl Operator {
 
         let ranking = self.rank_members(&roll).await;
         if let Some((best, _)) = ranking.first().filter(|(_, end)| !ranking.contains(&(member, *end))) {
-            note(format_args!("The log of {best} goes further than that of {member}."));
+            note(format_args!("warning: the most advanced member that answers is {best}, not {member}."));
         }
 
         let begun = self.retry(RETRY_TIMEOUT, async || self.call(member, &BeginLocalBackup {}).await).await;
@@ -74,9 +74,7 @@ impl Operator {
             let mut begun = self.call(&leader.node, &BeginBackup {}).await?;
 
             // A member of an earlier release names no origin.
-            if leader.in_cluster().is_some_and(|member| !member.is_restored) {
-                begun.origin.get_or_insert(begun.generation);
-            }
+            begun.origin = begun.origin.or_else(|| leader.claim().cluster?.origin);
             Ok((leader.node, begun))
         })
         .await

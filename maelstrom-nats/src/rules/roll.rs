@@ -37,7 +37,7 @@ impl Roll {
     }
 
     /// Returns the id of the cluster that is the service, if the reports tell.
-    pub(super) fn cluster_id(&self) -> Option<u64> {
+    pub(crate) fn cluster_id(&self) -> Option<u64> {
         let clusters = Cluster::all(&self.0);
         let is_first =
             |id: &u64| clusters.iter().all(|(other, cluster)| other == id || clusters[id].precedes(cluster));

@@ -71,11 +71,9 @@ async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
     service.until_healthy().await;
 
     // Two of them would be a majority of the old cluster.
-    for (id, reason) in
-        [("n1", "another host already runs n1"), ("n2", "was restored"), ("n3", "was restored")]
-    {
+    for id in THREE {
         assert!(!Program::start(&mut service.host(id, "n1,n2,n3", id)).exit().await.success());
-        until_logged(&service.log(id), reason).await;
+        until_logged(&service.log(id), "was restored").await;
     }
 
     let total = increment(&client).await - 1;

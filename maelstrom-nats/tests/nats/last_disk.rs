@@ -122,6 +122,12 @@ async fn a_bare_node_becomes_three_members_with_its_timers_keys_and_version() {
 
     service.stop("n1").await;
     service.operate(&["backup", "file", "--directory", "n1"]).await.unwrap();
+
+    service.variables.insert(nodes::VARIABLE, "replicated".to_owned());
+    service.start("n2", "n2");
+    let said = service.operate(&["restore", "file"]).await.unwrap_err();
+    assert!(said.contains("nothing was changed: the backup needs a program of version 1"), "{said}");
+
     service.variables.insert(nodes::VARIABLE, "converted".to_owned());
     restore_on_three(&mut service).await;
     assert_eq!([increment("second").await, increment("first").await], [2, 1]);

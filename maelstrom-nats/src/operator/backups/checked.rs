@@ -9,7 +9,7 @@ use std::{
     path::Path,
 };
 
-use maelstrom::{Error, Result};
+use maelstrom::{__private::wrapper::version_set_by, Error, Result};
 use maelstrom_admin::BackupChunk;
 use serde_json::value::RawValue;
 use tempfile::SpooledTempFile;
@@ -23,6 +23,7 @@ const CHUNK_BYTES: usize = 256 << 10;
 pub(in crate::operator) struct CheckedBackup {
     pub(in crate::operator) header: Header,
     pub(in crate::operator) summary: Summary,
+    pub(super) data_version: u32,
     /// A line for each chunk, with commas between its records. The last line has no line feed, and may be empty.
     chunks: BufReader<SpooledTempFile>,
     next_number: u64,
@@ -72,11 +73,15 @@ impl CheckedBackup {
             Chunker { lines: BufWriter::new(SpooledTempFile::new(SPOOL_BYTES)), bytes: 0, records: 0 };
 
         let (header, reader) = Reader::open(name, file)?;
-        let summary = reader.read(|record| chunker.add(record).map_err(spooling))?;
+        let mut data_version = 0;
+        let summary = reader.read(|text, record| {
+            data_version = version_set_by(record).unwrap_or(data_version);
+            chunker.add(text).map_err(spooling)
+        })?;
 
         let mut chunks = chunker.lines.into_inner().map_err(|error| spooling(error.into_error()))?;
         chunks.rewind().map_err(spooling)?;
-        Ok(Self { header, summary, chunks: BufReader::new(chunks), next_number: 0 })
+        Ok(Self { header, summary, data_version, chunks: BufReader::new(chunks), next_number: 0 })
     }
 }
 

@@ -21,9 +21,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The ranking is only advice, so it does not wait for a busy member.
 const RANKING_TIME: Duration = Duration::from_secs(2);
 
-/// The generation of a member's cluster, and the last entry of its log.
-type Position = (u64, LogId);
-
 impl Operator {
     /// Runs work that needs a majority. An error names the backups that need none.
     pub(super) async fn with_majority<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
@@ -48,12 +45,17 @@ impl Operator {
     }
 
     /// Returns the running members that have a log, the most advanced first.
-    pub(super) async fn rank_members<'r>(&self, roll: &'r Roll) -> Vec<(&'r NodeId, Position)> {
-        let positions = roll.0.iter().map(async |report| {
-            let generation = report.in_cluster()?.generation;
+    pub(super) async fn rank_members<'r>(&self, roll: &'r Roll) -> Vec<(&'r NodeId, LogId)> {
+        let cluster = roll.cluster_id();
+        let members = roll
+            .0
+            .iter()
+            .filter(|report| report.in_cluster().is_some_and(|member| member.cluster == cluster));
+
+        let positions = members.map(async |report| {
             let last = timeout(RANKING_TIME, self.call(&report.node, &GetLastEntry {})).await.ok()?.ok()?;
 
-            Some((&report.node, (generation, last.at?)))
+            Some((&report.node, last.at?))
         });
         let mut ranking: Vec<_> = join_all(positions).await.into_iter().flatten().collect();
 
@@ -86,7 +88,7 @@ impl Operator {
                                and `backup FILE --directory DIR` a stopped one.";
 
         if let Some(roll) = roll
-            && let Some((best, (_, LogId { term, index, .. }))) = self.rank_members(roll).await.first()
+            && let Some((best, LogId { term, index, .. })) = self.rank_members(roll).await.first()
         {
             return format!(
                 "{OPTIONS}\nThe most advanced member that answers is {best}, with term {term}, entry {index}."

@@ -1,7 +1,7 @@
 //! Loads a backup into a new cluster.
 
 use maelstrom::{Error, NodeId, Result};
-use maelstrom_admin::{BootstrapOptions, LoadBackup};
+use maelstrom_admin::{BootstrapOptions, LoadBackup, Status};
 
 use super::CheckedBackup;
 use crate::{
@@ -30,6 +30,11 @@ impl Operator {
                 )));
             }
             None => {
+                self.retry(RETRY_TIMEOUT, async || {
+                    check_founders(&self.call_the_roll().await?, backup.data_version)
+                })
+                .await?;
+
                 // The clock orders two restorations of one file.
                 let generation = unix_millis().max(backup.header.generation.saturating_add(1));
                 let origin = backup.header.origin_for(self.subjects.service(), generation);
@@ -81,14 +86,27 @@ impl Operator {
     }
 }
 
-/// Returns a member of the latest cluster that has loaded its whole backup.
+/// Returns a member that has loaded the whole backup of its cluster.
 fn restored_member(roll: &Roll) -> Option<&NodeId> {
-    let members = || roll.0.iter().filter_map(|report| Some((&report.node, report.in_cluster()?)));
-    let latest = members().map(|(_, member)| member.generation).max()?;
+    let cluster = roll.cluster_id();
+    let has_loaded =
+        |member: &Status| member.cluster == cluster && member.is_restored && member.awaited_backup.is_none();
 
-    members()
-        .find(|(_, member)| {
-            member.generation == latest && member.is_restored && member.awaited_backup.is_none()
-        })
-        .map(|(name, _)| name)
+    roll.0.iter().find(|report| report.in_cluster().is_some_and(has_loaded)).map(|report| &report.node)
+}
+
+/// Fails unless the hosts can found a cluster, and none is known to be too old for the data.
+fn check_founders(roll: &Roll, data_version: u32) -> Result<()> {
+    roll.first_founder()?;
+
+    for report in &roll.0 {
+        if let Some(program) = report.program().filter(|program| program.version < data_version) {
+            return Err(Error::precondition_failed(format_args!(
+                "nothing was changed: the backup needs a program of version {data_version}, and {} runs `{}` of version {}: \
+                 start the hosts with the newer program",
+                report.node, program.name, program.version
+            )));
+        }
+    }
+    Ok(())
 }

@@ -53,7 +53,6 @@ pub use crate::{
     context::{Atomic, ForTasks, Work, run_with_handle},
     engine::hooks::event_fields::EventField,
     part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
-    read_calls::ReadTarget,
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };

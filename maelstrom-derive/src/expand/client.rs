@@ -168,11 +168,6 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> Method {
     let returned = quote!(#result, #krate::reply::#shape_ty, #krate::#error);
     let signature = quote!(#signature -> #recipients::Call<#returned>);
     let body = quote!(#recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape));
-
-    if model.atomic.is_some() && handler.is_read() {
-        let signature = quote!(#signature where #recipients: #krate::__private::ReadTarget);
-        return Method { attrs, signature, body: quote!(#recipients::read::<#returned>(#body)) };
-    }
     Method { attrs, signature, body }
 }
 

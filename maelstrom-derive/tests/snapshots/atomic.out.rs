@@ -133,21 +133,12 @@ impl<To: ::maelstrom::CallTarget> LocksClient<'_, To> {
     pub fn is_held(
         &self,
         lock: String,
-    ) -> To::Call<bool, ::maelstrom::reply::Field, ::maelstrom::Error>
-    where
-        To: ::maelstrom::__private::ReadTarget,
-    {
-        To::read::<
-            bool,
-            ::maelstrom::reply::Field,
-            ::maelstrom::Error,
-        >(
-            To::call(
-                &self.0,
-                &LocksPayload::IsHeld { lock },
-                "is_held_ok",
-                ::maelstrom::reply::Field("is_held"),
-            ),
+    ) -> To::Call<bool, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &LocksPayload::IsHeld { lock },
+            "is_held_ok",
+            ::maelstrom::reply::Field("is_held"),
         )
     }
 }

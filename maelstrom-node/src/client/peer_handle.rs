@@ -8,6 +8,8 @@ use super::{Call, Calls, Request, reply::Expected};
 use crate::{
     engine::Runtime,
     error::{Error, Result},
+    part::Messages,
+    protocol::Protocol,
     wire::{NodeId, WithoutIds},
 };
 
@@ -78,12 +80,25 @@ pub struct PeerHandle<'c, N, To> {
     /// What the types of the messages begin with, if the receivers are parts.
     prefix: Cow<'c, str>,
     to: To,
+    atomic: Option<AtomicReceiver>,
     node: PhantomData<fn() -> N>,
 }
 
+/// The type that a handle was made for. The clients of its parts, modules and protocols can't tell what it implements as a read.
+#[derive(Clone, Copy)]
+struct AtomicReceiver {
+    messages: &'static Messages,
+    /// The length of the receiver's own prefix, which its `messages` lack.
+    prefix_len: usize,
+}
+
 impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
-    pub(crate) fn new(runtime: &'c Rc<Runtime>, prefix: &'c str, to: To) -> Self {
-        Self { runtime, prefix: Cow::Borrowed(prefix), to, node: PhantomData }
+    pub(crate) fn new<P: Protocol + ?Sized>(runtime: &'c Rc<Runtime>, prefix: &'c str, to: To) -> Self {
+        // A constant, so that a caller does not link the declarations of other nodes.
+        let messages = const { if P::DECLARED.is_atomic { Some(P::DECLARED) } else { None } };
+        let atomic = messages.map(|messages| AtomicReceiver { messages, prefix_len: prefix.len() });
+
+        Self { runtime, prefix: Cow::Borrowed(prefix), to, atomic, node: PhantomData }
     }
 
     /// Sends a one-way message to each receiver. The payload is serialized once.
@@ -109,11 +124,22 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
     #[doc(hidden)]
     pub fn part<P>(&self, prefix: &'static str) -> PeerHandle<'c, P, To> {
         let prefix = Cow::Owned(format!("{}{prefix}", self.prefix));
-        PeerHandle { runtime: self.runtime, prefix, to: self.to.clone(), node: PhantomData }
+        PeerHandle {
+            runtime: self.runtime,
+            prefix,
+            to: self.to.clone(),
+            atomic: self.atomic,
+            node: PhantomData,
+        }
     }
 
     fn request<P: Serialize + ?Sized>(&self, payload: &P) -> Request {
-        Request::new(self.runtime, payload).prefix(&self.prefix)
+        let mut request = Request::new(self.runtime, payload).prefix(&self.prefix);
+
+        if let Some(AtomicReceiver { messages, prefix_len }) = self.atomic {
+            request.mark_if_read(messages, &self.prefix[prefix_len..]);
+        }
+        request
     }
 }
 

@@ -13,6 +13,7 @@ use futures_util::{
     stream::FuturesUnordered,
 };
 use serde::Serialize;
+use smol_str::format_smolstr;
 
 use super::{Backoff, pending_calls::ReplyReceiver};
 use crate::{
@@ -20,6 +21,7 @@ use crate::{
     engine::Runtime,
     error::{Error, ErrorCode, Result},
     once::{REFUSALS, RETRY_TIME},
+    part::Messages,
     participant::Participant,
     task::{BoxFuture, Sleep},
     wire::NodeId,
@@ -100,6 +102,23 @@ impl Request {
         if !matches!(self.key, Some(Key::Given(_))) {
             self.key = Some(Key::New);
         }
+    }
+
+    /// Declares the request read-only if the receiver has a read for its type, after this prefix.
+    pub(super) fn mark_if_read(&mut self, receiver: &Messages, prefix: &str) {
+        self.is_read_only =
+            self.kind().is_some_and(|kind| receiver.is_read(&format_smolstr!("{prefix}{kind}")));
+
+        // A default key stays, since another version of the handler may write. A node that only reads ignores the key.
+        if self.is_read_only && self.key.is_some() {
+            self.require_key();
+        }
+    }
+
+    /// Returns the type, with which every generated payload begins.
+    fn kind(&self) -> Option<&str> {
+        let rest = self.payload.as_ref().ok()?.strip_prefix(br#"{"type":"#)?;
+        serde_json::Deserializer::from_slice(rest).into_iter().next()?.ok()
     }
 
     /// Sends the request, and returns the line of the reply.

@@ -21,7 +21,7 @@ impl<N: Node> Context<N> {
     /// Returns the typed client of one node: `ctx.peer("n2").gossip(values)` sends the message that the node's `gossip`
     /// handler takes.
     pub fn peer(&self, id: impl Into<NodeId>) -> N::Client<'_, NodeId> {
-        PeerHandle::new(self.runtime(), &self.any.shared.prefix, id.into()).into()
+        PeerHandle::new::<N>(self.runtime(), &self.any.shared.prefix, id.into()).into()
     }
 
     /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of), or for any node
@@ -45,7 +45,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     pub fn peer_as<M: Protocol + ?Sized>(&self, id: impl Into<NodeId>) -> M::Client<'_, NodeId> {
-        PeerHandle::new(self.runtime(), "", id.into()).into()
+        PeerHandle::new::<M>(self.runtime(), "", id.into()).into()
     }
 
     /// Returns the typed client of several nodes. A message is serialized once, and sent to each. A request
@@ -56,7 +56,7 @@ impl<N: Node> Context<N> {
         I::Item: Into<NodeId>,
     {
         let ids = ids.into_iter().map(Into::into).collect();
-        PeerHandle::new(self.runtime(), &self.any.shared.prefix, ids).into()
+        PeerHandle::new::<N>(self.runtime(), &self.any.shared.prefix, ids).into()
     }
 
     /// Like [`peers`](Self::peers), for nodes of another type: `ctx.peers_as::<Store>(ctx.nodes_of("store"))`.
@@ -65,7 +65,7 @@ impl<N: Node> Context<N> {
         ids: impl IntoIterator<Item: Into<NodeId>>,
     ) -> M::Client<'_, Vec<NodeId>> {
         let ids = ids.into_iter().map(Into::into).collect();
-        PeerHandle::new(self.runtime(), "", ids).into()
+        PeerHandle::new::<M>(self.runtime(), "", ids).into()
     }
 
     /// Sends a one-way message with any payload that serializes as an object with a `type`, such as a variant of the

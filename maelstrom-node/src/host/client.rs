@@ -54,7 +54,7 @@ impl<P: Protocol + ?Sized + 'static> HostClient<P> {
         let (sender, receiver) = oneshot::channel();
         let job: Job = Box::new(|runtime, node, permit| {
             Box::pin(async move {
-                let call = async { function(PeerHandle::new(&runtime, "", node).into()).await };
+                let call = async { function(PeerHandle::new::<P>(&runtime, "", node).into()).await };
                 let result = AssertUnwindSafe(call).catch_unwind().await;
                 let result = result
                     .unwrap_or_else(|panic| Err(runtime.report_panic("calling the node", panic).into()));

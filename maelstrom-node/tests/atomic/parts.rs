@@ -33,10 +33,20 @@ impl<K: Key + Default> Leases<K> {
     }
 
     #[rpc(reply(count))]
-    async fn ask(ctx: &Context<Self>) -> Result<usize> {
-        ctx.peer("n2")
-            .count()
-            .retries(1)
+    async fn ask(ctx: &Context<Self>, kind: String) -> Result<usize> {
+        let middle = ctx.peer_as::<Middle>("n2");
+        let call = match kind.as_str() {
+            "same_part" => ctx.peer("n2").count(),
+            "own" => middle.own(),
+            "in_part" => middle.leases().count(),
+            "in_module" => middle.module().in_module(),
+            "in_protocol" => middle.in_protocol(),
+            "with_context" => middle.with_context(),
+            "mutably" => middle.mutably(),
+            _ => ctx.peer_as::<dyn Counting>("n2").in_protocol(),
+        };
+
+        call.retries(1)
             .await
             .or_else(|error| if error.code() == ErrorCode::KeyDoesNotExist { Ok(0) } else { Err(error) })
     }
@@ -159,14 +169,18 @@ fn the_timer_of_an_inner_part_wakes_its_waiter_after_a_restart() {
 }
 
 #[test]
-fn the_error_of_a_read_stays_definite_after_a_lost_attempt() {
-    let mut node = TestNode::<Leases<u8>>::new("n1", ["n1", "n2"]);
-    let request = node.start_request("c1", json!({"type": "ask"}));
-    node.advance(3 * SECOND / 2);
+fn only_the_error_of_a_read_stays_definite_after_a_lost_attempt() {
+    let reads = ["same_part", "own", "in_part", "in_module", "in_protocol"];
 
-    let attempts = node.sent();
-    node.answer_error(&attempts[1], &Error::key_does_not_exist("planned"));
-    assert_eq!(node.reply(request).unwrap().unwrap()["count"], 0);
+    for kind in reads.into_iter().chain(["with_context", "mutably", "of_any_node"]) {
+        let mut node = TestNode::<Outer>::new("n1", ["n1", "n2"]);
+        let request = node.start_request("c1", json!({"type": "leases.ask", "kind": kind}));
+        node.advance(3 * SECOND / 2);
+
+        let attempts = node.sent();
+        node.answer_error(&attempts[1], &Error::key_does_not_exist("planned"));
+        assert_eq!(node.reply(request).unwrap().is_ok(), reads.contains(&kind), "{kind}");
+    }
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! Sending and replying.
 
-use std::rc::Rc;
-
 use serde::Serialize;
 
 use super::{
@@ -10,7 +8,7 @@ use super::{
 };
 use crate::{
     client::{Call, KeyValue, PeerHandle, Request, Timestamps, reply},
-    engine::atomic::Action,
+    engine::atomic::Deferred,
     error::Error,
     node::Node,
     protocol::Protocol,
@@ -198,24 +196,31 @@ impl<N: Node> Context<N> {
         later: Later<T>,
         respond: impl FnOnce(&Self, T) -> Result<(), Error> + 'static,
     ) {
-        let ctx = Self::typed(self.any.with_request_of(&self.any));
+        let ctx = self.any.with_request_of(&self.any);
         let step = self.runtime().step_name();
-        let complete = move |ctx: &Self, result: Result<T, Error>| {
-            if let Err(error) = result.and_then(|value| respond(ctx, value)) {
+
+        if const { N::MESSAGES.is_atomic } && self.runtime().transactions.is_open() {
+            let request = Deferred::new(ctx);
+            let complete = move |result: Result<T, Error>| {
+                let responded = result.and_then(|value| {
+                    let ctx = Self::typed(request.ctx.with_request_of(&request.ctx));
+                    let _request = ctx.any.return_request_to(&request.ctx);
+                    respond(&ctx, value)
+                });
+
+                if let Err(error) = responded {
+                    request.fail(error);
+                }
+            };
+            return later.attach(step, Box::new(complete));
+        }
+
+        let ctx = Self::typed(ctx);
+        let complete = move |result: Result<T, Error>| {
+            if let Err(error) = result.and_then(|value| respond(&ctx, value)) {
                 ctx.any.send_error(&error);
             }
         };
-
-        if const { N::MESSAGES.is_atomic } && self.runtime().transactions.is_open() {
-            // A volatile field keeps the `Reply` of a handler that is undone, and could later complete it with a success.
-            let ctx = Rc::new(ctx);
-            let undone = Rc::clone(&ctx);
-
-            self.runtime()
-                .transactions
-                .add(Action::OnUndo(Box::new(move |error| undone.any.send_error(error))));
-            return later.attach(step, Box::new(move |result| complete(&ctx, result)));
-        }
-        later.attach(step, Box::new(move |result| complete(&ctx, result)));
+        later.attach(step, Box::new(complete));
     }
 }

@@ -29,6 +29,25 @@ impl Desk {
     }
 
     #[rpc]
+    fn apply(&mut self, ctx: &Context<Self>, stores: bool, is_refused: bool) -> Later<()> {
+        let (reply, later) = ctx.later();
+        self.replies.push(reply);
+
+        if is_refused {
+            self.refuse();
+        }
+        if stores {
+            self.fill(0);
+        }
+        later
+    }
+
+    #[rpc]
+    fn refuse(&mut self) {
+        self.replies.drain(..).for_each(|reply| reply.fail(Error::abort("planned")));
+    }
+
+    #[rpc]
     async fn listen(node: &Handle<Self>) -> Result<()> {
         let (sender, receiver) = oneshot::channel();
 
@@ -114,6 +133,23 @@ fn the_deferred_reply_of_an_undone_handler_is_an_error() {
 
     machine.call(write(&json!(1)));
     assert!(machine.replies.is_empty());
+}
+
+#[test]
+fn a_deferred_error_is_definite_only_if_its_handler_has_had_no_effect() {
+    for (stores, is_refused, code) in
+        [(false, false, 14), (false, true, 14), (true, false, 13), (true, true, 13)]
+    {
+        let request = json!({"type": "apply", "stores": stores, "is_refused": is_refused});
+
+        for body in [keyed("k", &request), request] {
+            let mut machine = Machine::new::<Desk>();
+            let id = machine.send(body.clone());
+
+            machine.call(json!({"type": "refuse"}));
+            assert_eq!(machine.replies[&id]["code"], code, "{body}");
+        }
+    }
 }
 
 #[test]

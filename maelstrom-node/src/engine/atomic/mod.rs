@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `transaction.rs` | one run of a handler, and the order of what ends it |
 //! | `stretches.rs` | `async` code, which has a transaction from each `.await` to the next |
+//! | `deferred.rs` | a request whose handler has returned a `Later` |
 //! | `ticket.rs` | the mark on effects that a transaction can't take back itself |
 //! | `step_size.rs` | the limit on the records of a step |
 //!
@@ -13,6 +14,7 @@
 //! cancellations are *put off* until the transaction has ended. New tasks, injected events and wakes carry a [`Ticket`]. Reliable
 //! messages are *refused*.
 
+mod deferred;
 mod step_size;
 mod stretches;
 mod ticket;
@@ -25,6 +27,7 @@ use std::{
 
 use self::step_size::StepSize;
 pub(crate) use self::{
+    deferred::Deferred,
     stretches::Stretches,
     ticket::{NodeAccess, Ticket},
     transaction::{Access, run},
@@ -55,7 +58,7 @@ pub(crate) struct Transactions {
 /// Work for the end of the open transaction.
 pub(crate) enum Action {
     OnCommit(Box<dyn FnOnce(&Runtime)>),
-    OnUndo(Box<dyn FnOnce(&Error)>),
+    Settle(Rc<Deferred>),
 }
 
 impl Transactions {

@@ -125,7 +125,7 @@ impl<'e> Transaction<'e> {
 
         // Keys are written only now, so they store the reply that is really sent, and never have to be undone.
         let has_replied = runtime.send_held_replies(failure.as_ref(), has_changed);
-        run_actions(runtime, failure.as_ref());
+        run_actions(runtime, failure.as_ref(), has_changed || has_replied);
 
         // Waiters come last, and so see only what is committed. The engine tests them before the step ends.
         runtime.durable.note_written_entries(runtime);
@@ -248,12 +248,13 @@ fn replacement_for_replies(outcome: &Outcome) -> Option<Error> {
     }
 }
 
-fn run_actions(runtime: &Runtime, failure: Option<&Error>) {
+fn run_actions(runtime: &Runtime, failure: Option<&Error>, has_effect: bool) {
     for action in runtime.transactions.actions.take() {
         match (action, failure) {
             (Action::OnCommit(work), None) => work(runtime),
-            (Action::OnUndo(work), Some(error)) => work(error),
-            (Action::OnCommit(_), Some(_)) | (Action::OnUndo(_), None) => {}
+            (Action::Settle(request), None) => request.commit(has_effect),
+            (Action::Settle(request), Some(error)) => request.undo(error),
+            (Action::OnCommit(_), Some(_)) => {}
         }
     }
 }

@@ -161,7 +161,7 @@ fn each_timer_fires_once_and_in_time_under_restarts_and_jumps_of_the_clock() {
 
 #[test]
 fn frequent_restarts_at_most_double_a_delay() {
-    for life in [101, 150, 199, 790, 2_000].map(Duration::from_millis) {
+    for life in [3, 15, 50, 99, 101, 150, 199, 790, 2_000].map(Duration::from_millis) {
         let mut machine = Machine::new::<Alarms>();
         machine.call(set("after", 1, 3 * SECOND));
 
@@ -260,5 +260,5 @@ fn timers_are_stored_as_documented() {
     let stored = |part, key| machine.disk.part(part).get(key).unwrap().as_str();
     assert_eq!(stored("", r#"$map/"timers"/1"#), r#"["running",3000000000]"#);
     assert_eq!(stored("", r#"$map/"timers"/2"#), r#"["unix",2000000000000]"#);
-    assert_eq!(stored("$clock", "nanos"), "800000000");
+    assert_eq!(stored("$clock", "nanos"), "512000000");
 }

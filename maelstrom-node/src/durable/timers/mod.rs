@@ -94,7 +94,7 @@ impl<K: Ord + Clone> DurableTimers<K> {
     /// Sets or replaces the timer of a key. It is never early, whatever the wall clocks say.
     ///
     /// Only time in which the node runs counts, so an outage extends the delay. While such a timer is pending, the node stores its running
-    /// time at intervals that double from 0.1 to 10 s. So a restart loses at most 10 s, and at most half of a life that is longer than 0.1 s.
+    /// time at intervals that double from 1 ms to 10 s. So a restart loses at most 10 s, and at most half of a life that is longer than 1 ms.
     pub fn after<N: Node>(&mut self, ctx: &Context<N>, key: K, delay: Duration) {
         let (runtime, replaced) = (ctx.runtime(), self.deadlines.get(&key).copied());
 

@@ -13,9 +13,11 @@ use crate::engine::Runtime;
 pub(in crate::durable) const CLOCK: &str = "$clock";
 const NANOS: &str = "nanos";
 
-/// The time is stored at intervals that double from the first of these to the second.
-const MIN_INTERVAL: Duration = Duration::from_millis(100);
+/// The time is stored at intervals that double from the first of these to the second. A shorter life could hardly sync a write.
+const MIN_INTERVAL: Duration = Duration::from_millis(1);
 const MAX_INTERVAL: Duration = Duration::from_secs(10);
+/// A change of the timers stores the time too, but not more often than this.
+const INTERVAL_FOR_CHANGES: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(super) struct RunningTime {
@@ -64,7 +66,8 @@ impl RunningTime {
         let is_due = if runtime.fingerprints().is_some() {
             have_timers_changed && !unstored.is_zero()
         } else {
-            have_timers_changed && unstored >= MIN_INTERVAL || runtime.now() >= self.next_write(runtime)
+            have_timers_changed && unstored >= INTERVAL_FOR_CHANGES
+                || runtime.now() >= self.next_write(runtime)
         };
 
         if is_due {

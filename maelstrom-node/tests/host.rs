@@ -15,7 +15,7 @@ use std::{
 };
 
 use maelstrom::{
-    Context, Error, ErrorCode, Later, NodeId, Reply, Result,
+    Context, Durable, Error, ErrorCode, Handle, Later, NodeId, Reply, Result,
     host::{Host, HostCall, HostClient, HostOptions},
     oneshot,
 };
@@ -310,12 +310,43 @@ fn calls_wait_for_an_async_init_and_fail_with_it() {
 fn calls_beyond_the_limit_are_refused_until_others_end() {
     let (_data, host) = start();
     let blocked = block(&host);
-    let calls: Vec<_> = (1..CAPACITY).map(|_| add(&host.client(), 1)).collect();
+    let calls: Vec<_> = (0..CAPACITY).map(|_| add(&host.client(), 1)).collect();
     assert_eq!(code(add(&host.client(), 1).wait()), ErrorCode::TemporarilyUnavailable);
 
     drop(blocked);
     assert!(calls.into_iter().all(|call| call.wait().is_ok()));
-    assert_eq!(total(&host), CAPACITY - 1);
+    assert_eq!(total(&host), CAPACITY);
+}
+
+#[derive(Default)]
+struct Door {
+    is_open: Durable<bool>,
+}
+
+#[maelstrom::node(atomic, durable(is_open))]
+impl Door {
+    #[rpc(reply(is_open))]
+    async fn watch(node: &Handle<Self>) -> bool {
+        node.until(LONG, |door| *door.is_open).await
+    }
+
+    #[rpc]
+    fn open(&mut self) {
+        *self.is_open = true;
+    }
+}
+
+#[test]
+fn long_polls_leave_room_for_the_write_that_ends_them() {
+    let data = tempdir().unwrap();
+    let host = Host::<Door>::start(HostOptions::new("n1", data.path())).unwrap();
+
+    let watch = || host.client().call(async |door| door.watch().timeout(LONG).await);
+    let polls: Vec<_> = (0..CAPACITY).map(|_| watch()).collect();
+    assert_eq!(code(watch().wait()), ErrorCode::TemporarilyUnavailable);
+
+    host.client().call(async |door| door.open().timeout(LONG).await).wait().unwrap();
+    assert!(polls.into_iter().all(|poll| poll.wait().unwrap()));
 }
 
 #[test]

@@ -5,7 +5,14 @@ mod clock;
 mod permissions;
 mod transport;
 
-use std::{fmt, marker::PhantomData, sync::Arc, thread};
+use std::{
+    any::TypeId,
+    collections::BTreeMap,
+    fmt,
+    marker::PhantomData,
+    sync::{Arc, Mutex, PoisonError},
+    thread,
+};
 
 use maelstrom::{Error, NodeId, Protocol, Result};
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -13,7 +20,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use self::caller::{Caller, Job, SERVICE};
 use crate::options::Options;
 
-/// Further calls wait for one of these to end.
+/// Further calls of the same function wait for one of these to end.
 const MAX_CALLS: usize = 4_096;
 
 /// The typed client of a service whose nodes are `P`, or have the protocol `P`: `Client<Shop>`, or `Client<dyn Kv>`.
@@ -21,7 +28,8 @@ const MAX_CALLS: usize = 4_096;
 /// It is `Send`, `Sync` and cheap to clone. It has a thread of its own, so it works on any async runtime.
 pub struct Client<P: ?Sized> {
     jobs: mpsc::UnboundedSender<Job>,
-    room: Arc<Semaphore>,
+    /// The room for each type of function, so that long polls can't keep out the write that they wait for.
+    room: Arc<Mutex<BTreeMap<TypeId, Arc<Semaphore>>>>,
     protocol: PhantomData<fn(&P)>,
 }
 
@@ -49,7 +57,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         })?;
 
         connected.await.map_err(|_| Error::crash("the client's thread has ended"))??;
-        Ok(Self { jobs, room: Arc::new(Semaphore::new(MAX_CALLS)), protocol: PhantomData })
+        Ok(Self { jobs, room: Arc::default(), protocol: PhantomData })
     }
 
     /// Runs a function with the generated client: `client.call(async move |kv| kv.read(key).await).await`.
@@ -65,7 +73,8 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     /// A call to a replicated service that sets its timeout or its retries has fixed attempts instead: by default, 25 of 1 s each.
     ///
     /// Give a long poll a [`timeout`](maelstrom::Call::timeout) that exceeds its wait. The attempt still ends early if its host falls
-    /// silent and another leads. A client runs 4,096 functions at a time, so give that many long polls a client of their own.
+    /// silent and another leads. A client runs each closure in your code up to 4,096 times at once, and further calls of that closure
+    /// wait. So long polls leave room for the writes of another closure.
     ///
     /// No request runs twice unless you ask for that. If an error [is definite](Error::is_definite), the request has had no
     /// effect. A one-way message may be lost without an error. Dropping the future does not cancel a function that has begun.
@@ -79,7 +88,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        let permit = Arc::clone(&self.room).acquire_owned().await.expect("it is never closed");
+        let permit = self.room_for(TypeId::of::<F>()).acquire_owned().await.expect("it is never closed");
         let (outcome, result) = oneshot::channel();
 
         let job: Job = Box::new(|ctx, finished| {
@@ -94,6 +103,11 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
 
         self.jobs.send(job).map_err(|_| Error::temporarily_unavailable("the client's thread has ended"))?;
         result.await.unwrap_or_else(|_| Err(Error::crash("the function of the call has panicked").into()))
+    }
+
+    fn room_for(&self, function: TypeId) -> Arc<Semaphore> {
+        let mut room = self.room.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(room.entry(function).or_insert_with(|| Arc::new(Semaphore::new(MAX_CALLS))))
     }
 }
 

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::{FutureExt, future::join_all};
 use maelstrom::{DurableMap, Handle};
 use maelstrom_nats::Client;
 use tokio::{
     join,
+    task::unconstrained,
     time::{sleep, timeout},
 };
 
@@ -18,6 +19,7 @@ use crate::{
 
 trials![
     waits_continue_after_a_failover_without_their_timeout,
+    more_waits_than_a_client_runs_leave_room_for_its_write,
     soak_a_wait_of_30_s_ends_with_the_defaults,
     soak_a_wait_of_30_s_ends_after_a_late_crash,
 ];
@@ -72,6 +74,24 @@ async fn waits_continue_after_a_failover_without_their_timeout() {
     let mut letters: Vec<_> = letters.unwrap().into_iter().filter_map(Result::unwrap).collect();
     letters.sort_unstable();
     assert_eq!(letters, (0..WAITERS).collect::<Vec<_>>());
+}
+
+async fn more_waits_than_a_client_runs_leave_room_for_its_write() {
+    const WAITERS: u64 = 4_200;
+
+    let server = Server::start("many-waits");
+    let (_service, client) = start(&server).await;
+
+    // One poll takes a place in the client. Tokio's budget would put that off for most calls.
+    let collect = |_| client.call(async |node| node.collect(FOR_EVER).timeout(FOR_EVER).await);
+    let mut waits: Vec<_> = (0..WAITERS).map(collect).map(Box::pin).collect();
+    assert!(waits.iter_mut().all(|wait| unconstrained(wait).now_or_never().is_none()));
+
+    let post = client.call(async |node| node.post(WAITERS).await);
+    timeout(PATIENCE, post).await.unwrap().unwrap();
+
+    let letters = timeout(PATIENCE, join_all(waits)).await.unwrap();
+    assert!(letters.into_iter().all(|letter| letter.unwrap().is_some()));
 }
 
 async fn soak_a_wait_of_30_s_ends_with_the_defaults() {

@@ -1,6 +1,7 @@
 //! [`HostClient`], with which any thread calls a hosted node.
 
 use std::{
+    any::TypeId,
     fmt,
     marker::PhantomData,
     panic::AssertUnwindSafe,
@@ -43,8 +44,10 @@ impl<P: Protocol + ?Sized + 'static> HostClient<P> {
     /// time-out of 1 s by default. A one-way message has no reply, so the result does not show that it was handled.
     ///
     /// Besides the function's own errors, the result can be
-    /// - error 11 if the node has stopped, or 4,096 calls are unfinished. Then the function has not run;
+    /// - error 11 if the node has stopped, or 4,096 calls of this function are unfinished. Then the function has not run;
     /// - error 13 if the node ends meanwhile, or the function panics. Then its requests may have been served.
+    ///
+    /// Each closure in your code has that limit for itself, so long polls leave room for the writes of another closure.
     pub fn call<T, E, F>(&self, function: F) -> HostCall<T, E>
     where
         F: AsyncFnOnce(P::Client<'_, NodeId>) -> Result<T, E> + Send + 'static,
@@ -65,7 +68,7 @@ impl<P: Protocol + ?Sized + 'static> HostClient<P> {
             })
         });
 
-        HostCall(self.inbox.submit(job).map(|()| receiver))
+        HostCall(self.inbox.submit(TypeId::of::<F>(), job).map(|()| receiver))
     }
 }
 

@@ -1,6 +1,8 @@
 //! [`Inbox`], the bounded queue through which other threads reach a hosted node.
 
 use std::{
+    any::TypeId,
+    collections::BTreeMap,
     fmt, mem,
     sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
     time::Duration,
@@ -12,7 +14,7 @@ use crate::{
     limits::MAX_LINE_BYTES,
 };
 
-/// The limit of queued messages, and that of calls which are queued or running.
+/// The limit of queued messages, and that of the queued or running calls of one function.
 const CAPACITY: usize = 4_096;
 
 /// Takes the messages of other nodes for a [`Host`](super::Host), from any thread.
@@ -28,7 +30,8 @@ struct Shared {
 #[derive(Default)]
 struct State {
     arrivals: Arrivals,
-    calls: usize,
+    /// The unfinished calls by the type of their function, so that long polls can't keep out the write that they wait for.
+    calls: BTreeMap<TypeId, usize>,
     /// The answer to all further input, once the node stops.
     refusal: Option<Error>,
 }
@@ -37,14 +40,17 @@ struct State {
 #[derive(Default)]
 pub(super) struct Arrivals {
     pub(super) lines: Vec<Vec<u8>>,
-    pub(super) jobs: Vec<Job>,
+    pub(super) jobs: Vec<(TypeId, Job)>,
     pub(super) is_end: bool,
     bytes: usize,
     is_woken: bool,
 }
 
 /// The room of one running call, until it is dropped.
-pub(super) struct Permit(pub(super) Inbox);
+pub(super) struct Permit {
+    pub(super) inbox: Inbox,
+    pub(super) function: TypeId,
+}
 
 impl Inbox {
     /// Queues a line that the [hook](super::HostOptions::cluster) of another host has got. It never blocks. A line that is
@@ -77,16 +83,17 @@ impl Inbox {
     }
 
     /// Queues a call, which counts until its [`Permit`] is dropped.
-    pub(super) fn submit(&self, job: Job) -> Result<()> {
+    pub(super) fn submit(&self, function: TypeId, job: Job) -> Result<()> {
         let mut state = self.lock_open()?;
-        if state.calls == CAPACITY {
+        let calls = state.calls.entry(function).or_default();
+        if *calls == CAPACITY {
             return Err(Error::temporarily_unavailable(format_args!(
                 "{CAPACITY} calls wait for the node already"
             )));
         }
 
-        state.calls += 1;
-        state.arrivals.jobs.push(job);
+        *calls += 1;
+        state.arrivals.jobs.push((function, job));
         self.wake(state);
         Ok(())
     }
@@ -147,6 +154,6 @@ impl fmt::Debug for Inbox {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        self.0.lock().calls -= 1;
+        self.inbox.lock().calls.entry(self.function).and_modify(|calls| *calls -= 1);
     }
 }

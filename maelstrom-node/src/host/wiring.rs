@@ -124,8 +124,8 @@ impl Input for Wiring {
     fn feed(&mut self, node: &mut EventLoop) -> Result<bool> {
         let arrivals = self.inbox.take(self.timeout(node));
 
-        for job in arrivals.jobs {
-            self.caller.borrow().spawn(job, Permit(self.inbox.clone()));
+        for (function, job) in arrivals.jobs {
+            self.caller.borrow().spawn(job, Permit { inbox: self.inbox.clone(), function });
         }
         let mut requests = Output::default();
         self.caller.borrow_mut().step(&mut requests);

@@ -1,5 +1,7 @@
 //! What the option `atomic` means for a node with parts, modules and protocols.
 
+use std::collections::BTreeSet;
+
 use super::{Messages, PartKind, PartMessages, text::Text};
 
 impl Messages {
@@ -11,6 +13,21 @@ impl Messages {
                        `volatile()`, and the compiler names the missing fields";
             Text::new("each field of the atomic node `").push(self.name).push(fix).fail()
         }
+    }
+
+    /// Returns the types for which the node ignores an idempotency key.
+    pub fn reads(&self) -> BTreeSet<String> {
+        if !self.is_atomic {
+            return BTreeSet::new();
+        }
+        self.kinds_after("").into_iter().filter(|kind| self.is_read(kind)).collect()
+    }
+
+    fn kinds_after(&self, prefix: &str) -> Vec<String> {
+        let own = self.handled.iter().map(|handled| format!("{prefix}{}", handled.message.kind));
+        let of_part = |part: &PartMessages| part.messages.kinds_after(&format!("{prefix}{}", part.prefix));
+
+        own.chain(self.parts.iter().flat_map(of_part)).collect()
     }
 
     /// Returns whether a type goes to a synchronous `#[rpc]` that takes `&self` and no context.

@@ -17,7 +17,7 @@ use crate::{
         envelope::Envelope,
         history::{Kind, declared_fields},
         journal::{carried_types, message_kind},
-        keyed::{KeyedCall, keyed_type, without_key},
+        keyed::{KeyedCall, Reads, keyed_type, without_key},
     },
     harness::{
         operation::Completion,
@@ -38,7 +38,7 @@ pub(crate) struct Message {
     /// The workload's operation that this request invokes. A call in the node's own types has none.
     pub(super) op: Option<Box<Op>>,
     pub(super) role: Role,
-    /// If it is a client's request with a key: the first in the table that has the same key and request.
+    /// If it is a client's request with a key, and no read: the first in the table that has the same key and request.
     pub(super) first_attempt: Option<MessageId>,
     label: OnceCell<Box<Label>>,
     sort_key: OnceCell<Box<str>>,
@@ -90,6 +90,7 @@ pub(crate) struct Messages {
     /// The [timeout](Self::timeout) of each request.
     timeouts: FastMap<MessageId, MessageId>,
     first_attempts: BTreeMap<KeyedCall, MessageId>,
+    reads: Reads,
     /// Handshakes take no steps, so these are never in flight.
     inits: Vec<Arc<str>>,
 }
@@ -101,13 +102,14 @@ struct Ids {
 }
 
 impl Messages {
-    pub(super) fn new(endpoints: Vec<Endpoint>) -> Self {
+    pub(super) fn new(endpoints: Vec<Endpoint>, reads: Reads) -> Self {
         Self {
             endpoints,
             all: Vec::new(),
             by_line: FastMap::default(),
             timeouts: FastMap::default(),
             first_attempts: BTreeMap::new(),
+            reads,
             inits: Vec::new(),
         }
     }
@@ -188,7 +190,8 @@ impl Messages {
         };
 
         let id = MessageId::new(self.all.len());
-        message.first_attempt = message.keyed().map(|call| *self.first_attempts.entry(call).or_insert(id));
+        let call = message.key_and_request().filter(|call| !self.reads.contains(dest, call));
+        message.first_attempt = call.map(|call| *self.first_attempts.entry(call).or_insert(id));
 
         self.by_line.entry(Arc::clone(&message.line)).or_default().push(id);
         self.all.push(message);
@@ -267,8 +270,12 @@ impl Message {
         self.src.is_client() && self.msg_id.is_some()
     }
 
-    /// Returns what it shares with its other attempts, if it is a client's request with a key.
+    /// Returns what it shares with its other attempts, if they are one operation.
     pub(super) fn keyed(&self) -> Option<KeyedCall> {
+        self.first_attempt.and_then(|_| self.key_and_request())
+    }
+
+    fn key_and_request(&self) -> Option<KeyedCall> {
         // Searching is faster than parsing.
         let may_have_key = self.is_call() && self.line.contains(KEYED);
         may_have_key.then(|| KeyedCall::of(&self.body())).flatten()
@@ -276,7 +283,7 @@ impl Message {
 
     /// Returns the line of a client's request for a model, which must not keep keys.
     pub(super) fn line_without_key(&self) -> Cow<'_, str> {
-        match self.first_attempt.and_then(|_| without_key(&self.line)) {
+        match self.key_and_request().and_then(|_| without_key(&self.line)) {
             Some(message) => serde_json::to_string(&message).expect("it was read from JSON").into(),
             None => Cow::Borrowed(&self.line),
         }

@@ -2,6 +2,7 @@
 
 use std::{
     any::{Any, TypeId, type_name},
+    collections::BTreeSet,
     sync::Arc,
 };
 
@@ -13,7 +14,10 @@ use maelstrom::{
 use maelstrom_check::__private::CompactCollect;
 
 use crate::{
-    base::layout::{Layout, role_of},
+    base::{
+        keyed::Reads,
+        layout::{Layout, role_of},
+    },
     harness::node::{NodeStart, SimulatedNode},
 };
 
@@ -89,6 +93,9 @@ impl Roles {
         let mut layout = Layout {
             spare_nodes: spare_nodes.collect(),
             versions: self.iter().map(|role| (role.name.clone(), names(role))).compact_collect(),
+            reads: Reads(
+                self.iter().filter_map(|role| Some((role.name.clone(), role.reads()?))).compact_collect(),
+            ),
             ..given.clone()
         };
         if layout.client_roles.is_empty() && self.all.len() > 1 {
@@ -144,6 +151,12 @@ impl Roles {
 impl Role {
     pub(super) fn new(name: &str, founders: usize, first_version: NodeType) -> Self {
         Self { name: name.to_owned(), founders, spares: 0, versions: vec![first_version] }
+    }
+
+    /// Returns the reads that all versions have, if there are any.
+    fn reads(&self) -> Option<BTreeSet<String>> {
+        let of_versions = self.versions.iter().map(|version| version.messages.declared().reads());
+        of_versions.reduce(|common, reads| &common & &reads).filter(|common| !common.is_empty())
     }
 
     fn node_names(&self) -> impl Iterator<Item = String> {

@@ -120,7 +120,8 @@ Simulation::<Register>::model::<Model>()
     /// ends with `net-timeout` in the history.
     ///
     /// Equal requests with the same [idempotency key](maelstrom::Call::idempotency_key) are one operation, whichever scenarios
-    /// send them to whichever nodes. While its outcome is unknown, it stays open until the scenarios end.
+    /// send them to whichever nodes. While its outcome is unknown, it stays open until the scenarios end. A read of an `atomic` node
+    /// ignores its key, so each of those requests is an operation.
     #[must_use]
     pub fn scenario(
         mut self,

@@ -9,6 +9,7 @@ use maelstrom::NodeId;
 
 pub use self::change::NodeChange;
 pub(crate) use self::roster::Roster;
+use super::keyed::Reads;
 
 /// What a cluster is made of. By default all nodes are alike, and there from the beginning.
 ///
@@ -28,6 +29,7 @@ pub struct Layout {
     pub(crate) has_administration: bool,
     /// Whether operations are calls in the node's own types. The released `ClusterOptions` can't carry this fact, so the layout does.
     pub(crate) has_calls: bool,
+    pub(crate) reads: Reads,
 }
 
 impl Layout {

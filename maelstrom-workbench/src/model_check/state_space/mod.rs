@@ -131,7 +131,8 @@ impl StateSpace {
         reductions.freezes_time &= !recovery.has_end_checks;
 
         let clients = Clients::new(Rc::clone(&setup), min_spare_clients);
-        let mut messages = Messages::new(endpoints(&setup, clients.max_count()));
+        let mut messages =
+            Messages::new(endpoints(&setup, clients.max_count()), setup.test.config.layout.reads.clone());
         let network = Network::new(&setup, &mut messages);
         let servers = Servers::new(Rc::clone(&setup), merging, reductions.freezes_time);
 

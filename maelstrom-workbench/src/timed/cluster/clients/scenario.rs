@@ -119,7 +119,8 @@ impl ScenarioClients {
         }
 
         let msg_id = integer(&body, "msg_id");
-        let keyed = KeyedCall::of(&body);
+        let keyed = KeyedCall::of(&body)
+            .filter(|call| !config.layout.reads.contains(transport.network.name(dest), call));
         let op = op_of_call(body);
         let request =
             msg_id.map(|msg_id| (RequestHeader { client: address, node: dest.0, msg_id }, op.f.to_string()));

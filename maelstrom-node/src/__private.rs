@@ -23,6 +23,7 @@ pub use crate::{
     any_node::UnstartedNode,
     client::Patience,
     driver::run_intercepted,
+    durable::version::stored_versions,
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,

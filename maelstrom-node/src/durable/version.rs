@@ -12,7 +12,7 @@ use crate::{
     error::{Error, Result},
     node::Node,
     part::{Location, Messages},
-    storage::Storage,
+    storage::{Snapshot, Storage, Store},
 };
 
 /// The version of a node and of each part, by the name of its storage.
@@ -106,6 +106,15 @@ pub fn program_versions(node: &Messages) -> Versions {
 /// Returns the version of one part of the [`Nested`](crate::storage::nested::Nested) storage with this name.
 pub fn nested_version(storage: Storage<'_>, name: &str, part: &str) -> u32 {
     version_in(storage.part(&format!("{name}/{CATALOGS}")), part)
+}
+
+/// Returns the versions above 0 that stored data has.
+pub fn stored_versions(stored: &Snapshot) -> Versions {
+    let catalogs = stored.part(CATALOGS);
+    let store = Store::new(catalogs.clone(), None);
+
+    let versions = catalogs.keys().map(|part| (part.to_owned(), version_in(Storage::new(&store), part)));
+    versions.filter(|(_, version)| *version > 0).collect()
 }
 
 fn has_data(runtime: &Runtime, part: &str) -> bool {

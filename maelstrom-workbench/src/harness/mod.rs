@@ -12,6 +12,7 @@
 //! | [`schedule`] | the operations and faults of a run as data |
 //! | [`tolerance`] | what a test allows, and so what a search or a smaller run may do |
 //! | [`node`] | how a node is started and stepped |
+//! | [`second_start`] | when an upgraded node starts twice, and which life goes on |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
 //! | [`attempts`] | which requests with an idempotency key are one operation, and which reply ends it |
@@ -44,6 +45,7 @@ pub(crate) mod recorder;
 pub(crate) mod recovery;
 pub(crate) mod reply;
 pub(crate) mod schedule;
+pub(crate) mod second_start;
 pub mod service;
 pub(crate) mod services;
 pub(crate) mod tolerance;

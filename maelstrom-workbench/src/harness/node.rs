@@ -9,7 +9,7 @@ use maelstrom::{
 };
 use rand::Rng;
 
-use crate::base::random::Streams;
+use crate::base::{journal::message_type, random::Streams};
 
 /// The Unix time at which every simulated run begins: 2024-01-01.
 pub(crate) const SIMULATED_EPOCH: Duration = Duration::from_secs(1_704_067_200);
@@ -222,6 +222,12 @@ pub(crate) enum NodeInput {
     Epoch(Duration),
     /// Another seed for its random generator.
     Seed(u64),
+}
+
+impl NodeInput {
+    pub(crate) fn is_init(&self) -> bool {
+        matches!(self, Self::Message(line) if message_type(line) == "init")
+    }
 }
 
 /// The arguments for the start of a node.

@@ -38,6 +38,35 @@ impl List {
     }
 }
 
+/// A version 1 of [`List`] that does not ask for the stored version. Its second start empties the list.
+#[derive(Debug, Default)]
+pub(crate) struct CarelessList {
+    messages: Durable<Vec<u64>>,
+}
+
+#[maelstrom::node(version = 1, durable(messages))]
+impl CarelessList {
+    #[loaded]
+    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+        *self.messages = ctx.storage().get("list")?.unwrap_or_default();
+        ctx.storage().remove("list");
+        Ok(())
+    }
+
+    #[rpc]
+    fn topology() {}
+
+    #[rpc]
+    fn broadcast(&mut self, message: u64) {
+        self.messages.push(message);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &Vec<u64> {
+        &self.messages
+    }
+}
+
 /// Shows each message after a delay. Only the senders of odd messages wait for that.
 #[derive(Debug, Default)]
 pub(crate) struct Board<const IS_DURABLE: bool> {
@@ -108,6 +137,23 @@ pub(crate) fn an_atomic_program_makes_the_same_run_as_in_process() {
         has_undone |= lines(&run).concat().contains("this is undone");
     }
     assert!(has_undone);
+}
+
+pub(crate) fn an_upgrade_starts_a_converting_program_twice() {
+    let programs = Programs::new("n", program("list")).upgrade("n", program("careless_list"));
+    let nemeses = vec![Nemesis::upgrades().interval(Duration::from_secs(1))];
+
+    let run = run_programs(&programs, ClusterOptions { nodes: vec!["n0".to_owned()], nemeses, ..options(0) })
+        .unwrap();
+    assert_eq!(run.verdict(), Verdict::Invalid);
+    assert!(run.explanations().concat().contains("lost"), "{:?}", run.explanations());
+
+    let test =
+        Program::of(programs, ClusterOptions::new(["n0"]), Arc::new(Broadcast), Options::default()).unwrap();
+    for (upgrades, verdict) in [(0, Verdict::Valid), (1, Verdict::Invalid)] {
+        let checked = test.every_order(Bounds::default().operations(1).upgrades(upgrades)).unwrap();
+        assert_eq!(checked.verdict(), verdict, "{checked}");
+    }
 }
 
 pub(crate) fn a_model_check_of_programs_finds_a_timer_that_is_not_durable() {

@@ -16,6 +16,7 @@ use crate::{
         handshake::Stage,
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
         properties::Condition,
+        second_start::{converted_data, replace_output, replaces_first},
         unreadable::{Finding, Weight},
     },
     model_check::{
@@ -79,7 +80,7 @@ impl RunningNode {
         }
     }
 
-    fn handle(&mut self, beginning: Beginning, event: StepInput<'_>) -> io::Result<()> {
+    fn handle(&mut self, beginning: Beginning, event: StepInput<'_>, output: &mut Output) -> io::Result<()> {
         match event {
             StepInput::Start => self.start(beginning)?,
             StepInput::Join(init) => {
@@ -91,6 +92,16 @@ impl RunningNode {
             StepInput::Wait(time) if self.init.is_none() => self.now += time,
             _ => self.begin_step(beginning, event)?,
         }
+        self.finish_step(beginning, event)?;
+        self.take_output(output);
+
+        if self.next_start.version > 0 && matches!(event, StepInput::Start | StepInput::Change(_)) {
+            self.start_again_if_converted(beginning, output)?;
+        }
+        Ok(())
+    }
+
+    fn finish_step(&mut self, beginning: Beginning, event: StepInput<'_>) -> io::Result<()> {
         let Some(node) = self.node.as_deref_mut() else { return Ok(()) };
 
         match event {
@@ -171,6 +182,12 @@ impl RunningNode {
             self.next_start.epoch += passed;
             self.next_start.started_at += passed;
         }
+        self.begin_life(beginning, init)
+    }
+
+    fn begin_life(&mut self, beginning: Beginning, init: Arc<str>) -> io::Result<()> {
+        let plan = Rc::clone(&self.plan);
+        let is_first = self.next_start.restarts == 0;
         self.now = Duration::ZERO;
 
         self.node = None;
@@ -186,6 +203,42 @@ impl RunningNode {
 
         node.give(Duration::ZERO, &NodeInput::Message(init))?;
         plan.set_up().filter(|_| is_first).map_or(Ok(()), |set_up| node.give(Duration::ZERO, set_up))
+    }
+
+    /// Makes the [second start](crate::harness::second_start), if the start with this output has converted the data.
+    fn start_again_if_converted(&mut self, first: Beginning, output: &mut Output) -> io::Result<()> {
+        let Some(stored) = converted_data(&self.next_start.stored, output) else { return Ok(()) };
+        let init = self.init.clone().expect("only a member starts");
+
+        let next_start = NodeStart { stored, ..self.next_start.clone() };
+        let mut second = Self { next_start, ..Self::new(Rc::clone(&self.plan)) };
+        let mut second_output = Output::default();
+
+        // Another name gives other random numbers.
+        let beginning = Beginning { name: Digest::of(first.name), ..first };
+        second.begin_life(beginning, init)?;
+        second.finish_step(beginning, StepInput::Start)?;
+        second.take_output(&mut second_output);
+
+        // The choice between the lives depends on what either has used.
+        self.report.uses.clock |= second.report.uses.clock;
+        self.report.uses.rng |= second.report.uses.rng;
+        self.report.outcomes = self.report.outcomes.max(second.report.outcomes);
+        self.report.may_have_jitter |= second.report.may_have_jitter;
+
+        if replaces_first(&second.next_start.stored, &second_output) {
+            replace_output(output, second_output);
+            self.node = second.node;
+            self.now = self.now.max(second.now);
+            self.next_start.restarts = second.next_start.restarts;
+        }
+        Ok(())
+    }
+
+    fn take_output(&mut self, output: &mut Output) {
+        if let Some(node) = &mut self.node {
+            node.take_output(output);
+        }
     }
 
     /// Starts the node, and repeats its inputs of a timed run. The messages that it sent then are known.
@@ -252,7 +305,7 @@ impl Participant for RunningNode {
 
         let before = self.unix_time();
         self.plan.setup.handlers.reset(matches!(event, StepInput::Timers(_) | StepInput::Wait(_)));
-        let handled = self.handle(Beginning { name, outcome }, event);
+        let handled = self.handle(Beginning { name, outcome }, event, output);
         self.fired = self.plan.setup.handlers.take();
 
         if let Err(error) = handled {
@@ -260,10 +313,6 @@ impl Participant for RunningNode {
             return Err(Failure::Process(error));
         }
         self.report.elapsed = self.unix_time().saturating_sub(before);
-
-        if let Some(node) = &mut self.node {
-            node.take_output(output);
-        }
         self.next_start.stored.apply(&output.writes);
 
         // It says more than the failure of `init` that it may have caused.

@@ -8,6 +8,7 @@ mod prefix;
 mod properties;
 mod recent;
 mod scenario;
+mod second_start;
 mod startup;
 mod statuses;
 mod transcribing;
@@ -444,7 +445,15 @@ impl<'h> Host<'h> {
         let recording = &self.cluster.config.recorded.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);
-        let done = stepped.give(now, &input);
+        let mut done = stepped.give(now, &input);
+        let may_have_converted = hosted.version > 0 && input.is_init();
+        if may_have_converted {
+            stepped.take_output(&mut self.output);
+            done = done.and_then(|()| self.start_again_if_converted(node, now, &input));
+        }
+
+        let hosted = &mut self.nodes[node];
+        let stepped = hosted.node.as_mut().expect("the node has just made a step");
         // A program can fail to show its state, which the first run did not ask for.
         let mut debug_state = || stepped.debug_state().inspect_err(|_| self.transcriber.stop_comparing());
         let state = done.and_then(|()| if is_recorded { debug_state() } else { Ok(None) });
@@ -458,7 +467,9 @@ impl<'h> Host<'h> {
         if let Some(statuses) = &mut self.statuses {
             statuses.after_step(self.now, node, &**stepped);
         }
-        stepped.take_output(&mut self.output);
+        if !may_have_converted {
+            stepped.take_output(&mut self.output);
+        }
         hosted.timer = stepped.deadline();
         self.holds.observe(node, self.now, stepped.holds_messages());
         self.transcribe_node(node, &input);

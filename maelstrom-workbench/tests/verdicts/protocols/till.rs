@@ -69,8 +69,8 @@ pub(crate) fn simulation(is_wrong: bool) -> Simulation<Euros> {
 fn protocol(_: &mut Draw) -> Protocol {
     let facts = Facts {
         tolerates: Tolerated::all(&[&["upgrade", "kill", "clock"]]),
-        shown_by: &["kill"],
-        shown_within: Some(Limits::new(1, &["upgrade", "kill"])),
+        shown_by: &["upgrade"],
+        shown_within: Some(Limits::new(1, &["upgrade"])),
         ..Facts::new(Role { versions: 2, ..Role::new("n", 1) }, Clients::Load)
     };
 

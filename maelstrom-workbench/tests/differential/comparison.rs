@@ -154,8 +154,14 @@ impl Case {
 
         // If a fault or a timer keeps a scenario from its end, the search still has to find the violation, but does not judge it.
         let budget = &self.protocol.budget;
-        let may_be_cut_short = budget.timers + budget.kills + budget.losses + budget.duplicates > 0;
+        let may_be_cut_short =
+            budget.timers + budget.kills + budget.upgrades + budget.losses + budget.duplicates > 0;
         if may_be_cut_short && result.to_string().contains("\"the end is allowed\" was not judged") {
+            return Ok(());
+        }
+
+        // The same holds for an end without the upgrade, which the property may need.
+        if budget.upgrades > 0 && result.to_string().contains("it does not hold after a trace without") {
             return Ok(());
         }
 

@@ -47,6 +47,9 @@ features! {
     UndoneHandler,
     DurableTimer,
     LoadedTimer,
+    Conversion,
+    DroppedSecondStart,
+    KeptSecondStart,
     WokenWaiter,
     WokenWatcher,
     WaitTimeout,
@@ -85,6 +88,7 @@ features! {
     TimedRun,
     TimedRunWithTimers,
     TimedRunWithKill,
+    TimedRunWithUpgrade,
 }
 
 /// A set of features.

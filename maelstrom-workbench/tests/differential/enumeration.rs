@@ -165,6 +165,7 @@ impl Enumeration<'_> {
         successors.extend(self.message_faults(world, &clocks));
         successors.extend(self.timer_steps(world));
         successors.extend(self.kills(world));
+        successors.extend(self.upgrades(world));
         successors.extend(self.kills_before_sending(world, &clocks));
 
         if successors.is_empty() {
@@ -263,7 +264,17 @@ impl Enumeration<'_> {
 
         let mut charged = world.clone();
         charged.left.kills -= 1;
-        (0..world.nodes.len()).map(|node| self.kill(charged.clone(), node)).collect()
+        (0..world.nodes.len()).map(|node| self.restart(charged.clone(), node, Input::Kill)).collect()
+    }
+
+    fn upgrades(&mut self, world: &World) -> Vec<World> {
+        if world.left.upgrades == 0 {
+            return Vec::new();
+        }
+
+        let mut charged = world.clone();
+        charged.left.upgrades -= 1;
+        (0..world.nodes.len()).map(|node| self.restart(charged.clone(), node, Input::Upgrade)).collect()
     }
 
     /// A node that has stored something in a step can be killed before the messages of that step have left.
@@ -295,14 +306,14 @@ impl Enumeration<'_> {
             if outcome.has_stored && !outcome.sent.is_empty() {
                 self.findings.note(Feature::KillBeforeSending);
                 next.left.kills -= 1;
-                successors.push(self.kill(next, node));
+                successors.push(self.restart(next, node, Input::Kill));
             }
         }
         successors
     }
 
     /// On ordered links, the messages of nodes and services to a killed node are lost. On others they may be.
-    fn kill(&mut self, mut world: World, node: usize) -> World {
+    fn restart(&mut self, mut world: World, node: usize, input: Input) -> World {
         for InFlight { message, is_stranded } in &mut world.in_flight {
             let [src, dest] = message.link();
             *is_stranded |= dest == NODE_NAMES[node] && !src.starts_with('c');
@@ -324,7 +335,7 @@ impl Enumeration<'_> {
 
         let mut survivors = self.views(&world);
         survivors.remove(node);
-        self.step(World { survivors: Some(survivors), ..world }, node, Input::Kill)
+        self.step(World { survivors: Some(survivors), ..world }, node, input)
     }
 
     fn open_call(&self, world: &World, client: usize) -> Option<&ClientCall> {

@@ -232,6 +232,8 @@ impl Outline {
             (Feature::UndoneHandler, Theme::Failures),
             (Feature::DurableTimer, Theme::DurableTimers),
             (Feature::LoadedTimer, Theme::DurableTimers),
+            (Feature::DroppedSecondStart, Theme::Storage),
+            (Feature::KeptSecondStart, Theme::Storage),
             (Feature::WokenWaiter, Theme::Waits),
             (Feature::WokenWatcher, Theme::Waits),
         ];
@@ -281,6 +283,7 @@ impl Generator<'_> {
             clock: self.pick(&[Clock::Monotonic, Clock::Unix, Clock::Unix]),
             on_init: self.init_handler(),
             interval: if recovers { LONG_INTERVAL } else { self.pick(&[SHORT_INTERVAL, LONG_INTERVAL]) },
+            on_conversion: Vec::new(),
             on_tick,
             on_defer,
             on_change,
@@ -332,6 +335,14 @@ impl Generator<'_> {
             }
             Some(Feature::RepeatedKeyOfNode) => protocol.budget.duplicates = 1,
             Some(Feature::LoadedTimer) => protocol.budget.kills = 1,
+            Some(goal @ (Feature::DroppedSecondStart | Feature::KeptSecondStart)) => {
+                protocol.budget.upgrades = 1;
+                protocol.on_conversion = self.handler(HANDLERS - 1, false);
+
+                if matches!(goal, Feature::KeptSecondStart) {
+                    protocol.on_init.insert(0, Increment(Place::Storage));
+                }
+            }
             Some(Feature::Gossip) => {
                 protocol.handlers[0].insert(0, Spread);
 

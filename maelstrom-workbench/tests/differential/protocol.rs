@@ -35,6 +35,8 @@ pub(crate) struct Protocol {
     pub(crate) nodes: usize,
     pub(crate) clock: Clock,
     pub(crate) on_init: Handler,
+    /// Runs before that, in the start that finds the data of an older version.
+    pub(crate) on_conversion: Handler,
     /// The interval of the first node's recurring timer, if the type has one.
     pub(crate) interval: Grains,
     pub(crate) on_tick: Handler,
@@ -109,6 +111,8 @@ pub(crate) enum Clock {
 pub(crate) struct Budget {
     pub(crate) timers: u8,
     pub(crate) kills: u8,
+    /// At most one, and only for atomic nodes.
+    pub(crate) upgrades: u8,
     pub(crate) losses: u8,
     pub(crate) duplicates: u8,
 }
@@ -237,6 +241,7 @@ impl Budget {
         Bounds::default()
             .timers(self.timers)
             .kills(self.kills)
+            .upgrades(self.upgrades)
             .losses(self.losses)
             .duplicates(self.duplicates)
     }
@@ -261,6 +266,7 @@ impl fmt::Display for Protocol {
         writeln!(f, "ordered links: {}, keys: {:?}", self.has_ordered_links, self.keys)?;
 
         writeln!(f, "  on init: {:?}", self.on_init)?;
+        writeln!(f, "  on conversion: {:?}", self.on_conversion)?;
         writeln!(f, "  on defer: {:?}", self.on_defer)?;
         if self.node_type.gossips {
             writeln!(f, "  on change: {:?}, durable: {}", self.on_change, self.is_gossip_durable)?;

@@ -9,6 +9,7 @@ use maelstrom::{
 };
 
 use crate::{
+    atomic,
     coverage::Feature,
     interpreter::{Config, EPOCH, Interpreter},
     message::{self, Body, Message, SETUP_CLIENT},
@@ -37,6 +38,7 @@ pub(crate) enum Input {
     /// Repeats `FireNext` until the node has sent a message or its `Debug` text has changed.
     FireUntilChange,
     Kill,
+    Upgrade,
 }
 
 /// What the scheduler can see of a node after a step.
@@ -67,6 +69,7 @@ pub(crate) struct Replica {
     epoch: Duration,
     now: Duration,
     restarts: u64,
+    is_upgraded: bool,
     output: Output,
     /// The receivers and lines of the last step's messages.
     sent: Vec<(String, String)>,
@@ -78,13 +81,18 @@ pub(crate) struct Replica {
 
 impl Replica {
     pub(crate) fn start(config: Config) -> Self {
+        Self::start_life(config, false, 0, EPOCH, Snapshot::default())
+    }
+
+    fn start_life(config: Config, is_upgraded: bool, restarts: u64, epoch: Duration, disk: Snapshot) -> Self {
         let mut replica = Self {
-            engine: new_engine(&config, 0, EPOCH, Snapshot::default()),
+            engine: new_engine(&config, is_upgraded, restarts, epoch, disk.clone()),
             config,
-            disk: Snapshot::default(),
-            epoch: EPOCH,
+            disk,
+            epoch,
             now: Duration::ZERO,
-            restarts: 0,
+            restarts,
+            is_upgraded,
             output: Output::default(),
             sent: Vec::new(),
             has_stored: false,
@@ -105,6 +113,7 @@ impl Replica {
             Input::FireNext => self.fire_next(),
             Input::FireUntilChange => self.fire_until_change(),
             Input::Kill => self.restart(),
+            Input::Upgrade => self.upgrade(),
         }
     }
 
@@ -132,8 +141,26 @@ impl Replica {
         self.epoch += self.now + RESTART_TIME;
         self.now = Duration::ZERO;
 
-        self.engine = new_engine(&self.config, self.restarts, self.epoch, self.disk.clone());
+        self.engine =
+            new_engine(&self.config, self.is_upgraded, self.restarts, self.epoch, self.disk.clone());
         self.init();
+    }
+
+    /// Starts the new version twice. The second life goes on if its start has changed the data.
+    fn upgrade(&mut self) {
+        self.is_upgraded = true;
+        self.restart();
+
+        let second =
+            Self::start_life(self.config.clone(), true, self.restarts + 1, self.epoch, self.disk.clone());
+        let is_kept = second.disk != self.disk;
+
+        if let Some(findings) = &self.config.findings {
+            findings.note(if is_kept { Feature::KeptSecondStart } else { Feature::DroppedSecondStart });
+        }
+        if is_kept {
+            *self = second;
+        }
     }
 
     fn receive(&mut self, line: &str, at: Grains) {
@@ -247,7 +274,13 @@ impl<N: Interpreter> AnyEngine for Engine<N> {
     }
 }
 
-fn new_engine(config: &Config, restarts: u64, epoch: Duration, disk: Snapshot) -> Box<dyn AnyEngine> {
+fn new_engine(
+    config: &Config,
+    is_upgraded: bool,
+    restarts: u64,
+    epoch: Duration,
+    disk: Snapshot,
+) -> Box<dyn AnyEngine> {
     // The ids of calls follow from the seed, so a restarted node ignores the replies to its predecessor.
     let seed = (restarts + 1) << 32 | config.node as u64;
     let mut options = EngineOptions::new(seed).unix_epoch(epoch).stored(disk);
@@ -257,5 +290,8 @@ fn new_engine(config: &Config, restarts: u64, epoch: Duration, disk: Snapshot) -
         options = options.fingerprints(true);
     }
 
+    if is_upgraded {
+        return Box::new(Engine::<atomic::new::Generated>::new(config.clone(), options));
+    }
     nodes::subject(config.protocol.node_type).engine(config.clone(), options)
 }

@@ -6,9 +6,10 @@ use maelstrom::{
     ErrorCode,
     engine::{Engine, EngineOptions},
 };
-use maelstrom_workbench::{Exploration, ScenarioError, Simulation, TestCluster};
+use maelstrom_workbench::{ClusterView, Exploration, ScenarioError, Simulation, TestCluster};
 
 use crate::{
+    atomic::new::Generated as Upgraded,
     interpreter::{Config, Interpreter},
     nodes::AnyNode,
     observation::{NodeView, Observation},
@@ -85,16 +86,29 @@ fn model_check<N: Interpreter>(test: &Test) -> Simulation<N> {
     }
 
     let check = Arc::clone(&test.check);
+    if test.protocol.budget.upgrades > 0 {
+        return simulation.eventually_in_cluster("the end is allowed", move |cluster| {
+            check(Observation::Recovered(views_of_versions::<N>(cluster)))
+        });
+    }
     simulation.eventually("the end is allowed", move |nodes| check(Observation::Recovered(views(nodes))))
 }
 
 fn simulation<N: Interpreter>(test: &Test, findings: Option<SharedFindings>) -> Simulation<N> {
     let Test { protocol, check } = test.clone();
 
-    let mut simulation = Simulation::<N>::without_model()
-        .nodes(protocol.nodes)
-        .config(move |node| Config { protocol: Arc::clone(&protocol), node, findings: findings.clone() })
-        .always("the state is allowed", move |nodes| check(Observation::Nodes(views(nodes))));
+    let config = move |node| Config { protocol: Arc::clone(&protocol), node, findings: findings.clone() };
+    let mut simulation = Simulation::<N>::without_model().nodes(test.protocol.nodes).config(config.clone());
+
+    simulation = if test.protocol.budget.upgrades > 0 {
+        simulation
+            .upgrade_with::<N, Upgraded>(config)
+            .always_in_cluster("the state is allowed", move |cluster| {
+                check(Observation::Nodes(views_of_versions::<N>(cluster)))
+            })
+    } else {
+        simulation.always("the state is allowed", move |nodes| check(Observation::Nodes(views(nodes))))
+    };
 
     if let Some(grains) = test.protocol.own_recovery_time {
         simulation = simulation.recovery_time(duration(grains));
@@ -156,4 +170,12 @@ async fn run_client<N: Interpreter>(
 
 fn views<N: Interpreter>(nodes: &[&N]) -> Vec<NodeView> {
     nodes.iter().map(|node| node.state().view()).collect()
+}
+
+fn views_of_versions<N: Interpreter>(cluster: ClusterView<'_>) -> Vec<NodeView> {
+    let views = cluster.nodes().filter_map(|node| match node.version() {
+        0 => Some(node.state::<N>()?.state().view()),
+        _ => Some(node.state::<Upgraded>()?.state().view()),
+    });
+    views.collect()
 }

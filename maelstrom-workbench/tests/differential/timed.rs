@@ -45,6 +45,7 @@ pub(crate) struct Timing {
 struct Kill {
     node: usize,
     at: Duration,
+    is_upgrade: bool,
 }
 
 /// What a run has shown while it was within the bounds.
@@ -59,10 +60,14 @@ impl Timing {
         let latency = Duration::from_millis(LATENCIES_MS[random.index(LATENCIES_MS.len())]);
         let (_, distribution) = Distribution::NAMES[random.index(Distribution::NAMES.len())];
 
-        let has_kill = protocol.budget.kills > 0 && random.coin();
+        let is_upgrade = protocol.budget.upgrades > 0;
+        let has_kill = is_upgrade || protocol.budget.kills > 0 && random.coin();
         let busy_time = 3 * latency + Duration::from_millis(5);
-        let kill =
-            has_kill.then(|| Kill { node: random.index(protocol.nodes), at: random.uniform(busy_time) });
+        let kill = has_kill.then(|| Kill {
+            node: random.index(protocol.nodes),
+            at: random.uniform(busy_time),
+            is_upgrade,
+        });
 
         let seed = random.below(1 << 32);
         let client_timeout =
@@ -73,10 +78,15 @@ impl Timing {
 
     /// The scenario that causes the fault, and keeps the run going.
     pub(crate) async fn direct<N: Node>(self, cluster: TestCluster<N>) -> Result<(), ScenarioError> {
-        if let Some(Kill { node, at }) = self.kill {
+        if let Some(Kill { node, at, is_upgrade }) = self.kill {
             cluster.sleep(at).await;
-            cluster.kill(NODE_NAMES[node]).await;
-            cluster.restart().await;
+
+            if is_upgrade {
+                cluster.upgrade(NODE_NAMES[node]).await;
+            } else {
+                cluster.kill(NODE_NAMES[node]).await;
+                cluster.restart().await;
+            }
         }
 
         cluster.sleep(MIN_RUN_TIME).await;
@@ -124,7 +134,9 @@ impl TimedRun {
         if findings.fired_timers > 0 {
             self.features.insert(Feature::TimedRunWithTimers);
         }
-        if findings.starts > protocol.nodes {
+        if findings.features.contains(Feature::Conversion) {
+            self.features.insert(Feature::TimedRunWithUpgrade);
+        } else if findings.starts > protocol.nodes {
             self.features.insert(Feature::TimedRunWithKill);
         }
         true

@@ -14,6 +14,7 @@ use serde::Serialize;
 use tokio::{
     select,
     sync::{Notify, mpsc},
+    task::yield_now,
     time::sleep,
 };
 
@@ -165,6 +166,9 @@ impl Caller {
 
                 if let (Err(error), Some(msg_id)) = (outcome, body.msg_id) {
                     self.answer(msg_id, &error.context("the request was not sent"));
+
+                    // The connection has its task on this thread. Thousands of retries would leave it no time to reconnect.
+                    yield_now().await;
                 }
             }
         }

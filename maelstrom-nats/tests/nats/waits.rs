@@ -1,6 +1,6 @@
 //! Long polls through the typed client.
 
-use std::time::Duration;
+use std::{future::pending, time::Duration};
 
 use futures_util::{FutureExt, future::join_all};
 use maelstrom::{DurableMap, Handle};
@@ -19,13 +19,16 @@ use crate::{
 
 trials![
     waits_continue_after_a_failover_without_their_timeout,
-    more_waits_than_a_client_runs_leave_room_for_its_write,
+    unfinished_calls_leave_room_for_another_function,
+    soak_more_waits_than_a_client_runs_leave_room_for_its_write,
     soak_a_wait_of_30_s_ends_with_the_defaults,
     soak_a_wait_of_30_s_ends_after_a_late_crash,
 ];
 
 const WAIT: Duration = Duration::from_secs(30);
 const FOR_EVER: Duration = Duration::from_secs(3_600);
+/// More calls of one function than a client runs at a time.
+const MANY: u64 = 4_200;
 
 #[derive(Default)]
 pub(crate) struct Mailboxes {
@@ -76,18 +79,29 @@ async fn waits_continue_after_a_failover_without_their_timeout() {
     assert_eq!(letters, (0..WAITERS).collect::<Vec<_>>());
 }
 
-async fn more_waits_than_a_client_runs_leave_room_for_its_write() {
-    const WAITERS: u64 = 4_200;
+async fn unfinished_calls_leave_room_for_another_function() {
+    let server = Server::start("unfinished-calls");
+    let (_service, client) = start(&server).await;
 
+    for _ in 0..MANY {
+        let call = client.call(async |_| pending::<maelstrom::Result<()>>().await);
+        assert!(unconstrained(call).now_or_never().is_none());
+    }
+
+    let post = client.call(async |node| node.post(1).await);
+    timeout(PATIENCE, post).await.unwrap().unwrap();
+}
+
+async fn soak_more_waits_than_a_client_runs_leave_room_for_its_write() {
     let server = Server::start("many-waits");
     let (_service, client) = start(&server).await;
 
     // One poll takes a place in the client. Tokio's budget would put that off for most calls.
     let collect = |_| client.call(async |node| node.collect(FOR_EVER).timeout(FOR_EVER).await);
-    let mut waits: Vec<_> = (0..WAITERS).map(collect).map(Box::pin).collect();
+    let mut waits: Vec<_> = (0..MANY).map(collect).map(Box::pin).collect();
     assert!(waits.iter_mut().all(|wait| unconstrained(wait).now_or_never().is_none()));
 
-    let post = client.call(async |node| node.post(WAITERS).await);
+    let post = client.call(async |node| node.post(MANY).await);
     timeout(PATIENCE, post).await.unwrap().unwrap();
 
     let letters = timeout(PATIENCE, join_all(waits)).await.unwrap();

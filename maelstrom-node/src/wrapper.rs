@@ -180,13 +180,7 @@ pub fn moved_fields(engine: &AnyEngine) -> Names {
 
 /// Returns the types of messages that a node and its parts handle, or `None` if they take any.
 pub fn handled_types(node: &Messages) -> Option<BTreeSet<String>> {
-    let mut types: BTreeSet<String> =
-        node.handled.iter().map(|handled| handled.message.kind.to_owned()).collect();
-
-    for part in node.parts {
-        types.extend(handled_types(part.messages)?.iter().map(|kind| format!("{}{kind}", part.prefix)));
-    }
-    (!node.has_fallback).then_some(types)
+    (!node.has_fallback_anywhere()).then(|| node.kinds_after("").into_iter().collect())
 }
 
 /// A bare node would find none of its data there, and start empty.

@@ -16,6 +16,7 @@ use async_nats::{Message, StatusCode, Subscriber};
 use futures_util::{FutureExt, StreamExt};
 use maelstrom::{__private::once::KEYED, Error, RawPayload, Result};
 use serde::Serialize;
+use serde_json::Value;
 use tokio::{select, task::yield_now, time::timeout};
 use tracing::warn;
 
@@ -194,7 +195,7 @@ impl Transport {
         }
 
         // `$once` comes first, because earlier hosts know only that. But it carries any type, so not every user may send it.
-        let (key, request): (_, RawPayload<'_>) = (payload.str_field("key")?, payload.field("request")?);
+        let (key, request): (Value, RawPayload<'_>) = (payload.field("key")?, payload.field("request")?);
         if self.send_if_permitted(request.kind(), &(key, &request), &inbox).await? {
             return Ok(());
         }

@@ -20,7 +20,7 @@ use crate::{
     context::Context,
     engine::Runtime,
     error::{Error, ErrorCode, Result},
-    once::{REFUSALS, RETRY_TIME},
+    once::{self, REFUSALS, RETRY_TIME, Session},
     part::Messages,
     participant::Participant,
     task::{BoxFuture, Sleep},
@@ -62,6 +62,13 @@ pub(super) enum Key {
     /// The same, unless the call is declared read-only.
     ByDefault,
     Given(Rc<str>),
+}
+
+/// What a call with a numbered key needs to go on with the key's plain form.
+struct Numbering {
+    session: Session,
+    prefix: Box<str>,
+    payload: Rc<[u8]>,
 }
 
 impl Request {
@@ -123,14 +130,20 @@ impl Request {
 
     /// Sends the request, and returns the line of the reply.
     pub(super) async fn send(mut self, to: NodeId) -> Result<Box<str>> {
-        self.add_key();
+        let numbering = self.add_key();
 
         match self.deadline {
             Some(limit) => {
-                timeout(&self.runtime, limit, format_args!("no reply from {to}"), pin!(self.attempts(&to)))
-                    .await
+                let runtime = Rc::clone(&self.runtime);
+                timeout(
+                    &runtime,
+                    limit,
+                    format_args!("no reply from {to}"),
+                    pin!(self.attempts(&to, numbering)),
+                )
+                .await
             }
-            None => self.attempts(&to).await,
+            None => self.attempts(&to, numbering).await,
         }
     }
 
@@ -140,57 +153,89 @@ impl Request {
     }
 
     /// Puts the key into the payload, if there is one.
-    fn add_key(&mut self) {
+    fn add_key(&mut self) -> Option<Box<Numbering>> {
         self.key.take_if(|key| matches!(key, Key::ByDefault) && self.is_read_only);
 
-        let (Some(key), Ok(payload)) = (&self.key, &self.payload) else { return };
-        let key = match key {
-            Key::New | Key::ByDefault => self.runtime.make_key(),
-            Key::Given(key) => Rc::clone(key),
-        };
-
+        let (Some(key), Ok(payload)) = (&self.key, self.payload.clone()) else { return None };
+        let runtime = &self.runtime;
         // It belongs to the type within.
         let prefix = std::mem::take(&mut self.prefix);
-        self.payload = self.runtime.with_key(&key, &prefix, payload);
+
+        // Only a client of one service numbers its keys. A node's calls go to many receivers, and saved runs have their keys.
+        if !matches!(key, Key::Given(_))
+            && runtime.keyed_retries.get().is_some()
+            && let Some(session) = runtime.keys.sessions.take(runtime.now(), || runtime.make_key())
+        {
+            self.payload = runtime.with_key(session.key(), &prefix, &payload);
+            return Some(Box::new(Numbering { session, prefix, payload }));
+        }
+
+        let key = match key {
+            Key::New | Key::ByDefault => runtime.make_key(),
+            Key::Given(key) => Rc::clone(key),
+        };
+        self.set_plain_key(&key, &prefix, &payload);
+        None
     }
 
-    async fn attempts(&self, to: &NodeId) -> Result<Box<str>> {
+    fn set_plain_key(&mut self, key: &str, prefix: &str, payload: &[u8]) {
+        self.payload = self.runtime.with_key(once::Key::Plain(key.into()), prefix, payload);
+    }
+
+    async fn attempts(&mut self, to: &NodeId, mut numbering: Option<Box<Numbering>>) -> Result<Box<str>> {
         let mut retries = self.retries;
         let mut backoff = self.backoff;
         let mut may_have_happened = false;
         let began = self.runtime.time_of_keys();
-        let elapsed = || self.runtime.time_of_keys().saturating_sub(began);
+        let was_numbered = numbering.is_some();
         let mut open = None;
 
-        let last_error = loop {
+        let outcome = loop {
             let outcome = if self.is_adaptive {
                 self.adaptive_attempt(to, open.get_or_insert_default()).await
             } else {
                 self.attempt(to).await
             };
-            let error = match outcome {
-                Ok(reply) => return Ok(reply),
-                Err(error) => error,
-            };
+            let Err(error) = outcome else { break outcome };
 
-            let is_last = if self.is_adaptive { elapsed() >= ADAPTIVE_RETRY_TIME } else { retries == 0 };
-            if is_last || !is_transient(&error) || self.runtime.calls.closed.get() {
-                break error;
+            // An earlier release refuses a numbered key like this. If the error is the handler's, the plain form gets it again.
+            if let Some(refused) = numbering.take_if(|_| error.code() == ErrorCode::MalformedRequest) {
+                self.set_plain_key(&refused.session.key().plain_form(), &refused.prefix, &refused.payload);
+                open = None;
+            } else {
+                let is_last = if self.is_adaptive {
+                    self.runtime.time_of_keys() >= began + ADAPTIVE_RETRY_TIME
+                } else {
+                    retries == 0
+                };
+                if is_last || !is_transient(&error) || self.runtime.calls.closed.get() {
+                    break Err(error);
+                }
+                retries = retries.saturating_sub(1);
+                may_have_happened |= !error.is_definite() && !self.is_read_only;
+
+                backoff.pause(&self.runtime).await;
             }
-            retries = retries.saturating_sub(1);
-            may_have_happened |= !error.is_definite() && !self.is_read_only;
-
-            backoff.pause(&self.runtime).await;
 
             // After the pause, which may have taken much longer than it should.
             if self.key.is_some() && self.runtime.time_of_keys() > began + RETRY_TIME {
-                break error
-                    .context(format_args!("a call with an idempotency key retries for only {RETRY_TIME:?}"));
+                break Err(error.context(format_args!(
+                    "a call with an idempotency key retries for only {RETRY_TIME:?}"
+                )));
             }
         };
 
-        let holds_for_all = self.key.is_some() && !REFUSALS.contains(&last_error.code());
-        Err(if may_have_happened && !holds_for_all { last_error.after_unknown_outcome() } else { last_error })
+        if was_numbered && is_answer(&outcome) {
+            match numbering {
+                Some(numbering) => self.runtime.keys.sessions.give_back(numbering.session),
+                None => self.runtime.keys.sessions.note_refusal(self.runtime.now()),
+            }
+        }
+
+        outcome.map_err(|error| {
+            let holds_for_all = self.key.is_some() && !REFUSALS.contains(&error.code());
+            if may_have_happened && !holds_for_all { error.after_unknown_outcome() } else { error }
+        })
     }
 
     async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
@@ -237,9 +282,17 @@ impl Request {
     }
 }
 
-/// Gives each later call of this engine an idempotency key, and adaptive retries. `retries` is for a call that sets only its timeout.
+/// Gives each later call of this engine a numbered idempotency key, and adaptive retries. `retries` is for a call that sets only its timeout.
 pub fn retry_with_keys(ctx: &Context<Participant>, retries: u32, backoff: Backoff) {
     ctx.runtime().keyed_retries.set(Some((retries, backoff)));
+}
+
+/// Whether the handler of a keyed call has ended, so that the caller needs its stored reply no more.
+fn is_answer(outcome: &Result<Box<str>>) -> bool {
+    outcome
+        .as_ref()
+        .err()
+        .is_none_or(|error| error.code() != ErrorCode::Timeout && !REFUSALS.contains(&error.code()))
 }
 
 fn is_transient(error: &Error) -> bool {

@@ -6,20 +6,23 @@
 //! | `digest/` | whether two requests are the same |
 //! | `ledger.rs` | the stored keys and replies, with their limits |
 //! | `period.rs` | the running time by which keys age, across restarts |
+//! | `sessions.rs` | numbered keys, of which a node keeps only the latest |
 //!
 //! `engine/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent and stored.
 
 mod digest;
 mod ledger;
 mod period;
+mod sessions;
 #[cfg(test)]
 mod tests;
 mod wire;
 
 pub(crate) use self::{
     digest::Digest,
-    ledger::{Entry, Ledger, Outcome, Place},
-    wire::{KeyedRequest, is_unavailable},
+    ledger::{Entry, Found, Ledger, Outcome, Place},
+    sessions::{Session, Sessions},
+    wire::{Key, KeyedRequest, is_unavailable},
 };
 pub use self::{
     ledger::RETRY_TIME,

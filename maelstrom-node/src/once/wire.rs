@@ -5,9 +5,9 @@
 //! ```
 //!
 //! It wraps its request, because a node that knows no keys ignores a further field, and would run each attempt. It refuses an
-//! unknown type.
+//! unknown type. A [numbered](super::sessions) key is a pair, such as `["c7",12]`.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, rc::Rc};
 
 use serde::{Serialize, Serializer};
 
@@ -30,10 +30,17 @@ pub const REFUSALS: [ErrorCode; 4] = [
 ];
 
 const MAX_KEY_BYTES: usize = 255;
+/// What stands between the session and the number in the plain form of a key.
+pub(super) const NUMBER_SIGN: &str = "#";
 
 pub(crate) struct KeyedRequest<'m> {
-    pub(crate) key: Cow<'m, str>,
+    pub(crate) key: Key<'m>,
     pub(crate) request: RawPayload<'m>,
+}
+
+pub(crate) enum Key<'k> {
+    Plain(Cow<'k, str>),
+    Numbered { session: Cow<'k, str>, number: u64 },
 }
 
 /// Checks the length of a key.
@@ -55,11 +62,48 @@ pub(crate) fn is_unavailable(reply: &RawPayload<'_>) -> bool {
     reply.kind() == "error" && reply.field::<i64>("code").is_ok_and(|code| code == unavailable)
 }
 
+impl<'k> Key<'k> {
+    fn read(payload: &RawPayload<'k>) -> Result<Self> {
+        let is_pair = payload.iter().any(|(name, value)| name == "key" && value.get().starts_with('['));
+        let key = if is_pair {
+            let (session, number) = payload.field("key")?;
+            Self::Numbered { session, number }
+        } else {
+            Self::Plain(payload.str_field("key")?)
+        };
+
+        key.check()?;
+        Ok(key)
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
+        let (Self::Plain(text) | Self::Numbered { session: text, .. }) = self;
+        check_key(text)
+    }
+
+    /// Returns the text under which its entry is stored.
+    pub(crate) fn plain_form(&self) -> Rc<str> {
+        match self {
+            Self::Plain(text) => (**text).into(),
+            Self::Numbered { session, number } => {
+                [session, NUMBER_SIGN, itoa::Buffer::new().format(*number)].concat().into()
+            }
+        }
+    }
+}
+
+impl Serialize for Key<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Plain(text) => text.serialize(serializer),
+            Self::Numbered { session, number } => (session, number).serialize(serializer),
+        }
+    }
+}
+
 impl<'m> KeyedRequest<'m> {
     pub(crate) fn read(payload: &RawPayload<'m>) -> Result<Self> {
-        let key = payload.str_field("key")?;
-        check_key(&key)?;
-
+        let key = Key::read(payload)?;
         let request: RawPayload<'m> = payload.field("request")?;
         match request.kind() {
             // No `#[fallback]` expects what the runtime handles itself.

@@ -23,7 +23,8 @@ impl Messages {
         self.kinds_after("").into_iter().filter(|kind| self.is_read(kind)).collect()
     }
 
-    fn kinds_after(&self, prefix: &str) -> Vec<String> {
+    /// Returns the types that the node and its parts handle, each behind a prefix.
+    pub(crate) fn kinds_after(&self, prefix: &str) -> Vec<String> {
         let own = self.handled.iter().map(|handled| format!("{prefix}{}", handled.message.kind));
         let of_part = |part: &PartMessages| part.messages.kinds_after(&format!("{prefix}{}", part.prefix));
 

@@ -1,0 +1,61 @@
+//! The caller's side of numbered keys, as in section 6.3 of Ongaro's dissertation on Raft.
+//!
+//! A *session* makes one call at a time, and numbers its calls. So each call says that the replies of all earlier ones have arrived.
+//! The node then keeps only the session's latest entry, whose number also refuses late copies of the earlier calls. A caller has as many
+//! sessions as it has calls at once, so a long poll holds up no other call.
+//!
+//! An earlier release refuses a numbered key, because it could not recognise a late copy. The caller then repeats the call with the
+//! *plain form* of the key, under which both releases store the entry. Such an attempt can run at an earlier release, so its entry has to
+//! stay. A session therefore goes on only after a call that has been answered, and has never had the plain form.
+
+#[cfg(test)]
+mod tests;
+
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+    time::Duration,
+};
+
+use super::Key;
+
+/// After a service has refused numbered keys, a caller makes plain ones for this long.
+const PLAIN_TIME: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(crate) struct Sessions {
+    /// The most recent is last, so that those of a past burst can expire at the node.
+    idle: RefCell<Vec<Session>>,
+    plain_until: Cell<Duration>,
+}
+
+/// A session that is dropped ends, and its last entry expires like any key.
+pub(crate) struct Session {
+    name: Rc<str>,
+    number: u64,
+}
+
+impl Sessions {
+    /// Returns a session for one call, unless the service knows none.
+    pub(crate) fn take(&self, now: Duration, new_name: impl FnOnce() -> Rc<str>) -> Option<Session> {
+        if now < self.plain_until.get() {
+            return None;
+        }
+        Some(self.idle.borrow_mut().pop().unwrap_or_else(|| Session { name: new_name(), number: 0 }))
+    }
+
+    /// Takes back the session of a call that has been answered.
+    pub(crate) fn give_back(&self, session: Session) {
+        self.idle.borrow_mut().push(Session { number: session.number + 1, ..session });
+    }
+
+    pub(crate) fn note_refusal(&self, now: Duration) {
+        self.plain_until.set(now + PLAIN_TIME);
+    }
+}
+
+impl Session {
+    pub(crate) fn key(&self) -> Key<'_> {
+        Key::Numbered { session: (*self.name).into(), number: self.number }
+    }
+}

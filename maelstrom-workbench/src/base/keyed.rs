@@ -1,10 +1,7 @@
 //! Messages that carry an idempotency key, and the request within them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use maelstrom::{__private::once::KEYED, RawMessage};
 
-use super::layout::role_of;
 use crate::Value;
 
 /// What all attempts of an operation have in common. The node is no part of it, since the nodes of a service may share keys.
@@ -12,17 +9,6 @@ use crate::Value;
 pub(crate) struct KeyedCall {
     key: String,
     pub(crate) request: Value,
-}
-
-/// The types that all versions of a role serve as atomic reads. Each attempt of those runs, and so is an operation of its own.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Reads(pub(crate) BTreeMap<String, BTreeSet<String>>);
-
-impl Reads {
-    pub(crate) fn contains(&self, node: &str, call: &KeyedCall) -> bool {
-        let kind = call.request.get("type").and_then(Value::as_str);
-        self.0.get(&role_of(node)).zip(kind).is_some_and(|(reads, kind)| reads.contains(kind))
-    }
 }
 
 impl KeyedCall {

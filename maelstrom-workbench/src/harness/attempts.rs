@@ -3,7 +3,7 @@
 //! The first attempt invokes it, and the first [final](Ending::Final) reply completes it. If all attempts so far were refused, it
 //! has failed. The key is then unused, and the next attempt begins another operation.
 //!
-//! No model sees an idempotency key. The attempts of [reads](crate::base::keyed::Reads) are separate operations.
+//! No model sees an idempotency key. The attempts of [reads](crate::base::layout::Reads) are separate operations.
 
 use std::collections::BTreeMap;
 

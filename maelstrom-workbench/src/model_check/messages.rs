@@ -17,7 +17,8 @@ use crate::{
         envelope::Envelope,
         history::{Kind, declared_fields},
         journal::{carried_types, message_kind},
-        keyed::{KeyedCall, Reads, keyed_type, without_key},
+        keyed::{KeyedCall, keyed_type, without_key},
+        layout::Reads,
     },
     harness::{
         operation::Completion,

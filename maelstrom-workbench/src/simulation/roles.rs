@@ -14,10 +14,7 @@ use maelstrom::{
 use maelstrom_check::__private::CompactCollect;
 
 use crate::{
-    base::{
-        keyed::Reads,
-        layout::{Layout, role_of},
-    },
+    base::layout::{Layout, Reads, role_of},
     harness::node::{NodeStart, SimulatedNode},
 };
 

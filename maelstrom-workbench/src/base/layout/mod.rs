@@ -1,6 +1,7 @@
 //! What a cluster is made of, besides the names of its nodes: roles, versions, spare nodes and the kind of its links.
 
 mod change;
+mod reads;
 mod roster;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maelstrom::NodeId;
 
 pub use self::change::NodeChange;
-pub(crate) use self::roster::Roster;
-use super::keyed::Reads;
+pub(crate) use self::{reads::Reads, roster::Roster};
 
 /// What a cluster is made of. By default all nodes are alike, and there from the beginning.
 ///

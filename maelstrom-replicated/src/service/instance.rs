@@ -77,9 +77,16 @@ impl Instance {
         let node = &clock.node;
         let signal = Arc::default();
 
+        let mut data = replica.data();
+        let mut queue = VecDeque::new();
+        if let Some(writes) = service.first_of_two_starts(node, &data, replica.limits) {
+            data.apply(&writes);
+            queue.push_back(Held { records: Some(to_raw(&writes)), ..Held::default() });
+        }
+
         let mut instance = Self {
             id,
-            engine: service.start(node, replica, Arc::clone(&signal)),
+            engine: service.start(node, data, replica.limits, Arc::clone(&signal)),
             signal,
             node: Rc::clone(node),
             clock: Rc::clone(clock),
@@ -89,7 +96,7 @@ impl Instance {
             callers: BTreeMap::new(),
             one_way_callers: BTreeMap::new(),
             next_msg_id: 0,
-            queue: VecDeque::new(),
+            queue,
             queued_bytes: 0,
             end: None,
             output: Output::default(),

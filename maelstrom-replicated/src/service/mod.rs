@@ -2,6 +2,7 @@
 
 mod copies;
 mod instance;
+mod second_start;
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,12 +14,13 @@ use maelstrom::{
     NodeId, Result,
     engine::Output,
     rand::Rng,
+    storage::Snapshot,
 };
 use maelstrom_admin::Program;
 use serde_json::json;
 
 pub(crate) use self::instance::{Held, Instance};
-use crate::{replica::Replica, runtime::Signal};
+use crate::{limits::Limits, replica::Replica, runtime::Signal};
 
 /// The id of the node, whichever member runs it.
 pub(crate) const NAME: &str = "service";
@@ -51,7 +53,7 @@ impl Service {
 
     /// Finds out whether the node can start on the replica's data, and returns the fields whose data is then moved. All its output is dropped.
     pub(crate) async fn try_start(&self, node: &Outer, replica: &Replica) -> Result<Names> {
-        let mut engine = self.start(node, replica, Arc::default());
+        let mut engine = self.start(node, replica.data(), replica.limits, Arc::default());
 
         // An `#[init]` that waits for a time or a reply gets no further here.
         while engine.node().is_none() && engine.deadline() == Some(Duration::ZERO) {
@@ -67,14 +69,13 @@ impl Service {
     }
 
     /// Returns an engine that has received `init`.
-    fn start(&self, node: &Outer, replica: &Replica, signal: Arc<Signal>) -> AnyEngine {
+    fn start(&self, node: &Outer, data: Snapshot, limits: Limits, signal: Arc<Signal>) -> AnyEngine {
         let options = wrapper::inner_options(node, node.rng().next_u64());
-        let options =
-            options.stored(replica.data()).unix_epoch(node.unix_time()).waker(move || signal.raise());
+        let options = options.stored(data).unix_epoch(node.unix_time()).waker(move || signal.raise());
 
         let mut engine = AnyEngine::new((self.make)(), options);
-        engine.load_in_slices(replica.limits.slice);
-        engine.limit_step_bytes(replica.limits.step_bytes());
+        engine.load_in_slices(limits.slice);
+        engine.limit_step_bytes(limits.step_bytes());
 
         let of_other_roles = node.node_ids().iter().filter(|name| name.role() != node.id().role());
         let names: Vec<&str> = of_other_roles.map(NodeId::as_str).chain([NAME]).collect();

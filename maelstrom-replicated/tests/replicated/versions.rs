@@ -171,3 +171,35 @@ fn a_simulated_upgrade_survives_kills() {
         .run()
         .assert_valid();
 }
+
+/// It forgets to ask for the stored version.
+#[derive(Debug, Default)]
+struct Forgetful {
+    total: Durable<u64>,
+}
+
+#[maelstrom::node(version = 1, durable(total))]
+impl Forgetful {
+    #[loaded]
+    fn convert(&mut self) {
+        *self.total *= 100;
+    }
+
+    #[rpc(reply(total))]
+    fn pay(&mut self, amount: u64) -> u64 {
+        *self.total += 100 * amount;
+        *self.total / 100
+    }
+}
+
+#[test]
+fn a_test_shows_a_repeated_conversion_without_a_kill() {
+    let mut rig = Rig::new::<Euros>(&THREE);
+    rig.pay("n0", 1);
+
+    for name in THREE {
+        rig.start::<Forgetful>(name, &THREE);
+        rig.run(3_000);
+    }
+    assert_eq!(rig.pay("n0", 0), 100);
+}

@@ -1,0 +1,53 @@
+//! In a test, a service that converts its data starts twice, as a bare node does. Only that shows a conversion that runs again.
+
+use std::{sync::Arc, time::Duration};
+
+use maelstrom::{
+    __private::{
+        stored_versions,
+        wrapper::{self, Outer},
+    },
+    engine::Output,
+    storage::{Batch, Snapshot},
+};
+
+use super::Service;
+use crate::limits::Limits;
+
+impl Service {
+    /// Returns the writes of a start that converts this data, if the next start would fail or change the data again. The instance then
+    /// begins behind those writes, and the test judges the result.
+    pub(super) fn first_of_two_starts(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<Batch> {
+        if wrapper::deployment(node).is_some() || !self.converts(data) {
+            return None;
+        }
+
+        let (writes, converted) = self.start_at_once(node, data, limits)?;
+        let is_settled =
+            self.start_at_once(node, &converted, limits).is_some_and(|(_, data)| data == converted);
+
+        (!is_settled).then_some(writes)
+    }
+
+    fn converts(&self, data: &Snapshot) -> bool {
+        let stored = stored_versions(data);
+        !data.is_empty()
+            && self.versions.iter().any(|(part, version)| version > stored.get(part).unwrap_or(&0))
+    }
+
+    /// Returns the writes of a start and the data after it, unless that start fails or waits.
+    fn start_at_once(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<(Batch, Snapshot)> {
+        let mut engine = self.start(node, data.clone(), limits, Arc::default());
+        while engine.node().is_none() && engine.deadline() == Some(Duration::ZERO) {
+            engine.advance(Duration::ZERO);
+        }
+
+        let mut output = Output::default();
+        engine.take_output(&mut output);
+        limits.check_batch(output.writes.to_string().len()).ok()?;
+
+        let mut data = data.clone();
+        data.apply(&output.writes);
+        (engine.node().is_some() && engine.outcome().is_none()).then_some((output.writes, data))
+    }
+}

@@ -1,9 +1,11 @@
 //! A replicated key-value store beside etcd, both with three members on loopback and with synced disks: `cargo bench`.
+//! `cargo bench --bench etcd endurance` keeps each under full load for five minutes instead.
 //!
 //! It needs Linux, and `nats-server` and `etcd` in the `PATH`. As a test, it only shows that it runs.
 
 #![allow(clippy::unwrap_used)]
 
+mod endurance;
 mod etcd;
 mod ours;
 #[allow(dead_code, reason = "the tests use the rest")]
@@ -43,6 +45,7 @@ trait System {
 struct Figures {
     per_second: f64,
     p99_millis: f64,
+    longest: Duration,
     cpu_micros: f64,
 }
 
@@ -55,7 +58,15 @@ fn main() -> maelstrom::Result<()> {
     let is_tiny = !env::args().any(|argument| argument == "--bench");
     let (rounds, time) = if is_tiny { (1, Duration::from_millis(100)) } else { (3, Duration::from_secs(4)) };
 
-    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(compare(rounds, time));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let is_long = env::args().any(|argument| argument == "endurance");
+
+    if !is_long {
+        runtime.block_on(compare(rounds, time));
+    }
+    if is_long || is_tiny {
+        runtime.block_on(endurance::compare(if is_tiny { time } else { Duration::from_secs(60) }));
+    }
     Ok(())
 }
 
@@ -133,6 +144,7 @@ async fn measure(system: &impl System, operation: Operation, clients: usize, tim
     Figures {
         per_second: latencies.len() as f64 / began.elapsed().as_secs_f64(),
         p99_millis: latencies[latencies.len() * 99 / 100].as_secs_f64() * 1e3,
+        longest: latencies[latencies.len() - 1],
         cpu_micros: (cpu_seconds(&processes) - cpu_before) * 1e6 / latencies.len() as f64,
     }
 }

@@ -22,7 +22,7 @@ struct Store {
     values: DurableMap<String, String>,
 }
 
-#[maelstrom::node(durable(values))]
+#[maelstrom::node(atomic, durable(values))]
 impl Store {
     #[rpc]
     fn put(&mut self, key: String, value: String) {
@@ -35,12 +35,20 @@ impl Store {
     }
 }
 
+/// The client of an atomic node gives even its reads a key, and that of a protocol can leave it out.
+#[maelstrom::protocol]
+trait Reader {
+    #[rpc(reply(value))]
+    fn get(&self, key: String) -> Option<String>;
+}
+
 pub(crate) fn run_node() -> Result<()> {
     maelstrom::run::<Replicated<Store>>()
 }
 
 pub(crate) struct Cluster {
     client: Client<Store>,
+    reader: Client<dyn Reader>,
     has_keys: bool,
     hosts: Vec<Program>,
     servers: Vec<Server>,
@@ -86,9 +94,10 @@ impl Cluster {
         let status: serde_json::Value = serde_json::from_slice(&status.stdout).unwrap();
         let leader = status["leader"].as_str().unwrap()[1..].parse().unwrap();
 
-        let client =
-            Client::connect(Options::new(url(leader)).user("client", CLIENT_PASSWORD)).await.unwrap();
-        Self { client, has_keys, hosts, servers }
+        let options = Options::new(url(leader)).user("client", CLIENT_PASSWORD);
+        let client = Client::connect(options.clone()).await.unwrap();
+        let reader = Client::connect(options).await.unwrap();
+        Self { client, reader, has_keys, hosts, servers }
     }
 }
 
@@ -97,7 +106,7 @@ impl System for Cluster {
         format!(
             "ours, {} NATS, {}",
             self.servers.len(),
-            if self.has_keys { "with idempotency keys" } else { "without keys" }
+            if self.has_keys { "default client" } else { "without keys" }
         )
     }
 
@@ -111,15 +120,19 @@ impl System for Cluster {
 
     async fn call(&self, operation: Operation, key: String, value: String) {
         let has_keys = self.has_keys;
+        let check_value = |value: Option<String>| assert_eq!(value.unwrap().len(), VALUE_BYTES);
+
+        if operation == Operation::Read && !has_keys {
+            return check_value(
+                self.reader.call(async |store| store.get(key).read_only().await).await.unwrap(),
+            );
+        }
 
         let call = self.client.call(async move |store| match operation {
             Operation::Write if has_keys => store.put(key, value).await,
             // Like a request of etcd, it has no key and no retry.
             Operation::Write => store.put(key, value).read_only().retries(0).timeout(PATIENCE).await,
-            Operation::Read => {
-                let get = if has_keys { store.get(key) } else { store.get(key).read_only() };
-                get.await.map(|value| assert_eq!(value.unwrap().len(), VALUE_BYTES))
-            }
+            Operation::Read => store.get(key).await.map(check_value),
         });
         call.await.unwrap();
     }

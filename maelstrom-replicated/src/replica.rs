@@ -155,10 +155,7 @@ impl Replica {
             return Ok(());
         }
 
-        let current = self.current();
-        for batch in self.unstored.take() {
-            current.apply(batch);
-        }
+        self.current().apply_together(&self.unstored.take());
         self.put("header", &*self.header())
     }
 

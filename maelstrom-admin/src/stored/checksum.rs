@@ -63,11 +63,12 @@ fn token_length(text: &str) -> usize {
         return text.bytes().take_while(is_in_word).count().max(1);
     }
 
-    let is_escaped =
-        |quote: usize| text[..quote].bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1;
-    let end = text.match_indices('"').skip(1).find(|(quote, _)| !is_escaped(*quote));
-
-    end.expect("a raw value is valid JSON").0 + 1
+    let bytes = text.as_bytes();
+    let mut end = 1;
+    while bytes[end] != b'"' {
+        end += if bytes[end] == b'\\' { 2 } else { 1 };
+    }
+    end + 1
 }
 
 #[cfg(test)]

@@ -76,6 +76,7 @@ pub(crate) mod offline;
 mod owner;
 mod range;
 mod record;
+mod record_text;
 mod snapshot;
 mod store;
 #[cfg(test)]

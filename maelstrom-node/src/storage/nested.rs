@@ -1,6 +1,10 @@
 //! The whole storage of one node, kept in parts of the storage of another.
 
-use std::sync::Arc;
+use std::{
+    collections::HashSet,
+    hash::{BuildHasherDefault, DefaultHasher},
+    sync::Arc,
+};
 
 use super::{Batch, Record, Snapshot, Storage};
 
@@ -27,6 +31,37 @@ impl<'s> Nested<'s> {
                 own => Record::Part { name: Arc::clone(&self.name), record: Box::new(own) },
             });
         }
+    }
+
+    /// Stores the result of several batches, without the writes that a later one replaces. Most idempotency keys come and go within them.
+    pub fn apply_together(&self, batches: &[Batch]) {
+        // Without random keys, since an engine reads no entropy.
+        let mut written = HashSet::<_, BuildHasherDefault<DefaultHasher>>::default();
+        let mut needed = Vec::new();
+
+        for record in batches.iter().flat_map(Batch::records).rev() {
+            let (part, write) = match record {
+                Record::Part { name, record } => (Some(&**name), &**record),
+                own => (None, own),
+            };
+
+            let is_needed = match write {
+                Record::Put { key, .. } => written.insert((part, key)),
+                Record::Remove { key } => written.insert((part, key)) && self.contains(part, key),
+                _ => true,
+            };
+            if is_needed {
+                needed.push(record.clone());
+            }
+        }
+
+        needed.reverse();
+        self.apply(Batch(needed));
+    }
+
+    fn contains(&self, part: Option<&str>, key: &str) -> bool {
+        let name = part.map_or_else(|| self.name.to_string(), |part| [&self.name, "/", part].concat());
+        self.storage.snapshot().part(&name).get(key).is_some()
     }
 
     /// Returns the data as the inner node has written it.
@@ -77,4 +112,45 @@ pub fn chunks(snapshot: &Snapshot, bytes: usize) -> impl Iterator<Item = Batch> 
 /// Returns the approximate size of the records of a part.
 pub fn part_bytes(part: Storage<'_>) -> usize {
     part.snapshot().size()
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
+
+    use super::*;
+    use crate::storage::Store;
+
+    fn random_record(random: &mut ChaCha8Rng) -> Record {
+        let key = ["a", "b", r#"$map/\"m\"/1"#][random.random_range(0..3)];
+        let value = random.random_range(0..5);
+        let write = match random.random_range(0..6) {
+            0 => format!(r#"["append",{value}]"#),
+            1 => format!(r#"["truncate",{value}]"#),
+            2 | 3 => format!(r#"["remove","{key}"]"#),
+            _ => format!(r#"["put","{key}",{value}]"#),
+        };
+
+        let part = random.random_range(0..3);
+        if part == 0 { write } else { format!(r#"["part","p{part}",{write}]"#) }.parse().unwrap()
+    }
+
+    #[test]
+    fn batches_have_the_same_result_together_as_one_by_one() {
+        let random = &mut ChaCha8Rng::seed_from_u64(0);
+        let store = Store::new(Snapshot::default(), None);
+        let nested = Nested::new(Storage::new(&store), "inner");
+        let mut expected = Snapshot::default();
+
+        for round in 0..500 {
+            let batches: Vec<Batch> =
+                (0..round % 7).map(|_| Batch((0..4).map(|_| random_record(random)).collect())).collect();
+            for batch in &batches {
+                expected.apply(batch);
+            }
+
+            nested.apply_together(&batches);
+            assert_eq!(nested.to_snapshot().to_batch(), expected.to_batch());
+        }
+    }
 }

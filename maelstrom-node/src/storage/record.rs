@@ -1,13 +1,11 @@
 //! Stored values, records of writes, and batches of records.
 
-use std::{fmt, str::FromStr, sync::Arc};
+use std::{fmt, sync::Arc};
 
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use crate::{
     error::{Error, Result},
-    limits::shortened,
     wire::{field_path, to_text},
 };
 
@@ -126,28 +124,6 @@ pub enum Record {
     },
 }
 
-impl fmt::Display for Record {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let quoted = |key: &str| serde_json::to_string(key).expect("a string can be serialized");
-        match self {
-            Self::Put { key, value } => write!(f, r#"["put",{},{value}]"#, quoted(key)),
-            Self::Remove { key } => write!(f, r#"["remove",{}]"#, quoted(key)),
-            Self::Append { entry } => write!(f, r#"["append",{entry}]"#),
-            Self::Truncate { len } => write!(f, r#"["truncate",{len}]"#),
-            Self::DropPrefix { first_index } => write!(f, r#"["drop_prefix",{first_index}]"#),
-            Self::Part { name, record } => write!(f, r#"["part",{},{record}]"#, quoted(name)),
-        }
-    }
-}
-
-impl FromStr for Record {
-    type Err = Error;
-
-    fn from_str(text: &str) -> Result<Self> {
-        Self::parse(text, true)
-    }
-}
-
 impl Record {
     /// Returns the approximate memory that it takes, in bytes.
     pub(super) fn size(&self) -> usize {
@@ -159,27 +135,6 @@ impl Record {
             Self::Truncate { .. } | Self::DropPrefix { .. } => 0,
         };
         size_of::<Self>() + content
-    }
-
-    fn parse(text: &str, may_be_of_part: bool) -> Result<Self> {
-        let unknown =
-            || Error::malformed_request(format_args!("invalid storage record: {}", shortened(text)));
-        let words: Vec<&RawValue> = serde_json::from_str(text).map_err(|_| unknown())?;
-        let words: Vec<&str> = words.into_iter().map(RawValue::get).collect();
-        let key = |key| serde_json::from_str::<String>(key).map(Arc::from).map_err(|_| unknown());
-        Ok(match words[..] {
-            [r#""put""#, name, value] => Self::Put { key: key(name)?, value: Json::from_text(value) },
-            [r#""remove""#, name] => Self::Remove { key: key(name)? },
-            [r#""append""#, entry] => Self::Append { entry: Json::from_text(entry) },
-            [r#""truncate""#, len] => Self::Truncate { len: len.parse().map_err(|_| unknown())? },
-            [r#""drop_prefix""#, index] => {
-                Self::DropPrefix { first_index: index.parse().map_err(|_| unknown())? }
-            }
-            [r#""part""#, name, record] if may_be_of_part => {
-                Self::Part { name: key(name)?, record: Box::new(Self::parse(record, false)?) }
-            }
-            _ => return Err(unknown()),
-        })
     }
 }
 
@@ -208,27 +163,5 @@ impl Batch {
 
     pub(crate) fn append(&mut self, other: &mut Self) {
         self.0.append(&mut other.0);
-    }
-}
-
-impl fmt::Display for Batch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("[")?;
-        for (i, record) in self.0.iter().enumerate() {
-            let comma = if i > 0 { "," } else { "" };
-            write!(f, "{comma}{record}")?;
-        }
-        f.write_str("]")
-    }
-}
-
-impl FromStr for Batch {
-    type Err = Error;
-
-    fn from_str(text: &str) -> Result<Self> {
-        let records: Vec<&RawValue> = serde_json::from_str(text).map_err(|error| {
-            Error::malformed_request(format_args!("invalid storage batch: {}", shortened(&error.to_string())))
-        })?;
-        records.into_iter().map(|record| record.get().parse()).collect::<Result<_>>().map(Self)
     }
 }

@@ -55,6 +55,8 @@ pub struct Program {
     pub version: u32,
     /// The types of messages that it handles. `None` if it takes any.
     pub types: Option<BTreeSet<String>>,
+    /// The stored names of its durable fields.
+    pub fields: BTreeSet<String>,
 }
 
 /// Asks a member to find out whether it can start the service on the present data.

@@ -33,7 +33,7 @@ fn round_trip<R: Request>(name: &'static str, request: &str, reply: &str) -> &'s
 #[test]
 fn each_request_and_reply_keeps_its_json() {
     let recovery = r#"{"awaited":["n2"],"remaining_ms":900,"is_disk_old":false}"#;
-    let program = r#""origin":4,"program":{"name":"Shop","version":1,"types":["buy"]},"data_version":1"#;
+    let program = r#""origin":4,"program":{"name":"Shop","version":1,"types":["buy"],"fields":["stock"]},"data_version":1"#;
     let status = format!(r#"{FIRST_STATUS},"recovery":{recovery},"election_timeout_ms":700,{program}"#);
     let members = r#","leader":"n1","term":2,"voters":["n1","n2"]"#;
     // A `Value` would round this number.

@@ -10,7 +10,6 @@ use serde_json::Value;
 use crate::{
     client::Request,
     context::Context,
-    durable::catalog,
     engine::{EngineOptions, Failure, any_engine::AnyEngine},
     error::{Error, Result},
     node::Node,
@@ -23,7 +22,7 @@ use crate::{
 };
 pub use crate::{
     durable::{
-        catalog::{Names, nested_fields, version_set_by},
+        catalog::{Names, StoredFields, version_set_by},
         version::{Versions, nested_version, program_versions},
     },
     storage::{
@@ -175,7 +174,7 @@ pub fn program_fields(node: &Messages) -> Names {
 
 /// Returns the fields whose data a start has moved away.
 pub fn moved_fields(engine: &AnyEngine) -> Names {
-    catalog::moved_fields(engine.runtime().storage())
+    StoredFields::of(engine.runtime().storage()).moved
 }
 
 /// Returns the types of messages that a node and its parts handle, or `None` if they take any.

@@ -4,13 +4,12 @@
 
 use std::{
     cell::{Cell, Ref, RefCell},
-    collections::BTreeSet,
     rc::{Rc, Weak},
     time::Duration,
 };
 
 use maelstrom::{
-    __private::wrapper::{self, Nested, Outer, REPLICATED},
+    __private::wrapper::{self, Nested, Outer, REPLICATED, StoredFields},
     Error, Result,
     storage::{Batch, Snapshot},
 };
@@ -96,8 +95,8 @@ impl Replica {
     }
 
     /// Returns the names of the service's durable fields, likewise.
-    pub(crate) fn stored_fields(&self) -> BTreeSet<String> {
-        wrapper::nested_fields(self.node.storage(), &name_of_copy(self.copies.borrow().current))
+    pub(crate) fn stored_fields(&self) -> StoredFields {
+        StoredFields::of_nested(self.node.storage(), &name_of_copy(self.copies.borrow().current))
     }
 
     /// Returns the highest entry that this disk has had since the member's start.

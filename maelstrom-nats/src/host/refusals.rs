@@ -38,7 +38,7 @@ impl Hosting {
                  If {data} has the right data, stop the hosts of that other cluster first"
             ),
             Refusal::OtherProgram(other) => format!(
-                "{} is the program of another service, since it handles none of the requests that {other} does: start this host \
+                "{} is the program of another service than {other} and most members run: start this host \
                  with the members' program",
                 self.program.display()
             ),

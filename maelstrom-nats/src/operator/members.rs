@@ -8,8 +8,9 @@ use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::{
     AddMember, Bootstrap, BootstrapOptions, ListMembers, Membership, RemoveMember, Request,
 };
+use tokio::time::{sleep, timeout};
 
-use super::{Operator, RETRY_TIMEOUT};
+use super::{Operator, PAUSE, QUIET_TIME, RETRY_TIMEOUT};
 use crate::{
     report::{Report, unix_millis},
     subjects::check_id,
@@ -69,6 +70,19 @@ impl Operator {
 
     /// Returns the voters, once the leader runs the service.
     pub(super) async fn members_once_serving(&self) -> Result<Vec<NodeId>> {
+        let voters = self.list_members().await?;
+
+        // The followers usually need only a moment, and the next command is often `status`.
+        let settled = async {
+            while !self.status().await.is_ok_and(|status| status.is_healthy) {
+                sleep(PAUSE).await;
+            }
+        };
+        timeout(QUIET_TIME, settled).await.ok();
+        Ok(voters)
+    }
+
+    async fn list_members(&self) -> Result<Vec<NodeId>> {
         self.retry(CHANGE_TIME, async || {
             let roll = self.call_the_roll().await?;
 
@@ -78,7 +92,7 @@ impl Operator {
                 .all(|report| report.member.as_ref().is_some_and(|member| member.is_fit == Some(false)))
             {
                 return Err(Error::abort(
-                    "the cluster is founded, but no member can start the service on its data: see their logs",
+                    "the cluster is founded, but no member can start the service on its data: see `status`",
                 ));
             }
             let leader =

@@ -6,7 +6,7 @@ use maelstrom::NodeId;
 
 use super::{
     Neighbours,
-    clusters::{Cluster, have_unrelated_programs},
+    clusters::{Cluster, are_separate_services, have_unrelated_programs},
 };
 use crate::{
     identity::{Identity, Lineage},
@@ -253,8 +253,7 @@ impl<'r> View<'r> {
         }
 
         if self.own.is_plain() {
-            return (has_seen_members_serve || self.is_meant_to_be_replicated())
-                .then_some(Obstacle::NotReplicated);
+            return self.obstacle_of_plain_node(has_seen_members_serve);
         }
         if let Some(rival) = self.other_cluster(|own, other| !own.precedes(other)) {
             return Some(Obstacle::Rival(rival.hosts[0].node.clone()));
@@ -266,6 +265,17 @@ impl<'r> View<'r> {
         let plain =
             self.others.iter().find(|other| may_be_stray && other.is_plain() && other.takes_requests)?;
         Some(Obstacle::PlainService(plain.node.clone()))
+    }
+
+    fn obstacle_of_plain_node(&self, has_seen_members_serve: bool) -> Option<Obstacle> {
+        if has_seen_members_serve || self.is_meant_to_be_replicated() {
+            return Some(Obstacle::NotReplicated);
+        }
+
+        let goes_first = |other: &Report| other.claim().has_served && !self.own.claim().has_served;
+        let first =
+            self.others.iter().find(|other| goes_first(other) && are_separate_services(other, self.own))?;
+        Some(Obstacle::PlainService(first.node.clone()))
     }
 
     /// For a plain node beside members that don't serve yet. One stray member must not stop a service of plain nodes.
@@ -300,7 +310,10 @@ impl fmt::Display for Obstacle {
                 f.write_str("it is not replicated, and the service is: check its program and its `--service`")
             }
             Self::PlainService(node) => {
-                write!(f, "{node} serves without replication: check the program and the `--service` of both")
+                write!(
+                    f,
+                    "{node} serves on its own, without replication: check the program, the ids and the `--service` of both"
+                )
             }
             Self::LostDirectory => f.write_str(
                 "writes would go to deleted or moved files: see `status` before you stop any host",

@@ -63,9 +63,21 @@ impl<'r> Cluster<'r> {
     }
 }
 
-/// Whether two members run the programs of different services: no request to one could succeed at the other.
+/// Whether two members run the programs of different services. A new version may change its name, its fields or some of its requests, but
+/// not all three at once.
 pub(super) fn have_unrelated_programs(one: &Report, other: &Report) -> bool {
-    let types = [one, other].map(|report| report.program()?.types.as_ref().filter(|types| !types.is_empty()));
+    let Some((one, other)) = one.program().zip(other.program()) else { return false };
+    let Some((types, other_types)) = one.types.as_ref().zip(other.types.as_ref()) else { return false };
 
-    matches!(types, [Some(one), Some(other)] if one.is_disjoint(other))
+    let extends = types.is_subset(other_types) || other_types.is_subset(types);
+    let has_other_data = one.name != other.name && one.fields.is_disjoint(&other.fields);
+    !extends && (has_other_data || types.is_disjoint(other_types))
+}
+
+/// Whether two nodes that are not replicated know nothing of each other, although the first has data that the second lacks.
+pub(super) fn are_separate_services(one: &Report, other: &Report) -> bool {
+    one.is_plain()
+        && other.is_plain()
+        && one.disk_bytes > 0
+        && !one.node_ids.iter().any(|node| other.node_ids.contains(node))
 }

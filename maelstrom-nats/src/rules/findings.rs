@@ -1,11 +1,18 @@
 //! What `status` can find. The text of each problem ends with the next step, and no step destroys data.
 
-use std::fmt;
+use std::{
+    fmt,
+    time::{Duration, UNIX_EPOCH},
+};
 
 use maelstrom::NodeId;
 use maelstrom_admin::Recovery;
 
 use super::roll::ID_RULE;
+use crate::identity::Lineage;
+
+/// The end of the year 9999.
+const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
 
 #[derive(Debug)]
 pub(crate) enum Problem {
@@ -13,9 +20,15 @@ pub(crate) enum Problem {
     /// The reason for which `init` would fail.
     MismatchedFounders(String),
     /// The hosts of each.
-    SeveralClusters(Vec<Vec<NodeId>>),
+    SeveralClusters(Vec<(Lineage, Vec<NodeId>)>),
+    TwoServices {
+        plain: NodeId,
+        other: NodeId,
+    },
     Restoring,
     NoLeader,
+    NoFitMember,
+    NoData,
     Node(NodeId, Fault),
 }
 
@@ -44,6 +57,7 @@ pub(crate) enum Fault {
 #[derive(Debug)]
 pub(crate) enum Note {
     TooFewMembers,
+    DifferentNames,
     NoMember(NodeId),
     CheckedOnlyAtStart(NodeId),
     CheckedEarlier { node: NodeId, age_s: u64 },
@@ -58,13 +72,26 @@ impl fmt::Display for Problem {
             ),
             Self::MismatchedFounders(reason) => f.write_str(reason),
             Self::SeveralClusters(clusters) => {
-                let clusters: Vec<String> = clusters.iter().map(|hosts| hosts.join(", ")).collect();
+                let clusters: Vec<String> = clusters.iter().map(describe_cluster).collect();
                 write!(f, "the hosts have the data of different clusters ({}): stop the hosts of all but one", clusters.join("; "))
             }
             Self::Restoring => f.write_str("a restoration is not complete: let `restore` finish, or repeat it"),
             Self::NoLeader => f.write_str(
                 "no leader runs the service: bring back a majority of the members; if their disks are lost, save a surviving one \
                  with `backup FILE --member ID`, and `restore` that file",
+            ),
+            Self::NoFitMember => f.write_str(
+                "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
+                 stop all hosts, move their directories aside, start them again, and `restore` the right one",
+            ),
+            Self::NoData => f.write_str(
+                "the hosts have joined a cluster, but none has its data: start a member that has it; or else stop all hosts, move \
+                 their directories aside, start them again, and run `init` or `restore`",
+            ),
+            Self::TwoServices { plain, other } => write!(
+                f,
+                "{plain} serves without replication, and does not share its data with {other}: stop the host that does not belong \
+                 here, and check its `--service`, its ids and its program"
             ),
             Self::Node(node, fault) => write!(f, "{node} {}", fault.describe(node)),
         }
@@ -110,12 +137,20 @@ impl Fault {
             Self::Recovering(None) => "does not trust its disk yet: see its log",
             Self::Recovering(Some(recovery)) => &format!("{recovery}: {}", step_of_recovery(recovery)),
             Self::Inactive => "takes no part: see its log",
-            Self::Joining => "has no vote yet: wait while it copies the data from a leader",
+            Self::Joining => "has no vote yet: once the service has a leader, wait while it copies the data",
             Self::Behind => "has not caught up with the leader: wait, or check its link to NATS",
             Self::Idle => "takes no requests: see its log",
         };
         text.to_owned()
     }
+}
+
+/// A generation is the Unix time of `init` or `restore`, in milliseconds.
+fn describe_cluster((lineage, hosts): &(Lineage, Vec<NodeId>)) -> String {
+    let time = UNIX_EPOCH + Duration::from_millis(lineage.generation.min(MAX_PRINTABLE_MILLIS));
+    let verb = if lineage.is_restored { "restored" } else { "created" };
+
+    format!("{}, {verb} at {}", hosts.join(", "), humantime::format_rfc3339_seconds(time))
 }
 
 fn step_of_recovery(recovery: &Recovery) -> &'static str {
@@ -131,6 +166,9 @@ impl fmt::Display for Note {
         match self {
             Self::TooFewMembers => {
                 f.write_str("with fewer than three members, the loss of one stops the service")
+            }
+            Self::DifferentNames => {
+                f.write_str("the programs have different names: check that they are versions of one service")
             }
             Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
             Self::CheckedOnlyAtStart(node) => {

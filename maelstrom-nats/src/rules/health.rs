@@ -1,13 +1,13 @@
 //! The verdict of `status`. A service is healthy only if each member has the data on its disk, has a vote, and could lead.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status};
 
 use super::{
     Roll,
-    clusters::{Cluster, have_unrelated_programs},
+    clusters::{Cluster, are_separate_services, have_unrelated_programs},
     findings::{Fault, Note, Problem},
 };
 use crate::report::{NodeState, Report};
@@ -39,6 +39,11 @@ impl Health {
     }
 
     pub(crate) fn of(roll: &Roll, checks: &Checks) -> Self {
+        // All other advice would take the side of one of them.
+        if let Some(problem) = two_services(roll) {
+            return Self { problems: vec![problem], notes: Vec::new() };
+        }
+
         let mut problems = problems_of_service(roll);
 
         let silent = roll.expected().into_iter().filter(|name| roll.of(name).is_none());
@@ -65,6 +70,30 @@ fn needs_check(roll: &Roll, report: &Report) -> bool {
     roll.role_of(report) == Some(Role::Follower) && report.claim.is_some() && report.program().is_some()
 }
 
+/// Finds a plain node that serves beside the data of another service.
+fn two_services(roll: &Roll) -> Option<Problem> {
+    roll.0.iter().filter(|report| report.is_plain() && report.takes_requests).find_map(|plain| {
+        let other = roll
+            .0
+            .iter()
+            .find(|other| other.cluster_id().is_some() || are_separate_services(plain, other))?;
+        Some(Problem::TwoServices { plain: plain.node.clone(), other: other.node.clone() })
+    })
+}
+
+fn cause_of_no_leader(roll: &Roll) -> Problem {
+    let all_members =
+        |test: fn(&Status) -> bool| roll.0.iter().all(|report| report.member.as_ref().is_some_and(test));
+
+    if all_members(|member| member.is_fit == Some(false)) {
+        Problem::NoFitMember
+    } else if all_members(|member| member.members.is_empty()) {
+        Problem::NoData
+    } else {
+        Problem::NoLeader
+    }
+}
+
 fn problems_of_service(roll: &Roll) -> Vec<Problem> {
     let clusters = Cluster::all(&roll.0);
     let leader = roll.leader().and_then(Report::in_cluster);
@@ -77,12 +106,14 @@ fn problems_of_service(roll: &Roll) -> Vec<Problem> {
         }
     } else if roll.cluster_id().is_none() {
         let names = |cluster: &Cluster<'_>| cluster.hosts.iter().map(|host| host.node.clone()).collect();
-        problems.push(Problem::SeveralClusters(clusters.values().map(names).collect()));
+        problems.push(Problem::SeveralClusters(
+            clusters.values().map(|cluster| (cluster.lineage, names(cluster))).collect(),
+        ));
     } else if leader.is_some_and(|leader| leader.awaited_backup.is_some()) {
         // Only the leader knows. A member without the data awaits the backup too.
         problems.push(Problem::Restoring);
     } else if !leader.is_some_and(|leader| leader.has_leader) {
-        problems.push(Problem::NoLeader);
+        problems.push(cause_of_no_leader(roll));
     }
 
     for pair in roll.0.windows(2).filter(|pair| pair[0].node == pair[1].node) {
@@ -99,9 +130,7 @@ fn fault_of_host(roll: &Roll, report: &Report, check: Option<&DataCheck>) -> Opt
         _ if has_cluster && report.cluster_id().is_some() && report.cluster_id() != roll.cluster_id() => {
             Fault::OtherCluster
         }
-        _ if has_cluster && report.is_plain() && (is_expected || report.takes_requests) => {
-            Fault::NotReplicated
-        }
+        _ if has_cluster && report.is_plain() && is_expected => Fault::NotReplicated,
         _ if roll.role_of(report) == Some(Role::Diverged) => Fault::Diverged,
         _ if !is_expected => return is_left_out(roll, report).then_some(Fault::LeftOut),
         _ if report.has_lost_directory => Fault::LostDirectory { is_replicated: report.is_replicated() },
@@ -150,7 +179,7 @@ fn fault_of_member(
         _ if seat.is_some_and(|seat| !seat.is_voter) => Fault::Joining,
         _ if leader.is_some() && !member.has_leader => Fault::Behind,
         _ if roll.lag_of(&report.node) > Some(USUAL_LAG) => Fault::Behind,
-        _ if is_fit.is_none() && member.has_leader => Fault::Unchecked,
+        _ if is_fit.is_none() && member.has_leader && member.role != Role::Leader => Fault::Unchecked,
         _ => return None,
     })
 }
@@ -158,7 +187,8 @@ fn fault_of_member(
 /// Whether at least half of the running members have a program that is unrelated to this one's.
 fn runs_other_program(roll: &Roll, report: &Report) -> bool {
     let members: Vec<&Report> = roll.expected().iter().filter_map(|name| roll.of(name)).collect();
-    let unrelated = members.iter().filter(|other| have_unrelated_programs(report, other));
+    let is_unfit = |other: &Report| other.member.as_ref().is_some_and(|member| member.is_fit == Some(false));
+    let unrelated = members.iter().filter(|other| !is_unfit(other) && have_unrelated_programs(report, other));
 
     2 * unrelated.count() >= members.len()
 }
@@ -167,6 +197,12 @@ fn notes(roll: &Roll, checks: &Checks) -> Vec<Note> {
     let mut notes = Vec::new();
     if roll.seats().is_some_and(|seats| seats.len() < 3) {
         notes.push(Note::TooFewMembers);
+    }
+
+    let programs: BTreeSet<&str> =
+        roll.0.iter().filter_map(Report::program).map(|program| &*program.name).collect();
+    if programs.len() > 1 {
+        notes.push(Note::DifferentNames);
     }
 
     for report @ Report { node, member, .. } in &roll.0 {

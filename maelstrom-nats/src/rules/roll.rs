@@ -133,7 +133,8 @@ impl Roll {
         self.0.iter().find_map(|report @ Report { node, node_ids, .. }| {
             if report.is_plain() {
                 return Some(format!(
-                    "{node} is not replicated: start its host with the members' program, in a new directory"
+                    "{node} is not replicated: stop its host, save any data with `backup FILE --directory DIR` for `restore`, and start \
+                     the host with the members' program, in a new directory"
                 ));
             }
             if let Some(missing) = founders.iter().find(|name| !node_ids.contains(name)) {

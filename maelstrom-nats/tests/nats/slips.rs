@@ -22,6 +22,7 @@ trials![
     deleted_directories_take_no_writes_and_their_data_can_be_saved,
     the_deleted_storage_of_a_plain_node_can_be_saved,
     ids_of_different_forms_are_refused_with_the_rule,
+    hosts_that_a_stray_member_has_recruited_can_start_over,
     a_member_that_was_removed_in_its_absence_can_be_added_again,
     a_change_without_a_majority_says_why_it_waits_and_ends,
 ];
@@ -55,7 +56,7 @@ struct Tally<const MOVES: bool> {
     count: Durable<u64>,
 }
 
-#[maelstrom::node(durable(count))]
+#[maelstrom::node(version = 1, durable(count))]
 impl<const MOVES: bool> Tally<MOVES> {
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {
@@ -205,6 +206,11 @@ async fn a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fiel
         until_problem(&service, "n1 can't start the service").await;
     }
     until_logged(&service.log("n1"), "has none of the stored fields").await;
+    until_problem(&service, "restart the hosts with the right program").await;
+
+    service.stop("n1").await;
+    start_as(&mut service, "n1", "n1", "replicated");
+    service.until_healthy().await;
 
     service.stop("n1").await;
     start_as(&mut service, "n1", "n1", "moving tally");
@@ -244,9 +250,12 @@ async fn deleted_directories_take_no_writes_and_their_data_can_be_saved() {
     fs::rename(path("moved"), path("n1")).unwrap();
     let leader = service.until_healthy().await;
 
-    for id in THREE {
-        fs::remove_file(path(id).join("storage.wal")).unwrap();
-    }
+    fs::remove_file(path("n1/storage.wal")).unwrap();
+    fs::rename(path("n2"), path("moved")).unwrap();
+    // As `rsync` replaces a file.
+    fs::copy(path("n3/storage.wal"), path("copy")).unwrap();
+    fs::rename(path("copy"), path("n3/storage.wal")).unwrap();
+    until_problem(&service, "n3 has lost its directory").await;
     until_problem(&service, &format!("`backup FILE --member {leader}`")).await;
     service
         .until_status("all are idle", |status| {
@@ -258,6 +267,7 @@ async fn deleted_directories_take_no_writes_and_their_data_can_be_saved() {
     for id in THREE {
         service.stop(id).await;
     }
+    fs::rename(path("n3"), path("aside")).unwrap();
     service.start_three();
     service.operate(&["restore", "file"]).await.unwrap();
     assert_eq!(increment(&service.client().await).await, 2);
@@ -293,6 +303,28 @@ async fn the_deleted_storage_of_a_plain_node_can_be_saved() {
     service.start("n1", "n1");
     service.until_healthy().await;
     assert_eq!(increment(&service.client().await).await, 2);
+}
+
+async fn hosts_that_a_stray_member_has_recruited_can_start_over() {
+    let server = Server::start("slip-recruited");
+    let mut service = Service::founded(&server).await;
+    let move_aside =
+        |id: &str, name| fs::rename(server.directory.join(id), server.directory.join(name)).unwrap();
+    for id in THREE {
+        service.stop(id).await;
+    }
+
+    move_aside("n1", "first");
+    service.start("n1", "n1,n2");
+    service.start("n2", "n1,n2");
+    until_adopted(&service, "n1").await;
+    service.stop("n2").await;
+    until_problem(&service, "none has its data").await;
+
+    service.stop("n1").await;
+    move_aside("n1", "second");
+    service.start("n1", "n1");
+    service.operate(&["init"]).await.unwrap();
 }
 
 async fn ids_of_different_forms_are_refused_with_the_rule() {

@@ -131,11 +131,11 @@ impl Member {
     async fn try_service(&self) -> Result<()> {
         let moved = self.service.try_start(&self.node, &self.replica).await?;
 
-        if self.may_be_foreign() && moved.is_disjoint(&self.replica.stored_fields()) {
+        if self.may_be_foreign() && moved.is_subset(&self.replica.stored_fields().moved) {
             return Err(Error::precondition_failed(format_args!(
                 "it has none of the stored fields {:?}, so it seems to be the program of another service; if it is a new version \
-                 of this one, raise its `version`",
-                self.replica.stored_fields()
+                 of this one, let it keep one of those fields, or remove the old data when it converts that",
+                self.replica.stored_fields().names
             )));
         }
         Ok(())
@@ -143,11 +143,12 @@ impl Member {
 
     /// A node without durable fields may use the stored ones through `ctx.storage()`. Only an operator can mix up programs.
     fn may_be_foreign(&self) -> bool {
-        if !self.has_operator() || self.service.fields.is_empty() || self.replica.store().is_err() {
+        let fields = &self.service.program.fields;
+        if !self.has_operator() || fields.is_empty() || self.replica.store().is_err() {
             return false;
         }
 
-        let stored = self.replica.stored_fields();
-        !stored.is_empty() && stored.is_disjoint(&self.service.fields) && !self.would_convert()
+        let stored = self.replica.stored_fields().names;
+        !stored.is_empty() && stored.is_disjoint(fields)
     }
 }

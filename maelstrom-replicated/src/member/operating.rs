@@ -124,7 +124,7 @@ impl Member {
     async fn remove_member(&self, name: &NodeId) -> Result<()> {
         if !self.is_intact(&self.raft.members().voters_without(name)).await {
             return Err(Error::precondition_failed(format_args!(
-                "without {name}, no majority of the members would answer"
+                "without {name}, no majority of the members would answer: first bring back or remove those that are down"
             )));
         }
 

@@ -29,7 +29,6 @@ pub(crate) const NAME: &str = "service";
 pub(crate) struct Service {
     pub(crate) messages: &'static Messages,
     pub(crate) versions: Versions,
-    pub(crate) fields: Names,
     pub(crate) program: Program,
     make: Box<dyn Fn() -> UnstartedNode>,
 }
@@ -40,15 +39,10 @@ impl Service {
             name: messages.name.to_owned(),
             version: messages.version,
             types: wrapper::handled_types(messages),
+            fields: wrapper::program_fields(messages),
         };
 
-        Self {
-            messages,
-            versions: wrapper::program_versions(messages),
-            fields: wrapper::program_fields(messages),
-            program,
-            make,
-        }
+        Self { messages, versions: wrapper::program_versions(messages), program, make }
     }
 
     /// Finds out whether the node can start on the replica's data, and returns the fields whose data is then moved. All its output is dropped.

@@ -10,7 +10,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, Recovery, Role};
 
 use self::world::{Build, Unit, World};
-use super::{Health, Refusal, Roll};
+use super::{Health, Refusal, Roll, findings::Problem};
 
 const SHOP: &str = "shop";
 
@@ -148,6 +148,25 @@ fn a_stray_member_does_not_disturb_a_plain_service() {
 
         assert!(!world.bootstrap(SHOP, false, None));
         assert!(world.hosts.iter().all(|host| host.takes_requests == plain.contains(&host.unit)));
+    });
+}
+
+#[test]
+fn status_takes_no_side_against_a_plain_service() {
+    in_each_world(|world, _| {
+        let plain = new_units(world, &ids("n", 1), Build::Plain);
+        let stray = if world.rng.bool() {
+            new_units(world, &ids("m", 1), Build::Plain)
+        } else {
+            world.stopped_cluster(SHOP, &ids("m", 3), false, None, false)
+        };
+        run(world, &plain);
+
+        assert_eq!(run(world, &stray[..1]), disks(&plain));
+        assert!(matches!(world.status(SHOP).problems[..], [Problem::TwoServices { .. }]));
+
+        world.stop(&stray[0]);
+        assert!(world.status(SHOP).problems.is_empty());
     });
 }
 

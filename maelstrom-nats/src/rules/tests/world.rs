@@ -316,7 +316,7 @@ impl World {
             started: host.started.into(),
             state: host.state,
             restarts: 0,
-            disk_bytes: 0,
+            disk_bytes: self.disks[host.unit.disk].contents.has_storage.into(),
             takes_requests: host.takes_requests,
             member: is_member.then(|| self.status_of(host)),
             claim: None,
@@ -325,9 +325,10 @@ impl World {
     }
 
     fn status_of(&self, host: &Host) -> Status {
-        let kind = if host.unit.build == Build::Locks { "acquire" } else { "restock" };
-        let program =
-            Some(Program { name: String::new(), version: 0, types: Some([kind.to_owned()].into()) });
+        let (name, own_type) =
+            if host.unit.build == Build::Locks { ("Locks", "acquire") } else { ("Shop", "restock") };
+        let types = Some([own_type, "read"].map(String::from).into());
+        let program = Some(Program { name: name.into(), version: 0, types, fields: [].into() });
         let Some(Cluster { lineage, voters }) = self.cluster_of(host).map(|index| &self.clusters[index])
         else {
             return Status { program, ..Status::default() };

@@ -69,6 +69,10 @@ pub mod once {
     };
 }
 
+pub mod http {
+    pub use crate::http::*;
+}
+
 pub mod wrapper {
     pub use crate::wrapper::*;
 }

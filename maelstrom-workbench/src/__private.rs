@@ -53,13 +53,13 @@ pub use crate::{
 pub mod live {
     pub use crate::{
         base::http::{
-            body::{MAX_BODY, Unreceived},
+            body::Unreceived,
             connection::{Content, Received},
             response::json,
             serve,
         },
         programs::process::live::{DataFolder, LiveRecord, LiveRun, News, NodeState, Remote},
-        timed::cluster::live::{BadCall, Call, CallOutcome, Intervention},
+        timed::cluster::live::{Call, CallOutcome, Intervention},
     };
 }
 

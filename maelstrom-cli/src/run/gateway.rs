@@ -1,14 +1,11 @@
 //! The way of a request into the cluster, and the status of its answer.
 
-use std::{fmt::Display, net::SocketAddr, path::PathBuf, time::Duration};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
-use maelstrom::ErrorCode;
-use maelstrom_workbench::{
-    __private::{
-        input::excerpt,
-        live::{BadCall, Call, CallOutcome, Remote},
-    },
-    Value,
+use maelstrom::{__private::http::Answer, ErrorCode};
+use maelstrom_workbench::__private::{
+    input::excerpt,
+    live::{Call, CallOutcome, Remote},
 };
 
 use super::requests::Requests;
@@ -24,12 +21,6 @@ pub(super) struct Gateway {
     pub(super) timeout: Duration,
 }
 
-/// A reply of a node, or an error in the same form.
-pub(super) struct Answer {
-    pub(super) status: &'static str,
-    pub(super) json: String,
-}
-
 impl Gateway {
     /// Returns the index of a node.
     pub(super) fn node(&self, name: &str) -> Result<usize, String> {
@@ -41,8 +32,7 @@ impl Gateway {
     pub(super) fn call(&self, node: &str, kind: &str, fields: &[u8], key: Option<&str>) -> Answer {
         let mut call = match self.node(node).map(|index| Call::new(index, kind, fields)) {
             Ok(Ok(call)) => call,
-            Ok(Err(init @ BadCall::Init)) => return Answer::forbidden(init),
-            Ok(Err(bad)) => return Answer::error(ErrorCode::MalformedRequest, bad),
+            Ok(Err(bad)) => return bad.into(),
             Err(unknown) => return Answer::error(ErrorCode::NodeNotFound, unknown),
         };
         call.is_one_way =
@@ -51,27 +41,22 @@ impl Gateway {
         if let Some(key) = key
             && let Err(error) = call.set_key(key)
         {
-            return Answer::error(error.code(), error.text());
+            return error.into();
         }
 
         match self.remote.call(call).unwrap_or(CallOutcome::NodeEnded) {
-            CallOutcome::Reply { body, is_peers_only: true, .. } => {
-                Answer { status: "403 Forbidden", json: body }
-            }
             // Sending it again without the key would let a retry take effect twice.
-            CallOutcome::Reply { body, error: Some(ErrorCode::NotSupported), .. }
-                if key.is_some() && !self.is_known_to_take_keys(node) =>
+            CallOutcome::Reply(Answer { json, status, code: Some(ErrorCode::NotSupported) })
+                if key.is_some() && status != Answer::FORBIDDEN && !self.is_known_to_take_keys(node) =>
             {
                 let text = format!(
                     "{node} may not know idempotency keys: build it with this release, or leave out the header \
-                     `Idempotency-Key`. It replied {body}"
+                     `Idempotency-Key`. It replied {json}"
                 );
                 Answer::error(ErrorCode::NotSupported, text)
             }
-            CallOutcome::Reply { body, error, .. } => {
-                Answer { status: error.map_or("200 OK", status_of), json: body }
-            }
-            CallOutcome::Sent => Answer { status: "202 Accepted", json: "{}".to_owned() },
+            CallOutcome::Reply(answer) => answer,
+            CallOutcome::Sent => Answer::sent(),
             CallOutcome::NodeDown => Answer::error(
                 ErrorCode::TemporarilyUnavailable,
                 format!("{node} is down: it was killed, or has crashed"),
@@ -101,39 +86,5 @@ impl Gateway {
     /// Our runtime got idempotency keys and the status file in the same release.
     fn is_known_to_take_keys(&self, node: &str) -> bool {
         self.statuses.join(node).exists()
-    }
-}
-
-impl Answer {
-    pub(super) fn error(code: ErrorCode, text: impl Display) -> Self {
-        let text = Value::from(text.to_string());
-        let json = format!(r#"{{"type":"error","code":{},"text":{text}}}"#, code.number());
-
-        Self { status: status_of(code), json }
-    }
-
-    pub(super) fn forbidden(text: impl Display) -> Self {
-        Self::error(ErrorCode::NotSupported, text).with_status("403 Forbidden")
-    }
-
-    pub(super) fn with_status(self, status: &'static str) -> Self {
-        Self { status, ..self }
-    }
-}
-
-fn status_of(code: ErrorCode) -> &'static str {
-    match code {
-        ErrorCode::MalformedRequest => "400 Bad Request",
-        ErrorCode::NodeNotFound | ErrorCode::KeyDoesNotExist => "404 Not Found",
-        ErrorCode::Abort
-        | ErrorCode::KeyAlreadyExists
-        | ErrorCode::PreconditionFailed
-        | ErrorCode::TxnConflict => "409 Conflict",
-        // Maelstrom leaves these codes to applications.
-        ErrorCode::Other(1000..) => "422 Unprocessable Content",
-        ErrorCode::NotSupported => "501 Not Implemented",
-        ErrorCode::TemporarilyUnavailable => "503 Service Unavailable",
-        ErrorCode::Timeout => "504 Gateway Timeout",
-        _ => "500 Internal Server Error",
     }
 }

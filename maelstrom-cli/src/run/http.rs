@@ -2,16 +2,16 @@
 
 use std::{net::TcpListener, time::Duration};
 
-use maelstrom::ErrorCode;
+use maelstrom::{
+    __private::http::{Answer, idempotency_key, split_target},
+    ErrorCode,
+};
 use maelstrom_workbench::__private::{
-    http::{Request, Response, Server, TEXT, percent_decoded},
-    live::{self, Content, MAX_BODY, Received, Unreceived},
+    http::{Request, Response, Server, TEXT},
+    live::{self, Content, Received, Unreceived},
 };
 
-use super::{
-    gateway::{Answer, Gateway},
-    status,
-};
+use super::{gateway::Gateway, status};
 use crate::arguments::command_line::quoted;
 
 /// Connections that are served at the same time, and so requests that wait for replies.
@@ -50,25 +50,19 @@ pub(super) fn suggestion(gateway: &Gateway) -> String {
 fn respond(received: Received<'_>, gateway: &Gateway) -> Response {
     match received {
         Ok((request, content)) if request.is_own(gateway.address.ip()) => route(request, content, gateway),
-        Ok(_) => Answer::forbidden(
+        Ok(_) => response(Answer::forbidden(
             "requests for other hosts than localhost, and from pages of other origins, are refused",
-        )
-        .into(),
+        )),
         Err(Unreceived::Malformed) => {
-            Answer::error(ErrorCode::MalformedRequest, "this is not valid HTTP/1.1").into()
+            response(Answer::error(ErrorCode::MalformedRequest, "this is not valid HTTP/1.1"))
         }
-        Err(Unreceived::TooLarge) => {
-            let text = format!("the body is larger than the limit of {} MiB", MAX_BODY >> 20);
-            Answer::error(ErrorCode::MalformedRequest, text).with_status("413 Content Too Large").into()
-        }
+        Err(Unreceived::TooLarge) => response(Answer::too_large()),
     }
 }
 
 fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response {
-    let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
-    let path = percent_decoded(path).and_then(|path| String::from_utf8(path).ok()).unwrap_or_default();
-    let misuse =
-        |status| Response::from(Answer::error(ErrorCode::MalformedRequest, USAGE).with_status(status));
+    let (path, query) = split_target(&request.target);
+    let misuse = |status| response(Answer::error(ErrorCode::MalformedRequest, USAGE).with_status(status));
 
     // The type of a part's message can have slashes.
     let receiver = path.strip_prefix('/').and_then(|path| path.split_once('/'));
@@ -78,23 +72,11 @@ fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response
         // Fields in a query would be dropped in silence.
         ("POST", _) if !query.is_empty() => misuse("400 Bad Request"),
         ("POST", Some((node, kind))) => match idempotency_key(content.idempotency_keys) {
-            Ok(key) => gateway.call(node, kind, content.body, key).into(),
-            Err(text) => Answer::error(ErrorCode::MalformedRequest, text).into(),
+            Ok(key) => response(gateway.call(node, kind, content.body, key)),
+            Err(text) => response(Answer::error(ErrorCode::MalformedRequest, text)),
         },
         _ => misuse("405 Method Not Allowed").header("Allow", "POST"),
     }
-}
-
-/// Returns the key in the values of the header `Idempotency-Key`. Some clients put it in quotes, and some do not.
-fn idempotency_key(values: &[Vec<u8>]) -> Result<Option<&str>, &'static str> {
-    let text = match values {
-        [] => return Ok(None),
-        [value] => str::from_utf8(value).map_err(|_| "the header `Idempotency-Key` is not UTF-8")?,
-        _ => return Err("a request can have only one header `Idempotency-Key`"),
-    };
-
-    let unquoted = text.strip_prefix('"').and_then(|text| text.strip_suffix('"'));
-    Ok(Some(unquoted.unwrap_or(text)))
 }
 
 fn overview(gateway: &Gateway) -> String {
@@ -106,8 +88,6 @@ fn overview(gateway: &Gateway) -> String {
     )
 }
 
-impl From<Answer> for Response {
-    fn from(Answer { status, json }: Answer) -> Self {
-        live::json(status, json + "\n")
-    }
+fn response(Answer { status, json, .. }: Answer) -> Response {
+    live::json(status, json + "\n")
 }

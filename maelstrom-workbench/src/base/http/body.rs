@@ -2,8 +2,8 @@
 
 use std::io::{self, BufRead, Read};
 
-/// The size of a request's body, in bytes.
-pub const MAX_BODY: usize = 1 << 20;
+use maelstrom::__private::http::MAX_BODY;
+
 /// The length of a line around a chunk, in bytes.
 const MAX_LINE: u64 = 4 << 10;
 const MAX_TRAILERS: usize = 100;

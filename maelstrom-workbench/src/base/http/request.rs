@@ -2,8 +2,10 @@
 
 use std::{
     io::{self, BufRead},
-    net::{IpAddr, SocketAddr},
+    net::IpAddr,
 };
+
+use maelstrom::__private::http::Source;
 
 use super::body::{Framing, Unreceived};
 
@@ -56,10 +58,7 @@ impl Request {
     /// address. Pages from elsewhere must not read anything.
     pub fn is_own(&self, bind: IpAddr) -> bool {
         let Self { host, origin, site, .. } = self;
-        // Another name may lead to this address, too: DNS rebinding.
-        (!bind.is_loopback() || is_for_loopback(host))
-            && (origin.is_empty() || origin.eq_ignore_ascii_case(&format!("http://{host}")))
-            && matches!(&**site, "" | "none" | "same-origin")
+        Source { host, origin, site }.is_own(bind)
     }
 }
 
@@ -113,25 +112,7 @@ impl Head {
 
 /// Decodes `%41` to `A`, once.
 pub fn percent_decoded(text: &str) -> Option<Vec<u8>> {
-    let mut out = Vec::with_capacity(text.len());
-    let mut bytes = text.bytes();
-    while let Some(byte) = bytes.next() {
-        if byte == b'%' {
-            let mut digit =
-                || char::from(bytes.next()?).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
-            out.push(digit()? * 16 + digit()?);
-        } else {
-            out.push(byte);
-        }
-    }
-    Some(out)
-}
-
-/// Whether the host of a request is a loopback address or `localhost`.
-fn is_for_loopback(host: &str) -> bool {
-    let name = host.rsplit_once(':').map_or(host, |(name, _)| name);
-    let ip = host.parse::<SocketAddr>().map(|address| address.ip()).or_else(|_| host.parse::<IpAddr>());
-    name.eq_ignore_ascii_case("localhost") || ip.is_ok_and(|ip| ip.is_loopback())
+    maelstrom::__private::http::percent_decoded(text)
 }
 
 fn headers<'r>(request: &'r httparse::Request<'_, '_>, name: &'static str) -> impl Iterator<Item = &'r [u8]> {

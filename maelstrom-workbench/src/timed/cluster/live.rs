@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-pub use super::clients::call::{BadCall, Call, CallOutcome};
+pub use super::clients::call::{Call, CallOutcome};
 pub(crate) use super::clients::callers::{Callers, Waiter};
 use super::{Cluster, HostAction, Mistake};
 use crate::harness::{

@@ -1,24 +1,18 @@
 //! A request from outside, and its outcome. Values pass as text, so that no number is rounded.
 
-use std::{collections::BTreeMap, fmt, time::Duration};
+use std::time::Duration;
 
-use maelstrom::{
-    __private::once::{KEYED, check_key},
-    ErrorCode,
+use maelstrom::__private::{
+    http::{Answer, BadCall, Fields, check_key_of, field, request_members},
+    once::KEYED,
 };
-use serde::{Deserialize, de::DeserializeOwned};
-use serde_json::value::RawValue;
+use serde::Deserialize;
 
 use crate::{
     Value,
     base::keyed::{KeyedCall, with_key},
     harness::{operation::op_of_call, workload::Op},
 };
-
-/// The fields of a body that only the cluster sets.
-const HEADER: [&str; 3] = ["type", "msg_id", "in_reply_to"];
-
-type Fields<'t> = BTreeMap<String, &'t RawValue>;
 
 /// A request that a client may send.
 #[derive(Debug)]
@@ -31,29 +25,11 @@ pub struct Call {
     pub is_one_way: bool,
 }
 
-/// Why a client may not send a request.
-#[derive(Debug)]
-pub enum BadCall {
-    /// The call is the handshake.
-    Init,
-    /// The call's fields are no JSON object.
-    NoObject(serde_json::Error),
-    /// The call has this field of the header.
-    Reserved(String),
-}
-
 /// How a [`Call`] has ended.
 #[derive(Debug)]
 pub enum CallOutcome {
     /// A node has answered.
-    Reply {
-        /// The body as JSON, without its ids.
-        body: String,
-        /// The code, if the reply is an error.
-        error: Option<ErrorCode>,
-        /// Whether that error says that the request is only for peers.
-        is_peers_only: bool,
-    },
+    Reply(Answer),
     /// The call is one-way, and on its way.
     Sent,
     /// The call was not sent, since its node is down.
@@ -82,26 +58,7 @@ impl Call {
     /// # Errors
     /// If no client may send it.
     pub fn new(node: usize, kind: &str, json: &[u8]) -> Result<Self, BadCall> {
-        if kind == "init" {
-            return Err(BadCall::Init);
-        }
-
-        // Editors on Windows write this mark, which RFC 8259 lets a reader ignore.
-        let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
-        let json = if json.trim_ascii().is_empty() { b"{}" } else { json };
-        let mut fields: Fields<'_> = serde_json::from_slice(json).map_err(BadCall::NoObject)?;
-        if field::<String>(&fields, "type").is_some_and(|repeated| repeated == kind) {
-            fields.remove("type");
-        }
-
-        // Go's JSON ignores the case of names.
-        let is_reserved = |name: &&String| HEADER.iter().any(|reserved| name.eq_ignore_ascii_case(reserved));
-        if let Some(name) = fields.keys().find(is_reserved) {
-            return Err(BadCall::Reserved(name.clone()));
-        }
-
-        // In JSON a line break can only be white space.
-        let members = members(&kind.into(), &fields).replace(['\n', '\r'], " ");
+        let members = request_members(kind, json)?;
         Ok(Self { node, kind: kind.to_owned(), members, is_one_way: false })
     }
 
@@ -110,11 +67,7 @@ impl Call {
     /// # Errors
     /// If it is one-way, or no node would take the key.
     pub fn set_key(&mut self, key: &str) -> maelstrom::Result<()> {
-        check_key(key)?;
-        if self.is_one_way {
-            let text = format!("`{}` is a one-way message, which can't have an idempotency key", self.kind);
-            return Err(maelstrom::Error::malformed_request(text));
-        }
+        check_key_of(&self.kind, self.is_one_way, key)?;
 
         self.members = with_key(key, &self.members);
         KEYED.clone_into(&mut self.kind);
@@ -138,33 +91,13 @@ impl Call {
     }
 }
 
-impl fmt::Display for BadCall {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Init => f.write_str("a client can't send `init`: each node gets it when it starts"),
-            Self::NoObject(error) if error.is_data() => {
-                f.write_str("the body has to be a JSON object, or empty")
-            }
-            Self::NoObject(error) => write!(f, "the body is not valid JSON: {error}"),
-            Self::Reserved(name) => {
-                write!(f, "leave `{name}` out of the body: the workbench sets the type and the ids")
-            }
-        }
-    }
-}
-
 impl Reply<'_> {
     pub(super) fn in_reply_to(&self) -> Option<u64> {
         field(&self.body, "in_reply_to")
     }
 
     pub(super) fn outcome(&self) -> CallOutcome {
-        let kind: Value = field(&self.body, "type").unwrap_or_default();
-        let code = || field::<i64>(&self.body, "code").map_or(ErrorCode::Crash, ErrorCode::from);
-        let error = (kind.as_str() == Some("error")).then(code);
-        let is_peers_only = error.is_some() && field(&self.body, "peers_only") == Some(true);
-
-        CallOutcome::Reply { body: format!("{{{}}}", members(&kind, &self.body)), error, is_peers_only }
+        CallOutcome::Reply(Answer::reply(&self.body))
     }
 }
 
@@ -172,18 +105,4 @@ impl Reply<'_> {
 pub(super) fn recordable(body: &str) -> Option<Value> {
     let nested: Value = format!("[[{body}]]").parse().ok()?;
     nested.as_list()?.first()?.as_list()?.first().cloned()
-}
-
-fn field<T: DeserializeOwned>(fields: &Fields<'_>, name: &str) -> Option<T> {
-    serde_json::from_str(fields.get(name)?.get()).ok()
-}
-
-/// Returns the members of a body with this type, and without ids.
-fn members(kind: &Value, fields: &Fields<'_>) -> String {
-    let mut text = format!(r#""type":{kind}"#);
-
-    for (name, value) in fields.iter().filter(|(name, _)| !HEADER.contains(&name.as_str())) {
-        text.extend([",", &Value::from(name.as_str()).to_string(), ":", value.get()]);
-    }
-    text
 }

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, mem, ops::RangeInclusive, sync::mpsc::SyncSender, time::Duration};
 
+use maelstrom::__private::http::Answer;
 use maelstrom_check::__private::client_names;
 
 use super::{
@@ -187,7 +188,7 @@ impl Callers {
 
         let outcome = reply.outcome();
         let error = match outcome {
-            CallOutcome::Reply { error: Some(_), .. } => body_of(&message.line),
+            CallOutcome::Reply(Answer { code: Some(_), .. }) => body_of(&message.line),
             _ => None,
         };
         self.end(recording, msg_id, outcome);
@@ -265,7 +266,7 @@ impl Callers {
 
     fn completion(&mut self, outcome: &CallOutcome) -> Completion {
         let unknown = |why: &str| Completion::Info { error: Some(why.into()) };
-        let CallOutcome::Reply { body, .. } = outcome else { return unknown(NO_REPLY) };
+        let CallOutcome::Reply(Answer { json: body, .. }) = outcome else { return unknown(NO_REPLY) };
 
         // Requests that were pending when the history became full may take as much again.
         self.recorded_bytes += body.len();

@@ -1,0 +1,15 @@
+//! What a request over HTTP means, for the workbench's `run` and for `maelstrom-nats gateway`. It is exported from `__private`.
+//!
+//! Each of them has its own server. Values pass as text, so that no number is rounded.
+
+#![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
+
+mod answer;
+mod body;
+mod head;
+
+pub use self::{
+    answer::Answer,
+    body::{BadCall, Fields, MAX_BODY, check_key_of, field, request_members},
+    head::{Source, idempotency_key, percent_decoded, split_target},
+};

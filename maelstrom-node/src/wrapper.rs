@@ -34,6 +34,12 @@ pub use crate::{
 /// The part of the storage that only a replicated node has.
 pub const REPLICATED: &str = "$replicated";
 
+/// The field of `init_ok` that tells for each type that clients can send whether it is one-way.
+pub const TYPES: &str = "$types";
+
+/// The receiver of the times of a program's syncs. The name has a blank, so no node or client on a machine can have it.
+pub const METRICS: &str = "the metrics";
+
 /// A wrapper's context without its type, so that the wrapper's code is compiled once.
 pub type Outer = Context<Participant>;
 
@@ -48,6 +54,16 @@ pub struct Deployment {
     pub election_timeout: Option<Duration>,
     /// How long a starting member waits for a silent one.
     pub startup_wait: Option<Duration>,
+    pub(crate) wants: Wants,
+}
+
+/// What a host asks a program to tell it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wants {
+    /// See [`TYPES`].
+    pub(crate) types: bool,
+    /// See [`METRICS`].
+    pub(crate) sync_times: bool,
 }
 
 impl Deployment {
@@ -60,6 +76,10 @@ impl Deployment {
             is_embedded: deployment["is_embedded"] == true,
             election_timeout: millis("election_timeout_ms"),
             startup_wait: millis("startup_wait_ms"),
+            wants: Wants {
+                types: deployment["wants_types"] == true,
+                sync_times: deployment["wants_sync_times"] == true,
+            },
         })
     }
 }

@@ -1,4 +1,4 @@
-//! What clients can send to a program, as it tells `maelstrom-workbench run`.
+//! What clients can send to a program, as it tells `maelstrom-workbench run` and the host of a machine.
 
 use serde_json::Value;
 
@@ -13,6 +13,12 @@ impl Description {
     /// Optional fields are left out, and a flattened one has `null` for its name.
     pub(crate) fn for_clients(&self) -> String {
         self.entries.iter().filter(|entry| !entry.is_peers_only).map(line).collect()
+    }
+
+    /// Returns an object that tells for each type whether it is one-way.
+    pub(crate) fn types_for_clients(&self) -> Value {
+        let entries = self.entries.iter().filter(|entry| !entry.is_peers_only);
+        entries.map(|entry| (entry.kind.as_str(), entry.handled.reply.is_none())).collect()
     }
 }
 

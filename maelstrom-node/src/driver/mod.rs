@@ -6,6 +6,7 @@ mod lockstep;
 mod output_writer;
 mod slow_disk;
 mod status_file;
+mod sync_times;
 #[cfg(any(windows, test))]
 mod threaded_input;
 #[cfg(unix)]

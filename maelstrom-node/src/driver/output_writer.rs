@@ -1,6 +1,6 @@
 //! Writes the output of an engine: first to its storage, then to the receivers.
 
-use super::slow_disk::SlowDisk;
+use super::{slow_disk::SlowDisk, sync_times::SyncTimes};
 use crate::{
     engine::{Output, Runtime},
     error::Result,
@@ -16,12 +16,20 @@ pub(super) struct OutputWriter<D: Directory> {
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
     slow_disk: SlowDisk,
+    sync_times: SyncTimes,
     send: SendMessages,
 }
 
 impl<D: Directory> OutputWriter<D> {
     pub(super) fn new(storage: Option<WriteAheadLog<D>>, send: SendMessages) -> Self {
-        Self { output: Output::default(), storage, has_warned: false, slow_disk: SlowDisk::default(), send }
+        Self {
+            output: Output::default(),
+            storage,
+            has_warned: false,
+            slow_disk: SlowDisk::default(),
+            sync_times: SyncTimes::default(),
+            send,
+        }
     }
 
     /// Stores what the engine has written, with one sync, and then writes its messages. Blocks until that is done. If
@@ -38,6 +46,7 @@ impl<D: Directory> OutputWriter<D> {
                         storage.store(node, &self.output.writes, &runtime.storage().snapshot())?
                     };
 
+                    self.sync_times.add(runtime, times.sync);
                     self.slow_disk.warnings(runtime.now(), times).for_each(|warning| runtime.log(warning));
                 }
                 None if !self.has_warned => {
@@ -50,6 +59,10 @@ impl<D: Directory> OutputWriter<D> {
             }
         }
         (self.send)(&self.output);
+
+        if let Some(report) = self.sync_times.report(runtime) {
+            (self.send)(&report);
+        }
         Ok(())
     }
 }

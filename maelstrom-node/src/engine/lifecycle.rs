@@ -13,7 +13,7 @@ use std::{
 };
 
 use futures_util::FutureExt;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     Runtime,
@@ -21,6 +21,7 @@ use super::{
 };
 use crate::{
     any_node::AnyNode,
+    description::Description,
     durable::{FoundFields, version::Conversion},
     error::{Error, Result},
     logging::Scope,
@@ -81,12 +82,7 @@ impl AnyEngine {
         match state.take() {
             None => {}
             Some(Ok(state)) => {
-                // A machine's host can't ask whether its node is replicated, since a foreign one may crash on the question.
-                let reply = if self.is_wrapper && self.runtime().identity().deployment.is_some() {
-                    json!({"type": "init_ok", wrapper::REPLICATED: true})
-                } else {
-                    json!({"type": "init_ok"})
-                };
+                let reply = self.init_reply();
 
                 if self.messages.is_atomic {
                     self.runtime().transactions.parts.replace(KeptParts::of(state.parts()));
@@ -113,6 +109,20 @@ impl AnyEngine {
                 }
             }
         }
+    }
+
+    /// A machine's host can't ask its node later, since a foreign one may crash on the question.
+    fn init_reply(&self) -> Value {
+        let mut reply = json!({"type": "init_ok"});
+        let Some(deployment) = self.runtime().identity().deployment else { return reply };
+
+        if self.is_wrapper {
+            reply[wrapper::REPLICATED] = true.into();
+        }
+        if deployment.wants.types {
+            reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();
+        }
+        reply
     }
 
     /// See [`Engine::shutdown`](super::Engine::shutdown).

@@ -4,6 +4,7 @@ use std::{
     env,
     ffi::{OsStr, OsString},
     io::{self, Write},
+    net::{SocketAddr, ToSocketAddrs},
     path::PathBuf,
     process::ExitCode,
 };
@@ -13,13 +14,14 @@ use maelstrom::{Error, ErrorCode, NodeId, Result};
 use tracing::error;
 
 use crate::{
+    gateway,
     host::{self, Hosting, Timing},
     logging,
     operator::{OperatorCommand, operate},
     options::{Options, variable, warn_of_ignored_variables},
 };
 
-/// The status of a host whose failure may pass, as in `sysexits.h`. After 1, its supervisor should not start it again.
+/// The status of a host or a gateway whose failure may pass, as in `sysexits.h`. After 1, its supervisor should not start it again.
 const EX_TEMPFAIL: u8 = 75;
 
 /// Runs Maelstrom nodes as a service on several machines, over NATS, and looks after that service.
@@ -49,6 +51,15 @@ enum Command {
         arguments: Vec<OsString>,
         #[command(flatten)]
         timing: Timing,
+        /// Serve /metrics for Prometheus, and /healthz, on an address such as 0.0.0.0:9400
+        #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
+        metrics: Option<SocketAddr>,
+    },
+    /// Let programs call the service over HTTP, with POST /TYPE
+    Gateway {
+        /// The address to listen on. Whoever reaches it can call the service
+        #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", value_parser = resolve)]
+        listen: SocketAddr,
     },
     #[command(flatten)]
     Operator(OperatorCommand),
@@ -71,7 +82,7 @@ struct ConnectionFlags {
     /// The service, if several share these servers
     #[arg(long, global = true, env = "MAELSTROM_SERVICE", value_name = "NAME")]
     service: Option<String>,
-    #[arg(help = "The user [default: node for a host, and otherwise operator]")]
+    #[arg(help = "The user [default: node for a host, client for a gateway, and otherwise operator]")]
     #[arg(long, global = true, env = "NATS_USER")]
     user: Option<String>,
     /// The user's password
@@ -100,10 +111,19 @@ pub fn main() -> ExitCode {
     warn_of_ignored_variables();
 
     match command {
-        Command::Host { id, node_ids, data, program, arguments, timing } => run_host(
-            Hosting { id: trim(&id).into(), node_ids: split(&node_ids), data, program, arguments, timing },
+        Command::Host { id, node_ids, data, program, arguments, timing, metrics } => run_host(
+            Hosting {
+                id: trim(&id).into(),
+                node_ids: split(&node_ids),
+                data,
+                program,
+                arguments,
+                timing,
+                metrics,
+            },
             options,
         ),
+        Command::Gateway { listen } => exit_code(block_on(gateway::run(listen, options))),
         Command::Operator(command) => block_on(operate(command, &options)).unwrap_or_else(|error| {
             writeln!(io::stderr(), "error: {}", error.text()).ok();
             ExitCode::FAILURE
@@ -130,6 +150,7 @@ pub fn main_of_nats_host() -> ExitCode {
         program: program.into(),
         arguments: Vec::new(),
         timing,
+        metrics: None,
     };
     run_host(hosting, Options { user: Some("node".to_owned()), ..Options::from_env() })
 }
@@ -164,7 +185,11 @@ fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
 }
 
 fn run_host(hosting: Hosting, options: Options) -> ExitCode {
-    let Err(error) = block_on(host::run(hosting, options)) else { return ExitCode::SUCCESS };
+    exit_code(block_on(host::run(hosting, options)))
+}
+
+fn exit_code(outcome: Result<()>) -> ExitCode {
+    let Err(error) = outcome else { return ExitCode::SUCCESS };
     error!("{}", error.text());
 
     match error.code() {
@@ -180,6 +205,12 @@ fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     // A look-up of a server's name may hang.
     runtime.shutdown_background();
     result
+}
+
+fn resolve(address: &str) -> Result<SocketAddr, String> {
+    let mut found =
+        address.to_socket_addrs().map_err(|error| format!("{error}; write it like 127.0.0.1:8080"))?;
+    found.next().ok_or_else(|| "the name has no address".to_owned())
 }
 
 /// Commas separate the ids, or else blanks and line breaks do. A gap between commas stays and is refused, since an id may be missing.

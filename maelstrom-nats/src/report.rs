@@ -1,4 +1,4 @@
-//! What a host says of itself: a [`Report`] to operators and other hosts, and an [`Offer`] to clients.
+//! What a host says of itself to operators and other hosts.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -51,14 +51,6 @@ pub(crate) enum NodeState {
     Stuck,
     /// It has ended, and waits for its restart.
     Down,
-}
-
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Offer {
-    pub(crate) host: String,
-    pub(crate) takes_requests: bool,
-    pub(crate) is_replicated: bool,
-    pub(crate) leads: bool,
 }
 
 impl Report {

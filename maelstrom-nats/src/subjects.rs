@@ -3,7 +3,7 @@
 //! | Subject | Payload | Sender |
 //! | --- | --- | --- |
 //! | `request.TYPE` | the fields of a request, for any node | a client |
-//! | `hosts` | none; each host answers with its [`Offer`](crate::report::Offer) | a client |
+//! | `hosts` | none; each host answers with its [`Offer`](crate::offer::Offer) | a client |
 //! | `direct.HOST.TYPE` | the fields of a request, for the node of one host | a client |
 //! | `node.ID` | a line of Maelstrom's protocol | a node |
 //! | `operator.status` | none; each host answers with its [`Report`](crate::report::Report) | an operator or a host |
@@ -124,12 +124,17 @@ pub(crate) fn matches(pattern: &str, subject: &str) -> bool {
     has_all && (pattern.ends_with('>') || words.next().is_none())
 }
 
-/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
-pub(crate) fn check_id(id: &str) -> Result<()> {
+/// Returns whether a text can be the end of a subject, where it stands only for itself.
+pub(crate) fn is_literal(text: &str) -> bool {
     let is_special =
         |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');
 
-    if id.contains(is_special) || id.split('.').any(str::is_empty) || is_inbox(id) {
+    !text.contains(is_special) && !text.split('.').any(str::is_empty)
+}
+
+/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
+pub(crate) fn check_id(id: &str) -> Result<()> {
+    if !is_literal(id) || is_inbox(id) {
         return Err(Error::malformed_request(format_args!(
             "{id:?} can't be the id of a node: an id has no blanks, `*` or `>`, no empty part between dots, and no \
              `{INBOX}` or `{FOREIGN_INBOX}` at its beginning"

@@ -1,26 +1,28 @@
 //! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
 //! attempt becomes one request of NATS.
 
-use std::{cell::RefCell, rc::Rc, sync::Arc, time::Duration};
+use std::{cell::RefCell, rc::Rc, sync::Arc, thread, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
     __private::once::{KEYED, retry_with_keys},
-    Backoff, Body, Context, Error, Message, RawMessage, Result,
+    Backoff, Body, Context, Error, Message, RawMessage, RawPayload, Result,
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
 };
 use serde::Serialize;
 use tokio::{
     select,
-    sync::{Notify, mpsc},
+    sync::{Notify, mpsc, oneshot},
     task::yield_now,
     time::sleep,
 };
 
 use super::{
     clock::Clock,
+    raw::Verbatim,
     transport::{Reply, Transport},
+    watchdog::Watchdog,
 };
 use crate::options::Options;
 
@@ -39,14 +41,22 @@ const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
 const MAX_SEND_DELAY: Duration = Duration::from_secs(20);
 
 /// Starts the task of a call. Only the function is `Send`, since generated clients are not.
-pub(super) type Job = Box<dyn FnOnce(&Context<Participant>, Finished) + Send>;
+pub(super) type Job = Box<dyn FnOnce(&Caller, Finished) + Send>;
 /// The deliveries of results. They wait until the messages of their calls have left, since the program may end with its last call.
 pub(super) type Finished = Rc<RefCell<Vec<Box<dyn FnOnce()>>>>;
 
+/// The kind of client that a caller serves.
+pub(super) enum Mode {
+    Typed,
+    Raw(Watchdog),
+}
+
 pub(super) struct Caller {
-    transport: Transport,
+    mode: Mode,
+    pub(super) is_replicated: bool,
+    pub(super) transport: Transport,
     engine: Engine<Participant>,
-    ctx: Context<Participant>,
+    pub(super) ctx: Context<Participant>,
     clock: Clock,
     woken: Arc<Notify>,
     finished: Finished,
@@ -56,7 +66,29 @@ pub(super) struct Caller {
 }
 
 impl Caller {
-    pub(super) async fn connect(options: Options) -> Result<Self> {
+    /// Starts the thread, and returns its queue once it has found the service.
+    pub(super) async fn start(options: Options, mode: Mode) -> Result<mpsc::UnboundedSender<Job>> {
+        let (jobs, queue) = mpsc::unbounded_channel();
+        let (outcome, connected) = oneshot::channel();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+
+        thread::Builder::new().name("maelstrom-nats".to_owned()).spawn(move || {
+            runtime.block_on(async {
+                match Self::connect(options, mode).await {
+                    Ok(caller) => {
+                        outcome.send(Ok(())).ok();
+                        caller.run(queue).await;
+                    }
+                    Err(error) => _ = outcome.send(Err(error)),
+                }
+            });
+        })?;
+
+        connected.await.map_err(|_| Error::crash("the client's thread has ended"))??;
+        Ok(jobs)
+    }
+
+    async fn connect(options: Options, mode: Mode) -> Result<Self> {
         let mut transport = Transport::connect(options).await?;
         let is_replicated = transport.discover().await?;
 
@@ -74,6 +106,8 @@ impl Caller {
         }
 
         Ok(Self {
+            mode,
+            is_replicated,
             transport,
             engine,
             ctx,
@@ -86,7 +120,7 @@ impl Caller {
     }
 
     /// Runs until all clients are dropped.
-    pub(super) async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
+    async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
         let mut jobs = Vec::new();
 
         loop {
@@ -124,8 +158,19 @@ impl Caller {
                 );
             }
 
+            if let Mode::Raw(watchdog) = &mut self.mode {
+                for msg_id in
+                    watchdog.overdue(self.clock.now(), |msg_id| self.transport.is_host_silent(msg_id))
+                {
+                    self.answer(
+                        msg_id,
+                        &Error::timeout("no host has replied, and the request may have taken effect"),
+                    );
+                }
+            }
+
             for job in jobs.drain(..) {
-                job(&self.ctx, Rc::clone(&self.finished));
+                job(&self, Rc::clone(&self.finished));
             }
 
             let now = self.begin_step();
@@ -140,11 +185,21 @@ impl Caller {
 
         while let Some(reply) = next {
             match reply.payload() {
-                Ok(payload) => self.answer(reply.msg_id, &payload),
+                Ok(payload) => self.receive_reply(reply.msg_id, &payload),
                 Err(error) => self.answer(reply.msg_id, &error),
             }
             next = self.transport.next_reply().now_or_never().flatten();
         }
+    }
+
+    fn receive_reply(&mut self, msg_id: u64, payload: &RawPayload<'_>) {
+        if let Mode::Raw(watchdog) = &mut self.mode {
+            if payload.kind() == "error" {
+                return self.answer(msg_id, &Verbatim(payload));
+            }
+            watchdog.forget(msg_id);
+        }
+        self.answer(msg_id, payload);
     }
 
     async fn send_output(&mut self) {
@@ -157,6 +212,11 @@ impl Caller {
             for (_, line) in output.messages() {
                 let Ok(RawMessage { body, .. }) = RawMessage::from_line(line) else { continue };
                 has_one_way |= body.msg_id.is_none();
+
+                if let (Mode::Raw(watchdog), Some(msg_id)) = (&mut self.mode, body.msg_id) {
+                    let key = body.payload.get("key").filter(|_| body.payload.kind() == KEYED);
+                    watchdog.begin(since, msg_id, key.map(|key| key.get().into()));
+                }
 
                 let outcome = if body.payload.kind() == KEYED && self.clock.now() > since + MAX_SEND_DELAY {
                     Err(Error::temporarily_unavailable("the client has stalled"))
@@ -189,6 +249,10 @@ impl Caller {
         let line = serde_json::to_string(&reply).expect("it is an error, or was read from JSON");
         let now = self.begin_step();
         self.engine.receive_str(now, &line);
+
+        if let Mode::Raw(watchdog) = &mut self.mode {
+            watchdog.expect_retry(now, msg_id);
+        }
     }
 
     /// Returns the time for a step of the engine.

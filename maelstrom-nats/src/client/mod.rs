@@ -3,7 +3,9 @@
 mod caller;
 mod clock;
 mod permissions;
+pub(crate) mod raw;
 mod transport;
+mod watchdog;
 
 use std::{
     any::TypeId,
@@ -11,13 +13,12 @@ use std::{
     fmt,
     marker::PhantomData,
     sync::{Arc, Mutex, PoisonError},
-    thread,
 };
 
 use maelstrom::{Error, NodeId, Protocol, Result};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use self::caller::{Caller, Job, SERVICE};
+use self::caller::{Caller, Job, Mode, SERVICE};
 use crate::options::Options;
 
 /// Further calls of the same function wait for one of these to end.
@@ -40,23 +41,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     /// Code 11 if no server can be reached, or no host of the service answers within 10 s. Code 14 if the credentials are refused,
     /// 10 if the user may not ask for the hosts, and 12 if an option is wrong.
     pub async fn connect(options: Options) -> Result<Self> {
-        let (jobs, queue) = mpsc::unbounded_channel();
-        let (outcome, connected) = oneshot::channel();
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-
-        thread::Builder::new().name("maelstrom-nats".to_owned()).spawn(move || {
-            runtime.block_on(async {
-                match Caller::connect(options).await {
-                    Ok(caller) => {
-                        outcome.send(Ok(())).ok();
-                        caller.run(queue).await;
-                    }
-                    Err(error) => _ = outcome.send(Err(error)),
-                }
-            });
-        })?;
-
-        connected.await.map_err(|_| Error::crash("the client's thread has ended"))??;
+        let jobs = Caller::start(options, Mode::Typed).await?;
         Ok(Self { jobs, room: Arc::default(), protocol: PhantomData })
     }
 
@@ -91,8 +76,8 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         let permit = self.room_for(TypeId::of::<F>()).acquire_owned().await.expect("it is never closed");
         let (outcome, result) = oneshot::channel();
 
-        let job: Job = Box::new(|ctx, finished| {
-            ctx.spawn(async move |_, ctx| {
+        let job: Job = Box::new(|caller, finished| {
+            caller.ctx.spawn(async move |_, ctx| {
                 let result = function(ctx.peer_as::<P>(SERVICE)).await;
 
                 drop(permit);

@@ -13,6 +13,8 @@ use crate::subjects::Subjects;
 
 /// After this time a refused subject is tried again, since permissions can change. Each try is a line in the server's log.
 const REFUSAL_LIFE: Duration = Duration::from_secs(60);
+/// With this many subjects, all are forgotten and tried again. A gateway's callers can make up types.
+const MAX_SUBJECTS: usize = 4_096;
 
 // The errors of NATS's protocol have no codes. A subject in quotes follows these.
 const PUBLISH_VIOLATION: &str = "Permissions Violation for Publish to ";
@@ -26,7 +28,7 @@ pub(super) struct Permissions {
 
 #[derive(Default)]
 struct Known {
-    /// The subjects that were used, with the time of their last refusal. They are as many as the program's types.
+    /// The subjects that were used, with the time of their last refusal.
     used: HashMap<String, Option<Instant>>,
     is_inbox_refused: bool,
 }
@@ -91,6 +93,11 @@ impl Permissions {
     }
 
     fn note(&self, subject: &str, refusal: Option<Instant>) {
-        self.known.send_modify(|known| _ = known.used.insert(self.subjects.for_any_host(subject), refusal));
+        self.known.send_modify(|known| {
+            if known.used.len() == MAX_SUBJECTS {
+                known.used.clear();
+            }
+            known.used.insert(self.subjects.for_any_host(subject), refusal);
+        });
     }
 }

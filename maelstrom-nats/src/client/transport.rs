@@ -23,8 +23,8 @@ use tracing::warn;
 use super::permissions::{Permission, Permissions};
 use crate::{
     connection::{Connection, Outgoing},
+    offer::Offer,
     options::Options,
-    report::Offer,
     subjects::{DISCOVERY, INBOX, Subjects},
 };
 
@@ -37,7 +37,7 @@ const DISCOVERY_TIME: Duration = Duration::from_secs(10);
 /// How long the first message on a subject waits for its refusal, if no host answers.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// The number of unanswered attempts whose host is remembered. Older ones can only time out.
-const MAX_OPEN_ATTEMPTS: usize = 1 << 16;
+pub(super) const MAX_OPEN_ATTEMPTS: usize = 1 << 16;
 
 // The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
 const OF_OFFER: &str = "offer";
@@ -64,6 +64,8 @@ pub(super) struct Transport {
     lost: Vec<u64>,
     /// The host that led when those were last looked for.
     leader: Option<String>,
+    /// Those of the latest offer from a host that runs the handlers.
+    one_way_types: Vec<String>,
 }
 
 pub(super) struct Reply {
@@ -85,7 +87,14 @@ impl Transport {
 
         let new = Self::new(self.options.clone(), connection, self.permissions.clone()).await?;
         let (open, lost) = (mem::take(&mut self.open), mem::take(&mut self.lost));
-        *self = Self { has_had_offers: self.has_had_offers, open, lost, leader: self.leader.take(), ..new };
+        *self = Self {
+            has_had_offers: self.has_had_offers,
+            open,
+            lost,
+            leader: self.leader.take(),
+            one_way_types: mem::take(&mut self.one_way_types),
+            ..new
+        };
         Ok(())
     }
 
@@ -108,6 +117,7 @@ impl Transport {
             open: BTreeMap::new(),
             lost: Vec::new(),
             leader: None,
+            one_way_types: Vec::new(),
         })
     }
 
@@ -161,6 +171,22 @@ impl Transport {
     /// Returns the attempts to which no reply is to be expected. A long poll would otherwise notice a failover only at its timeout.
     pub(super) fn take_lost_attempts(&mut self) -> Vec<u64> {
         mem::take(&mut self.lost)
+    }
+
+    /// Whether the host of an open attempt has stopped making offers.
+    pub(super) fn is_host_silent(&self, msg_id: u64) -> bool {
+        match self.open.get(&msg_id) {
+            Some(Some(host)) => !self.offers.contains_key(host),
+            _ => self.has_had_offers && self.offers.is_empty(),
+        }
+    }
+
+    pub(super) fn has_host(&self) -> bool {
+        self.connection.is_up() && self.best_host().is_some()
+    }
+
+    pub(super) fn is_one_way(&self, kind: &str) -> bool {
+        self.one_way_types.iter().any(|one_way| one_way == kind)
     }
 
     /// Waits briefly for an offer, if those of an idle client have expired. It drops replies, so no call may be waiting.
@@ -313,6 +339,11 @@ impl Transport {
 
         if offer.leads {
             self.leader.get_or_insert_with(|| host.clone());
+        }
+
+        // During an upgrade, a follower may have another program.
+        if offer.leads || self.leader.is_none() {
+            self.one_way_types.clone_from(&offer.one_way_types);
         }
 
         self.has_had_offers = true;

@@ -2,7 +2,10 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
-use maelstrom::{__private::once::KEYED, Error, Result};
+use maelstrom::{
+    __private::{once::KEYED, wrapper::METRICS},
+    Error, Result,
+};
 use serde::Deserialize;
 use serde_json::{
     json,
@@ -30,10 +33,18 @@ pub(super) struct Line<'l> {
     body: Option<&'l RawValue>,
 }
 
+/// A body, of which only the type is read.
+#[derive(Deserialize)]
+pub(super) struct Typed<'b> {
+    #[serde(borrow, rename = "type")]
+    pub(super) kind: Cow<'b, str>,
+}
+
 pub(super) enum Receiver<'l> {
     Client,
     Operator { inbox: &'l str },
     Watcher,
+    Metrics,
     Node,
 }
 
@@ -48,6 +59,7 @@ impl<'l> Line<'l> {
             Some(inbox) if is_inbox(inbox) => Receiver::Operator { inbox },
             _ if is_inbox(&self.dest) => Receiver::Client,
             _ if self.dest == WATCHER => Receiver::Watcher,
+            _ if self.dest == METRICS => Receiver::Metrics,
             _ => Receiver::Node,
         }
     }
@@ -103,12 +115,6 @@ pub(super) fn error_body(error: &Error) -> String {
 
 /// Returns the error that a body is, if it is one.
 pub(super) fn error_of(body: &str) -> Option<Error> {
-    #[derive(Deserialize)]
-    struct Typed<'b> {
-        #[serde(borrow, rename = "type")]
-        kind: Cow<'b, str>,
-    }
-
     let is_error = serde_json::from_str(body).is_ok_and(|Typed { kind }| kind == "error");
     is_error.then(|| serde_json::from_str(body).unwrap_or_else(Error::from))
 }

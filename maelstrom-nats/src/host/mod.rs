@@ -8,6 +8,7 @@ mod directory;
 mod lines;
 mod log;
 mod mailboxes;
+mod metrics;
 mod node;
 mod process;
 mod refusals;
@@ -20,6 +21,7 @@ mod timing;
 use std::{
     collections::BTreeSet,
     ffi::OsString,
+    net::SocketAddr,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
@@ -31,7 +33,6 @@ use maelstrom::{Error, NodeId, Result};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::{
     select,
-    signal::unix::{SignalKind, signal},
     time::{MissedTickBehavior, interval, timeout},
 };
 use tracing::{info, warn};
@@ -42,6 +43,7 @@ use self::{
     directory::Directory,
     log::Rare,
     mailboxes::{Mail, Mailboxes},
+    metrics::Metrics,
     node::{Kind, Node},
     requests::Requests,
 };
@@ -51,6 +53,7 @@ use crate::{
     pieces::Joiner,
     report::{NodeState, Report, unix_millis},
     rules::{Admission, Decision, Neighbours, ROLL_CALL_INTERVAL, Refusal},
+    signals::Signals,
     subjects::{Subjects, check_id},
 };
 
@@ -72,6 +75,7 @@ pub(crate) struct Hosting {
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<OsString>,
     pub(crate) timing: Timing,
+    pub(crate) metrics: Option<SocketAddr>,
 }
 
 struct Host {
@@ -84,6 +88,7 @@ struct Host {
     mailboxes: Mailboxes,
     node: Node,
     requests: Requests,
+    metrics: Option<Metrics>,
     directory: Directory,
     admission: Admission,
     neighbours: Neighbours,
@@ -117,17 +122,7 @@ enum Event {
 pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
     hosting.check()?;
 
-    let mut terminations = signal(SignalKind::terminate())?;
-    let mut interrupts = signal(SignalKind::interrupt())?;
-    let mut hangups = signal(SignalKind::hangup())?;
-    let mut next_signal = async || {
-        select! {
-            _ = terminations.recv() => {}
-            _ = interrupts.recv() => {}
-            _ = hangups.recv() => {}
-        }
-    };
-
+    let mut signals = Signals::catch()?;
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
@@ -138,11 +133,11 @@ pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
             (inbox, request) = host.converter.next() => Event::Converted { inbox, request },
             line = host.node.next_line() => Event::Line(line),
             _ = ticks.tick() => Event::Tick,
-            () = next_signal() => Event::Signal,
+            () = signals.next() => Event::Signal,
         };
         host.handle(event).await?;
     }
-    host.finish_stop(next_signal()).await
+    host.finish_stop(signals.next()).await
 }
 
 impl Hosting {
@@ -169,6 +164,9 @@ impl Host {
         let admission = Admission::new(options.service.clone(), &hosting.id, contents)
             .map_err(|refusal| hosting.explain(&refusal))?;
 
+        let serve = |address| Metrics::serve(address, subjects.service(), &hosting.id);
+        let metrics = hosting.metrics.map(serve).transpose()?;
+
         let id = format!("{:016x}", rand::random::<u64>());
         let mailboxes = Mailboxes::open(&options, &hosting.id, &id).await?;
 
@@ -176,7 +174,8 @@ impl Host {
             id,
             started: unix_millis(),
             node: Node::new(),
-            requests: Requests::default(),
+            requests: Requests::new(metrics.as_ref().map(Metrics::of_requests)),
+            metrics,
             neighbours: Neighbours::default(),
             converter: Converter::default(),
             joiner: Joiner::default(),
@@ -252,6 +251,7 @@ impl Host {
     }
 
     async fn tick(&mut self) -> Result<()> {
+        self.update_metrics();
         self.mailboxes.connect_clients_if_due();
         self.call_the_roll_if_due().await;
 
@@ -263,6 +263,14 @@ impl Host {
         match self.admission.decide(self.observe(), &self.neighbours, self.listening_time()) {
             Ok(decision) => self.follow(decision),
             Err(refusal) => self.give_way(&refusal),
+        }
+    }
+
+    fn update_metrics(&mut self) {
+        let report = self.metrics.is_some().then(|| self.observe());
+
+        if let Some((metrics, report)) = self.metrics.as_mut().zip(report) {
+            metrics.update(&report);
         }
     }
 

@@ -1,13 +1,18 @@
 //! The life of the hosted node: its starts, what it has said of itself, and the pauses between its crashes.
 
 use std::{
+    collections::BTreeMap,
     future::pending,
     time::{Duration, Instant},
 };
 
 use bytes::Bytes;
-use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
+use maelstrom::{
+    __private::wrapper::{REPLICATED, TYPES},
+    Error, Result,
+};
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use tracing::warn;
 
@@ -27,7 +32,12 @@ const STEADY_LIFE: Duration = Duration::from_secs(10);
 /// A member that has not answered its host for this long, times its slowdown, is stuck.
 const STUCK_TIME: Duration = Duration::from_secs(2);
 
+/// Whether each type that clients can send is one-way.
+pub(super) type Types = BTreeMap<String, bool>;
+
 pub(super) struct Node {
+    /// Those of its latest start. A program on another runtime declares none.
+    pub(super) types: Types,
     life: Option<Life>,
     pub(super) starts: u64,
     /// `None` before the first life.
@@ -55,7 +65,7 @@ pub(super) enum Kind {
 
 impl Node {
     pub(super) fn new() -> Self {
-        Self { life: None, starts: 0, restart_at: None, pause: FIRST_PAUSE }
+        Self { types: Types::new(), life: None, starts: 0, restart_at: None, pause: FIRST_PAUSE }
     }
 
     pub(super) fn start(&mut self, hosting: &Hosting) -> Result<()> {
@@ -65,6 +75,11 @@ impl Node {
 
         let mut deployment = json!(hosting.timing);
         deployment["is_copy"] = is_on_copy.into();
+        deployment["wants_types"] = true.into();
+
+        if hosting.metrics.is_some() {
+            deployment["wants_sync_times"] = true.into();
+        }
 
         let body = json!({
             "type": "init",
@@ -155,6 +170,7 @@ impl Node {
         // After an error, our runtime says why in the log, and exits.
         if body["type"] == "init_ok" {
             life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
+            self.types = Types::deserialize(&body[TYPES]).unwrap_or_default();
         }
         body["in_reply_to"] == 1
     }
@@ -194,6 +210,10 @@ impl Node {
 
     pub(super) fn slowdown(&self) -> u32 {
         self.life.as_ref().and_then(|life| life.status.as_ref()).map_or(1, slowdown)
+    }
+
+    pub(super) fn one_way_types(&self) -> Vec<String> {
+        self.types.iter().filter(|(_, is_one_way)| **is_one_way).map(|(kind, _)| kind.clone()).collect()
     }
 
     pub(super) fn is_up(&self) -> bool {

@@ -7,6 +7,7 @@ use std::{
 
 use maelstrom::Error;
 
+use super::{metrics::RequestMetrics, node::Types};
 use crate::budget::{Budget, Reservation};
 
 /// An older request is a long poll, or a one-way message, which gets no reply. A stopping host waits for neither.
@@ -19,18 +20,27 @@ const MAX_LONG_REQUESTS: usize = 100_000;
 const MAX_OPEN_BYTES: usize = 64 << 20;
 
 pub(super) struct Requests {
-    /// When each arrived, by its inbox.
-    open: HashMap<String, (Instant, Reservation)>,
+    /// By their inboxes.
+    open: HashMap<String, Open>,
     budget: Budget,
     pub(super) count: u64,
     pub(super) errors: u64,
     pub(super) last_error: Option<Error>,
     pub(super) processing_time: Duration,
+    metrics: Option<RequestMetrics>,
 }
 
-impl Default for Requests {
-    fn default() -> Self {
+struct Open {
+    arrival: Instant,
+    /// Its type, if the metrics wait for its reply.
+    kind: Option<Box<str>>,
+    _reservation: Reservation,
+}
+
+impl Requests {
+    pub(super) fn new(metrics: Option<RequestMetrics>) -> Self {
         Self {
+            metrics,
             open: HashMap::new(),
             budget: Budget::new(MAX_OPEN_BYTES),
             count: 0,
@@ -39,14 +49,22 @@ impl Default for Requests {
             processing_time: Duration::ZERO,
         }
     }
-}
 
-impl Requests {
-    pub(super) fn begin(&mut self, inbox: &str) {
+    pub(super) fn declare(&mut self, types: &Types) {
+        let Some(metrics) = &mut self.metrics else { return };
+
+        for (kind, is_one_way) in types {
+            metrics.add_type(kind, *is_one_way);
+        }
+    }
+
+    pub(super) fn begin(&mut self, inbox: &str, kind: &str, payload: &[u8]) {
         self.count += 1;
+        let kind = self.metrics.as_ref().and_then(|metrics| metrics.begin(kind, payload));
 
         if let Some(reservation) = self.budget.try_reserve(inbox.len()) {
-            self.open.insert(inbox.to_owned(), (Instant::now(), reservation));
+            self.open
+                .insert(inbox.to_owned(), Open { arrival: Instant::now(), kind, _reservation: reservation });
         }
     }
 
@@ -55,8 +73,13 @@ impl Requests {
     }
 
     pub(super) fn end(&mut self, inbox: &str, error: Option<Error>) {
-        if let Some((arrival, _)) = self.open.remove(inbox) {
-            self.processing_time += arrival.elapsed();
+        if let Some(Open { arrival, kind, .. }) = self.open.remove(inbox) {
+            let time = arrival.elapsed();
+            self.processing_time += time;
+
+            if let Some((metrics, kind)) = self.metrics.as_mut().zip(kind) {
+                metrics.end(&kind, time, error.as_ref().map(Error::code));
+            }
         }
 
         if error.is_some() {
@@ -66,7 +89,7 @@ impl Requests {
     }
 
     pub(super) fn are_recent_ones_answered(&self) -> bool {
-        self.open.values().all(|(arrival, _)| arrival.elapsed() >= USUAL_TIME)
+        self.open.values().all(|open| open.arrival.elapsed() >= USUAL_TIME)
     }
 
     pub(super) fn open_inboxes(&self) -> Vec<String> {
@@ -75,6 +98,6 @@ impl Requests {
 
     pub(super) fn forget_old(&mut self) {
         let memory = if self.open.len() > MAX_LONG_REQUESTS { USUAL_TIME } else { MEMORY };
-        self.open.retain(|_, (arrival, _)| arrival.elapsed() < memory);
+        self.open.retain(|_, open| open.arrival.elapsed() < memory);
     }
 }

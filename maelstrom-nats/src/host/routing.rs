@@ -15,8 +15,9 @@ use super::{
 };
 use crate::{
     connection::Outgoing,
+    offer::Offer,
     pieces::{MAX_LINE_BYTES, SMALL_PIECE_BYTES},
-    report::{Offer, Report},
+    report::Report,
     subjects::{DISCOVERY, FOREIGN_INBOX, INBOX, check_id, is_client_inbox, is_inbox, is_printable},
 };
 
@@ -124,7 +125,7 @@ impl Host {
             return self.make_offer(inbox);
         }
 
-        self.requests.begin(inbox);
+        self.requests.begin(inbox, kind, payload);
         let request = match self.admit(kind, is_welcome) {
             Ok(()) => self.converter.begin(inbox, &self.hosting.id, kind, payload),
             Err(error) => Some(Err(error)),
@@ -182,6 +183,7 @@ impl Host {
             takes_requests: self.mailboxes.takes_requests(),
             is_replicated: self.node.kind() == Kind::Replicated,
             leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
+            one_way_types: self.node.one_way_types(),
         };
         self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)
     }
@@ -228,11 +230,17 @@ impl Host {
                 Ok(())
             }
             Receiver::Watcher => self.node.take_status(line.body()?),
+            Receiver::Metrics => {
+                self.metrics.as_ref().map_or(Ok(()), |metrics| metrics.add_sync_times(line.body()?))
+            }
             Receiver::Operator { inbox } => {
                 let body = text.slice_ref(line.body()?.as_bytes());
                 self.mailboxes.publish(Outgoing::new(inbox, body), usize::MAX).await
             }
-            Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => Ok(()),
+            Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => {
+                self.requests.declare(&self.node.types);
+                Ok(())
+            }
             Receiver::Node => self.send_to_node(&line.dest, text.clone()).await,
         }
     }

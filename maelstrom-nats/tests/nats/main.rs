@@ -15,11 +15,14 @@ mod accounts;
 mod any_bytes;
 mod backups;
 mod clients;
+mod curl;
+mod gateway;
 mod history;
 mod hosts;
 mod last_disk;
 mod lin_kv;
 mod machines;
+mod metrics;
 mod nodes;
 mod operators;
 mod payloads;
@@ -48,10 +51,12 @@ fn main() -> maelstrom::Result<()> {
         any_bytes::trials(),
         backups::trials(),
         clients::trials(),
+        gateway::trials(),
         hosts::trials(),
         last_disk::trials(),
         lin_kv::trials(),
         machines::trials(),
+        metrics::trials(),
         operators::trials(),
         payloads::trials(),
         permissions::trials(),

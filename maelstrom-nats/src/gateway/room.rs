@@ -1,0 +1,105 @@
+//! Bounds the open requests. A type gets no more than it leaves free, so long polls can't keep out the write that they wait for.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use maelstrom::{Error, Result};
+
+pub(super) struct Room {
+    usage: Arc<Mutex<Usage>>,
+    /// The least that a request counts for. So the same limit bounds their number.
+    bytes_per_request: usize,
+}
+
+/// The room of one request, until it is dropped.
+pub(super) struct Share {
+    usage: Arc<Mutex<Usage>>,
+    kind: Arc<str>,
+    bytes: usize,
+}
+
+struct Usage {
+    free: usize,
+    by_type: HashMap<Arc<str>, usize>,
+}
+
+impl Room {
+    pub(super) fn new(bytes: usize, requests: usize) -> Self {
+        let usage = Usage { free: bytes, by_type: HashMap::new() };
+        Self { usage: Arc::new(Mutex::new(usage)), bytes_per_request: bytes / requests }
+    }
+
+    pub(super) fn admit(&self, kind: &str) -> Result<Share> {
+        let mut share = Share { usage: Arc::clone(&self.usage), kind: kind.into(), bytes: 0 };
+
+        share.grow_to(self.bytes_per_request)?;
+        Ok(share)
+    }
+}
+
+impl Share {
+    pub(super) fn grow_to(&mut self, bytes: usize) -> Result<()> {
+        let more = bytes.saturating_sub(self.bytes);
+        if more == 0 {
+            return Ok(());
+        }
+
+        let mut usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let of_type = usage.by_type.get(&self.kind).unwrap_or(&0) + more;
+
+        if of_type > usage.free.saturating_sub(more) {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "the gateway has no room for another `{}`, because too many requests are open",
+                self.kind
+            )));
+        }
+
+        usage.free -= more;
+        usage.by_type.insert(Arc::clone(&self.kind), of_type);
+        self.bytes = bytes;
+        Ok(())
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        let mut usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        usage.free += self.bytes;
+
+        match usage.by_type.get_mut(&self.kind) {
+            Some(of_type) if *of_type > self.bytes => *of_type -= self.bytes,
+            _ => _ = usage.by_type.remove(&self.kind),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn three_types_of_polls_always_leave_room_for_a_write() {
+        const BYTES: usize = 320;
+
+        let mut rng = fastrand::Rng::with_seed(1);
+        let room = Room::new(BYTES, 32);
+        let mut shares = Vec::new();
+
+        for _ in 0..10_000 {
+            if let Ok(mut share) = room.admit(["a", "b", "c"][rng.usize(..3)]) {
+                share.grow_to(rng.usize(..60)).ok();
+                shares.push(share);
+            }
+            shares.retain(|_| rng.u8(..50) > 0);
+
+            let used: usize = shares.iter().map(|share| share.bytes).sum();
+            assert_eq!(room.usage.lock().expect("nothing panics").free + used, BYTES);
+            assert!(room.admit("write").is_ok());
+        }
+
+        shares.clear();
+        assert!(room.usage.lock().expect("nothing panics").by_type.is_empty());
+    }
+}

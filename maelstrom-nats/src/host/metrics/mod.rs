@@ -1,0 +1,180 @@
+//! What a host tells Prometheus. A scrape reads only what the host has noted, so it never reaches the node.
+
+mod requests;
+mod site;
+
+use std::{net::SocketAddr, sync::Arc};
+
+use maelstrom::Result;
+use maelstrom_admin::{Role, Status};
+use prometheus::{
+    Histogram, HistogramOpts, IntCounter, Opts, Registry,
+    core::{AtomicU64, Collector, GenericGauge, GenericGaugeVec},
+};
+use serde::Deserialize;
+use tokio::sync::watch;
+use tracing::info;
+
+pub(super) use self::requests::RequestMetrics;
+use self::site::{Health, MetricsSite};
+use crate::{
+    http_server::Server,
+    report::{NodeState, Report},
+};
+
+/// Scrapers must not use up the files that the host needs.
+const MAX_CONNECTIONS: usize = 64;
+/// In seconds, from a fast sync to a long poll.
+const BUCKETS: [f64; 15] =
+    [0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0];
+const NO_LABELS: &[&str] = &[];
+
+type Gauge = GenericGauge<AtomicU64>;
+/// Unlike a gauge, it can have no value.
+type Gauges = GenericGaugeVec<AtomicU64>;
+
+pub(super) struct Metrics {
+    registry: Registry,
+    health: watch::Sender<Health>,
+    healthy: Gauge,
+    restarts: IntCounter,
+    disk_bytes: Gauge,
+    syncs: Histogram,
+    role: Gauges,
+    term: Gauges,
+    lag: Gauges,
+    follower_lag: Gauges,
+    data_bytes: Gauges,
+    leader_changes: IntCounter,
+    /// The latest term in which the member has known a leader.
+    led_term: Option<u64>,
+}
+
+impl Metrics {
+    pub(super) fn serve(address: SocketAddr, service: &str, node: &str) -> Result<Self> {
+        let metrics = Self::new(service, node);
+        let site = MetricsSite { registry: metrics.registry.clone(), health: metrics.health.subscribe() };
+        let server = Server::bind(address, MAX_CONNECTIONS)?;
+
+        info!("the metrics are at http://{}/metrics", server.address);
+        tokio::spawn(async move { server.serve(Arc::new(site)).await });
+        Ok(metrics)
+    }
+
+    fn new(service: &str, node: &str) -> Self {
+        let labels = [("service".to_owned(), service.to_owned()), ("node".to_owned(), node.to_owned())];
+        let registry =
+            Registry::new_custom(Some("maelstrom".to_owned()), Some(labels.into())).expect("it has a prefix");
+
+        let gauge = |name, help| register(&registry, Gauge::new(name, help));
+        let gauges = |name, labels, help| register(&registry, Gauges::new(Opts::new(name, help), labels));
+        let counter = |name, help| register(&registry, IntCounter::new(name, help));
+        let syncs = durations("sync_duration_seconds", "Time to write and sync a batch of changes.");
+
+        Self {
+            health: watch::Sender::new(Err("the host is starting")),
+            healthy: gauge("healthy", "Whether a request to this host can succeed."),
+            restarts: counter("restarts_total", "Restarts of the node by this host."),
+            disk_bytes: gauge("disk_bytes", "Size of the data directory."),
+            syncs: register(&registry, Histogram::with_opts(syncs)),
+            role: gauges("role", &["role"][..], "1 for the member's present role."),
+            term: gauges("term", NO_LABELS, "Latest term that the member knows."),
+            lag: gauges(
+                "lag_entries",
+                NO_LABELS,
+                "Committed entries that the member has heard of, and not applied.",
+            ),
+            follower_lag: gauges(
+                "follower_lag_entries",
+                &["follower"],
+                "Committed entries that a follower of this leader lacks.",
+            ),
+            data_bytes: gauges("data_bytes", NO_LABELS, "Size of the member's copy of the service's data."),
+            leader_changes: counter(
+                "leader_changes_total",
+                "Elected leaders that this host has seen after its first.",
+            ),
+            led_term: None,
+            registry,
+        }
+    }
+
+    pub(super) fn of_requests(&self) -> RequestMetrics {
+        RequestMetrics::new(&self.registry)
+    }
+
+    /// Scrapes run on the same thread, so none sees half of an update.
+    pub(super) fn update(&mut self, report: &Report) {
+        let health = health_of(report);
+        self.health.send_modify(|known| *known = health);
+
+        self.healthy.set(health.is_ok().into());
+        self.restarts.inc_by(report.restarts - self.restarts.get());
+        self.disk_bytes.set(report.disk_bytes);
+
+        // A member that is down must not go on looking like the leader.
+        for gauges in [&self.role, &self.term, &self.lag, &self.follower_lag, &self.data_bytes] {
+            gauges.reset();
+        }
+        if let Some(member) = &report.member {
+            self.update_member(&report.node, member);
+        }
+    }
+
+    /// Takes the body of a message from the node's runtime.
+    pub(super) fn add_sync_times(&self, body: &str) -> Result<()> {
+        #[derive(Deserialize)]
+        struct SyncTimes {
+            seconds: Vec<f64>,
+        }
+
+        for time in serde_json::from_str::<SyncTimes>(body)?.seconds {
+            self.syncs.observe(time);
+        }
+        Ok(())
+    }
+
+    fn update_member(&mut self, id: &str, member: &Status) {
+        // A sum of the leaders is then 0, and not missing.
+        self.role.with_label_values(&[Role::Leader.to_string()]).set(0);
+        self.role.with_label_values(&[member.role.to_string()]).set(1);
+
+        self.term.with_label_values(NO_LABELS).set(member.term);
+        self.lag.with_label_values(NO_LABELS).set(member.lag);
+        self.data_bytes.with_label_values(NO_LABELS).set(member.data_bytes);
+
+        for (follower, seat) in member.members.iter().filter(|(name, _)| name.as_str() != id) {
+            if let Some(lag) = seat.lag {
+                self.follower_lag.with_label_values(&[follower.as_str()]).set(lag);
+            }
+        }
+
+        if member.has_leader && self.led_term.replace(member.term).is_some_and(|term| term != member.term) {
+            self.leader_changes.inc();
+        }
+    }
+}
+
+fn health_of(report: &Report) -> Health {
+    match &report.member {
+        _ if report.state != NodeState::Running => Err("the node is not running, or does not answer"),
+        _ if report.has_lost_directory => Err("the data directory is gone"),
+        Some(member) if !member.has_leader => Err("the member knows no leader"),
+        Some(member) if !matches!(member.role, Role::Leader | Role::Follower) => {
+            Err("the member has no vote")
+        }
+        _ if !report.takes_requests => Err("the host takes no requests"),
+        _ => Ok(()),
+    }
+}
+
+fn durations(name: &str, help: &str) -> HistogramOpts {
+    HistogramOpts::new(name, help).buckets(BUCKETS.into())
+}
+
+fn register<C: Collector + Clone + 'static>(registry: &Registry, collector: prometheus::Result<C>) -> C {
+    let collector = collector.expect("the names are valid");
+
+    registry.register(Box::new(collector.clone())).expect("the names differ");
+    collector
+}

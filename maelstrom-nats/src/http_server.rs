@@ -1,0 +1,203 @@
+//! The HTTP/1.1 server of the gateway and of a host's metrics. It bounds connections, heads and idle times.
+
+use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::{
+    StatusCode,
+    body::Incoming,
+    header::{CONNECTION, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS},
+    server::conn::http1,
+    service::service_fn,
+};
+use hyper_util::rt::TokioIo;
+use maelstrom::{__private::http::Answer, Error, ErrorCode, Result};
+use tokio::{
+    io::{self, AsyncWriteExt},
+    net::{TcpListener, TcpSocket, TcpStream},
+    select,
+    sync::{Semaphore, watch},
+    time::{sleep, timeout},
+};
+
+pub(crate) const TEXT: &str = "text/plain; charset=utf-8";
+pub(crate) const JSON: &str = "application/json";
+/// The connections beyond the limit that stay open until they have read their refusal.
+pub(crate) const MAX_REFUSALS: usize = 32;
+
+/// The time in which a client has to read a response and send the head of its next request.
+const IDLE_TIME: Duration = Duration::from_secs(30);
+const MAX_HEAD_BYTES: usize = 16 << 10;
+const LINGER_TIME: Duration = Duration::from_secs(1);
+/// The pause when no connection can be accepted, as when too many files are open.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+const BACKLOG: u32 = 4_096;
+
+pub(crate) type Request = hyper::Request<Incoming>;
+pub(crate) type Response = hyper::Response<Full<Bytes>>;
+
+pub(crate) trait Site: Send + Sync + 'static {
+    /// The future has to bound its own time. It is dropped if the client disconnects.
+    fn respond(&self, request: Request) -> impl Future<Output = Response> + Send;
+}
+
+pub(crate) struct Server {
+    listener: TcpListener,
+    pub(crate) address: SocketAddr,
+    max_connections: usize,
+    idle_time: Duration,
+    /// Each connection has a receiver.
+    stop: watch::Sender<()>,
+}
+
+impl Server {
+    pub(crate) fn bind(address: SocketAddr, max_connections: usize) -> Result<Self> {
+        let listener = listen(address)
+            .map_err(|error| Error::from(error).context(format_args!("listening on {address}")))?;
+        let address = listener.local_addr()?;
+
+        Ok(Self { listener, address, max_connections, idle_time: IDLE_TIME, stop: watch::Sender::new(()) })
+    }
+
+    pub(crate) async fn serve(&self, site: Arc<impl Site>) -> Infallible {
+        let refusals = Arc::new(Semaphore::new(MAX_REFUSALS));
+
+        loop {
+            let Ok((mut stream, _)) = self.listener.accept().await else {
+                sleep(ACCEPT_PAUSE).await;
+                continue;
+            };
+
+            if self.stop.receiver_count() < self.max_connections {
+                self.spawn_connection(stream, Arc::clone(&site));
+                continue;
+            }
+
+            let permit = Arc::clone(&refusals).try_acquire_owned();
+            tokio::spawn(async move {
+                if stream.write_all(refusal().as_bytes()).await.is_ok() && permit.is_ok() {
+                    linger(stream).await;
+                }
+            });
+        }
+    }
+
+    /// Stops listening, and waits until the open requests have their responses.
+    pub(crate) async fn drain(self) {
+        drop(self.listener);
+
+        self.stop.send_replace(());
+        self.stop.closed().await;
+    }
+
+    fn spawn_connection(&self, mut stream: TcpStream, site: Arc<impl Site>) {
+        // The last eighth is for new clients, which idle ones would otherwise keep out.
+        let max_reused = self.max_connections - self.max_connections / 8;
+        let connections = self.stop.clone();
+        let mut stop = self.stop.subscribe();
+        let idle_time = self.idle_time;
+
+        tokio::spawn(async move {
+            let is_busy = watch::Sender::new(false);
+            let service = service_fn(|request| async {
+                is_busy.send_replace(true);
+                let mut response = site.respond(request).await;
+                is_busy.send_replace(false);
+
+                if connections.receiver_count() > max_reused {
+                    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+                }
+                Ok::<_, Infallible>(response)
+            });
+
+            let exchange = async {
+                stream.set_nodelay(true).ok();
+
+                let mut settings = http1::Builder::new();
+                settings.max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None);
+                let mut connection = pin!(settings.serve_connection(TokioIo::new(&mut stream), service));
+
+                select! {
+                    _ = &mut connection => return,
+                    Ok(()) = stop.changed() => connection.as_mut().graceful_shutdown(),
+                }
+                connection.await.ok();
+            };
+
+            select! {
+                () = exchange => linger(stream).await,
+                () = until_idle(&is_busy, idle_time) => {}
+            }
+        });
+    }
+}
+
+pub(crate) fn response(status: StatusCode, content_type: &'static str, body: impl Into<Bytes>) -> Response {
+    let head = hyper::Response::builder().status(status).header(CONTENT_TYPE, content_type);
+    head.header(X_CONTENT_TYPE_OPTIONS, "nosniff")
+        .body(Full::new(body.into()))
+        .expect("the headers are valid")
+}
+
+fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
+}
+
+/// Returns a whole response, since the library would first wait for a request.
+fn refusal() -> String {
+    let Answer { status, json, .. } =
+        Answer::error(ErrorCode::TemporarilyUnavailable, "too many connections are open");
+    let length = json.len();
+
+    format!(
+        "HTTP/1.1 {status}\r\ncontent-type: {JSON}\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n{json}"
+    )
+}
+
+/// The library's own timeout does not cover a client that stops reading.
+async fn until_idle(is_busy: &watch::Sender<bool>, time: Duration) {
+    let mut changes = is_busy.subscribe();
+    while timeout(time, changes.changed()).await.is_ok() || *is_busy.borrow() {}
+}
+
+/// Closing a socket with unread input resets the connection, and the client would lose its response.
+async fn linger(mut stream: TcpStream) {
+    stream.shutdown().await.ok();
+    timeout(LINGER_TIME, io::copy(&mut stream, &mut io::sink())).await.ok();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Its responses are longer than what fits between it and a client that does not read.
+    struct Large;
+
+    impl Site for Large {
+        async fn respond(&self, _: Request) -> Response {
+            response(StatusCode::OK, TEXT, vec![0; 64 << 20])
+        }
+    }
+
+    #[tokio::test]
+    async fn a_client_that_stops_writing_or_reading_loses_its_connection() -> Result<()> {
+        let server =
+            Server { idle_time: Duration::from_millis(50), ..Server::bind(([127, 0, 0, 1], 0).into(), 8)? };
+
+        for request in ["", "GET / HT", "GET / HTTP/1.1\r\n\r\n"] {
+            let mut client = TcpStream::connect(server.address).await?;
+            client.write_all(request.as_bytes()).await?;
+
+            server.spawn_connection(server.listener.accept().await?.0, Arc::new(Large));
+            assert_eq!(server.stop.receiver_count(), 1);
+
+            timeout(Duration::from_secs(120), server.stop.closed()).await.expect("the connection ends");
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,350 @@
+//! `maelstrom-nats gateway`.
+
+use std::{
+    cell::{Cell, RefCell},
+    fs,
+    time::Duration,
+};
+
+use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
+use serde_json::Value;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    join,
+    net::TcpStream,
+    time::{sleep, timeout},
+};
+
+use crate::{
+    curl::{curl, status_of},
+    nodes,
+    service::Service,
+    support::{
+        CLIENT_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to, command, free_port, until,
+        until_logged,
+    },
+};
+
+trials![
+    increments_count_once_while_leaders_are_killed,
+    bodies_statuses_and_keys_are_those_of_run,
+    an_error_keeps_its_numbers,
+    only_types_and_own_pages_pass,
+    it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
+    polls_leave_room_for_their_write_and_free_it_when_they_disconnect,
+    surplus_connections_and_slow_bodies_are_refused,
+    a_stopping_gateway_answers_its_open_requests,
+    soak_a_poll_of_70_s_outlasts_a_late_failover,
+];
+
+/// What the limit of open files below leaves.
+const CONNECTIONS: usize = 32;
+const LONG_POLL: &str = r#"{"wait":{"secs":3600,"nanos":0}}"#;
+
+struct Gateway {
+    port: u16,
+    program: Program,
+}
+
+impl Gateway {
+    fn spawn(service: &Service, password: &str) -> Self {
+        let port = free_port();
+        let mut shell = command("sh");
+
+        shell.args(["-c", &format!("ulimit -n 96; exec \"$0\" gateway --listen 127.0.0.1:{port}"), PROGRAM]);
+        shell
+            .env("NATS_PASSWORD", password)
+            .envs(&service.variables)
+            .stderr(append_to(&service.log(&port.to_string())));
+        Self { port, program: Program::start(&mut shell) }
+    }
+
+    async fn start(service: &Service) -> Self {
+        let gateway = Self::spawn(service, CLIENT_PASSWORD);
+
+        gateway.until_logged(service, "found the service").await;
+        gateway
+    }
+
+    async fn until_logged(&self, service: &Service, text: &str) {
+        until_logged(&service.log(&self.port.to_string()), text).await;
+    }
+
+    async fn post(&self, path: &str, body: &str) -> (u16, String) {
+        curl(self.port, path, &["--data", body]).await
+    }
+
+    /// Returns a field of a successful reply.
+    async fn field(&self, path: &str, body: &str, name: &str) -> Value {
+        let (status, reply) = self.post(path, body).await;
+
+        assert_eq!(status, 200, "{reply}");
+        reply.parse::<Value>().unwrap()[name].take()
+    }
+
+    async fn until_total(&self, total: u64) {
+        until("the increment arrives", async || {
+            (self.field("/total", "", "total").await == total).then_some(())
+        })
+        .await;
+    }
+}
+
+fn service_of(server: &Server, node: &str) -> Service {
+    let mut service = Service::new(&server.url, &server.directory);
+
+    service.variables.insert(nodes::VARIABLE, node.to_owned());
+    service
+}
+
+/// Starts one node if it is `bare`, and otherwise three members.
+async fn start(server: &Server, node: &str) -> (Service, Gateway) {
+    let mut service = service_of(server, node);
+
+    if node == "bare" {
+        service.start("n1", "n1");
+    } else {
+        service.start_three();
+        service.init().await;
+    }
+
+    let gateway = Gateway::start(&service).await;
+    (service, gateway)
+}
+
+async fn increments_count_once_while_leaders_are_killed() {
+    let server = Server::start("gateway-failover");
+    let (mut service, first) = start(&server, "replicated").await;
+    let second = Gateway::start(&service).await;
+    let (totals, is_over) = (RefCell::new(Vec::new()), Cell::new(false));
+
+    let increment = async |gateway: &Gateway| {
+        while !is_over.get() {
+            let total = gateway.field("/increment", "", "total").await;
+            totals.borrow_mut().push(total.as_u64().unwrap());
+        }
+    };
+    let kill = async {
+        for _ in 0..3 {
+            let leader = service.until_healthy().await;
+            service.kill(&leader);
+
+            let goal = totals.borrow().len() + 30;
+            until("increments go on", async || (totals.borrow().len() > goal).then_some(())).await;
+            service.start(&leader, "n1,n2,n3");
+        }
+        is_over.set(true);
+    };
+    join!(join_all([&first, &first, &second, &second].map(&increment)), kill);
+
+    let mut totals = totals.take();
+    totals.sort_unstable();
+
+    let last = first.field("/total", "", "total").await.as_u64().unwrap();
+    assert_eq!(totals, (1..=last).collect::<Vec<_>>());
+}
+
+async fn bodies_statuses_and_keys_are_those_of_run() {
+    for node in ["bare", "replicated"] {
+        let server = Server::start(&format!("gateway-{node}"));
+        let (service, gateway) = start(&server, node).await;
+        let other = Gateway::start(&service).await;
+
+        let wide = u128::MAX.to_string();
+        for (path, body, status, text) in [
+            ("/swap_wide", &*format!("{{\"value\":\n{wide}}}"), 200, r#"{"type":"swap_wide_ok","former":0}"#),
+            ("/swap%5Fwide", r#"{"value":1}"#, 200, &wide),
+            (
+                "/cas",
+                r#"{"key":1,"from":2,"to":3}"#,
+                409,
+                r#""code":22,"detail":{"actual":null},"text":"it differs"}"#,
+            ),
+            ("/read", "{}", 400, "`key` is missing"),
+            ("/read", "[1,{}]", 400, "JSON object"),
+            ("/total", r#"{"Type":"increment"}"#, 400, "leave `Type` out"),
+            ("/audit", "", 403, "only for peers"),
+            ("/init", "", 403, "can't send `init`"),
+            ("/a.b/c", "", 501, "a.b/c"),
+        ] {
+            let response = gateway.post(path, body).await;
+            assert!(response.0 == status && response.1.contains(text), "{node}{path}: {response:?}");
+        }
+
+        let keyed = ["--data", "", "--header", "Idempotency-Key: \"order-17\""];
+        for port in [gateway.port, other.port] {
+            assert_eq!(
+                curl(port, "/increment", &keyed).await.1.trim(),
+                r#"{"type":"increment_ok","total":1}"#
+            );
+        }
+        assert_eq!(status_of(gateway.port, "/total", &keyed).await, 400);
+        assert_eq!(status_of(gateway.port, "/increment_silently", &keyed).await, 400);
+
+        until("it is sent", async || (gateway.post("/increment_silently", "").await.0 == 202).then_some(()))
+            .await;
+        gateway.until_total(2).await;
+
+        // A member gets two retries meanwhile.
+        assert_eq!(gateway.field("/increment_slowly", r#"{"millis":7000}"#, "total").await, 3);
+    }
+}
+
+async fn an_error_keeps_its_numbers() {
+    const ERROR: &str =
+        r#"{"type":"error","code":1000,"detail":[123456789012345678901234567890,0.10],"text":"no"}"#;
+
+    let server = Server::start("gateway-numbers");
+    let mut service = Service::new(&server.url, &server.directory);
+    service.node_program = server.script(&format!(
+        r#"read -r init; echo '{{"dest":"host","body":{{"type":"init_ok","in_reply_to":1}}}}'
+        exec sed -u 's/^{{"src":\("[^"]*"\).*/{{"dest":\1,"body":{ERROR}}}/'"#
+    ));
+    service.start("n1", "n1");
+
+    assert_eq!(Gateway::start(&service).await.post("/pay", "").await, (422, format!("{ERROR}\n")));
+}
+
+async fn only_types_and_own_pages_pass() {
+    let server = Server::start("gateway-refusals");
+    let (_service, gateway) = start(&server, "bare").await;
+
+    for (status, paths) in [
+        (400, &["/*", "/%3E", "/a%20b", "/a%0D%0Ab", "/a%00", "/.a", "/../hosts", "/total?a=1"][..]),
+        (400, &[&format!("/{}", "a".repeat(5_000))]),
+        (403, &["/$once", "/%24service", "/$replicated.status"]),
+        (404, &["/", "/%ff", "/%2"]),
+        (501, &["/operator.status", "/%2524once"]),
+    ] {
+        for path in paths {
+            assert_eq!(gateway.post(path, "").await.0, status, "{path}");
+        }
+    }
+    assert_eq!(status_of(gateway.port, "/increment", &[]).await, 405);
+
+    for (status, host, origin, site) in [
+        (200, "shop.example", "", ""),
+        (200, "shop.example", "https://shop.example", "same-origin"),
+        (200, "localhost:3000", "http://localhost:3000", "same-origin"),
+        (403, "localhost:8080", "http://localhost:3000", "same-site"),
+        (403, "localhost", "https://other.example", "cross-site"),
+        (403, "localhost", "https://other.example", ""),
+        (403, "localhost", "null", ""),
+        (403, "rebound.example", "http://rebound.example", ""),
+        (403, "rebound.example", "http://rebound.example", "same-origin"),
+    ] {
+        // curl leaves out a header without a value.
+        let [host, origin, site] =
+            [format!("-HHost:{host}"), format!("-HOrigin:{origin}"), format!("-HSec-Fetch-Site:{site}")];
+        assert_eq!(
+            status_of(gateway.port, "/increment", &["-d{}", &host, &origin, &site]).await,
+            status,
+            "{origin}"
+        );
+    }
+    assert_eq!(gateway.field("/total", "", "total").await, 3);
+
+    let file = server.directory.join("body");
+    for (bytes, status) in [(1 << 20, 200), ((1 << 20) + 1, 413)] {
+        fs::write(&file, " ".repeat(bytes)).unwrap();
+
+        for header in ["-HExpect:", "-HTransfer-Encoding:chunked"] {
+            assert_eq!(
+                status_of(gateway.port, "/total", &[&format!("-d@{}", file.display()), header]).await,
+                status
+            );
+        }
+    }
+}
+
+async fn it_waits_for_nats_and_its_service_but_not_for_a_wrong_password() {
+    let mut server = Server::start("gateway-early");
+    let mut service = service_of(&server, "bare");
+    assert!(!Gateway::spawn(&service, "wrong").program.exit().await.success());
+
+    server.program = None;
+    let gateway = Gateway::spawn(&service, CLIENT_PASSWORD);
+    gateway.until_logged(&service, "can't connect to NATS").await;
+    assert_eq!(gateway.post("/increment", "").await.0, 503);
+
+    server.restart();
+    service.start("n1", "n1");
+    gateway.until_logged(&service, "found the service").await;
+    assert_eq!(gateway.field("/increment", "", "total").await, 1);
+}
+
+async fn polls_leave_room_for_their_write_and_free_it_when_they_disconnect() {
+    let server = Server::start("gateway-polls");
+    let (mut service, gateway) = start(&server, "mailboxes").await;
+
+    let fill = async || {
+        let mut polls: FuturesUnordered<_> =
+            (0..=CONNECTIONS / 2).map(|_| gateway.post("/collect", LONG_POLL)).collect();
+
+        assert_eq!(polls.next().await.unwrap().0, 503);
+        polls
+    };
+
+    let polls = fill().await;
+    service.kill(&service.until_healthy().await);
+    assert_eq!(gateway.post("/post", &format!(r#"{{"count":{}}}"#, polls.len())).await.0, 200);
+    assert_eq!(polls.map(|(status, _)| status).collect::<Vec<_>>().await, [200; CONNECTIONS / 2]);
+
+    drop(fill().await);
+    let glance = LONG_POLL.replace("3600", "0");
+    let freed =
+        until("there is room", async || (gateway.post("/collect", &glance).await.0 == 200).then_some(()));
+
+    timeout(PATIENCE / 2, freed).await.expect("the calls end long before their timeout");
+}
+
+async fn surplus_connections_and_slow_bodies_are_refused() {
+    let server = Server::start("gateway-slow");
+    let (_service, gateway) = start(&server, "bare").await;
+
+    let mut idle = Vec::new();
+    for _ in 0..CONNECTIONS {
+        idle.push(TcpStream::connect(("127.0.0.1", gateway.port)).await.unwrap());
+    }
+    assert_eq!(gateway.post("/increment", "").await.0, 503);
+
+    idle.truncate(1);
+    idle[0]
+        .write_all(b"POST /increment HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\n{}")
+        .await
+        .unwrap();
+
+    let mut response = String::new();
+    timeout(PATIENCE, idle[0].read_to_string(&mut response)).await.unwrap().unwrap();
+
+    assert!(response.starts_with("HTTP/1.1 408"), "{response}");
+    assert_eq!(gateway.field("/total", "", "total").await, 0);
+}
+
+async fn a_stopping_gateway_answers_its_open_requests() {
+    let server = Server::start("gateway-stop");
+    let (_service, mut gateway) = start(&server, "bare").await;
+
+    let stop = async {
+        gateway.until_total(1).await;
+        gateway.program.signal("TERM");
+    };
+    let ((status, body), ()) = join!(gateway.post("/increment_slowly", r#"{"millis":3600000}"#), stop);
+
+    assert!(status == 504 && body.contains("the gateway has stopped"), "{body}");
+    assert!(gateway.program.exit().await.success());
+}
+
+async fn soak_a_poll_of_70_s_outlasts_a_late_failover() {
+    let server = Server::start("gateway-long-poll");
+    let (mut service, gateway) = start(&server, "mailboxes").await;
+
+    let post = async {
+        sleep(Duration::from_secs(35)).await;
+        service.kill(&service.until_healthy().await);
+
+        sleep(Duration::from_secs(35)).await;
+        assert_eq!(gateway.post("/post", r#"{"count":1}"#).await.0, 200);
+    };
+    assert_eq!(join!(gateway.field("/collect", LONG_POLL, "letter"), post).0, 0);
+}

@@ -9,6 +9,7 @@ use std::{
 };
 
 use maelstrom::Result;
+use rustix::process::Pid;
 use tokio::task::{JoinHandle, spawn_blocking};
 use tracing::warn;
 
@@ -16,6 +17,9 @@ use super::stamp;
 use crate::{identity::Identity, rules::Contents};
 
 const STORAGE: &str = "storage.wal";
+
+/// The numbers of a device and an inode.
+type FileId = (u64, u64);
 
 pub(super) struct Directory {
     path: PathBuf,
@@ -26,8 +30,13 @@ pub(super) struct Directory {
 
 enum Storage {
     Unseen,
-    /// The handle keeps the system from giving the directory's number to a new one.
-    SeenIn(File),
+    Seen {
+        /// The handle keeps the system from giving the directory's number to a new one.
+        directory: File,
+        /// The file that the node writes to, and whether another has taken its name.
+        file: FileId,
+        is_replaced: bool,
+    },
     /// The node has ended without its storage, so a later one has other data.
     Lost,
 }
@@ -68,17 +77,37 @@ impl Directory {
         File::open(&self.path)?.sync_all()
     }
 
-    /// A node notices nothing when its open file is deleted or moved.
+    /// A node notices nothing when its open file is deleted, moved or replaced.
     pub(super) fn is_lost(&self) -> bool {
-        let number =
-            |metadata: io::Result<fs::Metadata>| metadata.map(|found| (found.dev(), found.ino())).ok();
-
         match &self.storage {
             Storage::Unseen => false,
-            Storage::SeenIn(handle) => {
-                !self.has_storage() || number(handle.metadata()) != number(self.path.metadata())
+            Storage::Seen { directory, is_replaced, .. } => {
+                *is_replaced
+                    || !self.has_storage()
+                    || file_id(directory.metadata()) != file_id(self.path.metadata())
             }
             Storage::Lost => true,
+        }
+    }
+
+    /// Follows the storage of a running node.
+    pub(super) fn watch(&mut self, node: Pid) {
+        let Some(found) = file_id(self.path.join(STORAGE).metadata()) else { return };
+
+        match &mut self.storage {
+            Storage::Unseen => {
+                if let Ok(directory) = File::open(&self.path) {
+                    self.storage = Storage::Seen { directory, file: found, is_replaced: false };
+                }
+            }
+            Storage::Seen { file, is_replaced, .. } => {
+                // A compaction replaces the file too, but then the node has the new one open.
+                *is_replaced = *file != found && has_open(node, *file) && !has_open(node, found);
+                if !*is_replaced {
+                    *file = found;
+                }
+            }
+            Storage::Lost => {}
         }
     }
 
@@ -93,10 +122,6 @@ impl Directory {
 
     /// Keeps the host's files up to date, while the node runs. A directory without a storage is left alone, since nodes may share it.
     pub(super) fn tend(&mut self, identity: Option<Identity>, needs_stamp: bool) {
-        if matches!(self.storage, Storage::Unseen) && self.has_storage() {
-            self.storage = File::open(&self.path).map_or(Storage::Unseen, Storage::SeenIn);
-        }
-
         let is_due = |last: &Update| {
             last.task.is_finished()
                 && (last.identity != identity || last.began.elapsed() >= stamp::RENEWAL_INTERVAL)
@@ -116,6 +141,16 @@ impl Directory {
     fn has_storage(&self) -> bool {
         self.path.join(STORAGE).exists()
     }
+}
+
+fn file_id(metadata: io::Result<fs::Metadata>) -> Option<FileId> {
+    metadata.ok().map(|found| (found.dev(), found.ino()))
+}
+
+/// Only Linux tells.
+fn has_open(process: Pid, file: FileId) -> bool {
+    let links = fs::read_dir(format!("/proc/{}/fd", process.as_raw_nonzero()));
+    links.into_iter().flatten().flatten().any(|link| file_id(link.path().metadata()) == Some(file))
 }
 
 fn update_files(path: &Path, identity: Option<Identity>, needs_stamp: bool) -> io::Result<()> {

@@ -283,7 +283,10 @@ impl Host {
         self.node.ask_for_status(&self.hosting.id);
 
         // Only now, because a member that has refused a copy has to refuse it again.
-        if self.node.state() == NodeState::Running {
+        if self.node.state() == NodeState::Running
+            && let Some(process) = self.node.process_id()
+        {
+            self.directory.watch(process);
             self.directory.tend(decision.identity, self.node.kind() == Kind::Replicated);
         }
 

@@ -12,6 +12,7 @@ use maelstrom::{
     Error, Result,
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
+use rustix::process::Pid;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tracing::warn;
@@ -214,6 +215,10 @@ impl Node {
 
     pub(super) fn one_way_types(&self) -> Vec<String> {
         self.types.iter().filter(|(_, is_one_way)| **is_one_way).map(|(kind, _)| kind.clone()).collect()
+    }
+
+    pub(super) fn process_id(&self) -> Option<Pid> {
+        Some(self.life.as_ref()?.process.id)
     }
 
     pub(super) fn is_up(&self) -> bool {

@@ -43,7 +43,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 pub(super) struct Process {
     /// The node leads a process group with this id.
-    id: Pid,
+    pub(super) id: Pid,
     /// `None` once the input has ended.
     input: Option<mpsc::UnboundedSender<Bytes>>,
     waiting_bytes: Arc<AtomicUsize>,

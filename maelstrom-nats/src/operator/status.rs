@@ -3,10 +3,11 @@
 use std::fmt;
 
 use maelstrom::{NodeId, Result};
-use maelstrom_admin::{CheckData, Recovery, Role};
+use maelstrom_admin::{CheckData, DataCheck, GetStatus, Recovery, Role};
 use serde::Serialize;
+use tokio::time::timeout;
 
-use super::Operator;
+use super::{Operator, ROLL_CALL_TIME};
 use crate::{
     report::{NodeState, Report},
     rules::{Checks, Health, Roll},
@@ -57,20 +58,25 @@ enum Standing {
 
 impl Operator {
     pub(crate) async fn status(&self) -> Result<Status> {
-        let roll = self.call_the_roll().await?;
+        let mut roll = self.call_the_roll().await?;
         let mut checks = Checks::new();
 
         // One after the other, so that a majority is never busy.
         for node in Health::to_check(&roll) {
-            match self.call(&node, &CheckData {}).await {
-                Ok(check) => _ = checks.insert(node, check),
-                Err(error) => {
-                    self.progress.say(format_args!("{node} has not checked the data: {}", error.text()));
-                    break;
-                }
-            }
+            let Some(check) = self.check_data(&node).await else {
+                // Its host says why.
+                roll = self.call_the_roll().await?;
+                break;
+            };
+            checks.insert(node, check);
         }
         Ok(Status::of(&roll, &Health::of(&roll, &checks)))
+    }
+
+    /// A check may take long, so only a member that has just answered is waited for.
+    async fn check_data(&self, node: &NodeId) -> Option<DataCheck> {
+        timeout(self.lengthen(ROLL_CALL_TIME), self.call(node, &GetStatus {})).await.ok()?.ok()?;
+        self.call(node, &CheckData {}).await.ok()
     }
 }
 

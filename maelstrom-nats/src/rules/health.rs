@@ -179,7 +179,7 @@ fn fault_of_member(
         _ if seat.is_some_and(|seat| !seat.is_voter) => Fault::Joining,
         _ if leader.is_some() && !member.has_leader => Fault::Behind,
         _ if roll.lag_of(&report.node) > Some(USUAL_LAG) => Fault::Behind,
-        _ if is_fit.is_none() && member.has_leader && member.role != Role::Leader => Fault::Unchecked,
+        _ if is_fit.is_none() && member.has_leader => Fault::Unchecked,
         _ => return None,
     })
 }

@@ -22,7 +22,7 @@ pub(super) struct Fitness {
     /// Whether its last attempt to start the service has failed.
     pub(super) has_failed: Cell<bool>,
     /// Whether it has made an attempt since its own start.
-    pub(super) is_known: Cell<bool>,
+    is_known: Cell<bool>,
     last_trial: Cell<Option<Trial>>,
     is_trial_wanted: Cell<bool>,
     trial_wanted: Signal,
@@ -75,6 +75,12 @@ impl Member {
             }
         }
         DataCheck { is_fit: !self.is_unfit(), age_s: age.unwrap_or_default().as_secs() }
+    }
+
+    /// Returns `None` until it has tried.
+    pub(super) fn is_fit(&self) -> Option<bool> {
+        let is_serving = self.instance.borrow().as_ref().is_some_and(|instance| instance.has_started);
+        (is_serving || self.fitness.is_known.get()).then(|| !self.is_unfit())
     }
 
     /// Whether it can't start the service on the present data.

@@ -16,7 +16,7 @@ impl Member {
             lag: self.lag(),
             data_bytes: self.replica.data_bytes() as u64,
             has_leader: self.address().is_some(),
-            is_fit: self.fitness.is_known.get().then(|| !self.is_unfit()),
+            is_fit: self.is_fit(),
             cluster: self.link.cluster().map(|cluster| cluster.id),
             generation: self.generation(),
             is_restored: self.bootstrap_backup().is_some(),

@@ -63,6 +63,7 @@ fn main() -> maelstrom::Result<()> {
 
     if !is_long {
         runtime.block_on(compare(rounds, time));
+        runtime.block_on(compare_clients(7 * rounds, time / 8));
     }
     if is_long || is_tiny {
         runtime.block_on(endurance::compare(if is_tiny { time } else { Duration::from_secs(60) }));
@@ -105,15 +106,44 @@ async fn compare(rounds: usize, time: Duration) {
     }
 }
 
+/// The machine's speed drifts by more than a key costs. So both clients take short turns at one cluster.
+async fn compare_clients(turns: usize, time: Duration) {
+    let mut cluster = ours::Cluster::start(3, true).await;
+    fill(&cluster).await;
+
+    println!("The default client against one without keys (quartiles of {turns} turns)");
+    for (operation, clients) in loads() {
+        let mut ratios = Vec::new();
+
+        for _ in 0..turns {
+            let mut rate = async |has_keys| {
+                cluster.has_keys = has_keys;
+                measure(&cluster, operation, clients, time).await.per_second
+            };
+            ratios.push(rate(true).await / rate(false).await);
+        }
+
+        ratios.sort_by(f64::total_cmp);
+        println!(
+            "  {operation:?}, {clients} clients: {:.2?}",
+            [1, 2, 3].map(|quarter| ratios[turns * quarter / 4])
+        );
+    }
+}
+
 fn loads() -> impl Iterator<Item = (Operation, usize)> {
     [Operation::Write, Operation::Read].into_iter().flat_map(|operation| [(operation, 1), (operation, 64)])
 }
 
-async fn measure_all(system: impl System, time: Duration) -> (String, Vec<Figures>) {
+async fn fill(system: &impl System) {
     for first in (0..KEYS).step_by(50) {
         join_all((first..first + 50).map(|number| system.call(Operation::Write, key(number), value(number))))
             .await;
     }
+}
+
+async fn measure_all(system: impl System, time: Duration) -> (String, Vec<Figures>) {
+    fill(&system).await;
 
     let mut figures = Vec::new();
     for (operation, clients) in loads() {

@@ -49,7 +49,7 @@ pub(crate) fn run_node() -> Result<()> {
 pub(crate) struct Cluster {
     client: Client<Store>,
     reader: Client<dyn Reader>,
-    has_keys: bool,
+    pub(crate) has_keys: bool,
     hosts: Vec<Program>,
     servers: Vec<Server>,
 }

@@ -19,7 +19,7 @@ pub(crate) fn init() {
     // The report of an internal error would panic if stderr is closed.
     let lines = tracing_subscriber::fmt::layer().log_internal_errors(false);
     // The events of `async-nats` can have a server's URL, with its password.
-    let own_events = Targets::new().with_target(env!("CARGO_CRATE_NAME"), Level::INFO);
+    let own_events = Targets::new().with_target("maelstrom_nats", Level::INFO);
 
     tracing_subscriber::registry()
         .with(lines.event_format(Format).with_writer(io::stderr))

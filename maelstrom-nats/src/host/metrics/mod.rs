@@ -163,6 +163,7 @@ fn health_of(report: &Report) -> Health {
         Some(member) if !matches!(member.role, Role::Leader | Role::Follower) => {
             Err("the member has no vote")
         }
+        Some(member) if member.is_fit == Some(false) => Err("the member can't start the service"),
         _ if !report.takes_requests => Err("the host takes no requests"),
         _ => Ok(()),
     }

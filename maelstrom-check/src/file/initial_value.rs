@@ -63,6 +63,24 @@ pub(super) fn check_registers(
             best = result.assume([format!("a register starts with what is first seen in it: {seen}")]);
         }
     }
+
+    // Such a `cas` may have replaced the first value before anybody saw that.
+    let is_sighted = |key| sightings.iter().any(|it| it.key == key);
+    let trials = early_open_swaps(history).filter(|(_, key, from)| is_sighted(*key) && tried.insert(*from));
+
+    for (cas, _, from) in trials.take(MAX_TRIALS) {
+        let result = check(&by_key, from);
+
+        if result.verdict() == Verdict::Valid {
+            let text = format!(
+                "the history is wrong if a register starts as null, but not if a `cas` with an unknown outcome found {}{}; \
+                 give the first value with `--initial-value`",
+                format::value(from),
+                history.at_place(cas)
+            );
+            return unknown(&result, text, cas);
+        }
+    }
     best
 }
 
@@ -169,6 +187,24 @@ impl Sighting<'_> {
             history.at_place(self.success)
         )
     }
+}
+
+/// Returns each `cas` with an unknown outcome that began before any success on its key, with that key and the value that it expects.
+fn early_open_swaps(history: &History) -> impl Iterator<Item = (&Operation, &Value, &Value)> {
+    let mut used = BTreeSet::new();
+
+    history.client_operations().filter_map(move |(position, entry)| {
+        let (key, value) = pair(&entry.value)?;
+        if entry.kind == Kind::Ok {
+            used.insert(key);
+        }
+
+        let is_early = entry.f == "cas" && entry.kind == Kind::Invoke && !used.contains(key);
+        let is_open =
+            history.other_half(position).is_none_or(|end| history.operations()[end].kind == Kind::Info);
+        let (from, _) = pair(value).filter(|_| is_early && is_open)?;
+        Some((entry, key, from))
+    })
 }
 
 fn early_sightings(history: &History) -> Vec<Sighting<'_>> {

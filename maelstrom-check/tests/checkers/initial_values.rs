@@ -75,6 +75,16 @@ proptest! {
 }
 
 #[test]
+fn an_open_cas_may_have_hidden_the_first_value() {
+    let lines = "1 :invoke :cas [0 [0 0]]; 1 :fail :cas [0 [0 0]]\t:precondition-failed; 1 :invoke :cas [0 [1 0]]; \
+                 0 :invoke :read [0 nil]; 0 :ok :read [0 0]";
+    let verdicts = [Setup::default(), starting_as(0), starting_as(1)]
+        .map(|setup| check_lines("lin-kv", &setup, lines).verdict());
+
+    assert_eq!(verdicts, [Verdict::Unknown, Verdict::Invalid, Verdict::Valid]);
+}
+
+#[test]
 fn the_first_value_is_mentioned_only_where_it_may_matter() {
     let read = "1 :invoke :read nil; 1 :ok :read 0";
     let stale = format!("0 :invoke :write 1; 0 :ok :write 1; {read}");

@@ -14,7 +14,7 @@ use maelstrom::{
     NodeId, Result,
     engine::Output,
     rand::Rng,
-    storage::Snapshot,
+    storage::{Batch, Snapshot},
 };
 use maelstrom_admin::Program;
 use serde_json::json;
@@ -49,16 +49,12 @@ impl Service {
     pub(crate) async fn try_start(&self, node: &Outer, replica: &Replica) -> Result<Names> {
         let mut engine = self.start(node, replica.data(), replica.limits, Arc::default());
 
-        // An `#[init]` that waits for a time or a reply gets no further here.
-        while engine.node().is_none() && engine.deadline() == Some(Duration::ZERO) {
+        while has_next_slice(&engine) {
             node.sleep(Duration::ZERO).await;
             engine.advance(Duration::ZERO);
         }
-        engine.outcome().cloned().transpose()?;
 
-        let mut output = Output::default();
-        engine.take_output(&mut output);
-        replica.limits.check_batch(output.writes.to_string().len())?;
+        writes_of_start(&mut engine, replica.limits)?;
         Ok(wrapper::moved_fields(&engine))
     }
 
@@ -79,4 +75,20 @@ impl Service {
         engine.receive_str(Duration::ZERO, &init.to_string());
         engine
     }
+}
+
+/// Whether a start goes on at once. An `#[init]` that waits for a time or a reply does not.
+fn has_next_slice(engine: &AnyEngine) -> bool {
+    engine.node().is_none() && engine.deadline() == Some(Duration::ZERO)
+}
+
+/// Fails if the start has failed, or has written more than a batch can hold.
+fn writes_of_start(engine: &mut AnyEngine, limits: Limits) -> Result<Batch> {
+    engine.outcome().cloned().transpose()?;
+
+    let mut output = Output::default();
+    engine.take_output(&mut output);
+
+    limits.check_batch(output.writes.to_string().len())?;
+    Ok(output.writes)
 }

@@ -7,11 +7,10 @@ use maelstrom::{
         stored_versions,
         wrapper::{self, Outer},
     },
-    engine::Output,
     storage::{Batch, Snapshot},
 };
 
-use super::Service;
+use super::{Service, has_next_slice, writes_of_start};
 use crate::limits::Limits;
 
 impl Service {
@@ -38,16 +37,14 @@ impl Service {
     /// Returns the writes of a start and the data after it, unless that start fails or waits.
     fn start_at_once(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<(Batch, Snapshot)> {
         let mut engine = self.start(node, data.clone(), limits, Arc::default());
-        while engine.node().is_none() && engine.deadline() == Some(Duration::ZERO) {
+        while has_next_slice(&engine) {
             engine.advance(Duration::ZERO);
         }
 
-        let mut output = Output::default();
-        engine.take_output(&mut output);
-        limits.check_batch(output.writes.to_string().len()).ok()?;
-
+        let writes = writes_of_start(&mut engine, limits).ok()?;
         let mut data = data.clone();
-        data.apply(&output.writes);
-        (engine.node().is_some() && engine.outcome().is_none()).then_some((output.writes, data))
+        data.apply(&writes);
+
+        (engine.node().is_some() && engine.outcome().is_none()).then_some((writes, data))
     }
 }

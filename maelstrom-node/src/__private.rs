@@ -28,23 +28,23 @@ pub use crate::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,
         any_engine::AnyEngine,
-        cluster_startup::startup_time,
         hooks::{
             inspection::{
-                Circumstance, awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore,
-                stored, stored_beside_fields,
+                awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore, stored,
+                stored_beside_fields,
             },
             interception::NodeThreads,
             observation::skip_backoffs,
         },
     },
     logging::{is_silenced, panic_sites::PanicSites},
+    runtime::{cluster_startup::startup_time, observed::Circumstance},
     storage::durable_texts::DurableTexts,
 };
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{
     context::{is_same_node, own_context},
-    engine::{
+    runtime::{
         embedded::{Embedded, EmbeddedRuntime},
         tokio_limitation::TokioLimitation,
     },
@@ -52,9 +52,10 @@ pub use crate::{
 // For generated code, like all that is defined below.
 pub use crate::{
     context::{Atomic, ForTasks, Work, run_with_handle},
-    engine::hooks::event_fields::EventField,
+    node::NoConfig,
     part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
+    runtime::observed::event_fields::EventField,
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };
 
@@ -64,8 +65,8 @@ pub mod first_panic {
 
 pub mod once {
     pub use crate::{
-        client::retry_with_keys,
         once::{KEYED, REFUSALS, RETRY_TIME, check_key},
+        participant::retry_with_keys,
     };
 }
 
@@ -99,12 +100,8 @@ pub mod gossip {
 
 /// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
 pub mod steps {
+    pub use crate::context::in_next_step;
     use crate::{context::Context, node::Node};
-
-    /// Brings an event after the input that the host already has.
-    pub fn in_next_step<N: Node>(ctx: &Context<N>, event: N::Event) {
-        ctx.in_next_step(event);
-    }
 
     /// Notes that the running handler has had an effect.
     pub fn note_effect<N: Node>(ctx: &Context<N>) {
@@ -188,21 +185,6 @@ impl<N: Default> Init for N {
     fn init() -> Self {
         N::default()
     }
-}
-
-/// The configuration of a node that needs none.
-#[diagnostic::on_unimplemented(
-    message = "the `#[init]` handler of this node needs a configuration of type `{Self}`",
-    label = "no configuration is given",
-    note = "use `maelstrom::run_with` and pass the configuration"
-)]
-pub trait NoConfig {
-    fn none() -> Self;
-}
-
-#[diagnostic::do_not_recommend]
-impl NoConfig for () {
-    fn none() {}
 }
 
 /// The error type of a handler.

@@ -133,3 +133,19 @@ impl<T> fmt::Debug for MaybeFuture<T> {
         })
     }
 }
+
+/// The configuration of a node that needs none.
+#[diagnostic::on_unimplemented(
+    message = "the `#[init]` handler of this node needs a configuration of type `{Self}`",
+    label = "no configuration is given",
+    note = "use `maelstrom::run_with` and pass the configuration"
+)]
+pub trait NoConfig {
+    /// Returns the empty configuration.
+    fn none() -> Self;
+}
+
+#[diagnostic::do_not_recommend]
+impl NoConfig for () {
+    fn none() {}
+}

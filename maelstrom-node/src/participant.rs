@@ -19,6 +19,7 @@ use crate::{
     engine::{Engine, EngineOptions, Output},
     error::Result,
     node::{MaybeFuture, Node},
+    runtime::Backoff,
     wire::{NodeId, RawMessage},
 };
 
@@ -70,6 +71,11 @@ impl Participant {
         }
         Poll::Pending
     }
+}
+
+/// Gives each later call of this engine a numbered idempotency key, and adaptive retries. `retries` is for a call that sets only its timeout.
+pub fn retry_with_keys(ctx: &Context<Participant>, retries: u32, backoff: Backoff) {
+    ctx.runtime().calls.keyed_retries.set(Some((retries, backoff)));
 }
 
 /// Whether a future was woken.

@@ -51,7 +51,7 @@ use crate::{
     error::{Error, Result},
     node::Node,
     storage::{Batch, Storage},
-    wire::{Message, NodeId},
+    wire::{Body, Message, NodeId},
 };
 
 /// A node in process.
@@ -348,6 +348,6 @@ impl<N: Node> fmt::Debug for TestNode<N> {
 #[doc(hidden)]
 #[deprecated(note = "use `Message { src, dest, body }`")]
 pub fn message(src: impl Into<NodeId>, dest: impl Into<NodeId>, payload: Value) -> Message<Value> {
-    let body = crate::Body { msg_id: None, in_reply_to: None, payload };
+    let body = Body { msg_id: None, in_reply_to: None, payload };
     Message { src: src.into(), dest: dest.into(), body }
 }

@@ -5,7 +5,6 @@
 use std::{cell::Ref, collections::BTreeSet, rc::Rc, time::Duration};
 
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::{
     client::Request,
@@ -18,13 +17,14 @@ use crate::{
     participant::Participant,
     reliable,
     storage::Snapshot,
-    wire::{Body, NodeId, RawMessage, RawPayload},
+    wire::{Body, NodeId, RawMessage},
 };
 pub use crate::{
     durable::{
         catalog::{Names, StoredFields, version_set_by},
         version::{Versions, nested_version, program_versions},
     },
+    runtime::identity::Deployment,
     storage::{
         nested::{Nested, chunks, nested_snapshot, part_bytes},
         offline::{StoredData, read_directory},
@@ -43,47 +43,6 @@ pub const METRICS: &str = "the metrics";
 /// A wrapper's context without its type, so that the wrapper's code is compiled once.
 pub type Outer = Context<Participant>;
 
-/// What the host of a real machine says in `init`, in the field `$deployment`. Tests and `run` start a whole cluster, and say nothing.
-#[derive(Clone, Copy, Debug)]
-pub struct Deployment {
-    /// Whether the data directory is a copy, and so may lack what the node has stored since.
-    pub is_copy: bool,
-    /// Whether the node runs in a [`Host`](crate::host::Host), which has no operator to create a cluster.
-    pub is_embedded: bool,
-    /// The least time for which a member waits for a silent leader.
-    pub election_timeout: Option<Duration>,
-    /// How long a starting member waits for a silent one.
-    pub startup_wait: Option<Duration>,
-    pub(crate) wants: Wants,
-}
-
-/// What a host asks a program to tell it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Wants {
-    /// See [`TYPES`].
-    pub(crate) types: bool,
-    /// See [`METRICS`].
-    pub(crate) sync_times: bool,
-}
-
-impl Deployment {
-    pub(crate) fn of(init: &RawPayload<'_>) -> Option<Self> {
-        let deployment: Value = init.field("$deployment").ok()?;
-        let millis = |field: &str| deployment[field].as_u64().map(Duration::from_millis);
-
-        deployment.is_object().then(|| Self {
-            is_copy: deployment["is_copy"] == true,
-            is_embedded: deployment["is_embedded"] == true,
-            election_timeout: millis("election_timeout_ms"),
-            startup_wait: millis("startup_wait_ms"),
-            wants: Wants {
-                types: deployment["wants_types"] == true,
-                sync_times: deployment["wants_sync_times"] == true,
-            },
-        })
-    }
-}
-
 /// Returns `None` unless the node runs on a real machine.
 pub fn deployment(ctx: &Outer) -> Option<Deployment> {
     ctx.runtime().identity().deployment
@@ -99,7 +58,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
     let outer = Rc::clone(ctx.runtime());
 
     EngineOptions::new(seed)
-        .unrun_handlers(outer.unrun_handlers.clone())
+        .unrun_handlers(outer.observed.unrun_handlers.clone())
         .after_handler(move |name| outer.handler_returned(name))
 }
 
@@ -121,7 +80,7 @@ pub fn reply<P: Serialize + ?Sized>(ctx: &Outer, to: &NodeId, msg_id: u64, paylo
 
 /// Refuses a message if a client has sent it. Returns whether it has.
 pub fn refuse_client(ctx: &Outer, message: &RawMessage<'_>) -> bool {
-    let is_client = ctx.runtime().is_client(&message.src);
+    let is_client = ctx.runtime().identity().is_client(&message.src);
 
     if is_client {
         ctx.runtime().refuse_client(message);

@@ -14,14 +14,13 @@ use std::{
 };
 
 use super::{
-    Backoff, Request,
+    Request,
     reply::{self, Expected},
     request::Key,
 };
 use crate::{
-    engine::Runtime,
     error::{Error, Result},
-    task::BoxFuture,
+    runtime::{Backoff, Runtime, tasks::BoxFuture},
     wire::NodeId,
 };
 

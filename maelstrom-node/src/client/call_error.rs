@@ -5,8 +5,8 @@ use std::{fmt, sync::Arc};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
-    engine::Runtime,
     error::Error,
+    runtime::Runtime,
     wire::{Lossless, NodeId, invalid_value},
 };
 

@@ -13,14 +13,13 @@ use std::{
 use futures_util::{FutureExt, Stream, StreamExt, stream::FuturesUnordered};
 
 use super::{
-    Backoff, Request,
+    Request,
     reply::{self, Expected, Shape},
     request::Key,
 };
 use crate::{
-    engine::Runtime,
     error::{Error, Result},
-    task::BoxFuture,
+    runtime::{Backoff, Runtime, tasks::BoxFuture},
     wire::NodeId,
 };
 

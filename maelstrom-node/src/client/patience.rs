@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use super::{Backoff, Call, request::Key};
+use super::{Call, request::Key};
+use crate::runtime::Backoff;
 
 /// How long a call waits, and how often it tries.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -32,7 +33,7 @@ impl Patience {
     /// Returns the options of a call, unless it has been sent.
     pub fn of<T: ?Sized, S, E>(call: &Call<T, S, E>) -> Option<Self> {
         let request = call.request.as_ref()?;
-        let timeout = Some(request.timeout).filter(|timeout| *timeout != request.runtime.call_timeout);
+        let timeout = Some(request.timeout).filter(|timeout| *timeout != request.runtime.calls.timeout);
 
         let patience = Self::new(timeout, request.deadline, request.retries, request.backoff);
         Some(Self { has_key: request.key.is_some(), ..patience })

@@ -6,10 +6,10 @@ use serde::Serialize;
 
 use super::{Call, Calls, Request, reply::Expected};
 use crate::{
-    engine::Runtime,
     error::{Error, Result},
     part::Messages,
     protocol::Protocol,
+    runtime::Runtime,
     wire::{NodeId, WithoutIds},
 };
 

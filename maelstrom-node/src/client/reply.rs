@@ -4,8 +4,8 @@ use serde::de::DeserializeOwned;
 
 use super::call_error::convert_reply;
 use crate::{
-    engine::Runtime,
     error::{Error, Result},
+    runtime::Runtime,
     wire::{Decode, NodeId, RawMessage, RawPayload},
 };
 

@@ -15,15 +15,11 @@ use futures_util::{
 use serde::Serialize;
 use smol_str::format_smolstr;
 
-use super::{Backoff, pending_calls::ReplyReceiver};
 use crate::{
-    context::Context,
-    engine::Runtime,
     error::{Error, ErrorCode, Result},
     once::{self, REFUSALS, RETRY_TIME, Session},
     part::Messages,
-    participant::Participant,
-    task::{BoxFuture, Sleep},
+    runtime::{Backoff, Runtime, Sleep, pending_calls::ReplyReceiver, tasks::BoxFuture},
     wire::NodeId,
 };
 
@@ -45,7 +41,7 @@ pub(crate) struct Request {
     payload: Result<Rc<[u8]>>,
     pub(super) timeout: Duration,
     pub(super) retries: u32,
-    /// Whether it has the defaults of [`retry_with_keys`]. Then time bounds its retries, a late reply counts, and the timeout grows so that
+    /// Whether it has the defaults of `retry_with_keys`. Then time bounds its retries, a late reply counts, and the timeout grows so that
     /// a slow service gets few copies.
     is_adaptive: bool,
     pub(super) backoff: Backoff,
@@ -73,14 +69,14 @@ struct Numbering {
 
 impl Request {
     pub(crate) fn new<P: Serialize + ?Sized>(runtime: &Rc<Runtime>, payload: &P) -> Self {
-        let keyed_retries = runtime.keyed_retries.get();
+        let keyed_retries = runtime.calls.keyed_retries.get();
         let (retries, backoff) = keyed_retries.unwrap_or_default();
 
         Self {
             runtime: Rc::clone(runtime),
             prefix: Box::default(),
             payload: runtime.serialize(payload).map_err(Error::crash),
-            timeout: runtime.call_timeout,
+            timeout: runtime.calls.timeout,
             retries,
             is_adaptive: keyed_retries.is_some(),
             backoff,
@@ -163,7 +159,7 @@ impl Request {
 
         // Only a client of one service numbers its keys. A node's calls go to many receivers, and saved runs have their keys.
         if !matches!(key, Key::Given(_))
-            && runtime.keyed_retries.get().is_some()
+            && runtime.calls.keyed_retries.get().is_some()
             && let Some(session) = runtime.keys.sessions.take(runtime.now(), || runtime.make_key())
         {
             self.payload = runtime.with_key(session.key(), &prefix, &payload);
@@ -280,11 +276,6 @@ impl Request {
         runtime.send_request(to, msg_id, &self.prefix, payload);
         Ok(reply)
     }
-}
-
-/// Gives each later call of this engine a numbered idempotency key, and adaptive retries. `retries` is for a call that sets only its timeout.
-pub fn retry_with_keys(ctx: &Context<Participant>, retries: u32, backoff: Backoff) {
-    ctx.runtime().keyed_retries.set(Some((retries, backoff)));
 }
 
 /// Whether the handler of a keyed call has ended, so that the caller needs its stored reply no more.

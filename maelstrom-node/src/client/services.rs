@@ -6,13 +6,13 @@ use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error as _};
 use serde_json::value::RawValue;
 
 use super::{
-    Backoff, Call, Request,
+    Call, Request,
     reply::{Empty, Expected, Field, Shape},
     timeout,
 };
 use crate::{
-    engine::Runtime,
     error::{Error, ErrorCode, Result},
+    runtime::{Backoff, Runtime},
     wire::{NodeId, PayloadSerializer, RawPayload, to_json},
 };
 
@@ -196,7 +196,7 @@ impl KeyValue {
 
         Call::new(request, self.name.clone(), Expected::Payload(reply, shape))
             .backoff(self.backoff.unwrap_or_default())
-            .timeout(self.timeout.unwrap_or(self.runtime.call_timeout))
+            .timeout(self.timeout.unwrap_or(self.runtime.calls.timeout))
             .retries(self.retries)
     }
 }

@@ -9,7 +9,8 @@ use std::{
 
 use crate::{
     any_node::{AnyEvent, Event},
-    engine::{Waker, atomic::Ticket},
+    atomic::Ticket,
+    runtime::Waker,
 };
 
 /// The maximum number of queued events. The node takes all of them at each step.

@@ -7,8 +7,8 @@ use super::{
     deferred_reply::{self, Later, Reply},
 };
 use crate::{
+    atomic::Deferred,
     client::{Call, KeyValue, PeerHandle, Request, Timestamps, reply},
-    engine::atomic::Deferred,
     error::Error,
     node::Node,
     protocol::Protocol,
@@ -199,7 +199,7 @@ impl<N: Node> Context<N> {
         let ctx = self.any.with_request_of(&self.any);
         let step = self.runtime().step_name();
 
-        if const { N::MESSAGES.is_atomic } && self.runtime().transactions.is_open() {
+        if const { N::MESSAGES.is_atomic } && self.runtime().transactions.is_open.get() {
             let request = Deferred::new(ctx);
             let complete = move |result: Result<T, Error>| {
                 let responded = result.and_then(|value| {

@@ -4,10 +4,10 @@ use std::{rc::Rc, time::Duration};
 
 use super::Handle;
 use crate::{
-    durable::{DurableMap, WatchedEntry},
+    durable::DurableMap,
     node::Node,
+    runtime::waiters::{Until, WatchedEntry},
     storage::Key,
-    task::Until,
 };
 
 /// A node with the option `atomic`.
@@ -88,7 +88,7 @@ impl<N: Node<State = N>> Handle<N> {
     where
         N: Atomic,
     {
-        let entry = self.access(|node| self.runtime().durable.watched_entry(map(node), key.clone()));
+        let entry = self.access(|node| self.0.whole.durable.watched_entry(map(node), key.clone()));
         self.wait(limit, entry, move |node| condition(map(node).get(&key)))
     }
 

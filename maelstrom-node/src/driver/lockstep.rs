@@ -74,14 +74,14 @@ use std::{
 
 use super::{exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
-    __private::AnyEngine,
     any_node::UnstartedNode,
     engine::{
         EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch,
-        embedded::Embedded,
+        any_engine::AnyEngine,
     },
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
+    runtime::embedded::Embedded,
     storage::{Batch, Snapshot},
 };
 

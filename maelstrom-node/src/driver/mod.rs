@@ -30,12 +30,11 @@ use self::unix as system;
 #[cfg(windows)]
 use self::windows as system;
 use crate::{
-    __private::NoConfig,
     any_node::UnstartedNode,
     engine::{EngineOptions, Interception, LogLine, Output},
     error::{Error, Result},
     logging,
-    node::Node,
+    node::{NoConfig, Node},
     storage::SystemDirectory,
 };
 

@@ -2,8 +2,9 @@
 
 use super::{slow_disk::SlowDisk, sync_times::SyncTimes};
 use crate::{
-    engine::{Output, Runtime},
+    engine::Output,
     error::Result,
+    runtime::Runtime,
     storage::{Directory, WriteAheadLog},
 };
 

@@ -7,10 +7,7 @@ use std::{
 
 use serde_json::json;
 
-use crate::{
-    engine::{Output, Runtime},
-    wrapper::METRICS,
-};
+use crate::{engine::Output, runtime::Runtime, wrapper::METRICS};
 
 /// The least time between two reports. No timer is set, so the last times of a burst wait for the node's next step.
 const INTERVAL: Duration = Duration::from_millis(100);

@@ -9,30 +9,29 @@ use serde_json::Value;
 
 use super::catalog::Catalog;
 use crate::{
-    engine::Runtime,
     error::{Error, Result},
     part::Messages,
-    storage::FieldHome,
+    storage::{FieldHome, Storage, Store},
 };
 
 /// Fails if `#[init]` has removed a field's data, and all that it has made is about to be replaced.
 pub(super) fn refuse_lost_conversion(
-    runtime: &Runtime,
+    store: &Store,
     node: &Messages,
     catalog: &Catalog,
     state: &mut dyn Any,
 ) -> Result<()> {
-    let Some((removed, _)) = catalog.emptied(runtime).next() else { return Ok(()) };
+    let Some((removed, _)) = catalog.emptied(store).next() else { return Ok(()) };
 
     // It has stored its result itself.
-    if runtime.store.additions() > catalog.additions {
+    if store.additions() > catalog.additions {
         return Ok(());
     }
 
     let mut replaced = None;
     for listed in node.durable {
         let home = FieldHome::new(listed.name, false);
-        let records = home.records(runtime.storage().part(&catalog.part));
+        let records = home.records(Storage::new(store).part(&catalog.part));
 
         if listed.with(state, |field| Ok(field.is_blank()))? {
             continue;

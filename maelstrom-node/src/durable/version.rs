@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use super::catalog::{CATALOGS, Catalog, NEEDS_VERSION, version_in};
 use crate::{
     context::Context,
-    engine::{Output, Runtime},
     error::{Error, Result},
     node::Node,
     part::{Location, Messages},
@@ -24,21 +23,21 @@ pub(crate) struct Conversion(Versions);
 impl<N: Node> Context<N> {
     #[doc = include_str!("../../docs/version.md")]
     pub fn stored_version(&self) -> u32 {
-        let runtime = self.runtime();
+        let store = &self.runtime().store;
 
-        runtime.store.make_hold_firm();
-        version_in(runtime.storage().part(CATALOGS), self.any.storage_name())
+        store.make_hold_firm();
+        version_in(Storage::new(store).part(CATALOGS), self.any.storage_name())
     }
 }
 
 impl Conversion {
     /// Refuses the data of a later version.
-    pub(crate) fn begin(runtime: &Runtime, node: &Messages) -> Result<Self> {
+    pub(crate) fn begin(store: &Store, node: &Messages) -> Result<Self> {
         let mut raised = Versions::new();
         let mut new = Versions::new();
 
         for (part, version) in program_versions(node) {
-            let stored = version_in(runtime.storage().part(CATALOGS), &part);
+            let stored = version_in(Storage::new(store).part(CATALOGS), &part);
 
             if stored > version {
                 let owner =
@@ -48,45 +47,25 @@ impl Conversion {
                 )));
             }
             if stored < version {
-                let list = if has_data(runtime, &part) { &mut raised } else { &mut new };
+                let list = if has_data(store, &part) { &mut raised } else { &mut new };
                 list.insert(part, version);
             }
         }
 
         if !raised.is_empty() {
-            runtime.store.hold_writes();
+            store.hold_writes();
         }
 
         // Otherwise the first values of a start that is killed halfway would pass for data of version 0.
-        store(runtime, &new)?;
+        write_versions(store, &new)?;
         Ok(Self(raised))
     }
 
-    pub(crate) fn finish(self, runtime: &Runtime) -> Result<()> {
-        store(runtime, &self.0)?;
-        runtime.store.release_writes();
+    pub(crate) fn finish(self, store: &Store) -> Result<()> {
+        write_versions(store, &self.0)?;
+        store.release_writes();
         Ok(())
     }
-}
-
-/// Decides what leaves a node whose conversion waits. No message may leave before the writes that precede it.
-#[cold]
-pub(crate) fn withhold(runtime: &Runtime, output: &mut Output) {
-    if output.lines.is_empty() || runtime.store.writes_len() == 0 {
-        return;
-    }
-
-    // Nothing was converted before the node has asked for the version.
-    if !runtime.store.is_hold_firm() {
-        output.writes = runtime.store.take_writes();
-        return;
-    }
-
-    output.split_off(0);
-    runtime.log(
-        "dropped a message, because the start has begun to convert its data and then waits: \
-         use `stored_version` only after the last call of the start",
-    );
 }
 
 /// Returns the versions that the annotations of a node and its parts declare.
@@ -117,23 +96,23 @@ pub fn stored_versions(stored: &Snapshot) -> Versions {
     versions.filter(|(_, version)| *version > 0).collect()
 }
 
-fn has_data(runtime: &Runtime, part: &str) -> bool {
-    let stored = runtime.store.snapshot();
+fn has_data(store: &Store, part: &str) -> bool {
+    let stored = store.snapshot();
     if part.is_empty() {
         return !stored.is_empty();
     }
 
-    runtime.storage().part(CATALOGS).contains(part)
+    Storage::new(store).part(CATALOGS).contains(part)
         || !stored.part(part).is_empty()
         || stored.parts_within(part).any(|(_, inner)| !inner.is_empty())
 }
 
-fn store(runtime: &Runtime, versions: &Versions) -> Result<()> {
+fn write_versions(store: &Store, versions: &Versions) -> Result<()> {
     for (part, version) in versions {
-        let mut catalog = Catalog::read(runtime, part)?;
+        let mut catalog = Catalog::read(store, part)?;
 
         catalog.version = *version;
-        catalog.write(runtime)?;
+        catalog.write(store)?;
     }
     Ok(())
 }

@@ -12,17 +12,12 @@ use std::{
 
 use super::{DurableMap, Registry, registry::part_and_key};
 use crate::{
-    engine::Runtime,
+    runtime::{
+        Runtime,
+        waiters::{Waiters, WatchedEntry},
+    },
     storage::{FieldRecords, Key},
-    task::Waiters,
 };
-
-/// An entry of any map, for which the waiter with an id can register.
-pub(crate) trait WatchedEntry {
-    fn add(&self, id: u64);
-
-    fn remove(&self, id: u64);
-}
 
 /// The [`Watchers`] of a map with any type of keys.
 pub(super) trait AnyWatchers: Any {

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::tokio_limitation::TokioLimitation;
+use crate::runtime::tokio_limitation::{MAX_BUSY_TIME, TokioLimitation};
 
 /// Estimates, for a build without optimization.
 const TURN_TIME: Duration = Duration::from_micros(10);
@@ -11,8 +11,6 @@ const TASK_POLL_TIME: Duration = Duration::from_micros(2);
 const HANDLER_POLL_TIME: Duration = Duration::from_micros(10);
 /// This much work in a row takes no time, like any other step.
 const FREE_TIME: Duration = Duration::from_millis(5);
-/// More is a livelock.
-pub(super) const MAX_TIME: Duration = Duration::from_secs(1);
 
 /// The work of a runtime since it last waited.
 #[derive(Default)]
@@ -41,7 +39,7 @@ impl Busy {
 
         self.until = Some(now.saturating_add(time));
 
-        let is_endless = self.total.saturating_sub(FREE_TIME) > MAX_TIME;
+        let is_endless = self.total.saturating_sub(FREE_TIME) > MAX_BUSY_TIME;
         Some(if is_endless { TokioLimitation::Livelock } else { TokioLimitation::Busy })
     }
 }

@@ -2,8 +2,8 @@
 
 use std::hash::Hasher;
 
-use super::{any_engine::AnyEngine, hooks::stable_hasher::StableHasher};
-use crate::durable::Clock;
+use super::any_engine::AnyEngine;
+use crate::{durable::Clock, runtime::observed::stable_hasher::StableHasher};
 
 /// A step stays small, also after a long outage.
 const MAX_TIMERS_PER_STEP: usize = 256;
@@ -16,14 +16,15 @@ impl AnyEngine {
         for _ in 0..MAX_TIMERS_PER_STEP {
             let runtime = &self.shared.runtime;
             let Some(node) = self.state.as_mut().filter(|_| !runtime.is_step_full()) else { return };
-            let due =
-                clocks.iter().find_map(|clock| runtime.durable.due_timer(runtime, node.any_state(), *clock));
+            let due = clocks
+                .iter()
+                .find_map(|clock| self.shared.whole.durable.due_timer(runtime, node.any_state(), *clock));
             let Some((timer, event)) = due else { return };
 
             // The state has only the keys, so the step's name does not yet say which timer fires.
             if runtime.fingerprints().is_some() {
                 let mut hasher = StableHasher::default();
-                runtime.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher);
+                self.shared.whole.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher);
                 runtime.mix(hasher.finish());
             }
 

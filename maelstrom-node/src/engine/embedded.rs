@@ -18,49 +18,22 @@ use std::{
     time::Duration,
 };
 
-use super::{
-    Failure, Runtime, Waker, any_engine::AnyEngine, busy::Busy, hooks::stable_hasher::hash,
-    tokio_limitation::TokioLimitation,
+use super::{Failure, any_engine::AnyEngine, busy::Busy};
+use crate::{
+    logging::Scope,
+    node::Node,
+    part::Messages,
+    runtime::{
+        Runtime,
+        embedded::{Embedded, EmbeddedRuntime},
+        observed::stable_hasher::hash,
+        tokio_limitation::TokioLimitation,
+    },
 };
-use crate::{logging::Scope, node::Node, part::Messages, task::BoxFuture};
 
 /// If there is still work after this many turns of a step, the next [`deadline`](AnyEngine::deadline) is now, or soon if the
 /// node is [`Busy`]. So tasks that never wait do not block input.
 const MAX_TURNS_PER_STEP: usize = 16;
-
-/// An async runtime that the engine drives.
-pub trait EmbeddedRuntime {
-    /// Calls `work` in the runtime's context, and then polls a bounded number of tasks. Returns how many have run.
-    ///
-    /// # Errors
-    /// The first panic of a task.
-    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<usize, Failure>;
-
-    /// Returns the limitations that a simulated node has met in the last turn.
-    fn take_limitations(&self) -> Vec<TokioLimitation>;
-
-    /// Calls `work` in the runtime's context, and then drops all tasks.
-    fn end(self: Box<Self>, work: &mut dyn FnMut());
-
-    /// Returns the time until a task has work. It reads the system's clock, so it is for the node's steps only.
-    fn idle_time(&self) -> Option<Duration>;
-
-    /// Whether something outside the runtime has woken a task since the last turn.
-    fn is_woken(&self) -> bool;
-}
-
-/// What a node says of the runtime that it needs.
-#[derive(Debug)]
-pub struct Embedded {
-    /// The name of the runtime.
-    pub name: &'static str,
-    /// Says why it can't run on this thread, if it can't.
-    pub check_thread: fn() -> Result<(), &'static str>,
-    /// Starts it, with a seed and the host's waker.
-    pub start: fn(u64, Waker) -> Box<dyn EmbeddedRuntime>,
-    /// Makes a future on the node's executor yield like one of the runtime's tasks.
-    pub adopt: fn(BoxFuture) -> BoxFuture,
-}
 
 /// The embedded runtime of an engine.
 pub(super) struct Embedding {
@@ -133,7 +106,7 @@ impl Embedding {
         let limitations = runtime.take_limitations();
         self.report(engine, limitations);
 
-        result.map(|polls| self.busy.count_turn(polls, engine.polls.take()))
+        result.map(|polls| self.busy.count_turn(polls, engine.tasks.polls.take()))
     }
 
     fn report(&mut self, engine: &Runtime, limitations: impl IntoIterator<Item = TokioLimitation>) {
@@ -160,13 +133,13 @@ impl AnyEngine {
     pub(super) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
         let Some(mut embedding) = self.embedding.take() else { return step(self) };
         let _logging = Scope::enter(&self.shared.runtime);
-        let previous = self.runtime().handled.replace(line);
+        let previous = self.runtime().input.line.replace(line);
 
         // Unwinding must not drop the runtime, since the node outlives this call.
         let result =
             catch_unwind(AssertUnwindSafe(|| self.step(|engine| engine.take_turns(&mut embedding, step))));
         self.embedding = Some(embedding);
-        self.runtime().handled.set(previous);
+        self.runtime().input.line.set(previous);
 
         if let Err(panic) = result {
             resume_unwind(panic);
@@ -193,7 +166,7 @@ impl AnyEngine {
                 }
             }
 
-            let has_new_tasks = self.state.is_some() && !runtime.spawned.borrow().is_empty();
+            let has_new_tasks = self.state.is_some() && !runtime.tasks.spawned.borrow().is_empty();
             if has_new_tasks {
                 // No deadline stands for tasks that the executor has not taken yet.
                 embedding.due = Some(runtime.now());

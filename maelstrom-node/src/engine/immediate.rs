@@ -7,12 +7,10 @@
 //! block the input, so after a number of rounds its events wait for the next step, like other timers.
 
 use super::any_engine::{AnyEngine, Phase};
-use crate::context::Immediate;
+use crate::{atomic::MAX_ROUNDS_OF_CALLBACKS, context::Immediate};
 
 /// It is small, because a node may divide long work into events in order to take input in between.
 const MAX_ROUNDS_OF_TIMERS: usize = 16;
-/// Only a mistake should reach it.
-pub(super) const MAX_ROUNDS_OF_CALLBACKS: usize = 100_000;
 
 impl AnyEngine {
     /// Handles the events without a delay, and runs the tasks that they wake.
@@ -35,7 +33,7 @@ impl AnyEngine {
             }
 
             // An event holds no message, so a full backlog must not refuse it.
-            let line = self.runtime().handled.take();
+            let line = self.runtime().input.line.take();
             for immediate in self.timers.take_immediate() {
                 if self.admit_to_round(&immediate, round)
                     && let Some(event) = self.timers.pop(immediate.key)
@@ -43,7 +41,7 @@ impl AnyEngine {
                     self.run_event_handler(event, None);
                 }
             }
-            self.runtime().handled.set(line);
+            self.runtime().input.line.set(line);
         }
     }
 

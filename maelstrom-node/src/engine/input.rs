@@ -2,13 +2,33 @@
 
 use std::{fmt, str::Utf8Error};
 
-use super::runtime::{Identity, Runtime};
 use crate::{
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
+    part::Messages,
+    runtime::{
+        Runtime,
+        identity::{Deployment, Identity},
+    },
     wire::{NodeId, RawMessage},
-    wrapper::Deployment,
 };
+
+/// The messages of a node, if any of them is only for peers. So a node without marks searches nothing.
+#[derive(Clone, Copy)]
+pub(super) struct Marks(Option<&'static Messages>);
+
+impl Marks {
+    pub(super) fn of(messages: &'static Messages) -> Self {
+        Self(messages.has_peers_only().then_some(messages))
+    }
+
+    /// Returns whether this is a client's message that is only for peers.
+    #[inline]
+    pub(super) fn forbid(self, message: &RawMessage<'_>, runtime: &Runtime) -> bool {
+        let Self(Some(messages)) = self else { return false };
+        runtime.identity().is_client(&message.src) && messages.refuses_clients(message.kind())
+    }
+}
 
 impl Runtime {
     /// Reads a line into `message`, and returns its text. Logs a line that is no message.
@@ -53,12 +73,12 @@ impl Runtime {
 
     /// Counts a message of this length as waiting for `init`. If there is no room, it refuses the message and returns false.
     pub(super) fn admit_before_init(&self, message: &RawMessage<'_>, length: usize) -> bool {
-        if self.backlog.has_room(length) {
-            self.backlog.add(length);
+        if self.input.backlog.has_room(length) {
+            self.input.backlog.add(length);
             return true;
         }
 
-        let error = self.backlog.refusal("for `init`");
+        let error = self.input.backlog.refusal("for `init`");
         self.warn(format_args!("refused `{}` from {}: {}", message.kind(), message.src, error.text()));
         if let Some(id) = message.body.msg_id {
             self.reply(&message.dest, &message.src, id, &error);

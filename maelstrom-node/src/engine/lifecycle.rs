@@ -4,29 +4,23 @@
 //! because work that needs no reply can finish.
 
 use std::{
-    future::poll_fn,
     panic::{AssertUnwindSafe, catch_unwind},
-    pin::pin,
     rc::Rc,
-    task::Poll,
     time::Duration,
 };
 
 use futures_util::FutureExt;
 use serde_json::{Value, json};
 
-use super::{
-    Runtime,
-    any_engine::{AnyEngine, Phase, TaskResult},
-};
+use super::any_engine::{AnyEngine, Phase, TaskResult};
 use crate::{
     any_node::AnyNode,
     description::Description,
     durable::{FoundFields, version::Conversion},
-    error::{Error, Result},
+    error::Result,
     logging::Scope,
     part::{self, FoundData, KeptParts, Started},
-    task::{BoxFuture, HandlerTask, Sleep},
+    runtime::tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
     wire::{RawMessage, write_json},
     wrapper,
 };
@@ -44,7 +38,8 @@ impl AnyEngine {
             self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(&self.runtime().identity().id));
         let is_owner = is_owner.and_then(|()| wrapper::refuse_replicated_data(self, node.messages));
         let is_ready = is_owner.and_then(|()| self.runtime().restore_links());
-        let conversion = match is_ready.and_then(|()| Conversion::begin(self.runtime(), node.messages)) {
+        let conversion = match is_ready.and_then(|()| Conversion::begin(&self.runtime().store, node.messages))
+        {
             Ok(conversion) => conversion,
             Err(error) => {
                 ctx.send_error(&error);
@@ -52,23 +47,23 @@ impl AnyEngine {
             }
         };
 
-        let timers = Rc::clone(&self.timers);
+        let whole = Rc::clone(&self.shared.whole);
         let state = self.run_hook("init", "handling `init`", |_| {
             let (messages, runtime) = (node.messages, Rc::clone(ctx.runtime()));
-            let found = FoundData::watch(&runtime);
-            let found_fields = FoundFields::read(&runtime);
+            let found = FoundData::watch(&runtime.store);
+            let found_fields = FoundFields::read(&runtime.store);
 
             let state = part::init(&ctx, node);
             Box::pin(async move {
                 let Started { state, fields } = state.await?;
                 if let Some(fields) = fields {
-                    runtime.durable.add(fields, None);
+                    whole.durable.add(fields, None);
                 }
 
-                found_fields?.mark_former(&runtime)?;
+                found_fields?.mark_former(&whole.durable, &runtime)?;
                 found.warn_of_ownerless(messages, &runtime);
-                timers.start(state.timers())?;
-                conversion.finish(&runtime)?;
+                whole.timers.start(state.timers())?;
+                conversion.finish(&runtime.store)?;
                 Ok(state)
             })
         });
@@ -85,7 +80,7 @@ impl AnyEngine {
                 let reply = self.init_reply();
 
                 if self.messages.is_atomic {
-                    self.runtime().transactions.parts.replace(KeptParts::of(state.parts()));
+                    self.shared.whole.kept_parts.replace(KeptParts::of(state.parts()));
                 }
 
                 ctx.send_reply(&|text| write_json(text, &reply));
@@ -94,7 +89,7 @@ impl AnyEngine {
                 self.handle_immediate_events();
 
                 for (number, line) in std::mem::take(&mut self.queue) {
-                    self.runtime().backlog.remove(line.len());
+                    self.runtime().input.backlog.remove(line.len());
                     self.handle_line(number, line.as_bytes(), Ok(&line));
                 }
             }
@@ -142,7 +137,7 @@ impl AnyEngine {
         self.runtime().calls.close();
         match std::mem::replace(&mut self.phase, Phase::Stopped) {
             Phase::Running => {
-                self.runtime().shutdown_deadline.set(now + SHUTDOWN_GRACE_PERIOD);
+                self.runtime().tasks.shutdown_deadline.set(Some(now + SHUTDOWN_GRACE_PERIOD));
                 let ctx = self.context(self.runtime().identity().id.clone(), None);
                 let result = self.run_hook("#[shutdown]", "shutting down", |state| {
                     state.expect("a running node has a state").shutdown(ctx)
@@ -171,7 +166,7 @@ impl AnyEngine {
     pub(super) fn stop_if_done(&mut self) {
         let Phase::ShuttingDown { result } = &self.phase else { return };
         let tasks = self.executor.tasks.len();
-        let is_done = tasks == 0 && self.runtime().spawned.borrow().is_empty();
+        let is_done = tasks == 0 && self.runtime().tasks.spawned.borrow().is_empty();
         if !is_done && !self.runtime().grace_left().is_zero() {
             return;
         }
@@ -212,33 +207,4 @@ impl AnyEngine {
         self.runtime().handler_returned(format_args!("`{name}`"));
         result
     }
-}
-
-impl Runtime {
-    /// Awaits one `#[shutdown]`, and drops it when the grace period ends, so that the next still gets to run.
-    pub(crate) async fn within_grace_period(
-        self: Rc<Self>,
-        hook: impl Future<Output = Result<()>>,
-    ) -> Result<()> {
-        let mut hook = pin!(hook);
-        let mut timer = None;
-
-        poll_fn(|cx| match hook.as_mut().poll(cx) {
-            Poll::Ready(result) => Poll::Ready(result),
-            Poll::Pending if self.grace_left().is_zero() => Poll::Ready(shutdown_timed_out()),
-            Poll::Pending => {
-                let timer = timer.get_or_insert_with(|| Sleep::new(&self, self.grace_left()));
-                timer.poll_unpin(cx).map(|()| shutdown_timed_out())
-            }
-        })
-        .await
-    }
-
-    fn grace_left(&self) -> Duration {
-        self.shutdown_deadline.get().saturating_sub(self.now())
-    }
-}
-
-fn shutdown_timed_out() -> Result<()> {
-    Err(Error::timeout("`#[shutdown]` did not return within 1s"))
 }

@@ -1,41 +1,20 @@
 //! Options of an [`Engine`](super::Engine).
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{fmt, rc::Rc, sync::Arc, time::Duration};
 
 use super::{Interception, LogLine, UnrunHandlers};
 use crate::{
     logging::Scope,
+    runtime::{Options, observed::fingerprint::Fingerprints},
     storage::{Owner, Snapshot},
 };
 
-/// Wakes the host of an engine, from any thread.
-pub(crate) type Waker = Arc<dyn Fn() + Send + Sync>;
-
-/// Receives log lines immediately, instead of with the rest of the output.
-pub(super) type LogSink = Box<dyn FnMut(&LogLine)>;
-
-/// Receives the name of each handler after it has run.
-pub(super) type HandlerObserver = Box<dyn FnMut(&dyn fmt::Display)>;
-
 /// The seed, the clock, the stored data and the callbacks of an [`Engine`](super::Engine).
 pub struct EngineOptions {
-    pub(super) seed: u64,
-    pub(super) unix_epoch: Duration,
-    pub(super) waker: Waker,
-    pub(super) stored: Snapshot,
-    /// Whether the host keeps what the node stores.
-    pub(super) has_disk: bool,
+    pub(super) runtime: Options,
     pub(super) storage_owner: Option<Owner>,
-    pub(super) storage_file: Option<String>,
-    pub(super) log: Option<LogSink>,
-    pub(super) starts_with_cluster: bool,
-    pub(super) call_timeout: Duration,
-    /// Whether there are fingerprints, and whether replies can be duplicated.
-    pub(super) fingerprints: Option<bool>,
-    pub(super) after_handler: Option<HandlerObserver>,
     /// With the time of the run at which the node starts.
     pub(super) interception: Option<(Interception, Duration)>,
-    pub(super) unrun_handlers: Option<UnrunHandlers>,
 }
 
 impl EngineOptions {
@@ -43,37 +22,25 @@ impl EngineOptions {
     ///
     /// Give each start of a node another seed. Its peers tell its lives apart by ids that come from it.
     pub fn new(seed: u64) -> Self {
-        Self {
-            seed,
-            // 2024-01-01, so that ULIDs are reproducible.
-            unix_epoch: Duration::from_secs(1_704_067_200),
-            waker: Arc::new(|| {}),
-            stored: Snapshot::default(),
-            has_disk: false,
-            storage_owner: None,
-            storage_file: None,
-            log: None,
-            starts_with_cluster: false,
-            call_timeout: Duration::from_secs(1),
-            fingerprints: None,
-            after_handler: None,
-            interception: None,
-            unrun_handlers: None,
-        }
+        // 2024-01-01, so that ULIDs are reproducible.
+        let unix_epoch = Duration::from_secs(1_704_067_200);
+        let runtime =
+            Options { seed, unix_epoch, call_timeout: Duration::from_secs(1), ..Options::default() };
+
+        Self { runtime, storage_owner: None, interception: None }
     }
 
     /// Sets the Unix time at the engine's time zero.
     #[must_use]
     pub fn unix_epoch(mut self, unix_epoch: Duration) -> Self {
-        self.unix_epoch = unix_epoch;
+        self.runtime.unix_epoch = unix_epoch;
         self
     }
 
     /// Sets what the node finds in its [`Storage`](crate::storage::Storage), by default nothing.
     #[must_use]
     pub fn stored(mut self, stored: Snapshot) -> Self {
-        self.stored = stored;
-        self.has_disk = true;
+        self.runtime.stored = Some(stored);
         self
     }
 
@@ -85,7 +52,7 @@ impl EngineOptions {
 
     /// Sets the file that errors about stored values name.
     pub(crate) fn storage_file(mut self, path: Option<String>) -> Self {
-        self.storage_file = path;
+        self.runtime.storage_file = path;
         self
     }
 
@@ -93,7 +60,7 @@ impl EngineOptions {
     /// [`Engine::advance`](super::Engine::advance) because of an injected event.
     #[must_use]
     pub fn waker(mut self, waker: impl Fn() + Send + Sync + 'static) -> Self {
-        self.waker = Arc::new(waker);
+        self.runtime.waker = Some(Arc::new(waker));
         self
     }
 
@@ -101,7 +68,7 @@ impl EngineOptions {
     /// part of the [`Output`](super::Output).
     #[must_use]
     pub fn log(mut self, mut sink: impl FnMut(&LogLine) + 'static) -> Self {
-        self.log = Some(Box::new(move |line| {
+        *self.runtime.log.sink.get_mut() = Some(Box::new(move |line| {
             // If the sink passes the line to `log` or `tracing`, it must not come back.
             let _logging = Scope::leave();
             sink(line);
@@ -113,14 +80,14 @@ impl EngineOptions {
     /// parallel. It is up when the node has received any message other than `init`, or after 500 ms and 20 ms per node.
     #[must_use]
     pub fn starts_with_cluster(mut self) -> Self {
-        self.starts_with_cluster = true;
+        self.runtime.starts_with_cluster = true;
         self
     }
 
     /// Sets the default time-out of [calls](crate::Call) to other nodes. It is 1 s.
     #[must_use]
     pub fn call_timeout(mut self, time: Duration) -> Self {
-        self.call_timeout = time;
+        self.runtime.call_timeout = time;
         self
     }
 
@@ -129,7 +96,8 @@ impl EngineOptions {
     /// request has the same id again once there was a reply, unless replies can be duplicated.
     #[must_use]
     pub fn fingerprints(mut self, are_replies_duplicated: bool) -> Self {
-        self.fingerprints = Some(are_replies_duplicated);
+        let fingerprints = Fingerprints::new(are_replies_duplicated, self.runtime.seed);
+        self.runtime.observed.fingerprints = Some(Rc::new(fingerprints));
         self
     }
 
@@ -137,7 +105,7 @@ impl EngineOptions {
     /// it to find blocking handlers: see [`Stopwatch`](super::Stopwatch).
     #[must_use]
     pub fn after_handler(mut self, observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
-        self.after_handler = Some(Box::new(observer));
+        *self.runtime.log.after_handler.get_mut() = Some(Box::new(observer));
         self
     }
 
@@ -145,7 +113,7 @@ impl EngineOptions {
     #[doc(hidden)]
     #[must_use]
     pub fn unrun_handlers(mut self, handlers: Option<UnrunHandlers>) -> Self {
-        self.unrun_handlers = handlers;
+        self.runtime.observed.unrun_handlers = handlers;
         self
     }
 }
@@ -153,8 +121,8 @@ impl EngineOptions {
 impl fmt::Debug for EngineOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("EngineOptions")
-            .field("seed", &self.seed)
-            .field("unix_epoch", &self.unix_epoch)
+            .field("seed", &self.runtime.seed)
+            .field("unix_epoch", &self.runtime.unix_epoch)
             .finish_non_exhaustive()
     }
 }

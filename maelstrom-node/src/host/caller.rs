@@ -10,10 +10,11 @@ use super::inbox::{Inbox, Permit};
 use crate::{
     context::Context,
     driver::{print_log, random_seed, unix_time},
-    engine::{Engine, EngineOptions, Output, Runtime},
+    engine::{Engine, EngineOptions, Output},
     error::Result,
     participant::Participant,
-    task::{self, BoxFuture},
+    runtime::{Runtime, tasks::BoxFuture},
+    task,
     wire::NodeId,
 };
 

@@ -4,20 +4,21 @@
 //!
 //! ```no_run
 //! use maelstrom::{
-//!     Context, Result,
+//!     Durable, Result,
 //!     host::{Host, HostOptions},
 //! };
 //!
 //! #[derive(Default)]
-//! struct Tickets;
+//! struct Tickets {
+//!     last: Durable<u64>,
+//! }
 //!
-//! #[maelstrom::node]
+//! #[maelstrom::node(durable(last))]
 //! impl Tickets {
 //!     #[rpc(reply(number))]
-//!     fn draw(&self, ctx: &Context<Self>) -> Result<u64> {
-//!         let number = ctx.storage().get::<u64>("last")?.unwrap_or(0) + 1;
-//!         ctx.storage().put("last", &number)?;
-//!         Ok(number)
+//!     fn draw(&mut self) -> u64 {
+//!         *self.last += 1;
+//!         *self.last
 //!     }
 //! }
 //!
@@ -52,7 +53,12 @@ pub use self::{
     inbox::Inbox,
     options::HostOptions,
 };
-use crate::{__private::NoConfig, any_node::UnstartedNode, error::Result, node::Node, protocol::Protocol};
+use crate::{
+    any_node::UnstartedNode,
+    error::Result,
+    node::{NoConfig, Node},
+    protocol::Protocol,
+};
 
 /// A node that runs on its own thread. Dropping it is like [`stop`](Self::stop).
 ///

@@ -8,7 +8,7 @@
 //! | `period.rs` | the running time by which keys age, across restarts |
 //! | `sessions.rs` | numbered keys, of which a node keeps only the latest |
 //!
-//! `engine/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent and stored.
+//! `runtime/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent, and the rustdoc of `Storage` what is stored.
 
 mod digest;
 mod ledger;

@@ -7,10 +7,9 @@ use crate::{
     any_node::{AnyEvent, Event, UnstartedNode, typed_event},
     context::{AnyContext, Context, Every, WrapEvent},
     durable::PartState,
-    engine::Runtime,
     error::Result,
     node::{MaybeFuture, Node},
-    task::BoxFuture,
+    runtime::{Runtime, tasks::BoxFuture},
     wire::RawMessage,
 };
 
@@ -192,7 +191,7 @@ impl<P: Node> Member for Binding<P> {
             let running = Running { state: ctx.keep_state(state.into_state::<P>()), ctx, prefix };
 
             if let Some(fields) = fields {
-                running.ctx.any.runtime().durable.add(fields, Some(lent_state(&running)));
+                running.ctx.any.whole().durable.add(fields, Some(lent_state(&running)));
             }
             assert!(part.running.set(running).is_ok(), "a part is started once");
             Ok(())

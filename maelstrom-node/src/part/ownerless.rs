@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use super::{Location, Messages, PartKind};
-use crate::engine::Runtime;
+use crate::{runtime::Runtime, storage::Store};
 
 /// The names under which a node has found data, before its `#[init]`.
 pub(crate) struct FoundData(BTreeSet<String>);
 
 impl FoundData {
     /// From now on, the storage crosses off what is read.
-    pub(crate) fn watch(runtime: &Runtime) -> Self {
-        let names = stored_names(runtime);
+    pub(crate) fn watch(store: &Store) -> Self {
+        let names = stored_names(store);
 
-        runtime.store.track_reads(names.clone());
+        store.track_reads(names.clone());
         Self(names)
     }
 
@@ -24,7 +24,7 @@ impl FoundData {
             return;
         }
 
-        let mut unclaimed = &unread & &stored_names(runtime);
+        let mut unclaimed = &unread & &stored_names(&runtime.store);
         self.claim(&Location::of_node(messages), messages, &mut unclaimed, runtime);
 
         for name in unclaimed {
@@ -69,12 +69,6 @@ impl FoundData {
 }
 
 /// Leaves out the runtime's own names, which begin with `$`.
-fn stored_names(runtime: &Runtime) -> BTreeSet<String> {
-    runtime
-        .storage()
-        .snapshot()
-        .names_in_use()
-        .filter(|name| !name.starts_with('$'))
-        .map(str::to_owned)
-        .collect()
+fn stored_names(store: &Store) -> BTreeSet<String> {
+    store.snapshot().names_in_use().filter(|name| !name.starts_with('$')).map(str::to_owned).collect()
 }

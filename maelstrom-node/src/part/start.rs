@@ -8,7 +8,7 @@ use crate::{
     context::AnyContext,
     durable::{self, Catalog, Loaded, Noted, Watch, generated::LoadedContext},
     error::{Error, Result},
-    task::BoxFuture,
+    runtime::tasks::BoxFuture,
 };
 
 pub(crate) struct Started {
@@ -26,7 +26,8 @@ struct Made {
 
 pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<Started>> {
     let UnstartedNode { messages, type_name, init } = node;
-    let catalog = (!messages.durable.is_empty()).then(|| Catalog::read(ctx.runtime(), ctx.storage_name()));
+    let catalog =
+        (!messages.durable.is_empty()).then(|| Catalog::read(&ctx.runtime().store, ctx.storage_name()));
 
     let mut made = Made::default();
     let state = made.collect(|| init(ctx));
@@ -38,10 +39,7 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
 
         let fields = match catalog {
             None => None,
-            Some(catalog) => Some(
-                durable::load(ctx.runtime(), ctx.storage_name(), messages, catalog?, state.any_state())
-                    .await?,
-            ),
+            Some(catalog) => Some(durable::load(&ctx, messages, catalog?, state.any_state()).await?),
         };
 
         for (part, messages) in state.parts().iter().zip(messages.parts) {

@@ -5,7 +5,7 @@
 use std::{any::type_name, cell::RefCell, mem, rc::Weak};
 
 use super::Inner;
-use crate::{engine::Runtime, node::Node};
+use crate::{node::Node, runtime::Runtime};
 
 thread_local! {
     /// `None` unless an `#[init]` is running.

@@ -1,4 +1,4 @@
-//! The protocol of `#[message(reliable)]`: state machines without a clock, which `engine/links.rs` connects to a node.
+//! The protocol of `#[message(reliable)]`: state machines without a clock, which `runtime/links.rs` connects to a node.
 //!
 //! The messages that a node queues for another in one *incarnation*, from a start to the next, are a *stream*. The sender's [`Outbox`]
 //! numbers and stores them, and sends one [`Batch`] at a time. The receiver's [`Inbox`] stores a [`Cursor`] behind the last one

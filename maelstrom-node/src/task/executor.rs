@@ -1,9 +1,6 @@
-//! Tasks of `async` handlers, and the engine's executor: it polls them on the engine's thread, first in, first out.
+//! The engine's executor, which polls tasks on the engine's thread, first in, first out.
 
 use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
-    pin::Pin,
-    rc::Rc,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -15,9 +12,10 @@ use std::{
 use futures_util::{StreamExt, future::Either, stream::FuturesUnordered};
 
 use super::wakes::Counted;
-use crate::engine::{Runtime, Waker};
-
-pub(crate) type BoxFuture<T = ()> = Pin<Box<dyn Future<Output = T>>>;
+use crate::runtime::{
+    Runtime, Waker,
+    tasks::{BoxFuture, HandlerTask},
+};
 
 /// The task of a handler: itself, or within one that observes it for fingerprints.
 type AnyTask = Either<HandlerTask, BoxFuture>;
@@ -72,7 +70,7 @@ impl Executor {
 
     /// Adds the tasks that contexts have queued.
     pub(crate) fn take_spawned(&mut self, runtime: &Runtime) {
-        for task in runtime.spawned.borrow_mut().drain(..) {
+        for task in runtime.tasks.spawned.borrow_mut().drain(..) {
             let task = match runtime.fingerprints() {
                 Some(fingerprints) => Either::Right(fingerprints.observe(Box::pin(task))),
                 None => Either::Left(task),
@@ -100,60 +98,5 @@ impl Executor {
     #[inline]
     pub(crate) fn is_woken(&self) -> bool {
         self.ready.is_set.load(Ordering::Acquire)
-    }
-}
-
-/// The task of a pending `async` handler. It calls the host's observer after each poll, and reports a panic while the handler is
-/// dropped, which would end the process.
-pub(crate) struct HandlerTask {
-    runtime: Rc<Runtime>,
-    name: &'static str,
-    /// The number of the input line whose handling it belongs to.
-    line: Option<u64>,
-    /// The length of the message that it keeps in the node's backlog.
-    message_bytes: Option<usize>,
-    future: Option<BoxFuture>,
-}
-
-impl HandlerTask {
-    pub(crate) fn new(runtime: &Rc<Runtime>, name: &'static str, future: BoxFuture) -> Self {
-        let line = runtime.handled.get();
-        Self { runtime: Rc::clone(runtime), name, line, message_bytes: None, future: Some(future) }
-    }
-
-    /// Counts the handler's message, if it has one, as waiting until the task ends.
-    pub(crate) fn holding(mut self, message_bytes: Option<usize>) -> Self {
-        if let Some(bytes) = message_bytes {
-            self.runtime.backlog.add(bytes);
-        }
-
-        self.message_bytes = message_bytes;
-        self
-    }
-}
-
-impl Future for HandlerTask {
-    type Output = ();
-
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        self.runtime.count_poll();
-        let previous = self.runtime.handled.replace(self.line);
-        let poll = self.future.as_mut().map_or(Poll::Ready(()), |future| future.as_mut().poll(cx));
-        self.runtime.handler_returned(format_args!("`{}`", self.name));
-        self.runtime.handled.set(previous);
-        poll
-    }
-}
-
-impl Drop for HandlerTask {
-    fn drop(&mut self) {
-        if let Some(bytes) = self.message_bytes {
-            self.runtime.backlog.remove(bytes);
-        }
-
-        let future = self.future.take();
-        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| drop(future))) {
-            self.runtime.report_panic(&format!("dropping the pending handler `{}`", self.name), panic);
-        }
     }
 }

@@ -15,10 +15,9 @@ use futures_util::{
     future::{AbortHandle, Abortable, Aborted},
 };
 
-use super::HandlerTask;
 use crate::{
-    engine::{KeptValue, Runtime},
     error::{Error, Result},
+    runtime::{Runtime, observed::fingerprint::KeptValue, tasks::HandlerTask},
 };
 
 /// A task of [`Context::spawn`](crate::Context::spawn). Dropping this does not cancel it.
@@ -158,7 +157,7 @@ impl<T> fmt::Debug for Task<T> {
 /// Queues a task for the executor.
 pub(crate) fn queue(runtime: &Rc<Runtime>, task: impl Future<Output = ()> + 'static) {
     let task = HandlerTask::new(runtime, "ctx.spawn", runtime.adopt(Box::pin(task)));
-    runtime.spawned.borrow_mut().push(task);
+    runtime.tasks.spawned.borrow_mut().push(task);
 }
 
 pub(crate) fn log_error(runtime: &Runtime, error: &Error) {

@@ -21,12 +21,6 @@ const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", 
 /// The released types in the signatures of the builder.
 const IN_SIGNATURES: [&str; 5] = ["Exploration", "Fault", "Run", "Schedule", "Shrunk"];
 
-/// The modules of the runtime that its engine builds on.
-const BELOW_ENGINE: [&str; 3] = ["logging", "storage", "wire"];
-
-/// The modules of the runtime that run a node.
-const ENGINE_AND_ABOVE: [&str; 3] = ["context", "driver", "engine"];
-
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
 const COORDINATORS: [&str; 11] = [
     "injection.rs",
@@ -145,30 +139,33 @@ fn the_builder_takes_only_the_types_of_its_signatures_from_released() {
 }
 
 #[test]
-fn storage_logging_and_wire_do_not_depend_on_the_engine() {
-    let sources = sources_in("../../maelstrom-node/src", "maelstrom");
-    let mut reached = BTreeSet::from(BELOW_ENGINE.map(str::to_owned));
-    let mut pending = Vec::from(BELOW_ENGINE.map(|module| (module.to_owned(), module.to_owned())));
+fn each_module_of_the_runtime_is_in_one_layer() {
+    let modules: BTreeSet<String> =
+        runtime_sources().iter().filter_map(|file| file.module.first().cloned()).collect();
 
-    while let Some((module, route)) = pending.pop() {
-        assert!(!ENGINE_AND_ABOVE.contains(&&*module), "a dependency points upwards: {route}");
+    let mut listed = runtime_layers().concat();
+    listed.sort_unstable();
+    assert_eq!(listed, Vec::from_iter(&modules));
+}
 
-        // A re-export at the root would hide the module that it comes from.
-        let files: Vec<&Source> =
-            sources.iter().filter(|file| file.module.first() == Some(&module)).collect();
-        assert!(!files.is_empty(), "an import from the root: {route}");
+#[test]
+fn the_layers_of_the_runtime_import_only_from_those_below_them() {
+    let layers = runtime_layers();
+    let height = |path: &[String]| {
+        let layer =
+            path.first().and_then(|module| layers.iter().position(|layer| layer.contains(&&**module)));
+        // The root re-exports from all layers, so it belongs to the top one.
+        layer.unwrap_or(layers.len() - 1)
+    };
+    let mut imports = 0;
 
-        for file in files {
-            for path in file.imports() {
-                let imported = path.first().map_or("*", String::as_str);
-
-                if reached.insert(imported.to_owned()) {
-                    pending.push((imported.to_owned(), format!("{route} ({}) → {imported}", file.path)));
-                }
-            }
+    for file in runtime_sources() {
+        for path in file.imports() {
+            assert!(height(&path) <= height(&file.module), "{} imports {path:?}", file.path);
+            imports += 1;
         }
     }
-    assert!(reached.len() > BELOW_ENGINE.len(), "no imports were found");
+    assert!(imports > 1_000, "only {imports} imports were found");
 }
 
 impl Source {
@@ -287,6 +284,19 @@ fn height(layer: Option<&String>) -> Option<usize> {
 
 fn sources() -> Vec<Source> {
     sources_in("../src", "maelstrom_workbench")
+}
+
+fn runtime_sources() -> Vec<Source> {
+    sources_in("../../maelstrom-node/src", "maelstrom")
+}
+
+/// Returns the modules in each row of the table in ARCHITECTURE.md.
+fn runtime_layers() -> Vec<Vec<&'static str>> {
+    let page = include_str!("../../../ARCHITECTURE.md");
+    let table = page.lines().skip_while(|line| !line.starts_with("| Layer | Modules |"));
+
+    let cells = table.skip(2).map_while(|row| row.split('|').nth(2));
+    cells.map(|cell| cell.split('`').skip(1).step_by(2).collect()).collect()
 }
 
 fn sources_in(folder: &str, crate_name: &'static str) -> Vec<Source> {

@@ -16,8 +16,11 @@ use rand::RngExt;
 use self::journal::{Change, Journal};
 use crate::{
     any_node::{AnyEvent, Event},
-    engine::{Runtime, hooks::event_fields::hash_event},
     error::Error,
+    runtime::{
+        Runtime,
+        observed::{event_fields::hash_event, fingerprint::nanos_until},
+    },
 };
 
 /// A recurring timer: an interval, a jitter, and the event it creates.
@@ -115,9 +118,6 @@ impl fmt::Debug for Timer {
         f.debug_struct("Timer").field("pending", &position.is_some()).finish()
     }
 }
-
-/// Sets timers for the events of a node or a part.
-pub(super) type SetTimer = Rc<dyn Fn(Due, AnyEvent) -> Timer>;
 
 /// When a timer is due, and its id, by which timers for the same time are ordered.
 type Key = (Duration, u64);
@@ -354,22 +354,8 @@ fn draw_jitter(runtime: &Runtime, max: Duration) -> Duration {
     match u64::try_from(max.as_nanos()).unwrap_or(u64::MAX) {
         0 => Duration::ZERO,
         max => {
-            runtime.jitter_drawn();
+            runtime.observed.has_drawn_jitter.set(true);
             Duration::from_nanos(runtime.rng().borrow_mut().random_range(0..max))
         }
-    }
-}
-
-/// Returns a time in microseconds, so that a search can order steps by nanoseconds.
-pub(crate) fn micros_until(due: Duration, now: Duration) -> u128 {
-    (due.saturating_sub(now).as_nanos() + 500) / 1_000
-}
-
-/// Returns the time until a deadline, for fingerprints. It is rounded like [`micros_until`], unless it is so near that the next inputs
-/// move the clock past it.
-pub(crate) fn nanos_until(due: Duration, now: Duration) -> u128 {
-    match micros_until(due, now) {
-        0 => due.saturating_sub(now).as_nanos(),
-        micros => 1_000 * micros,
     }
 }

@@ -98,7 +98,7 @@ impl<K: Ord + Clone> DurableTimers<K> {
     pub fn after<N: Node>(&mut self, ctx: &Context<N>, key: K, delay: Duration) {
         let (runtime, replaced) = (ctx.runtime(), self.deadlines.get(&key).copied());
 
-        self.set(key, runtime.durable.schedule.deadline_after(runtime, delay, replaced));
+        self.set(key, ctx.any.whole().durable.schedule.deadline_after(runtime, delay, replaced));
     }
 
     /// Sets or replaces the timer of a key, for a time since the Unix epoch.

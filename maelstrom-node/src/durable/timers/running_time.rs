@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use crate::engine::Runtime;
+use crate::runtime::Runtime;
 
 /// The part of the storage that has the time.
 pub(in crate::durable) const CLOCK: &str = "$clock";

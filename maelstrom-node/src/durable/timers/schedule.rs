@@ -11,7 +11,7 @@ use super::{Clock, Deadline, TimerField, field::Retry, running_time::RunningTime
 use crate::{
     any_node::AnyEvent,
     durable::{Registry, registry::part_and_key},
-    engine::Runtime,
+    runtime::Runtime,
 };
 
 /// No host says when its wall clock is set, so the node looks this often.
@@ -191,16 +191,16 @@ impl Registry {
 }
 
 impl DueTimer {
-    pub(crate) fn remove(&self, runtime: &Runtime, node: &mut dyn Any) {
-        runtime.durable.with_timers(self.field, node, |timers| timers.remove(&*self.key));
+    pub(crate) fn remove(&self, registry: &Registry, node: &mut dyn Any) {
+        registry.with_timers(self.field, node, |timers| timers.remove(&*self.key));
     }
 
     /// Lets the timer fire again after a pause, since its removal was undone.
-    pub(crate) fn postpone(&self, runtime: &Runtime, node: &mut dyn Any) {
+    pub(crate) fn postpone(&self, registry: &Registry, runtime: &Runtime, node: &mut dyn Any) {
         let pause = Duration::from_secs(1 << self.failures);
-        let deadline = runtime.durable.schedule.deadline_after(runtime, pause, None);
+        let deadline = registry.schedule.deadline_after(runtime, pause, None);
         let retry = Retry { deadline, failures: (self.failures + 1).min(MAX_DOUBLINGS) };
 
-        runtime.durable.with_timers(self.field, node, |timers| timers.postpone(&*self.key, retry));
+        registry.with_timers(self.field, node, |timers| timers.postpone(&*self.key, retry));
     }
 }

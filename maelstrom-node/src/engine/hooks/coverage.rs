@@ -2,21 +2,11 @@
 
 use std::{borrow::Cow, cell::RefCell, rc::Rc};
 
-use crate::{node::Node, part::Messages};
-
-/// A handler of messages, events or a timer, as the user has named it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct DeclaredHandler {
-    /// The field of its part: `outer/inner` for a part of a part, and empty for the node itself.
-    pub part: String,
-    /// `None` stands for all handlers of a node or a part that does not declare them, since it is written by hand.
-    pub method: Option<Cow<'static, str>>,
-}
-
-/// The handlers of one type of node that have not run yet. Clones share the list, and each engine that has one
-/// [crosses off](crate::engine::EngineOptions::unrun_handlers) what it runs.
-#[derive(Clone, Debug)]
-pub struct UnrunHandlers(Rc<RefCell<Vec<DeclaredHandler>>>);
+use crate::{
+    node::Node,
+    part::Messages,
+    runtime::observed::{DeclaredHandler, UnrunHandlers},
+};
 
 impl UnrunHandlers {
     /// Returns all handlers of a node, its modules and its parts.
@@ -38,19 +28,6 @@ impl UnrunHandlers {
 
     pub(crate) fn count(&self) -> usize {
         self.0.borrow().len()
-    }
-
-    /// The list soon has only the few that are rare, so this search is short.
-    #[inline(never)]
-    pub(crate) fn cross_off(&self, part: &str, method: &str) {
-        let mut handlers = self.0.borrow_mut();
-        let is_it = |handler: &DeclaredHandler| {
-            matches!(&handler.method, Some(name) if name == method) && handler.part == part
-        };
-
-        if let Some(index) = handlers.iter().position(is_it) {
-            handlers.swap_remove(index);
-        }
     }
 }
 

@@ -5,28 +5,18 @@ use std::cell::Ref;
 use crate::{
     engine::Engine,
     node::Node,
+    runtime::observed::Circumstance,
     storage::{Batch, Snapshot},
 };
 
-/// Something that a node can read through its context, and that no request determines.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Circumstance {
-    /// Either of its clocks.
-    Clock,
-    /// Its random generator.
-    Chance,
-    /// Its own name, or the names of all nodes.
-    Names,
-}
-
 /// Returns the circumstance that the node has read last, if it has read any.
 pub fn read_circumstance<N: Node>(engine: &Engine<N>) -> Option<Circumstance> {
-    engine.any.runtime().read_circumstance.get()
+    engine.any.runtime().observed.read_circumstance.get()
 }
 
 /// Whether the node has asked for the sender of a message since the last call.
 pub fn has_read_sender<N: Node>(engine: &Engine<N>) -> bool {
-    engine.any.runtime().has_read_sender.take()
+    engine.any.runtime().observed.has_read_sender.take()
 }
 
 /// Whether the node may have told clients apart.
@@ -41,7 +31,7 @@ pub fn stored<N: Node>(engine: &Engine<N>) -> Ref<'_, Snapshot> {
 
 /// Returns what the node has stored, without its durable fields.
 pub fn stored_beside_fields<N: Node>(engine: &Engine<N>) -> Batch {
-    engine.any.runtime().durable.other_data(&stored(engine))
+    engine.any.shared.whole.durable.other_data(&stored(engine))
 }
 
 /// Replaces all that the node has stored.

@@ -12,11 +12,16 @@ use std::{
     time::Duration,
 };
 
-use super::{observation::StepUses, stable_hasher::hash, stopwatch};
+use super::stopwatch;
 use crate::{
     any_node::UnstartedNode,
-    engine::{EngineOptions, any_engine::AnyEngine, options::HandlerObserver},
+    engine::{EngineOptions, any_engine::AnyEngine},
     logging::Inherited,
+    runtime::{
+        Options,
+        log::HandlerObserver,
+        observed::{observation::StepUses, stable_hasher::hash},
+    },
 };
 
 /// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one.
@@ -192,9 +197,10 @@ impl AnyEngine {
         let Some((interception, started_at)) = options.interception.take() else {
             return Self::new(make(), options);
         };
-        options.after_handler = options.after_handler.map(|observer| interception.in_real_time(observer));
+        let after_handler = options.runtime.log.after_handler.get_mut();
+        *after_handler = after_handler.take().map(|observer| interception.in_real_time(observer));
 
-        let EngineOptions { seed, unix_epoch, .. } = options;
+        let Options { seed, unix_epoch, .. } = options.runtime;
         let surroundings = Surroundings { started_at, unix_epoch, seed, ..Surroundings::default() };
         let mut sandbox = Sandbox {
             interceptor: interception.0,
@@ -226,7 +232,7 @@ impl AnyEngine {
 
         // After a step that has slept, the clocks stand until virtual time has caught up.
         sandbox.surroundings.now = sandbox.surroundings.now.max(now);
-        sandbox.surroundings.unix_epoch = self.runtime().unix_epoch.get();
+        sandbox.surroundings.unix_epoch = self.runtime().clock.unix_epoch.get();
 
         // Unwinding must not drop the sandbox, since the node outlives this call.
         let result = catch_unwind(AssertUnwindSafe(|| {

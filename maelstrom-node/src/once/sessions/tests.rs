@@ -14,13 +14,12 @@ use serde_json::{Value, json};
 use crate::{
     Backoff, Context, Durable, Error, ErrorCode, Handle, Result,
     any_node::UnstartedNode,
-    client::retry_with_keys,
     engine::{Engine, EngineOptions, Output, any_engine::AnyEngine},
     once::{
         RETRY_TIME,
         ledger::{ENTRIES, Limits},
     },
-    participant::Participant,
+    participant::{Participant, retry_with_keys},
     storage::Snapshot,
 };
 

@@ -297,7 +297,7 @@ fn the_debug_text_of_a_context_tells_neither_clients_nor_times_apart() {
     }
 
     let test = Simulation::<Describer>::without_model().nodes(1).scenario(async |cluster| {
-        assert_eq!(cluster.client("n0").describe().await?, r#"Context { id: Some("n0"), .. }"#);
+        assert_eq!(cluster.client("n0").describe().await?, r#"Context { id: "n0", .. }"#);
         Ok(())
     });
 

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use crate::{context::nanos_until, engine::Runtime};
+use super::{Runtime, observed::fingerprint::nanos_until};
 
 /// The wakers of sleeping tasks, by deadline.
 #[derive(Default)]

@@ -17,13 +17,16 @@ use std::{
 
 use futures_util::FutureExt;
 
-use super::Sleep;
-use crate::{
-    durable::WatchedEntry,
-    engine::{Backlog, Runtime},
-};
+use super::{Runtime, Sleep, backlog::Backlog};
 
 pub(crate) type Condition = Rc<dyn Fn() -> bool>;
+
+/// An entry of any durable map, for which the waiter with an id can register.
+pub(crate) trait WatchedEntry {
+    fn add(&self, id: u64);
+
+    fn remove(&self, id: u64);
+}
 
 /// A younger waiter has a greater id.
 #[derive(Default)]

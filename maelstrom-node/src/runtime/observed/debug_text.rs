@@ -10,12 +10,12 @@ const OMISSIONS: [&str; 6] = [".. }", "..)", "<locked>", "<borrowed>", "(Weak)",
 const END_OF_STD_LOCK: &str = "poisoned: false, .. }";
 
 /// Whether the text says that it is not all.
-pub(super) fn has_omission(text: &str) -> bool {
+pub(crate) fn has_omission(text: &str) -> bool {
     text.split(END_OF_STD_LOCK).any(|part| OMISSIONS.iter().any(|omission| part.contains(omission)))
 }
 
 /// Hashes the text, but not the order within sets and maps, which differs between two equal `HashMap`s.
-pub(super) fn hash_text(text: &str, hasher: &mut StableHasher) {
+pub(crate) fn hash_text(text: &str, hasher: &mut StableHasher) {
     let mut rest = text.chars();
     while hash_item(&mut rest, hasher).is_some() {}
 }

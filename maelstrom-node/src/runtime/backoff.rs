@@ -4,7 +4,7 @@ use std::{rc::Rc, time::Duration};
 
 use rand::{Rng, RngExt};
 
-use crate::{engine::Runtime, task::Sleep};
+use super::{Runtime, Sleep};
 
 /// The pauses between the attempts of a [`Call`](crate::Call). By default they double from 50 ms to 1 s, and
 /// each is up to half shorter or longer.
@@ -22,10 +22,10 @@ use crate::{engine::Runtime, task::Sleep};
 #[must_use]
 pub struct Backoff {
     /// The next pause, before jitter.
-    pub(super) pause: Duration,
-    pub(super) max: Duration,
-    pub(super) factor: f64,
-    pub(super) jitter: f64,
+    pub(crate) pause: Duration,
+    pub(crate) max: Duration,
+    pub(crate) factor: f64,
+    pub(crate) jitter: f64,
 }
 
 impl Backoff {
@@ -62,18 +62,18 @@ impl Backoff {
     }
 
     /// Waits for the next pause.
-    pub(super) async fn pause(&mut self, runtime: &Rc<Runtime>) {
+    pub(crate) async fn pause(&mut self, runtime: &Rc<Runtime>) {
         let pause = self.next_pause(&mut *runtime.rng().borrow_mut());
         if self.jitter > 0.0 {
-            runtime.jitter_drawn();
+            runtime.observed.has_drawn_jitter.set(true);
         }
 
-        if !runtime.skips_backoffs() {
+        if !runtime.observed.skips_backoffs.get() {
             Sleep::new(runtime, pause).await;
         }
     }
 
-    pub(super) fn next_pause(&mut self, rng: &mut impl Rng) -> Duration {
+    pub(crate) fn next_pause(&mut self, rng: &mut impl Rng) -> Duration {
         let pause = self.pause;
         self.pause = scaled(pause, self.factor).min(self.max);
 

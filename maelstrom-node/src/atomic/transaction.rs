@@ -6,14 +6,17 @@ use std::{
     thread,
 };
 
-use super::{Action, NodeAccess, Ticket, ticket::Issuer};
+use super::{NodeAccess, Ticket, ticket::Issuer};
 use crate::{
     any_node::AnyNode,
-    context::{AnyContext, Shared, Timers},
-    durable::Watch,
-    engine::{Failure, Runtime, immediate::MAX_ROUNDS_OF_CALLBACKS, step::SAVING},
+    context::{AnyContext, Shared},
+    durable::{SAVING, Watch, refuse_unlisted},
     error::{Error, Result},
+    runtime::{Runtime, output::Failure},
 };
+
+/// Only a mistake should reach it.
+pub(crate) const MAX_ROUNDS_OF_CALLBACKS: usize = 100_000;
 
 /// How code has ended: with a value, an error or a panic.
 pub(super) type Outcome<T = ()> = thread::Result<Result<T>>;
@@ -32,7 +35,6 @@ pub(crate) enum Access {
 
 pub(super) struct Transaction<'e> {
     shared: &'e Rc<Shared>,
-    timers: &'e Timers,
     access: Access,
     before: Mark,
     /// The number of the first record that the fields have written, once they are being saved.
@@ -57,14 +59,15 @@ struct Mark {
 
 /// Runs a synchronous handler of an atomic node. The caller answers its error or panic.
 pub(crate) fn run(
-    runtime: &Runtime,
+    ctx: &AnyContext,
     node: &mut dyn AnyNode,
     access: Access,
     handler: &mut dyn FnMut(&mut dyn AnyNode) -> Result<()>,
 ) -> Outcome {
-    let (shared, timers) = runtime.transactions.engine().expect("an atomic engine runs the handler");
-    let transaction = Transaction::begin(&shared, &timers, node, access);
-    let unbegun = runtime.unbegun.borrow().len();
+    let shared = ctx.whole().root.upgrade().expect("an engine runs the handler");
+    let runtime = ctx.runtime();
+    let transaction = Transaction::begin(&shared, node, access);
+    let unbegun = runtime.tasks.unbegun.borrow().len();
 
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         let _access = NodeAccess::begin();
@@ -72,32 +75,27 @@ pub(crate) fn run(
     }));
 
     // An `async` handler has only been queued. If that counted, each new waiter would test all others.
-    if access == Access::Write && runtime.unbegun.borrow().len() == unbegun {
+    if access == Access::Write && runtime.tasks.unbegun.borrow().len() == unbegun {
         runtime.waiters.note_change();
     }
     transaction.end(node, outcome).map(|result| result.map(drop))
 }
 
 impl<'e> Transaction<'e> {
-    pub(super) fn begin(
-        shared: &'e Rc<Shared>,
-        timers: &'e Timers,
-        node: &mut dyn AnyNode,
-        access: Access,
-    ) -> Self {
+    pub(super) fn begin(shared: &'e Rc<Shared>, node: &mut dyn AnyNode, access: Access) -> Self {
         let runtime = &shared.runtime;
 
         // The changes of `#[loaded]`, `#[shutdown]` or a test must not be undone with this handler.
         let first_record = runtime.transactions.step_size.first_record.get();
-        or_stop(runtime, || runtime.durable.save(runtime, Some(node.any_state()), first_record));
+        or_stop(runtime, || shared.whole.durable.save(&runtime.store, Some(node.any_state()), first_record));
 
         runtime.transactions.is_open.set(true);
         runtime.transactions.failure.take();
         runtime.store.begin();
-        timers.begin();
+        shared.whole.timers.begin();
 
         let (watch, issuer) = (Watch::begin(), Issuer::begin());
-        Self { shared, timers, access, before: Mark::of(runtime), first_saved: None, watch, issuer }
+        Self { shared, access, before: Mark::of(runtime), first_saved: None, watch, issuer }
     }
 
     /// Does all that follows a handler, in this order: callbacks, saving or undoing, keys, and waiters.
@@ -125,19 +123,22 @@ impl<'e> Transaction<'e> {
 
         // Keys are written only now, so they store the reply that is really sent, and never have to be undone.
         let has_replied = runtime.send_held_replies(failure.as_ref(), has_changed);
-        run_actions(runtime, failure.as_ref(), has_changed || has_replied);
+        let has_effect = has_changed || has_replied;
+        for action in runtime.transactions.actions.take() {
+            action(runtime, failure.as_ref().map_or(Ok(has_effect), Err));
+        }
 
         // Waiters come last, and so see only what is committed. The engine tests them before the step ends.
-        runtime.durable.note_written_entries(runtime);
+        self.shared.whole.durable.note_written_entries(runtime);
 
-        outcome.map(|result| result.map(|()| Committed { has_effect: has_changed || has_replied }))
+        outcome.map(|result| result.map(|()| Committed { has_effect }))
     }
 
     fn run_callbacks(&self, node: &mut dyn AnyNode) -> Result<()> {
         let runtime = &self.shared.runtime;
 
         for _ in 0..=MAX_ROUNDS_OF_CALLBACKS {
-            let callbacks = self.timers.take_callbacks();
+            let callbacks = self.shared.whole.timers.take_callbacks();
             if callbacks.is_empty() {
                 return Ok(());
             }
@@ -146,11 +147,13 @@ impl<'e> Transaction<'e> {
             let _access = NodeAccess::begin();
             runtime.waiters.note_change();
 
-            for event in callbacks.into_iter().filter_map(|callback| self.timers.pop(callback.key)) {
+            for event in
+                callbacks.into_iter().filter_map(|callback| self.shared.whole.timers.pop(callback.key))
+            {
                 // An event holds no message, so a full backlog must not refuse it.
-                let line = runtime.handled.take();
+                let line = runtime.input.line.take();
                 let outcome = catch_unwind(AssertUnwindSafe(|| node.event(&ctx, event)));
-                runtime.handled.set(line);
+                runtime.input.line.set(line);
 
                 outcome.map_err(|panic| runtime.report_panic("running a callback", panic))??;
             }
@@ -166,13 +169,17 @@ impl<'e> Transaction<'e> {
         let runtime = &self.shared.runtime;
         let unstorable = |error: Error| report(runtime, SAVING, error.text());
 
-        runtime.transactions.parts.borrow().refuse_replaced().map_err(unstorable)?;
+        self.shared.whole.kept_parts.borrow().refuse_replaced().map_err(unstorable)?;
         self.first_saved = Some(runtime.store.next_record());
-        runtime.durable.save(runtime, Some(node.any_state()), self.before.next_record).map_err(unstorable)?;
+        self.shared
+            .whole
+            .durable
+            .save(&runtime.store, Some(node.any_state()), self.before.next_record)
+            .map_err(unstorable)?;
 
         if !self.watch.is_empty() {
             let may_be_in_task = self.access == Access::Async || Ticket::is_issued();
-            runtime.refuse_unlisted(&self.watch.take(), may_be_in_task).map_err(unstorable)?;
+            refuse_unlisted(runtime, &self.watch.take(), may_be_in_task).map_err(unstorable)?;
         }
         if runtime.store.next_record() > self.before.next_record {
             runtime.check_step_size().map_err(unstorable)?;
@@ -198,7 +205,7 @@ impl<'e> Transaction<'e> {
 
     fn commit(&self) {
         self.shared.runtime.store.commit();
-        self.timers.commit();
+        self.shared.whole.timers.commit();
     }
 
     #[cold]
@@ -206,17 +213,19 @@ impl<'e> Transaction<'e> {
         let runtime = &self.shared.runtime;
 
         // Timers go first, since their events may send or store when they are dropped.
-        self.timers.undo();
+        self.shared.whole.timers.undo();
         Ticket::mark_undone();
 
-        let mut parts = runtime.transactions.parts.borrow_mut();
+        let mut parts = self.shared.whole.kept_parts.borrow_mut();
         if parts.has_replaced() {
             parts.restore(node.parts());
         }
 
         let saved = self.first_saved.map(|first| runtime.store.records_from(first).to_vec());
         runtime.store.undo();
-        or_stop(runtime, || runtime.durable.revert(runtime, node.any_state(), &saved.unwrap_or_default()));
+        or_stop(runtime, || {
+            self.shared.whole.durable.revert(&runtime.store, node.any_state(), &saved.unwrap_or_default())
+        });
 
         if let Some(delayed) = runtime.startup.delayed() {
             delayed.borrow_mut().split_off(self.before.delayed_lines);
@@ -245,17 +254,6 @@ fn replacement_for_replies(outcome: &Outcome) -> Option<Error> {
         Ok(Ok(())) => None,
         Ok(Err(error)) => Some(Error::crash(format_args!("a handler was undone: {}", error.text()))),
         Err(_) => Some(Error::crash("a handler was undone, because it has panicked")),
-    }
-}
-
-fn run_actions(runtime: &Runtime, failure: Option<&Error>, has_effect: bool) {
-    for action in runtime.transactions.actions.take() {
-        match (action, failure) {
-            (Action::OnCommit(work), None) => work(runtime),
-            (Action::Settle(request), None) => request.commit(has_effect),
-            (Action::Settle(request), Some(error)) => request.undo(error),
-            (Action::OnCommit(_), Some(_)) => {}
-        }
     }
 }
 

@@ -18,7 +18,6 @@ use super::{
 };
 use crate::{
     context::AnyContext,
-    engine::Runtime,
     error::{Error, Result},
 };
 
@@ -77,7 +76,7 @@ impl<'w> Stretches<'w> {
         };
 
         let mut polled = Poll::Pending;
-        let outcome = transact(runtime, &mut || self.run_stretch(&waker).map(|poll| polled = poll));
+        let outcome = transact(self.ctx, &mut || self.run_stretch(&waker).map(|poll| polled = poll));
 
         match outcome.expect("tasks are polled while the node is lent") {
             Ok(Ok(Committed { has_effect })) => {
@@ -152,7 +151,7 @@ impl<'w> Stretches<'w> {
         }
 
         let runtime = self.ctx.runtime();
-        let outcome = transact(runtime, &mut || {
+        let outcome = transact(self.ctx, &mut || {
             self.work = None;
             result.clone()
         });
@@ -208,11 +207,10 @@ impl Wake for TicketWaker {
 }
 
 /// Runs code that reaches the node through its handle. Returns `None`, without running it, if the node is gone.
-fn transact(runtime: &Runtime, code: &mut dyn FnMut() -> Result<()>) -> Option<Outcome<Committed>> {
-    let (shared, timers) = runtime.transactions.engine().filter(|_| !runtime.store.has_discarded())?;
+fn transact(ctx: &AnyContext, code: &mut dyn FnMut() -> Result<()>) -> Option<Outcome<Committed>> {
+    let shared = ctx.whole().root.upgrade().filter(|_| !ctx.runtime().store.has_discarded())?;
 
-    let transaction =
-        shared.place.with_lent(|node| Transaction::begin(&shared, &timers, node, Access::Async))?;
+    let transaction = shared.place.with_lent(|node| Transaction::begin(&shared, node, Access::Async))?;
     let outcome = catch_unwind(AssertUnwindSafe(code));
     shared.place.with_lent(|node| transaction.end(node, outcome))
 }

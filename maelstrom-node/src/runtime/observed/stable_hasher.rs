@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 
 use siphasher::sip::SipHasher13;
 
-pub(in crate::engine) fn hash(value: &impl Hash) -> u64 {
+pub(crate) fn hash(value: &impl Hash) -> u64 {
     let mut hasher = StableHasher::default();
     value.hash(&mut hasher);
     hasher.finish()
@@ -15,7 +15,7 @@ pub(in crate::engine) fn hash(value: &impl Hash) -> u64 {
 
 /// A [`SipHasher13`] that gives the same values on 32-bit machines.
 #[derive(Default)]
-pub(in crate::engine) struct StableHasher(SipHasher13);
+pub(crate) struct StableHasher(SipHasher13);
 
 impl Hasher for StableHasher {
     fn write(&mut self, bytes: &[u8]) {

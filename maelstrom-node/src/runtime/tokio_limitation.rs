@@ -1,8 +1,11 @@
 //! What a simulation can't do as tokio would. Its host prints that with the verdict.
 
-use std::fmt;
+use std::{fmt, time::Duration};
 
-use super::{Output, busy::MAX_TIME, tokio_advice::GUIDE};
+use super::{output::Output, tokio_advice::GUIDE};
+
+/// More work without a wait is a livelock.
+pub(crate) const MAX_BUSY_TIME: Duration = Duration::from_secs(1);
 
 /// A difference from tokio that a simulated node has met. Its `Display` continues a sentence about the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,7 +58,7 @@ impl fmt::Display for TokioLimitation {
                  this takes is an estimate, so time-outs may fire at other points than in a program"
             }
             Self::Livelock => &format!(
-                "has run tasks or handlers for {MAX_TIME:?} without waiting, as in a loop around `yield_now` or on a \
+                "has run tasks or handlers for {MAX_BUSY_TIME:?} without waiting, as in a loop around `yield_now` or on a \
                  closed channel: let the loop wait for a timer, a message or a `Notify`"
             ),
             Self::Files => {

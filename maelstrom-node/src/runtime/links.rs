@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// A node's ends of its reliable links.
-pub(super) struct Links {
+pub(crate) struct Links {
     outbox: RefCell<Outbox>,
     inbox: RefCell<Inbox>,
     timeouts: RefCell<Timeouts>,
@@ -46,7 +46,7 @@ struct Timeouts {
 }
 
 impl Links {
-    pub(super) fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         Self {
             outbox: RefCell::new(Outbox::new(seed)),
             inbox: RefCell::default(),
@@ -57,12 +57,12 @@ impl Links {
 
     /// Returns whether messages of this type belong to the protocol.
     #[inline]
-    pub(super) fn handles(kind: &str) -> bool {
+    pub(crate) fn handles(kind: &str) -> bool {
         kind == BATCH || kind == ACKNOWLEDGEMENT
     }
 
     #[inline]
-    pub(super) fn deadline(&self, now: Duration) -> Option<Duration> {
+    pub(crate) fn deadline(&self, now: Duration) -> Option<Duration> {
         // A test can send between two steps.
         if self.outbox.borrow().is_ready() {
             return Some(now);
@@ -70,12 +70,12 @@ impl Links {
         self.timeouts.borrow().by_time.first().map(|(due, _)| *due)
     }
 
-    pub(super) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
+    pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
         deadlines.extend(self.timeouts.borrow().by_receiver.values());
     }
 
     /// Hashes what is not in the storage, with times counted from `now`.
-    pub(super) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
+    pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
         self.outbox.borrow().hash_volatile(hasher);
 
         for (receiver, due) in &self.timeouts.borrow().by_receiver {
@@ -86,7 +86,7 @@ impl Links {
 
 impl Runtime {
     /// Takes over what the node's earlier incarnations have stored.
-    pub(super) fn restore_links(&self) -> Result<()> {
+    pub(crate) fn restore_links(&self) -> Result<()> {
         self.links.inbox.replace(Inbox::restore(self.storage()));
 
         let mut outbox = self.links.outbox.borrow_mut();
@@ -97,7 +97,7 @@ impl Runtime {
 
     /// Queues a message, whose payload is [serialized](Self::serialize) already.
     pub(crate) fn send_reliably(&self, to: &[NodeId], prefix: &str, payload: &[u8]) -> Result<()> {
-        if self.transactions.are_enabled() {
+        if self.transactions.are_enabled.get() {
             let refusal =
                 "an `atomic` node can't send reliable messages: call an `#[rpc]` with `at_most_once`";
             self.warn(refusal);
@@ -135,7 +135,7 @@ impl Runtime {
     }
 
     /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch.
-    pub(super) fn receive_on_link(
+    pub(crate) fn receive_on_link(
         &self,
         message: &RawMessage<'_>,
         handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
@@ -160,7 +160,7 @@ impl Runtime {
 
     /// Makes the batches ready that have timed out.
     #[inline]
-    pub(super) fn time_out_batches(&self) {
+    pub(crate) fn time_out_batches(&self) {
         while let Some(receiver) = self.first_timed_out() {
             self.clear_timeout(&receiver);
             self.links.outbox.borrow_mut().time_out(&receiver);
@@ -169,7 +169,7 @@ impl Runtime {
 
     /// Sends the batches that are ready. At the end of a step they have all that it has queued.
     #[inline]
-    pub(super) fn send_batches(&self) {
+    pub(crate) fn send_batches(&self) {
         if self.links.outbox.borrow().is_ready() {
             self.send_ready_batches();
         }

@@ -14,7 +14,7 @@ use crate::{
 /// The size of buffers that are kept.
 pub(super) const MAX_KEPT_BYTES: usize = 1 << 20;
 
-/// The output of an [`Engine`](super::Engine) since its host last took it.
+/// The output of an [`Engine`](crate::engine::Engine) since its host last took it.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Output {
@@ -24,7 +24,7 @@ pub struct Output {
     pub bytes: Vec<u8>,
     /// The position and the receiver of each line in [`bytes`](Self::bytes).
     pub lines: Vec<OutputLine>,
-    /// Log lines, unless [`EngineOptions::log`](super::EngineOptions::log) receives them.
+    /// Log lines, unless [`EngineOptions::log`](crate::engine::EngineOptions::log) receives them.
     pub logs: Vec<LogLine>,
     /// Bugs in the node that the engine caught.
     pub failures: Vec<Failure>,
@@ -116,7 +116,7 @@ impl Output {
     }
 
     /// Appends the messages of another output.
-    pub(super) fn append(&mut self, other: &Self) {
+    pub(crate) fn append(&mut self, other: &Self) {
         let start = self.bytes.len();
         self.bytes.extend_from_slice(&other.bytes);
         self.lines.extend(other.lines.iter().map(|line| {
@@ -137,7 +137,7 @@ impl Output {
     }
 
     /// Writes a message to each receiver. For `handled` see [`OutputLine::handled`].
-    pub(super) fn write(&mut self, from: &NodeId, to: &[NodeId], body: &[u8], handled: Option<u64>) {
+    pub(crate) fn write(&mut self, from: &NodeId, to: &[NodeId], body: &[u8], handled: Option<u64>) {
         for dest in to {
             let start = self.bytes.len();
             self.bytes.extend_from_slice(br#"{"src":"#);
@@ -156,9 +156,9 @@ impl Output {
 
 /// The ids of a message.
 #[derive(Clone, Copy)]
-pub(super) struct Ids {
-    pub(super) msg_id: Option<u64>,
-    pub(super) in_reply_to: Option<u64>,
+pub(crate) struct Ids {
+    pub(crate) msg_id: Option<u64>,
+    pub(crate) in_reply_to: Option<u64>,
 }
 
 /// Makes the text of a payload a body on one line: adds the prefix of a part to the type, and the ids after the fields.

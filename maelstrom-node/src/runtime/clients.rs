@@ -4,40 +4,22 @@
 
 use serde::{Serialize, Serializer};
 
-use super::runtime::{Identity, Runtime};
+use super::{Runtime, identity::Identity};
 use crate::{
     error::Error,
-    part::Messages,
     wire::{NodeId, PayloadSerializer, RawMessage},
 };
 
 /// How the reply subjects of NATS begin, within an account and across accounts. They are the names of clients there.
 const REPLY_SUBJECTS: [&str; 2] = ["_INBOX.", "_R_."];
 
-/// The messages of a node, if any of them is only for peers. So a node without marks searches nothing.
-#[derive(Clone, Copy)]
-pub(super) struct Marks(Option<&'static Messages>);
-
 /// An error reply with a field by which a program can tell it from that for a type without a handler.
 struct Refusal(Error);
-
-impl Marks {
-    pub(super) fn of(messages: &'static Messages) -> Self {
-        Self(messages.has_peers_only().then_some(messages))
-    }
-
-    /// Returns whether this is a client's message that is only for peers.
-    #[inline]
-    pub(super) fn forbid(self, message: &RawMessage<'_>, runtime: &Runtime) -> bool {
-        let Self(Some(messages)) = self else { return false };
-        runtime.identity().is_client(&message.src) && messages.refuses_clients(message.kind())
-    }
-}
 
 impl Identity {
     /// Returns whether a name is that of a client. All others are peers: a node is not told of the members that join after
     /// its `init`, nor of their roles, so only clients can be known by their names.
-    pub(super) fn is_client(&self, name: &NodeId) -> bool {
+    pub(crate) fn is_client(&self, name: &NodeId) -> bool {
         let has_form = name.role() == "c" || REPLY_SUBJECTS.iter().any(|prefix| name.starts_with(prefix));
         // It may go on with a client's request, such as `topology`.
         let is_starter = *name == self.starter && *name != self.id;
@@ -47,10 +29,6 @@ impl Identity {
 }
 
 impl Runtime {
-    pub(crate) fn is_client(&self, name: &NodeId) -> bool {
-        self.identity().is_client(name)
-    }
-
     /// Tells a client that its message is only for peers, or logs that if it expects no reply.
     #[cold]
     pub(crate) fn refuse_client(&self, message: &RawMessage<'_>) {

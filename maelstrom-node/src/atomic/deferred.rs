@@ -4,7 +4,6 @@
 
 use std::{cell::Cell, rc::Rc};
 
-use super::Action;
 use crate::{context::AnyContext, error::Error};
 
 pub(crate) struct Deferred {
@@ -19,8 +18,15 @@ impl Deferred {
     /// Takes the request of the open transaction.
     pub(crate) fn new(ctx: AnyContext) -> Rc<Self> {
         let request = Rc::new(Self { ctx, has_effect: Cell::new(None), early_error: Cell::new(None) });
+        let kept = Rc::clone(&request);
 
-        request.ctx.runtime().transactions.add(Action::Settle(Rc::clone(&request)));
+        request.ctx.runtime().transactions.actions.borrow_mut().push(Box::new(
+            move |_, ending| match ending {
+                Ok(has_effect) => kept.commit(has_effect),
+                // A volatile field keeps the `Reply`, and could later complete it with a success.
+                Err(error) => kept.ctx.send_error(error),
+            },
+        ));
         request
     }
 
@@ -34,16 +40,11 @@ impl Deferred {
         }
     }
 
-    pub(super) fn commit(&self, has_effect: bool) {
+    fn commit(&self, has_effect: bool) {
         self.has_effect.set(Some(has_effect));
 
         if let Some(error) = self.early_error.take() {
             self.fail(error);
         }
-    }
-
-    /// Answers at once. A volatile field keeps the `Reply`, and could later complete it with a success.
-    pub(super) fn undo(&self, error: &Error) {
-        self.ctx.send_error(error);
     }
 }

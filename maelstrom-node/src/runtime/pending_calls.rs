@@ -6,22 +6,28 @@ use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
     rc::Rc,
+    time::Duration,
 };
 
 use futures_channel::oneshot;
+use rand::{Rng as _, SeedableRng, rngs::ChaCha8Rng};
 
+use super::{Backoff, Runtime};
 use crate::{
-    engine::Runtime,
     error::{Error, Result},
     wire::{NodeId, RawMessage},
 };
 
-/// Pending calls by the `msg_id` of their requests.
+/// Pending calls by the `msg_id` of their requests, and the defaults of new calls.
 #[derive(Default)]
 pub(crate) struct PendingCalls {
     calls: RefCell<BTreeMap<u64, PendingCall>>,
     /// Whether no reply can arrive any more.
-    pub(super) closed: Cell<bool>,
+    pub(crate) closed: Cell<bool>,
+    next_id: Cell<u64>,
+    pub(crate) timeout: Duration,
+    /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
+    pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
 }
 
 struct PendingCall {
@@ -30,7 +36,25 @@ struct PendingCall {
     reply: oneshot::Sender<Result<Box<str>>>,
 }
 
+impl Runtime {
+    /// Returns an id for a request. Requests are numbered from a random start, so that a reply to one of the node's
+    /// previous process is not taken for a reply to a new one.
+    pub(crate) fn next_call_id(&self, to: &NodeId, payload: &[u8]) -> u64 {
+        if let Some(fingerprints) = self.fingerprints() {
+            return fingerprints.request_id(self.calls.next_id.get(), to, &String::from_utf8_lossy(payload));
+        }
+        self.calls.next_id.replace(self.calls.next_id.get() + 1)
+    }
+}
+
 impl PendingCalls {
+    pub(crate) fn new(seed: u64, timeout: Duration) -> Self {
+        // One of 65,536 numbers, 2^20 apart: short, and rarely the same in two processes of a node. It is not drawn from the
+        // node's generator, whose numbers must not depend on whether the node makes requests.
+        let start = ChaCha8Rng::seed_from_u64(!seed).next_u32() >> 16;
+        Self { next_id: Cell::new(u64::from(start) << 20), timeout, ..Self::default() }
+    }
+
     /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored, as are those of
     /// another node than the one that was called.
     pub(crate) fn complete(&self, in_reply_to: u64, message: &RawMessage<'_>, line: &str) {
@@ -85,7 +109,7 @@ fn input_ended() -> Error {
 }
 
 /// Receives the reply of one call. Dropping it cancels the call.
-pub(super) struct ReplyReceiver {
+pub(crate) struct ReplyReceiver {
     runtime: Rc<Runtime>,
     msg_id: u64,
     reply: oneshot::Receiver<Result<Box<str>>>,
@@ -93,14 +117,14 @@ pub(super) struct ReplyReceiver {
 
 impl ReplyReceiver {
     /// Registers a call, whose request is then to be sent to this node with this id.
-    pub(super) fn new(runtime: &Rc<Runtime>, to: &NodeId, msg_id: u64) -> Self {
+    pub(crate) fn new(runtime: &Rc<Runtime>, to: &NodeId, msg_id: u64) -> Self {
         let (sender, reply) = oneshot::channel();
         runtime.calls.calls.borrow_mut().insert(msg_id, PendingCall { to: to.clone(), reply: sender });
         Self { runtime: Rc::clone(runtime), msg_id, reply }
     }
 
     /// Waits for the reply, and returns its line.
-    pub(super) async fn receive(mut self) -> Result<Box<str>> {
+    pub(crate) async fn receive(mut self) -> Result<Box<str>> {
         (&mut self.reply).await.unwrap_or_else(|_| Err(input_ended()))
     }
 }

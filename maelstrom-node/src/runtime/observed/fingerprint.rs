@@ -1,14 +1,9 @@
 //! What an engine tracks so that equal states of its node can be recognised: the names of its tasks, and ids of
 //! requests that follow from their content.
-//!
-//! The model checker makes [observed steps](super::observation). The methods of the engine here are those of
-//! release 34b5fda, in which a message decides what is drawn while it is handled. Traces of version 1 rely
-//! on their hashes.
 
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
-    fmt::{self, Write},
     future::poll_fn,
     hash::{Hash, Hasher},
     rc::Rc,
@@ -22,7 +17,7 @@ use super::{
     observation::{Observation, StepUses},
     stable_hasher::{StableHasher, hash},
 };
-use crate::{context::micros_until, engine::any_engine::AnyEngine, task::BoxFuture, wire::NodeId};
+use crate::{runtime::tasks::BoxFuture, wire::NodeId};
 
 /// What the future of a node depends on, besides its state, its storage and its timers.
 #[derive(Default)]
@@ -63,18 +58,18 @@ impl Drop for KeptValue {
 }
 
 impl Fingerprints {
-    pub(in crate::engine) fn new(are_replies_duplicated: bool, seed: u64) -> Self {
+    pub(crate) fn new(are_replies_duplicated: bool, seed: u64) -> Self {
         Self { seed, are_replies_duplicated, observation: Observation::new(seed), ..Self::default() }
     }
 
-    pub(super) fn begin_step(&self, name: u64) {
+    pub(crate) fn begin_step(&self, name: u64) {
         self.step.set(name);
         self.first_name.set(name);
         self.created.set(0);
     }
 
     /// Whether nothing was [mixed](Self::mix) into the current step, and it has no task.
-    pub(super) fn is_step_self_contained(&self) -> bool {
+    pub(crate) fn is_step_self_contained(&self) -> bool {
         self.step.get() == self.first_name.get() && self.created.get() == 0
     }
 
@@ -109,7 +104,7 @@ impl Fingerprints {
         self.mix(time);
     }
 
-    pub(super) fn hash_pending(&self, hasher: &mut impl Hasher) {
+    pub(crate) fn hash_pending(&self, hasher: &mut impl Hasher) {
         let mut tasks: Vec<u64> = self.tasks.borrow().values().copied().collect();
         tasks.sort_unstable();
         (tasks, &*self.requests.borrow(), self.ulids.get()).hash(hasher);
@@ -129,12 +124,12 @@ impl Fingerprints {
     }
 
     /// Returns what the node draws with an input. It never draws the same ULID twice.
-    pub(in crate::engine) fn rng_for(&self, input: impl Hash) -> ChaCha8Rng {
+    pub(crate) fn rng_for(&self, input: impl Hash) -> ChaCha8Rng {
         ChaCha8Rng::seed_from_u64(hash(&(self.seed, self.ulids.get(), input)))
     }
 
     /// Returns a hash of a node's state. Of times that the node has read, only their order counts, and how long ago they were.
-    fn hash_state(&self, state: &str, now: Duration) -> u64 {
+    pub(crate) fn hash_state(&self, state: &str, now: Duration) -> u64 {
         let times = self.times.borrow();
         let mut read = Vec::new();
         let mut hasher = StableHasher::default();
@@ -157,7 +152,7 @@ impl Fingerprints {
     }
 
     /// Returns an id for a request that follows from its content, and differs from those to which a reply can still arrive.
-    pub(in crate::engine) fn request_id(&self, first: u64, to: &NodeId, payload: &str) -> u64 {
+    pub(crate) fn request_id(&self, first: u64, to: &NodeId, payload: &str) -> u64 {
         let content = hash(&(first, to.as_str(), payload));
         let mut requests = self.requests.borrow_mut();
         // Any JSON library reads 52 bits exactly.
@@ -169,7 +164,7 @@ impl Fingerprints {
     }
 
     /// Frees the id of a request to which a reply has arrived.
-    pub(in crate::engine) fn replied(&self, id: u64) {
+    pub(crate) fn replied(&self, id: u64) {
         if !self.are_replies_duplicated {
             self.requests.borrow_mut().remove(&id);
         }
@@ -215,51 +210,6 @@ impl Fingerprints {
     }
 }
 
-impl AnyEngine {
-    /// See [`Engine::fingerprint`](crate::engine::Engine::fingerprint).
-    pub fn fingerprint(&self, state: u64) -> Option<u64> {
-        let (runtime, fingerprints) = (self.runtime(), self.runtime().fingerprints()?);
-        let mut hasher = HashWriter::default();
-        state.hash(&mut hasher.0);
-        self.timers.describe(&mut hasher).ok()?;
-        runtime.sleepers.describe(runtime.now(), &mut hasher).ok()?;
-        write!(hasher, "{:?}", runtime.store.snapshot()).ok()?;
-        runtime.links.hash_pending(runtime.now(), &mut hasher.0);
-        runtime.keys.hash_pending(&mut hasher.0);
-        runtime.waiters.hash_pending(&mut hasher.0);
-        runtime.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher.0);
-        fingerprints.hash_pending(&mut hasher.0);
-        Some(hasher.0.finish())
-    }
-
-    /// See [`Engine::state_hash`](crate::engine::Engine::state_hash).
-    pub fn state_hash(&self) -> Option<u64> {
-        let fingerprints = self.runtime().fingerprints()?;
-        Some(fingerprints.hash_state(&self.debug_state()?, self.runtime().now()))
-    }
-
-    /// See [`Engine::begin_step`](crate::engine::Engine::begin_step).
-    pub fn begin_step(&mut self, name: u64) {
-        self.begin_sandboxed_step(name);
-        if let Some(fingerprints) = self.runtime().fingerprints() {
-            fingerprints.begin_step(name);
-            fingerprints.observation.end();
-            *self.runtime().rng().borrow_mut() = fingerprints.rng_for(name);
-        }
-    }
-}
-
-/// Hashes text as it is formatted.
-#[derive(Default)]
-struct HashWriter(StableHasher);
-
-impl Write for HashWriter {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        self.0.write(text.as_bytes());
-        Ok(())
-    }
-}
-
 /// Reads a time as `Debug` writes it, without the `s` at its end: `1.5m` for 1.5 ms.
 fn parse_time(word: &str) -> Option<Duration> {
     let units = [('n', 1e-9), ('µ', 1e-6), ('m', 1e-3)];
@@ -267,4 +217,18 @@ fn parse_time(word: &str) -> Option<Duration> {
     let (number, seconds) = of_unit.unwrap_or((word, 1.0));
     let is_number = number.starts_with(|c: char| c.is_ascii_digit());
     Duration::try_from_secs_f64(Some(number).filter(|_| is_number)?.parse::<f64>().ok()? * seconds).ok()
+}
+
+/// Returns a time in microseconds, so that a search can order steps by nanoseconds.
+pub(crate) fn micros_until(due: Duration, now: Duration) -> u128 {
+    (due.saturating_sub(now).as_nanos() + 500) / 1_000
+}
+
+/// Returns the time until a deadline, for fingerprints. It is rounded like [`micros_until`], unless it is so near that the next inputs
+/// move the clock past it.
+pub(crate) fn nanos_until(due: Duration, now: Duration) -> u128 {
+    match micros_until(due, now) {
+        0 => due.saturating_sub(now).as_nanos(),
+        micros => 1_000 * micros,
+    }
 }

@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use super::Output;
+use super::output::Output;
 
 /// The assumed duration of the startup: a base, and a part for each node. With 25 nodes, participants of Maelstrom
 /// appeared up to 230 ms after the first.
@@ -23,7 +23,8 @@ const LATE_START: Duration = Duration::from_secs(3);
 
 /// Messages to other participants that are delayed until the cluster is up.
 #[derive(Default)]
-pub(super) struct ClusterStartup {
+pub(crate) struct ClusterStartup {
+    pub(super) is_enabled: bool,
     /// When the cluster is assumed to be up; `None` if it is.
     end: Cell<Option<Duration>>,
     delayed: RefCell<Output>,
@@ -40,12 +41,12 @@ pub fn startup_time(nodes: usize) -> Duration {
 }
 
 impl ClusterStartup {
-    pub(super) fn new(has_disk: bool) -> Self {
-        Self { has_disk, ..Self::default() }
+    pub(crate) fn new(is_enabled: bool, has_disk: bool) -> Self {
+        Self { is_enabled, has_disk, ..Self::default() }
     }
 
     /// Starts to delay messages.
-    pub(super) fn begin(&self, now: Duration, nodes: usize) {
+    pub(crate) fn begin(&self, now: Duration, nodes: usize) {
         let end = now + startup_time(nodes);
         self.end.set(Some(end));
 
@@ -59,36 +60,36 @@ impl ClusterStartup {
     }
 
     /// Returns the output for messages that must be delayed, or `None` if the cluster is up.
-    pub(super) fn delayed(&self) -> Option<&RefCell<Output>> {
+    pub(crate) fn delayed(&self) -> Option<&RefCell<Output>> {
         self.end.get().map(|_| &self.delayed)
     }
 
     /// Returns when to send the delayed messages, if there are any.
-    pub(super) fn deadline(&self) -> Option<Duration> {
+    pub(crate) fn deadline(&self) -> Option<Duration> {
         self.end.get().filter(|_| !self.delayed.borrow().lines.is_empty())
     }
 
     /// Returns how long a message that is sent now is delayed.
-    pub(super) fn send_delay(&self, now: Duration) -> Duration {
+    pub(crate) fn send_delay(&self, now: Duration) -> Duration {
         self.end.get().map_or(Duration::ZERO, |end| end.saturating_sub(now))
     }
 
     /// Returns whether messages are delayed although the time for that is over.
     #[inline]
-    pub(super) fn is_due(&self, now: Duration) -> bool {
+    pub(crate) fn is_due(&self, now: Duration) -> bool {
         self.end.get().is_some_and(|end| end <= now)
     }
 
     /// Notes that the cluster is up.
     #[inline]
-    pub(super) fn finish(&self, output: &RefCell<Output>) {
+    pub(crate) fn finish(&self, output: &RefCell<Output>) {
         self.in_doubt_until.take();
         self.release(output);
     }
 
     /// Sends the delayed messages, and delays no further ones.
     #[inline]
-    pub(super) fn release(&self, output: &RefCell<Output>) {
+    pub(crate) fn release(&self, output: &RefCell<Output>) {
         if self.end.get().is_some() {
             self.send_delayed(output);
         }

@@ -1,0 +1,125 @@
+//! What only tests observe of a node. A node needs none of it to handle its messages.
+//!
+//! - [`observation`] chooses what a step draws, and reports what it has used.
+//! - [`fingerprint`] names pending tasks and requests, so that equal states can be recognised.
+//! - [`event_fields`] hashes the fields of pending events.
+//! - [`debug_text`] hashes a `Debug` text, and notices when that omits something.
+//! - [`stable_hasher`] computes these hashes, and derived seeds, in the same way in every release.
+
+pub(crate) mod debug_text;
+pub(crate) mod event_fields;
+pub(crate) mod fingerprint;
+pub(crate) mod observation;
+pub(crate) mod stable_hasher;
+
+use std::{
+    borrow::Cow,
+    cell::{Cell, RefCell},
+    hash::Hash,
+    rc::Rc,
+    time::Duration,
+};
+
+use self::fingerprint::Fingerprints;
+use super::Runtime;
+
+#[derive(Default)]
+pub(crate) struct Observed {
+    /// What handlers have read, which decides whether the node can be a model.
+    pub(crate) read_circumstance: Cell<Option<Circumstance>>,
+    pub(crate) has_read_sender: Cell<bool>,
+    /// Whether a handler may have seen the name of a client, or the id of its request.
+    pub(crate) may_know_clients: Cell<bool>,
+    /// Whether any step has drawn the jitter of a timer or of a backoff, for which outcomes are not tried.
+    pub(crate) has_drawn_jitter: Cell<bool>,
+    pub(crate) skips_backoffs: Cell<bool>,
+    pub(crate) is_time_frozen: Cell<bool>,
+    pub(crate) is_state_shown: Cell<bool>,
+    /// Only engines that look for equal states have them.
+    pub(crate) fingerprints: Option<Rc<Fingerprints>>,
+    /// Only the engines of a randomized search have them.
+    pub(crate) unrun_handlers: Option<UnrunHandlers>,
+}
+
+/// Something that a node can read through its context, and that no request determines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Circumstance {
+    /// Either of its clocks.
+    Clock,
+    /// Its random generator.
+    Chance,
+    /// Its own name, or the names of all nodes.
+    Names,
+}
+
+/// A handler of messages, events or a timer, as the user has named it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DeclaredHandler {
+    /// The field of its part: `outer/inner` for a part of a part, and empty for the node itself.
+    pub part: String,
+    /// `None` stands for all handlers of a node or a part that does not declare them, since it is written by hand.
+    pub method: Option<Cow<'static, str>>,
+}
+
+/// The handlers of one type of node that have not run yet. Clones share the list, and each engine that has one
+/// [crosses off](crate::engine::EngineOptions::unrun_handlers) what it runs.
+#[derive(Clone, Debug)]
+pub struct UnrunHandlers(pub(crate) Rc<RefCell<Vec<DeclaredHandler>>>);
+
+impl UnrunHandlers {
+    /// The list soon has only the few that are rare, so this search is short.
+    #[inline(never)]
+    pub(crate) fn cross_off(&self, part: &str, method: &str) {
+        let mut handlers = self.0.borrow_mut();
+        let is_it = |handler: &DeclaredHandler| {
+            matches!(&handler.method, Some(name) if name == method) && handler.part == part
+        };
+
+        if let Some(index) = handlers.iter().position(is_it) {
+            handlers.swap_remove(index);
+        }
+    }
+}
+
+impl Runtime {
+    pub(crate) fn fingerprints(&self) -> Option<&Rc<Fingerprints>> {
+        self.observed.fingerprints.as_ref()
+    }
+
+    /// See [`Fingerprints::mix`].
+    #[inline]
+    pub(crate) fn mix(&self, learnt: impl Hash) {
+        if let Some(fingerprints) = self.fingerprints() {
+            fingerprints.mix(learnt);
+        }
+    }
+
+    /// Returns the name of the current step, or zero without fingerprints.
+    pub(crate) fn step_name(&self) -> u64 {
+        self.fingerprints().map_or(0, |fingerprints| fingerprints.step.get())
+    }
+
+    /// Returns a name for an event that is made now, which differs from those of others in the step.
+    pub(crate) fn name_event(&self) -> u64 {
+        self.mix("event");
+        self.step_name()
+    }
+
+    /// Returns the deadline of a timer that is set now.
+    pub(crate) fn deadline_after(&self, delay: Duration) -> Duration {
+        let deadline = self.now().saturating_add(delay);
+
+        match self.fingerprints() {
+            Some(fingerprints) if !delay.is_zero() => fingerprints.observation.separate(deadline),
+            _ => deadline,
+        }
+    }
+
+    /// Notes that a timer with this deadline is no longer pending.
+    #[inline]
+    pub(crate) fn deadline_cancelled(&self, deadline: Duration) {
+        if let Some(fingerprints) = self.fingerprints() {
+            fingerprints.observation.cancel(deadline);
+        }
+    }
+}

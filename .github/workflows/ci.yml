@@ -99,3 +99,5 @@ jobs:
       - uses: EmbarkStudios/cargo-deny-action@v2
       - uses: EmbarkStudios/cargo-deny-action@v2
         with: { manifest-path: maelstrom-tokio/Cargo.toml }
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with: { manifest-path: maelstrom-nats/Cargo.toml }

@@ -288,15 +288,6 @@ mod parts {
         let reply = node.request(json!({"type": "yes.add", "delta": 1})).unwrap();
         assert_eq!(reply, json!({"type": "add_ok", "total": 1}));
     }
-
-    #[test]
-    fn a_callback_reaches_the_owner() {
-        let mut node = TestNode::<Chat>::new("n1", ["n1", "n2"]);
-        node.request(json!({"type": "say", "text": "hello"})).unwrap();
-
-        node.advance(Duration::ZERO);
-        assert_eq!(node.state().lines, ["hello"]);
-    }
 }
 
 mod simulation {

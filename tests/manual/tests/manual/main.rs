@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod errors;
 mod examples;
 mod excerpts;
 mod page;

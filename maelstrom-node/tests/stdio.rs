@@ -311,6 +311,7 @@ fn blocking_handlers_are_reported_once() {
     let mut handlers: Vec<_> = reports.map(|report| report.split(" blocked ").next().unwrap()).collect();
     handlers.sort_unstable();
     assert_eq!(handlers, ["`init`", "`nap_later`", "`nap`", "the event `Tick`"], "{stderr}");
+    assert_eq!(without_stalls(&stderr), "", "other tests can tell these reports from the rest of a log");
 }
 
 fn the_end_of_input_runs_shutdown_and_exits_with_0() {

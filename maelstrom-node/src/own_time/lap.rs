@@ -1,4 +1,7 @@
 //! How much of the latest real time a thread has spent itself, by computing or by waiting for anything but a processor.
+//!
+//! Linux reports only the time in its own queue for a processor. So a process that a signal or a debugger has stopped looks like one
+//! that sleeps, and that time counts as its own.
 
 use std::{
     cell::Cell,

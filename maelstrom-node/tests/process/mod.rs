@@ -11,6 +11,8 @@ use std::{
     time::Duration,
 };
 
+use test_support::stalls::reports_blocking;
+
 /// The time-out of a test that would otherwise hang.
 pub const TIMEOUT: Duration = Duration::from_secs(200);
 
@@ -79,8 +81,7 @@ pub fn wait(child: &mut Child) -> ExitStatus {
 
 /// Removes warnings about blocking handlers and slow disks: on a busy machine, anything may be slow.
 pub fn without_stalls(stderr: &str) -> String {
-    let is_stall =
-        |line: &str| line.contains(" blocked its node for ") || line.contains(" ms for its storage");
+    let is_stall = |line: &str| reports_blocking(line) || line.contains(" ms for its storage");
 
     stderr.split_inclusive('\n').filter(|line| !is_stall(line)).collect()
 }

@@ -16,6 +16,7 @@ pub mod lazy;
 pub mod lin_kv;
 #[cfg(feature = "workbench")]
 pub mod live;
+#[cfg(feature = "node")]
 pub mod logging;
 pub mod measure;
 #[cfg(feature = "workbench")]
@@ -36,6 +37,8 @@ pub mod sandbox;
 pub mod server;
 #[cfg(feature = "workbench")]
 pub mod soak;
+#[cfg(feature = "node")]
+pub mod stalls;
 pub mod time;
 #[cfg(feature = "workbench")]
 pub mod webdriver;

@@ -1,0 +1,13 @@
+//! Warnings that depend on real time. Any test can get one, for example if its process is suspended.
+
+use std::time::Duration;
+
+use maelstrom::engine::BlockingHandler;
+
+/// Whether a line of a log, or a warning of a run, reports a [`BlockingHandler`]. Both are only texts, so the runtime supplies the words.
+pub fn reports_blocking(line: &str) -> bool {
+    let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
+    let nameless = BlockingHandler { handler: String::new(), time: Duration::ZERO };
+
+    without_digits(line).contains(&without_digits(&nameless.to_string()))
+}

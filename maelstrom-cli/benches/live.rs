@@ -30,7 +30,7 @@ fn main() {
     if env::args().any(|argument| argument == "--node") {
         return maelstrom::run::<Echo>().unwrap();
     }
-    // Cargo passes `--bench` for a measurement. Without it, this is a smoke test.
+
     let per_round = full_or_tiny(100_000, 32);
 
     let sandbox = sandbox!();

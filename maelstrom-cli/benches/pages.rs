@@ -17,7 +17,6 @@ use test_support::{
 };
 
 fn main() {
-    // Cargo passes `--bench` for a measurement. Without it, this is a smoke test.
     let smoke = is_smoke_run();
     let (messages, page) = make(smoke);
     let driver = match Programs::find() {

@@ -28,7 +28,6 @@ use maelstrom_workbench::{
 use test_support::measure::is_smoke_run;
 
 fn main() {
-    // Cargo passes `--bench` for a measurement. Without it, this is a smoke test.
     let smoke = is_smoke_run();
     let program = program();
     if !program.is_file() {

@@ -1,6 +1,6 @@
 //! What is simulated: two protocols, and the network between their nodes.
 
-use std::{cell::Cell, env, time::Duration};
+use std::{cell::Cell, env, sync::LazyLock, time::Duration};
 
 /// The latency of a message. All simulators add up to about 1 ms at random, or by rounding.
 pub const LATENCY: Duration = Duration::from_millis(10);
@@ -72,7 +72,10 @@ fn values() -> usize {
 }
 
 fn is_tiny() -> bool {
-    env::args().any(|argument| argument == "--tiny")
+    // The nodes ask within the measured time.
+    static IS_TINY: LazyLock<bool> = LazyLock::new(|| env::args().any(|argument| argument == "--tiny"));
+
+    *IS_TINY
 }
 
 pub fn count_message() {

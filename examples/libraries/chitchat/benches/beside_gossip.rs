@@ -9,7 +9,6 @@
 
 use std::{
     collections::BTreeMap,
-    env,
     ops::Range,
     sync::{Arc, OnceLock},
     time::Duration,
@@ -20,6 +19,7 @@ use maelstrom::{Bytes, Context, Gossip, Node, NodeId, gossip::Register};
 use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_workbench::{Run, ScenarioError, Simulation, TestCluster, journal::EventKind};
 use serde_json::Value;
+use test_support::measure::is_smoke_run;
 
 const LATENCY: Duration = Duration::from_millis(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -46,9 +46,7 @@ impl Maps {
 }
 
 fn main() {
-    // `cargo test` only checks that it runs.
-    let is_measured = env::args().any(|argument| argument == "--bench");
-    let sizes: &[_] = if is_measured { &[(5, 1_000), (25, 1_000)] } else { &[(3, 10)] };
+    let sizes: &[_] = if is_smoke_run() { &[(3, 10)] } else { &[(5, 1_000), (25, 1_000)] };
 
     for &(nodes, keys) in sizes {
         println!("{nodes} nodes with a latency of {LATENCY:?}, in the median of three seeds");

@@ -11,7 +11,22 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed=../../{name}");
         extract(&Path::new("../..").join(name), &Path::new(&output).join(name))?;
     }
-    Ok(())
+
+    let readme = fs::read_to_string("../../README.md")?;
+    fs::write(Path::new(&output).join("README-with-count.rs"), node_with_count(&readme))
+}
+
+/// Adds the README's method `count` to its first node, as a reader is told to.
+fn node_with_count(readme: &str) -> String {
+    let block_with = |text: &str| {
+        let mut blocks = readme.split("```").skip(1).step_by(2);
+        let block = blocks.find(|block| block.contains(text)).and_then(|block| block.split_once('\n'));
+
+        block.unwrap_or_else(|| panic!("README.md has no block with `{text}`")).1
+    };
+
+    let opening = "impl Broadcast {";
+    block_with(opening).replace(opening, &format!("{opening}\n{}", block_with("fn count(")))
 }
 
 fn extract(source: &Path, target: &Path) -> io::Result<()> {

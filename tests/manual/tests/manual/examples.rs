@@ -23,23 +23,14 @@ mod readme {
 
         assert_eq!(types, ["topology", "topology_ok", "broadcast", "broadcast_ok", "read", "read_ok"]);
     }
+}
+
+mod readme_with_count {
+    page!("README-with-count.rs");
 
     #[test]
     fn one_more_method_is_one_more_message() {
-        #[derive(Default)]
-        struct Counting {
-            seen: BTreeSet<u64>,
-        }
-
-        #[maelstrom::node]
-        impl Counting {
-            #[rpc(reply(count))]
-            fn count(&self) -> usize {
-                self.seen.len()
-            }
-        }
-
-        let all = [CountingPayload::Count, CountingPayload::CountOk { count: 2 }];
+        let all = [BroadcastPayload::Count, BroadcastPayload::CountOk { count: 2 }];
         let texts = all.map(|payload| serde_json::to_string(&payload).unwrap());
 
         assert_eq!(texts, [r#"{"type":"count"}"#, r#"{"type":"count_ok","count":2}"#]);

@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use maelstrom::{Context, Error, Handle, Result};
+use maelstrom::{Context, DurableMap, Error, Handle, Result};
 
 /// How long a client has a lock.
 pub const LEASE: Duration = Duration::from_secs(2);
@@ -13,11 +13,13 @@ pub const LEASE: Duration = Duration::from_secs(2);
 /// A node of the lock service.
 #[derive(Debug, Default)]
 pub struct Locks {
-    /// When leases end. Tokens are in the storage, so that none is given out twice.
+    /// The newest token of each lock. A restart keeps them, so that none is given out twice.
+    tokens: DurableMap<u64, u64>,
+    /// When leases end.
     leases: BTreeMap<u64, Duration>,
 }
 
-#[maelstrom::node]
+#[maelstrom::node(durable(tokens))]
 impl Locks {
     /// Returns the token of a new lease, or error 11 while another client has the lock.
     #[rpc(reply(token))]
@@ -42,27 +44,27 @@ impl Locks {
     fn grant_lease(&mut self, ctx: &Context<Self>, lock: u64) -> Result<u64> {
         // After a restart, the node does not know the leases of its previous process.
         let end = self.leases.get(&lock).copied().unwrap_or(LEASE);
-        let newest = newest(ctx, lock)?;
+        let newest = self.newest(lock);
         if newest > 0 && ctx.now() < end {
             return Err(Error::temporarily_unavailable("another client has the lock"));
         }
 
         self.leases.insert(lock, ctx.now() + LEASE);
-        ctx.storage().put(&lock.to_string(), &(newest + 1))?;
+        self.tokens.insert(lock, newest + 1);
         Ok(newest + 1)
     }
 
     fn end_lease(&mut self, ctx: &Context<Self>, lock: u64, token: u64) -> Result<()> {
-        if newest(ctx, lock)? != token {
+        if self.newest(lock) != token {
             return Err(Error::precondition_failed("the token is not the newest one"));
         }
 
         self.leases.insert(lock, ctx.now());
         Ok(())
     }
-}
 
-/// Returns the newest token of a lock. The first one is 1.
-fn newest(ctx: &Context<Locks>, lock: u64) -> Result<u64> {
-    Ok(ctx.storage().get(&lock.to_string())?.unwrap_or_default())
+    /// Returns the newest token of a lock. The first one is 1.
+    fn newest(&self, lock: u64) -> u64 {
+        self.tokens.get(&lock).copied().unwrap_or_default()
+    }
 }

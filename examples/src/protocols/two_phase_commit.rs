@@ -5,9 +5,9 @@
 //! until it hears of the outcome. So any node may crash at any time, but an account is blocked while the coordinator of
 //! its transfer is down.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use maelstrom::{Context, Error, ErrorCode, Handle, NodeId, Result, future::try_join};
+use maelstrom::{Context, Durable, DurableMap, Error, ErrorCode, Handle, NodeId, Result, future::try_join};
 use serde::{Deserialize, Serialize};
 
 /// The role of the shards.
@@ -26,22 +26,18 @@ pub struct TransferId {
 }
 
 /// The node that clients talk to. It has no accounts.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Coordinator {
-    /// The numbers of its committed transfers. They are in its storage, too.
-    pub committed: BTreeSet<u64>,
+    /// The number of its next transfer. No number is used twice, even after a crash.
+    next_number: Durable<u64>,
+    /// The numbers of its committed transfers.
+    pub committed: DurableMap<u64, ()>,
     /// The numbers of those that it is preparing. A crash forgets them, and so aborts them.
     undecided: BTreeSet<u64>,
 }
 
-#[maelstrom::node]
+#[maelstrom::node(durable(next_number, committed))]
 impl Coordinator {
-    #[init]
-    fn new(ctx: &Context<Self>) -> Result<Self> {
-        let committed = ctx.storage().entries(..)?.into_iter().collect();
-        Ok(Self { committed, undecided: BTreeSet::new() })
-    }
-
     /// Moves an amount from one account to another.
     #[rpc]
     async fn transfer(
@@ -55,13 +51,13 @@ impl Coordinator {
             return Err(Error::precondition_failed("the accounts are the same"));
         }
 
-        let id = node.with(|coordinator| coordinator.begin(ctx))?;
+        let id = node.with(|coordinator| coordinator.begin(ctx));
 
         let debit = ctx.peer_as::<Shard>(owning_shard(ctx, from)).prepare(&id, from, -i64::from(amount));
         let credit = ctx.peer_as::<Shard>(owning_shard(ctx, to)).prepare(&id, to, i64::from(amount));
         let votes = try_join(debit, credit).await;
 
-        node.with(|coordinator| coordinator.record_outcome(ctx, &id, votes.is_ok()))?;
+        node.with(|coordinator| coordinator.record_outcome(&id, votes.is_ok()));
         let shards = BTreeSet::from([owning_shard(ctx, from), owning_shard(ctx, to)]);
         ctx.peers_as::<Shard>(shards).decide(&id, votes.is_ok());
 
@@ -83,62 +79,54 @@ impl Coordinator {
     #[message(peers_only)]
     fn inquire(&self, ctx: &Context<Self>, id: &TransferId) {
         if !self.undecided.contains(&id.number) {
-            let is_committed = self.committed.contains(&id.number);
+            let is_committed = self.committed.contains_key(&id.number);
             ctx.peer_as::<Shard>(ctx.sender()).decide(id, is_committed);
         }
     }
 
-    fn begin(&mut self, ctx: &Context<Self>) -> Result<TransferId> {
-        // No number is used twice, even after a crash.
-        let number = ctx.storage().get("transfers")?.unwrap_or(0);
-        ctx.storage().put("transfers", &(number + 1))?;
+    fn begin(&mut self, ctx: &Context<Self>) -> TransferId {
+        let number = *self.next_number;
+        *self.next_number += 1;
 
         self.undecided.insert(number);
-        Ok(TransferId { coordinator: ctx.id().clone(), number })
+        TransferId { coordinator: ctx.id().clone(), number }
     }
 
-    fn record_outcome(&mut self, ctx: &Context<Self>, id: &TransferId, is_committed: bool) -> Result<()> {
+    fn record_outcome(&mut self, id: &TransferId, is_committed: bool) {
         self.undecided.remove(&id.number);
 
         // An abort needs no record, because it is presumed.
         if is_committed {
-            ctx.storage().append(&id.number)?;
-            self.committed.insert(id.number);
+            self.committed.insert(id.number, ());
         }
-        Ok(())
     }
 }
 
-/// A participant, which has some of the accounts. All of it is in its storage, too.
-#[derive(Debug, Default, Hash, Serialize, Deserialize)]
+/// A participant, which has some of the accounts.
+#[derive(Debug, Default, Hash)]
 pub struct Shard {
     /// The accounts that transfers have changed.
-    balances: BTreeMap<u64, i64>,
+    balances: DurableMap<u64, i64>,
     /// The locked accounts.
-    pub prepared: BTreeMap<u64, Prepared>,
+    pub prepared: DurableMap<u64, Prepared>,
     /// The transfers that it has carried out.
-    pub applied: BTreeSet<TransferId>,
+    pub applied: DurableMap<TransferId, ()>,
 }
 
 /// A shard's promise to change an account if the transfer commits.
-#[derive(Debug, Hash, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct Prepared {
     id: TransferId,
     change: i64,
 }
 
-#[maelstrom::node]
+#[maelstrom::node(durable(balances, prepared, applied))]
 impl Shard {
-    #[init]
-    fn new(ctx: &Context<Self>) -> Result<Self> {
-        Ok(ctx.storage().get("shard")?.unwrap_or_default())
-    }
-
     /// Locks an account for a transfer. An error is a vote against it.
     #[rpc(peers_only)]
-    fn prepare(&mut self, ctx: &Context<Self>, id: &TransferId, account: u64, change: i64) -> Result<()> {
+    fn prepare(&mut self, id: &TransferId, account: u64, change: i64) -> Result<()> {
         // A late copy of the request must not move the money again.
-        if self.applied.contains(id) {
+        if self.applied.contains_key(id) {
             return Ok(());
         }
         if self.balance(account)? + change < 0 {
@@ -146,23 +134,20 @@ impl Shard {
         }
 
         self.prepared.insert(account, Prepared { id: id.clone(), change });
-        ctx.storage().put("shard", self)
+        Ok(())
     }
 
     /// Carries out a transfer or forgets it, and unlocks its accounts.
     #[message(peers_only)]
-    fn decide(&mut self, ctx: &Context<Self>, id: &TransferId, is_committed: bool) -> Result<()> {
-        let (decided, others) =
-            std::mem::take(&mut self.prepared).into_iter().partition(|(_, it)| it.id == *id);
-        self.prepared = others;
-
+    fn decide(&mut self, id: &TransferId, is_committed: bool) {
         if is_committed {
-            for (account, Prepared { id, change }) in decided {
-                *self.balances.entry(account).or_insert(OPENING_BALANCE) += change;
-                self.applied.insert(id);
+            for (account, prepared) in self.prepared.iter().filter(|(_, prepared)| prepared.id == *id) {
+                *self.balances.entry(*account).or_insert(OPENING_BALANCE) += prepared.change;
+                self.applied.insert(id.clone(), ());
             }
         }
-        ctx.storage().put("shard", self)
+
+        self.prepared.remove_where(|_, prepared| prepared.id == *id);
     }
 
     /// Returns the balance of an account. That of a locked one is not known: its transfer may have committed.

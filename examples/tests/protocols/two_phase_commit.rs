@@ -29,11 +29,11 @@ impl Bank {
 }
 
 fn only_committed_transfers_are_applied(cluster: ClusterView<'_>) -> bool {
-    let applied = cluster.states::<Shard>().flat_map(|(_, shard)| &shard.applied);
+    let applied = cluster.states::<Shard>().flat_map(|(_, shard)| shard.applied.keys());
 
     cluster.states::<Coordinator>().all(|(name, coordinator)| {
         let mut own = applied.clone().filter(|id| id.coordinator == name);
-        own.all(|id| coordinator.committed.contains(&id.number))
+        own.all(|id| coordinator.committed.contains_key(&id.number))
     })
 }
 

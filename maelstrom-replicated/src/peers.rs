@@ -51,8 +51,7 @@ impl Peers {
         voters: &BTreeSet<MemberId>,
         passes: impl Fn(Answers) -> bool,
     ) -> bool {
-        let passing = voters.iter().filter(|id| **id == self.own || passes(self.answers(**id)));
-        2 * passing.count() > voters.len()
+        majority_passes(voters, |id| *id == self.own || passes(self.answers(*id)))
     }
 
     /// The same for the present voters.
@@ -65,4 +64,9 @@ impl Peers {
         self.voters.iter().any(|voters| voters.contains(&member))
             && !self.is_majority(|answers| answers.counted_request >= Some(sent))
     }
+}
+
+/// Whether more than half of these voters pass.
+pub(crate) fn majority_passes(voters: &BTreeSet<MemberId>, passes: impl Fn(&MemberId) -> bool) -> bool {
+    2 * voters.iter().filter(|id| passes(id)).count() > voters.len()
 }

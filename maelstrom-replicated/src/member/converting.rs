@@ -11,8 +11,9 @@ use super::Member;
 use crate::{
     format::{MemberId, Members},
     link::Peer,
+    peers::majority_passes,
     timing::{POLL_INTERVAL, RETRY_DELAY},
-    wire::{PRE_VOTE, Program, VoteRequest, VoteResponse},
+    wire::{PRE_VOTE, Program, VoteResponse},
 };
 
 /// A voter that has not answered for this long counts as stopped. The service waits meanwhile.
@@ -71,7 +72,7 @@ impl Member {
     }
 
     pub(super) fn would_convert(&self) -> bool {
-        self.service.versions.iter().any(|(part, version)| *version > self.replica.data_version(part))
+        self.service.is_newer_than(|part| self.replica.data_version(part))
     }
 
     async fn catch_up(&self) -> Result<()> {
@@ -85,7 +86,7 @@ impl Member {
             let programs = Rc::clone(programs);
 
             self.spawn(async move |member| {
-                let question = VoteRequest { report: Some(member.disk.report()), ..VoteRequest::default() };
+                let question = member.report_request();
 
                 // A release that sends no report knows no versions either.
                 if let Ok(VoteResponse { report, .. }) = member.link.ask(&peer, PRE_VOTE, &question).await {
@@ -103,15 +104,16 @@ impl Member {
 
         let own = &self.service.versions;
         let data: Versions = own.keys().map(|part| (part.clone(), self.replica.data_version(part))).collect();
-        let passes =
-            |id, test: &dyn Fn(&Program) -> bool| programs.get(id).is_some_and(|(program, _)| test(program));
+        let passes = |id: &MemberId, test: &dyn Fn(&Program) -> bool| {
+            programs.get(id).is_some_and(|(program, _)| test(program))
+        };
         let is_new = |program: &Program| !is_older(&program.versions, own);
         let can_lead = |program: &Program| !program.is_unfit && !is_older(&program.versions, &data);
 
         let mut voters = members.voters.iter().flatten();
         let older: Vec<_> = voters
             .clone()
-            .filter(|id| passes(*id, &|program| !is_new(program) && can_lead(program)))
+            .filter(|id| passes(id, &|program| !is_new(program) && can_lead(program)))
             .collect();
         if !older.is_empty() {
             let is_ready = |id: &&MemberId| {
@@ -122,10 +124,8 @@ impl Member {
 
         let knows_all = voters.all(|id| programs.contains_key(id))
             || !self.clock.is_recent(first_question, SILENCE_TIMEOUT);
-        let has_majority = members
-            .voters
-            .iter()
-            .all(|voters| 2 * voters.iter().filter(|id| passes(*id, &is_new)).count() > voters.len());
+        let has_majority =
+            members.voters.iter().all(|voters| majority_passes(voters, |id| passes(id, &is_new)));
 
         if knows_all && has_majority { Decision::Convert } else { Decision::Wait }
     }

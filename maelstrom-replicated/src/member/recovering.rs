@@ -61,6 +61,11 @@ impl Member {
         self.replica.refuse_if_diverged()
     }
 
+    /// Returns a pre-vote that only exchanges reports. Every release answers it.
+    pub(super) fn report_request(&self) -> VoteRequest {
+        VoteRequest { report: Some(self.disk.report()), ..VoteRequest::default() }
+    }
+
     /// Returns once this member trusts its disk. Fails if Raft has stopped.
     async fn recover(self: &Rc<Self>) -> Result<()> {
         let mut last_question = None;
@@ -155,7 +160,7 @@ impl Member {
 
     /// Asks whichever disk has this name now.
     async fn ask_by_name(&self, name: NodeId) -> Result<(Peer, VoteResponse)> {
-        let question = VoteRequest { report: Some(self.disk.report()), ..VoteRequest::default() };
+        let question = self.report_request();
         let ask = async |id| {
             let peer = Peer { id, name: name.clone() };
             let answer = self.link.ask(&peer, PRE_VOTE, &question).await?;

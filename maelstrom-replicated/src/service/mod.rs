@@ -45,6 +45,11 @@ impl Service {
         Self { messages, versions: wrapper::program_versions(messages), program, make }
     }
 
+    /// Whether the node or one of its parts has a higher version than its data.
+    pub(crate) fn is_newer_than(&self, data_version: impl Fn(&str) -> u32) -> bool {
+        self.versions.iter().any(|(part, version)| *version > data_version(part))
+    }
+
     /// Finds out whether the node can start on the replica's data, and returns the fields whose data is then moved. All its output is dropped.
     pub(crate) async fn try_start(&self, node: &Outer, replica: &Replica) -> Result<Names> {
         let mut engine = self.start(node, replica.data(), replica.limits, Arc::default());

@@ -17,7 +17,12 @@ impl Service {
     /// Returns the writes of a start that converts this data, if the next start would fail or change the data again. The instance then
     /// begins behind those writes, and the test judges the result.
     pub(super) fn first_of_two_starts(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<Batch> {
-        if wrapper::deployment(node).is_some() || !self.converts(data) {
+        if wrapper::deployment(node).is_some() || data.is_empty() {
+            return None;
+        }
+
+        let stored = stored_versions(data);
+        if !self.is_newer_than(|part| stored.get(part).copied().unwrap_or(0)) {
             return None;
         }
 
@@ -26,12 +31,6 @@ impl Service {
             self.start_at_once(node, &converted, limits).is_some_and(|(_, data)| data == converted);
 
         (!is_settled).then_some(writes)
-    }
-
-    fn converts(&self, data: &Snapshot) -> bool {
-        let stored = stored_versions(data);
-        !data.is_empty()
-            && self.versions.iter().any(|(part, version)| version > stored.get(part).unwrap_or(&0))
     }
 
     /// Returns the writes of a start and the data after it, unless that start fails or waits.

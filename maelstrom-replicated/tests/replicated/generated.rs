@@ -33,6 +33,7 @@ struct Counters<C, const VERSION: u8> {
 }
 
 const KEYS: usize = 6;
+const SPARES: usize = 1;
 
 #[maelstrom::node(durable(map, value), volatile(config))]
 impl<C: Config, const VERSION: u8> Counters<C, VERSION> {
@@ -113,7 +114,7 @@ fn with_faults(case: u64, seconds: u64) -> Simulation<Old> {
     test = test
         .upgrade_with::<Old, New>(|_| TINY)
         .nemeses([every(4, Nemesis::upgrades()), every(8, Nemesis::downgrades())]);
-    test = test.spare_nodes("n", 1).nemesis(every(6, Nemesis::joins()));
+    test = test.spare_nodes("n", SPARES).nemesis(every(6, Nemesis::joins()));
 
     if rng.random_bool(0.3) {
         test = test.nemeses([every(8, Nemesis::disk_losses()), every(8, Nemesis::leaves())]);
@@ -132,7 +133,7 @@ fn with_progress(test: Simulation<Old>) -> Simulation<Old> {
     })
 }
 
-/// Two lost disks can be a majority, and a new cluster needs all its founders. Then the service has to stop, and not to start anew.
+/// Whether a majority may be lost, or a founder has left before the start. Then the service has to stop, and not to start anew.
 fn may_stop(run: &Run) -> bool {
     let count = |change| {
         let is_change = |fault: &Fault| fault.node_change().is_some_and(|(own, _)| own == change);
@@ -143,8 +144,10 @@ fn may_stop(run: &Run) -> bool {
             .count()
     };
     let has_started = run.logs.iter().any(|line| line.text.starts_with("the members are now"));
+    let founders = run.schedule.nodes.len() - SPARES;
+    let lost = count(NodeChange::DiskLoss) + count(NodeChange::Leave);
 
-    count(NodeChange::DiskLoss) + count(NodeChange::Leave) > 1 || count(NodeChange::Leave) > 0 && !has_started
+    2 * lost > founders || count(NodeChange::Leave) > 0 && !has_started
 }
 
 fn check(case: u64) {

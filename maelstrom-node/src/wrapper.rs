@@ -48,6 +48,11 @@ pub fn deployment(ctx: &Outer) -> Option<Deployment> {
     ctx.runtime().identity().deployment
 }
 
+/// Whether the node's data is in a real file, as under `run`. That of a simulated node is not.
+pub fn has_storage_file(ctx: &Outer) -> bool {
+    ctx.runtime().store.has_file()
+}
+
 /// Returns the own context of a node, unless that is a part.
 pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
     (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))

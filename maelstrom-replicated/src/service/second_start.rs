@@ -1,4 +1,4 @@
-//! In a test, a service that converts its data starts twice, as a bare node does. Only that shows a conversion that runs again.
+//! In a simulation, a service that converts its data starts twice, as a bare node does. Only that shows a conversion that runs again.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,7 +17,9 @@ impl Service {
     /// Returns the writes of a start that converts this data, if the next start would fail or change the data again. The instance then
     /// begins behind those writes, and the test judges the result.
     pub(super) fn first_of_two_starts(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<Batch> {
-        if wrapper::deployment(node).is_some() || data.is_empty() {
+        // A conversion that runs again damages the data, so real data must not be tried.
+        let is_real = wrapper::deployment(node).is_some() || wrapper::has_storage_file(node);
+        if is_real || data.is_empty() {
             return None;
         }
 

@@ -1,6 +1,13 @@
 //! The data is converted once, and only when no older member can lead any more.
 
-use std::time::Duration;
+use std::{
+    env,
+    io::{BufRead, BufReader, Write},
+    path::Path,
+    process::{Command, Stdio},
+    thread,
+    time::Duration,
+};
 
 use maelstrom::{
     Context, Durable, Error, Result,
@@ -8,11 +15,12 @@ use maelstrom::{
 };
 use maelstrom_replicated::{__private::Limits, Replicated};
 use maelstrom_workbench::{Simulation, nemesis::Nemesis};
+use serde_json::{Value, json};
 
 use crate::{
     generated::cases,
     nodes::TINY,
-    rig::{Rig, THREE, pay},
+    rig::{Rig, THREE, keyed, pay},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -202,4 +210,42 @@ fn a_test_shows_a_repeated_conversion_without_a_kill() {
         rig.run(3_000);
     }
     assert_eq!(rig.pay("n0", 0), 100);
+}
+
+#[test]
+fn a_program_with_a_data_directory_starts_its_service_once() {
+    match env::var("NODE_UNDER_TEST").as_deref() {
+        Ok("old") => return maelstrom::run::<Replicated<Euros>>().unwrap(),
+        Ok("new") => return maelstrom::run::<Replicated<Forgetful>>().unwrap(),
+        _ => {}
+    }
+
+    let data = tempfile::tempdir().unwrap();
+    assert_eq!(pay_in_process("old", data.path()), 1);
+    assert_eq!(pay_in_process("new", data.path()), 2);
+}
+
+/// Starts the present test as a cluster of one member, in the way of `run --data`. Pays 1, and returns the total.
+fn pay_in_process(version: &str, data: &Path) -> u64 {
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.args(["--quiet", "--exact", thread::current().name().unwrap()]);
+    command.env("NODE_UNDER_TEST", version).env("MAELSTROM_DATA", data);
+    let mut member = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+
+    // The test harness prints lines too.
+    let lines = BufReader::new(member.stdout.take().unwrap()).lines();
+    let mut replies = lines.filter_map(|line| serde_json::from_str::<Value>(&line.unwrap()).ok());
+    let mut call = |msg_id: u64, mut body: Value| {
+        body["msg_id"] = msg_id.into();
+        writeln!(member.stdin.as_ref().unwrap(), "{}", json!({"src": "c1", "dest": "n0", "body": body}))
+            .unwrap();
+        replies.next().unwrap()["body"].take()
+    };
+
+    call(0, json!({"type": "init", "node_id": "n0", "node_ids": ["n0"]}));
+    let total = (1..100).find_map(|attempt| call(attempt, keyed(version, pay(1)))["total"].as_u64());
+
+    member.kill().unwrap();
+    member.wait().unwrap();
+    total.expect("the service starts")
 }

@@ -22,7 +22,7 @@ use crate::{
 pub use crate::{
     any_node::UnstartedNode,
     client::Patience,
-    driver::run_intercepted,
+    driver::{SLOW_DISK_WORDS, run_intercepted},
     durable::version::stored_versions,
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,

@@ -24,6 +24,7 @@ use std::{
 use rand::{TryRng, rngs::SysRng};
 
 pub(crate) use self::event_loop::{EventLoop, Input};
+pub use self::slow_disk::SLOW_DISK_WORDS;
 use self::status_file::StatusFile;
 #[cfg(unix)]
 use self::unix as system;

@@ -4,6 +4,9 @@ use std::{mem, time::Duration};
 
 use crate::storage::WriteTimes;
 
+/// The words by which tests know these warnings in a log.
+pub const SLOW_DISK_WORDS: &str = "ms for its storage";
+
 const SLOW: Duration = Duration::from_millis(200);
 /// The time after a warning in which only an operation that is twice as slow gets another.
 const QUIET_TIME: Duration = Duration::from_secs(60);
@@ -43,7 +46,7 @@ impl SlowOperations {
         self.quiet_until = now + QUIET_TIME;
         self.last_logged = time;
 
-        let warning = format!("slow {name}: the node waited {} ms for its storage", time.as_millis());
+        let warning = format!("slow {name}: the node waited {} {SLOW_DISK_WORDS}", time.as_millis());
         Some(match mem::take(&mut self.unlogged) {
             0 => warning,
             count => format!("{warning}; other slow {name}s since the last warning: {count}"),

@@ -11,6 +11,7 @@ use std::{
     time::Duration,
 };
 
+use maelstrom::__private::SLOW_DISK_WORDS;
 use test_support::stalls::reports_blocking;
 
 /// The time-out of a test that would otherwise hang.
@@ -81,7 +82,7 @@ pub fn wait(child: &mut Child) -> ExitStatus {
 
 /// Removes warnings about blocking handlers and slow disks: on a busy machine, anything may be slow.
 pub fn without_stalls(stderr: &str) -> String {
-    let is_stall = |line: &str| reports_blocking(line) || line.contains(" ms for its storage");
+    let is_stall = |line: &str| reports_blocking(line) || line.contains(SLOW_DISK_WORDS);
 
     stderr.split_inclusive('\n').filter(|line| !is_stall(line)).collect()
 }

@@ -48,7 +48,7 @@ pub fn deployment(ctx: &Outer) -> Option<Deployment> {
     ctx.runtime().identity().deployment
 }
 
-/// Whether the node's data is in a real file, as under `run`. That of a simulated node is not.
+/// Whether the node's data is in a real file, as under `run`. A simulated node has no file.
 pub fn has_storage_file(ctx: &Outer) -> bool {
     ctx.runtime().store.has_file()
 }

@@ -9,7 +9,7 @@ use std::{
 use super::{NodeAccess, Ticket, ticket::Issuer};
 use crate::{
     any_node::AnyNode,
-    context::{AnyContext, Shared},
+    context::{AnyContext, Shared, WholeNode},
     durable::{SAVING, Watch, refuse_unlisted},
     error::{Error, Result},
     runtime::{Runtime, output::Failure},
@@ -35,6 +35,7 @@ pub(crate) enum Access {
 
 pub(super) struct Transaction<'e> {
     shared: &'e Rc<Shared>,
+    whole: &'e WholeNode,
     access: Access,
     before: Mark,
     /// The number of the first record that the fields have written, once they are being saved.
@@ -83,19 +84,19 @@ pub(crate) fn run(
 
 impl<'e> Transaction<'e> {
     pub(super) fn begin(shared: &'e Rc<Shared>, node: &mut dyn AnyNode, access: Access) -> Self {
-        let runtime = &shared.runtime;
+        let Shared { runtime, whole, .. } = &**shared;
 
         // The changes of `#[loaded]`, `#[shutdown]` or a test must not be undone with this handler.
         let first_record = runtime.transactions.step_size.first_record.get();
-        or_stop(runtime, || shared.whole.durable.save(&runtime.store, Some(node.any_state()), first_record));
+        or_stop(runtime, || whole.durable.save(&runtime.store, Some(node.any_state()), first_record));
 
         runtime.transactions.is_open.set(true);
         runtime.transactions.failure.take();
         runtime.store.begin();
-        shared.whole.timers.begin();
+        whole.timers.begin();
 
         let (watch, issuer) = (Watch::begin(), Issuer::begin());
-        Self { shared, access, before: Mark::of(runtime), first_saved: None, watch, issuer }
+        Self { shared, whole, access, before: Mark::of(runtime), first_saved: None, watch, issuer }
     }
 
     /// Does all that follows a handler, in this order: callbacks, saving or undoing, keys, and waiters.
@@ -129,7 +130,7 @@ impl<'e> Transaction<'e> {
         }
 
         // Waiters come last, and so see only what is committed. The engine tests them before the step ends.
-        self.shared.whole.durable.note_written_entries(runtime);
+        self.whole.durable.note_written_entries(runtime);
 
         outcome.map(|result| result.map(|()| Committed { has_effect }))
     }
@@ -138,7 +139,7 @@ impl<'e> Transaction<'e> {
         let runtime = &self.shared.runtime;
 
         for _ in 0..=MAX_ROUNDS_OF_CALLBACKS {
-            let callbacks = self.shared.whole.timers.take_callbacks();
+            let callbacks = self.whole.timers.take_callbacks();
             if callbacks.is_empty() {
                 return Ok(());
             }
@@ -147,9 +148,7 @@ impl<'e> Transaction<'e> {
             let _access = NodeAccess::begin();
             runtime.waiters.note_change();
 
-            for event in
-                callbacks.into_iter().filter_map(|callback| self.shared.whole.timers.pop(callback.key))
-            {
+            for event in callbacks.into_iter().filter_map(|callback| self.whole.timers.pop(callback.key)) {
                 // An event holds no message, so a full backlog must not refuse it.
                 let line = runtime.input.line.take();
                 let outcome = catch_unwind(AssertUnwindSafe(|| node.event(&ctx, event)));
@@ -169,10 +168,9 @@ impl<'e> Transaction<'e> {
         let runtime = &self.shared.runtime;
         let unstorable = |error: Error| report(runtime, SAVING, error.text());
 
-        self.shared.whole.kept_parts.borrow().refuse_replaced().map_err(unstorable)?;
+        self.whole.kept_parts.borrow().refuse_replaced().map_err(unstorable)?;
         self.first_saved = Some(runtime.store.next_record());
-        self.shared
-            .whole
+        self.whole
             .durable
             .save(&runtime.store, Some(node.any_state()), self.before.next_record)
             .map_err(unstorable)?;
@@ -205,7 +203,7 @@ impl<'e> Transaction<'e> {
 
     fn commit(&self) {
         self.shared.runtime.store.commit();
-        self.shared.whole.timers.commit();
+        self.whole.timers.commit();
     }
 
     #[cold]
@@ -213,10 +211,10 @@ impl<'e> Transaction<'e> {
         let runtime = &self.shared.runtime;
 
         // Timers go first, since their events may send or store when they are dropped.
-        self.shared.whole.timers.undo();
+        self.whole.timers.undo();
         Ticket::mark_undone();
 
-        let mut parts = self.shared.whole.kept_parts.borrow_mut();
+        let mut parts = self.whole.kept_parts.borrow_mut();
         if parts.has_replaced() {
             parts.restore(node.parts());
         }
@@ -224,7 +222,7 @@ impl<'e> Transaction<'e> {
         let saved = self.first_saved.map(|first| runtime.store.records_from(first).to_vec());
         runtime.store.undo();
         or_stop(runtime, || {
-            self.shared.whole.durable.revert(&runtime.store, node.any_state(), &saved.unwrap_or_default())
+            self.whole.durable.revert(&runtime.store, node.any_state(), &saved.unwrap_or_default())
         });
 
         if let Some(delayed) = runtime.startup.delayed() {

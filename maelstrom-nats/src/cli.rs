@@ -79,7 +79,7 @@ struct ConnectionFlags {
     #[arg(help = "NATS servers, with commas between them [default: nats://127.0.0.1:4222]")]
     #[arg(short, long, global = true, env = "NATS_URL", value_name = "URLS")]
     server: Option<String>,
-    /// The service, if several share these servers
+    #[arg(help = "The service, if several share these servers [default: maelstrom]")]
     #[arg(long, global = true, env = "MAELSTROM_SERVICE", value_name = "NAME")]
     service: Option<String>,
     #[arg(help = "The user [default: node for a host, client for a gateway, and otherwise operator]")]

@@ -94,11 +94,19 @@ impl Connection {
             .reconnect_to_server_callback(choose)
             .max_reconnects(RECONNECTS);
 
-        let client = settings.connect(options.addresses()?).await.map_err(|error| match error.kind() {
+        let addresses = options.addresses()?;
+        // A whole URL may have a password.
+        let names: Vec<String> =
+            addresses.iter().map(|address| format!("{}:{}", address.host(), address.port())).collect();
+
+        let client = settings.connect(addresses).await.map_err(|error| match error.kind() {
             ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => Error::abort(
                 "NATS refuses the credentials: check `NATS_USER` and `NATS_PASSWORD`, or `NATS_CREDS`",
             ),
-            _ => Error::temporarily_unavailable(format_args!("can't connect to NATS: {error}")),
+            _ => Error::temporarily_unavailable(format_args!(
+                "can't connect to NATS at {}: {error}",
+                names.join(", ")
+            )),
         })?;
         let keepalive = Keepalive::start(client.clone()).await?;
 

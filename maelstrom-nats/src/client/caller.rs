@@ -92,6 +92,11 @@ impl Caller {
         let mut transport = Transport::connect(options).await?;
         let is_replicated = transport.discover().await?;
 
+        // Otherwise each request to a gateway would retry for a minute before it tells the cause.
+        if let Mode::Raw(_) = mode {
+            transport.require_cluster().await?;
+        }
+
         let woken = Arc::new(Notify::new());
         let waker = Arc::clone(&woken);
         let attempt_time = if is_replicated { ATTEMPT_TIME } else { ONLY_ATTEMPT_TIME };

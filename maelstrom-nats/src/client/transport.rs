@@ -154,6 +154,21 @@ impl Transport {
         )))
     }
 
+    /// Fails if members have answered the discovery, and none of them has a cluster.
+    pub(super) async fn require_cluster(&mut self) -> Result<()> {
+        while self.offers.values().filter_map(|(offer, _)| offer.has_cluster).max() == Some(false) {
+            // A member that has lost its disk may just be the first to answer.
+            let Ok(Some(message)) = timeout(OFFER_INTERVAL, self.replies.next()).await else {
+                return Err(Error::temporarily_unavailable(format_args!(
+                    "the service `{}` has no cluster yet, and waits for its operator's `init` or `restore`",
+                    self.subjects.service()
+                )));
+            };
+            self.note_offer(&message);
+        }
+        Ok(())
+    }
+
     /// Asks for offers, if that is due. Returns the time until it is due again.
     pub(super) async fn look_for_hosts(&mut self) -> Duration {
         if let Some(rest) = self.last_asked.and_then(|time| OFFER_INTERVAL.checked_sub(time.elapsed())) {

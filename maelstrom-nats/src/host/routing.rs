@@ -183,6 +183,7 @@ impl Host {
             takes_requests: self.mailboxes.takes_requests(),
             is_replicated: self.node.kind() == Kind::Replicated,
             leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
+            has_cluster: self.node.status().map(|status| status.cluster.is_some()),
             one_way_types: self.node.one_way_types(),
         };
         self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)

@@ -29,6 +29,8 @@ use crate::{
     subjects::{Subjects, new_reserved_inbox},
 };
 
+/// How long a command waits for a NATS server that is starting.
+const SERVER_START_TIME: Duration = Duration::from_secs(5);
 /// How long a roll call waits for its first answer,
 const FIRST_ANSWER_TIME: Duration = Duration::from_secs(6);
 /// then for a host that is known,
@@ -58,7 +60,7 @@ impl Operator {
         Ok(Self {
             subjects: options.subjects()?,
             connection: progress
-                .wait("no NATS server has answered yet", Box::pin(Connection::open(options, "operator")))
+                .wait("no NATS server has answered yet", Box::pin(open_connection(options)))
                 .await?,
             slowdown: Cell::new(1),
             progress,
@@ -178,5 +180,21 @@ impl Operator {
 
     fn lengthen(&self, time: Duration) -> Duration {
         (time * self.slowdown.get()).min(MAX_WAIT)
+    }
+}
+
+async fn open_connection(options: &Options) -> Result<Connection> {
+    let began = Instant::now();
+
+    loop {
+        let error = match Connection::open(options, "operator").await {
+            Ok(connection) => return Ok(connection),
+            Err(error) => error,
+        };
+
+        if error.code() != ErrorCode::TemporarilyUnavailable || began.elapsed() >= SERVER_START_TIME {
+            return Err(error);
+        }
+        sleep(PAUSE).await;
     }
 }

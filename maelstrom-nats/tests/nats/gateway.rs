@@ -31,6 +31,7 @@ trials![
     an_error_keeps_its_numbers,
     only_types_and_own_pages_pass,
     it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
+    it_names_a_missing_init_and_serves_afterwards,
     polls_leave_room_for_their_write_and_free_it_when_they_disconnect,
     surplus_connections_and_slow_bodies_are_refused,
     a_stopping_gateway_answers_its_open_requests,
@@ -269,6 +270,28 @@ async fn it_waits_for_nats_and_its_service_but_not_for_a_wrong_password() {
 
     server.restart();
     service.start("n1", "n1");
+    gateway.until_logged(&service, "found the service").await;
+    assert_eq!(gateway.field("/increment", "", "total").await, 1);
+}
+
+async fn it_names_a_missing_init_and_serves_afterwards() {
+    let mut server = Server::start("gateway-before-init");
+    let mut service = service_of(&server, "replicated");
+
+    server.program = None;
+    let error = service.operate(&["init"]).await.unwrap_err();
+    assert!(error.contains("waiting: no NATS server has answered yet"), "{error}");
+    assert!(error.contains("can't connect to NATS at 127.0.0.1:"), "{error}");
+
+    server.restart();
+    service.start_three();
+    let gateway = Gateway::spawn(&service, CLIENT_PASSWORD);
+    gateway.until_logged(&service, "has no cluster yet").await;
+
+    let (status, body) = gateway.post("/increment", "").await;
+    assert!(status == 503 && body.contains("has no cluster yet"), "{status} {body}");
+
+    service.init().await;
     gateway.until_logged(&service, "found the service").await;
     assert_eq!(gateway.field("/increment", "", "total").await, 1);
 }

@@ -92,7 +92,7 @@ impl FirstRun<'_> {
         };
 
         match verdict {
-            Some(verdict) => progress.show_during(verdict, work),
+            Some(verdict) => progress.show_during(verdict, self.run.problems.first(), work),
             None => work(),
         }
     }

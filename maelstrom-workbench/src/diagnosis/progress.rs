@@ -14,7 +14,7 @@ use crate::{
         signals::is_interrupted,
         terminal::{current_test, write_to_terminal},
     },
-    harness::checker::format::count,
+    harness::{checker::format::count, record::Problem},
     report::findings::Size,
 };
 
@@ -79,11 +79,18 @@ impl Progress {
         self.enter(Stage::Shrinking(Some(size)));
     }
 
-    /// Does the work. If that takes a while, shows the `verdict` at once, and then a line now and then.
-    pub(super) fn show_during<T>(&self, verdict: &str, work: impl FnOnce() -> T) -> T {
+    /// Does the work. If that takes a while, shows the `verdict` and its `problem` at once, and then a line now and then.
+    pub(super) fn show_during<T>(
+        &self,
+        verdict: &str,
+        problem: Option<&Problem>,
+        work: impl FnOnce() -> T,
+    ) -> T {
         let start = AwakeInstant::now();
         let test = current_test().map(|name| format!(" `{name}`")).unwrap_or_default();
-        let mut first_line = Some(format!("{verdict}; diagnosing{test}"));
+        let cause = problem.and_then(|problem| problem.text.lines().next());
+        let cause = cause.map(|line| format!("\n  {line}")).unwrap_or_default();
+        let mut first_line = Some(format!("{verdict}; diagnosing{test}{cause}"));
 
         with_ticker(
             FIRST_WAIT,

@@ -160,6 +160,11 @@ impl fmt::Display for Finding {
         if self.is_refusal() && self.weight == Weight::Problem {
             f.write_str(", and the sender passed that error on to a client")?;
         }
-        write!(f, "\n{}", self.remedy())
+        write!(f, "\n{}", self.remedy())?;
+
+        if let Subject::Stored { before: Some(_), .. } = self.subject {
+            f.write_str("; a conversion has to read old data with its old type")?;
+        }
+        Ok(())
     }
 }

@@ -341,7 +341,8 @@ pub(crate) fn version_name(layout: &Layout, node: &str, version: usize) -> SmolS
     let Some(name) = layout.version_name(node, version) else { return SmolStr::default() };
     let namesakes = layout.versions[&role_of(node)].iter().filter(|other| *other == name).count();
 
-    if namesakes > 1 { format_smolstr!("{name}, version {}", version + 1) } else { name.into() }
+    // Not "version", which a node declares for its data, and counts from zero.
+    if namesakes > 1 { format_smolstr!("{name}, release {}", version + 1) } else { name.into() }
 }
 
 fn is_optional(payload: &RawPayload<'_>) -> bool {

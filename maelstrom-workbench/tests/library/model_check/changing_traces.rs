@@ -161,7 +161,7 @@ fn a_declared_upgrade_is_tried_by_default() {
         the Coordinator test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=0, operations=2 (up to 6 steps)
           exhaustive   the order of message deliveries; client scripts of up to 2 operations, 2 at a time, by up to 2 clients per node
           sampled      nothing
-          not checked  timers, kills, lost messages, duplicated messages, upgrades, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; 1 version of `store` that no node ran: `Store, version 2`
+          not checked  timers, kills, lost messages, duplicated messages, upgrades, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; 1 version of `store` that no node ran: `Store, release 2`
           domain       read
                        write {"value":1}"#]].assert_eq(&coverage(&test.every_order(two_operations().upgrades(0))));
 }
@@ -278,7 +278,7 @@ fn what_another_version_can_not_read_is_named_with_its_field() {
 
     let forgetful = with_store::<Store<0>>().upgrade::<Store<0>, Forgetful>();
     let failure = forgetful.every_order(two_operations()).failure.unwrap();
-    expect![[r#"store0 (Forgetful) can't read the stored value "0" after running as Store: invalid type: integer `1`, expected a string; keep the type of a field, and add another one with a `default`; or read both forms, with `deserialize_with`"#]].assert_eq(&failure.run.warnings.join("\n"));
+    expect![[r#"store0 (Forgetful) can't read the stored value "0" after running as Store: invalid type: integer `1`, expected a string; keep the type of a field, and add another one with a `default`; or read both forms, with `deserialize_with`; a conversion has to read old data with its old type"#]].assert_eq(&failure.run.warnings.join("\n"));
 }
 
 fn with_timed_upgrade<New: maelstrom::Node>() -> Simulation<Coordinator> {

@@ -200,13 +200,15 @@ mod storage {
     #[derive(Default)]
     struct FormerTill {
         euros: Durable<u32>,
+        tabs: DurableMap<String, u32>,
     }
 
-    #[maelstrom::node(atomic, durable(euros))]
+    #[maelstrom::node(atomic, durable(euros, tabs))]
     impl FormerTill {
         #[rpc]
         fn sell(&mut self) {
             *self.euros += 3;
+            self.tabs.insert("ada".into(), 2);
         }
     }
 
@@ -215,6 +217,9 @@ mod storage {
         maelstrom_workbench::Simulation::<FormerTill>::without_model()
             .nodes(1)
             .upgrade::<FormerTill, Till>()
+            .eventually_in_cluster("the tab is converted", |cluster| {
+                cluster.states::<Till>().any(|(_, till)| till.owed_cents.get("ada") == Some(&200))
+            })
             .scenario(async |cluster| {
                 cluster.client("n0").sell().await?;
                 cluster.upgrade("n0").await;

@@ -8,19 +8,15 @@ use std::{
         atomic::{AtomicBool, Ordering},
     },
     task::{self, Poll, Wake},
-    time::Duration,
 };
-
-use serde_json::json;
 
 use crate::{
     client::{PeerHandle, Recipients},
     context::Context,
-    engine::{Engine, EngineOptions, Output},
     error::Result,
     node::{MaybeFuture, Node},
     runtime::Backoff,
-    wire::{NodeId, RawMessage},
+    wire::RawMessage,
 };
 
 /// A participant of a cluster that handles no messages, and only calls nodes: for hosts that run the clients of a test.
@@ -48,18 +44,6 @@ use crate::{
 pub struct Participant;
 
 impl Participant {
-    /// Returns the engine of a participant in a cluster of these nodes, and the context for its calls. The host
-    /// [polls](Self::poll) the future that uses the context after each step of the engine.
-    pub fn start(id: &NodeId, node_ids: &[NodeId], options: EngineOptions) -> (Engine<Self>, Context<Self>) {
-        let mut engine = Engine::new((), options);
-        let body = json!({"type": "init", "msg_id": 1, "node_id": id, "node_ids": node_ids});
-        let init = json!({"src": id, "dest": id, "body": body}).to_string();
-        engine.receive(Duration::ZERO, init.as_bytes());
-        engine.take_output(&mut Output::default());
-        let ctx = engine.context(id.clone());
-        (engine, ctx)
-    }
-
     /// Polls a future until it waits for the engine, and not for another part of itself.
     pub fn poll<F: Future + ?Sized>(mut future: Pin<&mut F>) -> Poll<F::Output> {
         let woken = Arc::new(Woken(AtomicBool::new(true)));

@@ -150,16 +150,24 @@ fn each_module_of_the_runtime_is_in_one_layer() {
 
 #[test]
 fn the_layers_of_the_runtime_import_only_from_those_below_them() {
-    let layers = runtime_layers();
-    let height = |path: &[String]| {
-        let layer =
-            path.first().and_then(|module| layers.iter().position(|layer| layer.contains(&&**module)));
-        // The root re-exports from all layers, so it belongs to the top one.
-        layer.unwrap_or(layers.len() - 1)
+    let (layers, sources) = (runtime_layers(), runtime_sources());
+    let mut exported = sources.iter().find(|file| file.module.is_empty()).unwrap().used_paths();
+    // The macros `node` and `protocol` have the names of modules.
+    exported.retain(|item| item[0] != "maelstrom_derive");
+
+    let layer_of = |path: &[String]| {
+        let module = path.first()?.as_str();
+        layers.iter().position(|layer| layer.contains(&module))
+    };
+    // Modules that tests compile outside of the crate import from its root. Such an item counts where it comes from, and other
+    // crates are at the bottom.
+    let height = |path: &[String]| match exported.iter().find(|item| item.last() == path.first()) {
+        Some(item) => layer_of(item).unwrap_or(0),
+        None => layer_of(path).unwrap_or(layers.len() - 1),
     };
     let mut imports = 0;
 
-    for file in runtime_sources() {
+    for file in &sources {
         for path in file.imports() {
             assert!(height(&path) <= height(&file.module), "{} imports {path:?}", file.path);
             imports += 1;
@@ -229,6 +237,17 @@ impl Source {
         let with_home =
             |path: Vec<String>| ([&self.module, &path[path.len() - 1..]].concat(), path[..=depth].to_vec());
         paths.into_iter().map(with_home).collect()
+    }
+
+    /// Returns the paths of its `use` items, as they are written.
+    fn used_paths(&self) -> Vec<Vec<String>> {
+        let mut paths = Vec::new();
+        for (at, token) in self.tokens.iter().enumerate() {
+            if matches!(token, TokenTree::Ident(word) if word == "use") {
+                follow(&self.tokens[at + 1..], Vec::new(), &mut paths);
+            }
+        }
+        paths
     }
 
     fn find_paths(&self, tokens: &[TokenTree], paths: &mut Vec<Vec<String>>) {

@@ -246,7 +246,8 @@ impl Day {
 }
 
 #[test]
-fn a_cluster_loses_nothing_and_serves_again() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_cluster_loses_nothing_and_serves_again() {
     for case in cases(40) {
         let mut day = Day::new(case);
 

@@ -180,13 +180,15 @@ pub(crate) fn cases(usual_count: u64) -> std::ops::Range<u64> {
 }
 
 #[test]
-fn a_cluster_behaves_like_one_node() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_cluster_behaves_like_one_node() {
     cases(40).for_each(check);
     println!("{} cases have passed", cases(40).count());
 }
 
 #[test]
-fn a_search_finds_nothing() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_search_finds_nothing() {
     let runs = std::env::var("CASES").map_or(60, |cases| cases.parse().unwrap());
     let test = cluster(&mut ChaCha8Rng::seed_from_u64(0)).nodes(3).time_limit(Duration::from_secs(8));
 

@@ -85,7 +85,8 @@ fn is_converted(rig: &Rig) -> bool {
 }
 
 #[test]
-fn any_order_of_upgrades_rollbacks_and_kills_converts_at_the_right_moment() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_any_order_of_upgrades_rollbacks_and_kills_converts_at_the_right_moment() {
     for case in cases(20) {
         let mut rng = ChaCha8Rng::seed_from_u64(case);
         let names = &["n0", "n1", "n2", "n3", "n4"][..if case % 4 == 0 { 5 } else { 3 }];

@@ -1,4 +1,4 @@
-//! The directories of three members, and their backup.
+//! The directories of three members, and their backup, from each release.
 
 use std::{
     fs::{self, File},
@@ -8,11 +8,13 @@ use std::{
 
 use serde_json::json;
 
-use super::{assert_has, connect, deployment, released_file, request};
+use super::{assert_has, connect, deployment_of, released_file, request};
 use crate::{
     service::{Service, THREE},
     support::{CLIENT_PASSWORD, Server, until_logged},
 };
+
+const RELEASES: [&str; 2] = ["4a5c8abb", "084aa5e1"];
 
 trials![
     directories_are_served_in_place,
@@ -22,75 +24,83 @@ trials![
 ];
 
 async fn directories_are_served_in_place() {
-    let (server, mut service) = deployment("in-place");
-    copy_directories(&service, &["storage.wal"]);
+    for release in RELEASES {
+        let (server, mut service) = deployment_of(release, "in-place");
+        copy_directories(release, &service);
 
-    // A stamp can't be copied, so it is written as the release did.
-    for id in THREE {
-        let mut stamp = File::create_new(service.directory.join(id).join("host.stamp")).unwrap();
-        let created = stamp.metadata().unwrap().created().unwrap();
-        writeln!(stamp, "{}", created.duration_since(UNIX_EPOCH).unwrap().as_nanos()).unwrap();
-    }
-
-    // The second start finds whatever the first has rewritten.
-    for _ in 0..2 {
-        service.start_three();
-        assert_whole(&server, &service).await;
-
+        // A stamp can't be copied, so it is written as the release did.
         for id in THREE {
-            service.stop(id).await;
+            let mut stamp = File::create(service.directory.join(id).join("host.stamp")).unwrap();
+            let created = stamp.metadata().unwrap().created().unwrap();
+            writeln!(stamp, "{}", created.duration_since(UNIX_EPOCH).unwrap().as_nanos()).unwrap();
+        }
+
+        // The second start finds whatever the first has rewritten.
+        for _ in 0..2 {
+            service.start_three();
+            assert_whole(&server, &service).await;
+
+            for id in THREE {
+                service.stop(id).await;
+            }
         }
     }
 }
 
 async fn a_copied_directory_is_served_once_its_stamp_is_removed() {
-    let (server, mut service) = deployment("copied");
-    copy_directories(&service, &["storage.wal", "host.stamp"]);
+    for release in RELEASES {
+        let (server, mut service) = deployment_of(release, "copied");
+        copy_directories(release, &service);
 
-    for id in THREE {
-        service.start(id, "n1,n2,n3");
-        until_logged(&service.log(id), "host.stamp").await;
-        service.stop(id).await;
+        for id in THREE {
+            service.start(id, "n1,n2,n3");
+            until_logged(&service.log(id), "host.stamp").await;
+            service.stop(id).await;
 
-        fs::remove_file(service.directory.join(id).join("host.stamp")).unwrap();
+            fs::remove_file(service.directory.join(id).join("host.stamp")).unwrap();
+        }
+
+        service.start_three();
+        assert_whole(&server, &service).await;
     }
-
-    service.start_three();
-    assert_whole(&server, &service).await;
 }
 
 async fn the_backup_is_restored() {
-    let (server, mut service) = deployment("backup");
-    service.start_three();
+    for release in RELEASES {
+        let (server, mut service) = deployment_of(release, "backup");
+        service.start_three();
 
-    service.operate(&["restore", released_file("kv.backup").to_str().unwrap()]).await.unwrap();
+        service.operate(&["restore", released_file(release, "kv.backup").to_str().unwrap()]).await.unwrap();
 
-    assert_whole(&server, &service).await;
-}
-
-async fn each_directory_yields_the_records_of_the_backup() {
-    let (_server, service) = deployment("released-directories");
-    let records = |backup: &str| backup.lines().filter(|line| line.starts_with('[')).collect::<String>();
-    let expected = records(&fs::read_to_string(released_file("kv.backup")).unwrap());
-
-    for directory in THREE.map(released_file) {
-        let backup = service.operate(&["backup", "-", "--directory", directory.to_str().unwrap()]).await;
-        assert_eq!(records(&backup.unwrap()), expected);
+        assert_whole(&server, &service).await;
     }
 }
 
-fn copy_directories(service: &Service, files: &[&str]) {
-    for id in THREE {
-        let directory = service.directory.join(id);
-        fs::create_dir(&directory).unwrap();
+async fn each_directory_yields_the_records_of_the_backup() {
+    for release in RELEASES {
+        let (_server, service) = deployment_of(release, "released-directories");
+        let records = |backup: &str| backup.lines().filter(|line| line.starts_with('[')).collect::<String>();
+        let expected = records(&fs::read_to_string(released_file(release, "kv.backup")).unwrap());
 
-        for file in files {
-            fs::copy(released_file(id).join(file), directory.join(file)).unwrap();
+        for directory in THREE.map(|id| released_file(release, id)) {
+            let backup = service.operate(&["backup", "-", "--directory", directory.to_str().unwrap()]).await;
+            assert_eq!(records(&backup.unwrap()), expected);
         }
     }
 }
 
-async fn assert_whole(server: &Server, service: &Service) {
+fn copy_directories(release: &str, service: &Service) {
+    for id in THREE {
+        let directory = service.directory.join(id);
+        fs::create_dir(&directory).unwrap();
+
+        for file in fs::read_dir(released_file(release, id)).unwrap().map(Result::unwrap) {
+            fs::copy(file.path(), directory.join(file.file_name())).unwrap();
+        }
+    }
+}
+
+pub(super) async fn assert_whole(server: &Server, service: &Service) {
     service.until_healthy().await;
     let client = connect(server, "client", CLIENT_PASSWORD).await;
 

@@ -1,4 +1,5 @@
-//! What release 4a5c8abb has promised. If one of these tests fails, a release is broken: fix the product.
+//! What release 4a5c8abb has promised, and in a module of its own what each later one adds. If one of these tests fails, a release is
+//! broken: fix the product.
 
 // These two are frozen, so they can't follow deprecations or new lints.
 #[allow(warnings, clippy::all, clippy::pedantic)]
@@ -11,6 +12,7 @@ mod store;
 
 mod commands;
 mod data;
+mod r084aa5e1;
 mod subjects;
 
 use std::{
@@ -30,30 +32,47 @@ use crate::{
     support::{Server, until},
 };
 
-/// With this variable, the test program is the node that wrote the release's data.
+const RELEASE: &str = "4a5c8abb";
+
+/// With this variable, the test program is the node that wrote the data of the release that it names.
 const NODE_VARIABLE: &str = "TEST_RELEASED_NODE";
 
 pub(crate) fn trials() -> Vec<Trial> {
-    if env::var_os(NODE_VARIABLE).is_some() {
-        maelstrom::run::<Replicated<store::Store>>().unwrap();
+    if let Ok(release) = env::var(NODE_VARIABLE) {
+        match release.as_str() {
+            RELEASE => maelstrom::run::<Replicated<store::Store>>().unwrap(),
+            r084aa5e1::RELEASE => maelstrom::run::<Replicated<r084aa5e1::store::Store>>().unwrap(),
+            _ => panic!("{release} has no node"),
+        }
         process::exit(0);
     }
 
-    [commands::trials(), data::trials(), subjects::trials()].into_iter().flatten().collect()
+    [commands::trials(), data::trials(), subjects::trials(), r084aa5e1::trials()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
-fn released_file(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data/4a5c8abb/nats").join(name)
+fn released_file(release: &str, name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../tests/compatibility/data")
+        .join(release)
+        .join("nats")
+        .join(name)
+}
+
+fn deployment(test: &str) -> (Server, Service) {
+    deployment_of(RELEASE, test)
 }
 
 /// Returns a server with the release's configuration, and a service of the release's node, without hosts.
-fn deployment(test: &str) -> (Server, Service) {
-    let configuration = fs::read_to_string(released_file("nats.conf")).unwrap();
-    let server = Server::with_configuration(&format!("released-{test}"), &configuration);
+fn deployment_of(release: &str, test: &str) -> (Server, Service) {
+    let configuration = fs::read_to_string(released_file(release, "nats.conf")).unwrap();
+    let server = Server::with_configuration(&format!("released-{release}-{test}"), &configuration);
 
     let mut service = Service::new(&server.url, &server.directory);
     service.variables.remove(nodes::VARIABLE);
-    service.variables.insert(NODE_VARIABLE, "1".to_owned());
+    service.variables.insert(NODE_VARIABLE, release.to_owned());
     (server, service)
 }
 

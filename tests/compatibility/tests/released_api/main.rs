@@ -3,6 +3,7 @@
 // They are frozen, so they can't follow deprecations or new lints.
 #![allow(warnings, clippy::all)]
 
+mod r084aa5e1;
 mod r34b5fda;
 mod r4a5c8abb;
 mod r895d0435;

@@ -3,7 +3,7 @@
 mod annotations;
 mod durable;
 mod gossip;
-mod hosts;
+pub mod hosts;
 #[rustfmt::skip]
 mod maelstrom_api;
 #[rustfmt::skip]

@@ -186,14 +186,42 @@ fn list_fits_on_a_screen() {
     }
 }
 
+/// The recorded result of these cases is that of the workload's checker, which does not fail them. But one kind of their operations
+/// never succeeds, so Maelstrom's `stats` makes the whole run invalid.
+const FAILED_ONLY_BY_STATS: [&str; 13] = [
+    "set-full-026-g-set-fail-read",
+    "set-full-036-g-set-info-add-seen",
+    "set-full-068-broadcast-info-add-never-seen",
+    "set-full-172-broadcast-fail-add-seen",
+    "set-full-194-broadcast-all-info",
+    "counters-008-counter-g-counter-ok-all-finals-differ",
+    "counters-070-counter-pn-counter-final-info",
+    "counters-072-counter-pn-counter-sim",
+    "counters-108-counter-pn-counter-sim",
+    "counters-142-counter-pn-counter-info-in",
+    "counters-144-counter-g-counter-info-in",
+    "counters-150-counter-g-counter-final-info",
+    "counters-152-counter-pn-counter-ok-all-finals-differ",
+];
+
 #[test]
 fn check_prints_maelstroms_results_for_recorded_histories() {
     let sandbox = sandbox!();
+    let mut failed_by_stats = 0;
+
     for file in ["set-full", "unique-ids", "echo", "counters", "stats-availability"] {
         let path = format!("{}/../maelstrom-check/tests/golden/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
-        for case in fs::read_to_string(path).unwrap().lines().step_by(20) {
+        for (index, case) in fs::read_to_string(path).unwrap().lines().enumerate() {
             let case: Value = case.parse().unwrap();
             let field = |name: &str| case.get(name).unwrap();
+            let name = field("name").as_str().unwrap();
+            let fails_stats = FAILED_ONLY_BY_STATS.contains(&name);
+
+            // The tests of `maelstrom-check` compare all cases, so a sample of the others is enough.
+            if !fails_stats && index % 20 != 0 {
+                continue;
+            }
+
             let lines: Vec<_> = field("history").as_list().unwrap().iter().map(ToString::to_string).collect();
             fs::write(sandbox.path().join("history"), lines.join("\n")).unwrap();
             let availability = match field("options").get("availability") {
@@ -205,11 +233,10 @@ fn check_prints_maelstroms_results_for_recorded_histories() {
             let outcome =
                 sandbox.run(&format!("check -w {workload} --maelstrom-compat {availability} history"));
             let result: Value = outcome.stdout.parse().unwrap();
-            let name = field("name");
             let Value::Object(mut expected) = field("expected").clone() else { panic!("{name}") };
 
-            // The recorded result is that of one checker, and a workload also has to pass `stats`.
-            if file != "stats-availability" && sandbox.run("check -w stats history").status == 1 {
+            if fails_stats {
+                failed_by_stats += 1;
                 expected.insert("valid?".to_owned(), false.into());
             }
 
@@ -226,6 +253,7 @@ fn check_prints_maelstroms_results_for_recorded_histories() {
             }
         }
     }
+    assert_eq!(failed_by_stats, FAILED_ONLY_BY_STATS.len());
 }
 
 #[test]

@@ -1,14 +1,16 @@
 //! Backups, and the clusters that are restored from them.
 
-use std::{cell::Cell, fmt::Write, fs, process::Stdio};
+use std::{cell::Cell, fmt::Write, fs, os::unix::process::ExitStatusExt, process::Stdio};
 
-use async_nats::ConnectOptions;
-use serde_json::{Value, json};
-use tokio::io::AsyncWriteExt;
+use serde_json::Value;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt, copy},
+    net::{TcpListener, TcpStream},
+};
 
 use crate::{
     service::{Service, THREE, increment},
-    support::{CONFIGURATION, OPERATOR_PASSWORD, Program, Server, until, until_logged},
+    support::{CONFIGURATION, Program, Server, append_to, until, until_logged},
 };
 
 trials![
@@ -125,22 +127,7 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     writeln!(text, r#"{{"records":{RECORDS},"crc32":"{checksum}"}}"#).unwrap();
     fs::write(service.directory.join("large"), &text).unwrap();
 
-    // These are the requests of a command that is killed after its first chunk.
-    let backup = format!("{checksum}-{RECORDS}-262144");
-    let records: Vec<Value> = text.lines().skip(1).take(3).map(|line| line.parse().unwrap()).collect();
-    let chunk = json!({"backup": backup, "number": 0, "records": records, "is_last": false});
-    let operator = ConnectOptions::with_user_and_password("operator".into(), OPERATOR_PASSWORD.into());
-    let operator = operator.connect(&server.url).await.unwrap();
-
-    until("a chunk is loaded", async || {
-        let charter = json!({"charter": {"generation": 1, "backup": backup}});
-        operator.request("operator.found.n1", charter.to_string().into()).await.ok()?;
-
-        let subject = format!("operator.load_backup.{}", fastrand::choice(THREE)?);
-        let reply = operator.request(subject, json!({"chunk": chunk}).to_string().into()).await.ok()?;
-        (serde_json::from_slice::<Value>(&reply.payload).ok()?["type"] != "error").then_some(())
-    })
-    .await;
+    kill_restore_after(text.len() as u64 / 2, "large", &server, &service).await;
 
     let is_incomplete = |status: &Value| {
         status["problems"][0].as_str().is_some_and(|problem| problem.contains("not complete"))
@@ -158,6 +145,38 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
 
     service.operate(&["restore", "large"]).await.unwrap();
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), RECORDS * 100_000);
+}
+
+/// Kills a `restore` once it has sent this much. It connects through a relay that passes on no more, so it can't finish first.
+async fn kill_restore_after(mut bytes: u64, file: &str, server: &Server, service: &Service) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("nats://{}", listener.local_addr().unwrap());
+    let mut restore = Program::start(
+        service.operator(&["restore", file, "--server", &url]).stderr(append_to(&service.log("restore"))),
+    );
+
+    // On a busy machine, the command may connect again.
+    let relay = async {
+        while bytes > 0 {
+            let (from_command, mut to_command) = listener.accept().await.unwrap().0.into_split();
+            let (mut from_server, mut to_server) =
+                TcpStream::connect(server.url.replace("nats://", "")).await.unwrap().into_split();
+            let mut from_command = from_command.take(bytes);
+
+            tokio::select! {
+                _ = copy(&mut from_command, &mut to_server) => {}
+                _ = copy(&mut from_server, &mut to_command) => {}
+            }
+            bytes = from_command.limit();
+        }
+    };
+    tokio::select! {
+        () = relay => {}
+        status = restore.exit() => panic!("`restore` has ended by itself, with {status}"),
+    }
+
+    restore.signal("KILL");
+    assert_eq!(restore.exit().await.signal(), Some(9));
 }
 
 async fn a_backup_of_version_1_is_restored() {

@@ -138,14 +138,11 @@ fn generate(seed: u64, host: &str, targets: &[&str]) -> Publication {
         [start, one_of(rng, &["read", "read", "audit", "$once", "$reliable", "$replicated.remove_member"])]
             .concat()
     };
-    let mut reply = match rng.u8(..4) {
+    let reply = match rng.u8(..4) {
         0 => Vec::new(),
         1 => [one_of(rng, targets), noise(rng)].concat(),
         _ => [one_of(rng, &["_INBOX.odd"]), noise(rng)].concat(),
     };
-
-    // A wildcard there overflows the stack of `nats-server` before 2.9.15, whatever a host does.
-    reply.retain(|byte| !b"*>".contains(byte));
 
     Publication {
         subject: [subject, noise(rng)].concat(),

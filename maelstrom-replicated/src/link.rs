@@ -35,7 +35,9 @@ use crate::{
     peers::{Answers, Peers},
     runtime::Clock,
     timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
-    wire::{APPEND, Envelope, HELLO, Hello, PRE_VOTE, Route, Ticket, VOTE, VoteRequest},
+    wire::{
+        APPEND, Envelope, HELLO, Hello, PRE_VOTE, Report, Route, Ticket, VOTE, VoteRequest, VoteResponse,
+    },
 };
 
 /// How long a reply still counts. This only bounds the calls that wait for a dead member.
@@ -173,14 +175,19 @@ impl Link {
         select(pin!(reply), pin!(loss)).await.factor_first().0
     }
 
-    /// Sends a short request that its caller repeats anyway, so that its loss need not be noticed.
-    pub(crate) async fn ask<R: DeserializeOwned>(
-        &self,
-        to: &Peer,
-        kind: &'static str,
-        content: &impl Serialize,
-    ) -> Result<R> {
-        self.exchange(to, kind, content, REPLY_TIMEOUT).await
+    pub(crate) async fn request_vote(&self, to: &Peer, request: &VoteRequest) -> Result<VoteResponse> {
+        self.exchange(to, VOTE, request, REPLY_TIMEOUT).await
+    }
+
+    /// Asks whether a member would grant this vote.
+    pub(crate) async fn request_pre_vote(&self, to: &Peer, request: &VoteRequest) -> Result<VoteResponse> {
+        self.exchange(to, PRE_VOTE, request, REPLY_TIMEOUT).await
+    }
+
+    /// Returns a member's vote, the end of its log and its report. A loss goes unnoticed for long, so ask again without waiting.
+    pub(crate) async fn exchange_reports(&self, to: &Peer, own: Report) -> Result<VoteResponse> {
+        let request = VoteRequest { report: Some(own), ..VoteRequest::default() };
+        self.exchange(to, PRE_VOTE, &request, REPLY_TIMEOUT).await
     }
 
     /// Waits until a member answers. Fails if it refuses.
@@ -250,7 +257,7 @@ impl Link {
         let mut probes = FuturesUnordered::new();
 
         loop {
-            probes.push(self.ask::<IgnoredAny>(to, PRE_VOTE, &probe));
+            probes.push(self.exchange::<IgnoredAny>(to, PRE_VOTE, &probe, REPLY_TIMEOUT));
             let mut answers = probes.by_ref().filter(|reply| ready(!is_timeout(reply))).chain(pending());
 
             if let Either::Left((Some(reply), _)) =

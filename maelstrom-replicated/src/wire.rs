@@ -24,6 +24,8 @@ pub(crate) const HELLO: &str = "$replicated.hello";
 pub(crate) const APPEND: &str = "$replicated.append";
 /// A [`VoteRequest`], answered with a [`VoteResponse`].
 pub(crate) const VOTE: &str = "$replicated.vote";
+/// Raft's pre-vote, with the types of a vote. It changes nothing and every release answers it, so it also carries pings and reports.
+/// Only `Link` sends it, with a method for each use.
 pub(crate) const PRE_VOTE: &str = "$replicated.pre_vote";
 /// A [`Chunk`], answered with `null`.
 pub(crate) const CHUNK: &str = "$replicated.chunk";
@@ -88,7 +90,7 @@ pub(crate) enum Appended {
     HigherVote(Vote),
 }
 
-/// The default is a *probe*: as a pre-vote it changes nothing, and members of every release answer it.
+/// The default names no candidate, so as a pre-vote it only asks for the receiver's state.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct VoteRequest {
     pub(crate) vote: Vote,

@@ -13,7 +13,7 @@ use crate::{
     link::Peer,
     peers::majority_passes,
     timing::{POLL_INTERVAL, RETRY_DELAY},
-    wire::{PRE_VOTE, Program, VoteResponse},
+    wire::{Program, VoteResponse},
 };
 
 /// A voter that has not answered for this long counts as stopped. The service waits meanwhile.
@@ -86,10 +86,10 @@ impl Member {
             let programs = Rc::clone(programs);
 
             self.spawn(async move |member| {
-                let question = member.report_request();
-
                 // A release that sends no report knows no versions either.
-                if let Ok(VoteResponse { report, .. }) = member.link.ask(&peer, PRE_VOTE, &question).await {
+                if let Ok(VoteResponse { report, .. }) =
+                    member.link.exchange_reports(&peer, member.disk.report()).await
+                {
                     let program = report.and_then(|report| report.program).unwrap_or_default();
                     programs.borrow_mut().insert(peer.id, (program, member.node.now()));
                 }

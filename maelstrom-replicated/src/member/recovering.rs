@@ -11,7 +11,7 @@ use crate::{
     format::{Entry, LOG, LogId, Members},
     link::{Peer, is_timeout},
     timing::{POLL_INTERVAL, RPC_TIMEOUT},
-    wire::{Append, PRE_VOTE, VoteRequest, VoteResponse},
+    wire::{Append, VoteResponse},
 };
 
 /// How long a member on a real machine waits for a silent witness. It ends well before a typed client gives up.
@@ -61,11 +61,6 @@ impl Member {
         self.replica.refuse_if_diverged()
     }
 
-    /// Returns a pre-vote that only exchanges reports. Every release answers it.
-    pub(super) fn report_request(&self) -> VoteRequest {
-        VoteRequest { report: Some(self.disk.report()), ..VoteRequest::default() }
-    }
-
     /// Returns once this member trusts its disk. Fails if Raft has stopped.
     async fn recover(self: &Rc<Self>) -> Result<()> {
         let mut last_question = None;
@@ -75,24 +70,21 @@ impl Member {
         }
 
         loop {
-            let own = self.raft.on_pre_vote(VoteRequest::default()).await?;
+            let own = self.raft.progress().await?;
             if !self.disk.is_recovering() {
                 return Ok(());
             }
 
             self.review(|recovery| recovery.note_members(&self.members_or_founders(), own.last));
-            let finished = self.disk.finish(Progress::new(own.vote, own.last));
+            let finished = self.disk.finish(own);
             self.raft.allow_elections(self.disk.may_campaign(own.last));
 
             if let Some(recovery) = finished {
                 self.log_end_of(&recovery);
 
                 // Nobody has succeeded this former leader, so its followers need not wait for a timeout.
-                return if own.vote.term > 0 && own.vote.leader == self.link.id {
-                    self.raft.campaign().await
-                } else {
-                    Ok(())
-                };
+                let (_, candidate) = own.vote;
+                return if candidate == self.link.id { self.raft.campaign().await } else { Ok(()) };
             }
 
             if !self.clock.is_recent(last_question, QUESTION_INTERVAL) {
@@ -160,10 +152,9 @@ impl Member {
 
     /// Asks whichever disk has this name now.
     async fn ask_by_name(&self, name: NodeId) -> Result<(Peer, VoteResponse)> {
-        let question = self.report_request();
         let ask = async |id| {
             let peer = Peer { id, name: name.clone() };
-            let answer = self.link.ask(&peer, PRE_VOTE, &question).await?;
+            let answer = self.link.exchange_reports(&peer, self.disk.report()).await?;
             Ok((peer, answer))
         };
 

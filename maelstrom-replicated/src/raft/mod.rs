@@ -30,7 +30,7 @@ use self::{
     network::Network,
 };
 use crate::{
-    disk_check::DiskCheck,
+    disk_check::{DiskCheck, Progress},
     format::{Cluster, Command, Content, Entry, LogId, Marks, MemberId, Members, Vote},
     link::{Link, Peer},
     replica::{Replica, Staged},
@@ -94,6 +94,12 @@ impl Consensus {
 
     pub(crate) fn vote(&self) -> Vote {
         self.0.metrics().borrow_watched().vote.into()
+    }
+
+    /// Returns its vote and the end of its log. openraft's metrics lack the id of the last entry, but the answer to a pre-vote has it.
+    pub(crate) async fn progress(&self) -> Result<Progress> {
+        let own = self.on_pre_vote(VoteRequest::default()).await?;
+        Ok(Progress::new(own.vote, own.last))
     }
 
     /// Returns the term in which this member leads.

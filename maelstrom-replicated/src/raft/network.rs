@@ -29,8 +29,8 @@ use crate::{
     replica::Replica,
     timing::RPC_TIMEOUT,
     wire::{
-        APPEND, Append, Appended, CHUNK, Chunk, HANDOVER, Handover, INSTALL, Install, PRE_VOTE, Transfer,
-        VOTE, VoteRequest, VoteResponse,
+        APPEND, Append, Appended, CHUNK, Chunk, HANDOVER, Handover, INSTALL, Install, Transfer, VoteRequest,
+        VoteResponse,
     },
 };
 
@@ -81,19 +81,13 @@ impl RaftNetworkFactory<Types> for Network {
 }
 
 impl Connection {
-    async fn ask_for(
-        &self,
-        kind: &'static str,
-        request: raft::VoteRequest<Types>,
-    ) -> Sent<raft::VoteResponse<Types>> {
-        let request = VoteRequest { report: Some(self.disk.report()), ..request.into() };
+    fn with_report(&self, request: raft::VoteRequest<Types>) -> VoteRequest {
+        VoteRequest { report: Some(self.disk.report()), ..request.into() }
+    }
 
-        // A pre-vote wins nothing, and is how a member learns of later terms.
-        require(kind == PRE_VOTE || self.disk.may_win(&request)).map_err(lost)?;
-        let response: VoteResponse = self.link.ask(&self.peer, kind, &request).await.map_err(lost)?;
-
+    fn without_report(&self, response: VoteResponse) -> raft::VoteResponse<Types> {
         self.disk.learn(response.report.as_ref());
-        Ok(response.into())
+        response.into()
     }
 
     /// Raises the marks of both ends. Returns all marks if the member should hear of them now.
@@ -236,7 +230,11 @@ impl RaftNetworkV2<Types> for Connection {
         request: raft::VoteRequest<Types>,
         _: RPCOption,
     ) -> Sent<raft::VoteResponse<Types>> {
-        self.ask_for(VOTE, request).await
+        let request = self.with_report(request);
+        require(self.disk.may_win(&request)).map_err(lost)?;
+
+        let response = self.link.request_vote(&self.peer, &request).await.map_err(lost)?;
+        Ok(self.without_report(response))
     }
 
     async fn pre_vote(
@@ -244,7 +242,10 @@ impl RaftNetworkV2<Types> for Connection {
         request: raft::VoteRequest<Types>,
         _: RPCOption,
     ) -> Sent<raft::VoteResponse<Types>> {
-        self.ask_for(PRE_VOTE, request).await
+        // Any disk may ask. A pre-vote wins nothing, and is how a member learns of later terms.
+        let response =
+            self.link.request_pre_vote(&self.peer, &self.with_report(request)).await.map_err(lost)?;
+        Ok(self.without_report(response))
     }
 
     async fn transfer_leader(

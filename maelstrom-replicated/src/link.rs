@@ -126,6 +126,15 @@ impl Link {
         own.id == cluster.id
     }
 
+    /// Returns the number of this member's present start.
+    pub(crate) fn start(&self) -> u64 {
+        self.last_ticket.get().0
+    }
+
+    pub(crate) fn answers(&self, member: MemberId) -> Answers {
+        self.peers.borrow().answers(member)
+    }
+
     pub(crate) fn next_ticket(&self) -> Ticket {
         let Ticket(start, count) = self.last_ticket.get();
 
@@ -135,11 +144,12 @@ impl Link {
 
     /// Whether a member has just answered anything.
     pub(crate) fn is_answering(&self, member: MemberId) -> bool {
-        self.is_fresh(self.peers.borrow().answers(member))
+        self.is_fresh(self.answers(member))
     }
 
+    /// Whether a majority has just answered, without the members that refuse this leader's appends.
     pub(crate) fn hears_majority(&self) -> bool {
-        self.peers.borrow().is_majority(|answers| self.is_fresh(answers))
+        self.peers.borrow().is_majority(|answers| self.is_fresh(answers) && !answers.has_refused)
     }
 
     pub(crate) fn hears_majority_of(&self, voters: &BTreeSet<MemberId>) -> bool {

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use crate::format::{MemberId, Members};
+use crate::format::{LogId, MemberId, Members};
 
 pub(crate) struct Peers {
     own: MemberId,
@@ -14,7 +14,7 @@ pub(crate) struct Peers {
     answers: BTreeMap<MemberId, Answers>,
 }
 
-/// The times of one member's latest answers.
+/// One member's latest answers.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Answers {
     /// The arrival of any reply.
@@ -25,6 +25,21 @@ pub(crate) struct Answers {
     pub(crate) counted_request: Option<Duration>,
     /// The departure of an append whose reply has shown that the member still has its log.
     pub(crate) intact_request: Option<Duration>,
+    /// Whether it has refused the last append.
+    pub(crate) has_refused: bool,
+    /// The highest entry that it has acknowledged.
+    pub(crate) acknowledged: Option<LogId>,
+    /// How often it has named another start. The reply to an append counts only if this is unchanged since the request.
+    pub(crate) restarts: u64,
+    start: Option<u64>,
+}
+
+impl Answers {
+    pub(crate) fn note_start(&mut self, start: u64) {
+        if self.start.replace(start) != Some(start) {
+            self.restarts += 1;
+        }
+    }
 }
 
 impl Peers {

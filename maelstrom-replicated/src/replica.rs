@@ -32,6 +32,8 @@ pub(crate) struct Replica {
     /// Whether its leader has another history. Then the copy and the log stay as they are, for good.
     has_diverged: Cell<bool>,
     highest_logged: Cell<Option<LogId>>,
+    /// The same without the entries that this member has made since its start.
+    highest_inherited: Cell<Option<LogId>>,
     staged: RefCell<Vec<Weak<u64>>>,
     incoming: RefCell<Option<Incoming>>,
     /// When a chunk has last arrived at another member, which will need the log that follows its snapshot.
@@ -60,6 +62,7 @@ impl Replica {
             copies: RefCell::new(storage.get("copies")?.unwrap_or_default()),
             has_diverged: Cell::new(storage.get("diverged")?.unwrap_or_default()),
             highest_logged: Cell::default(),
+            highest_inherited: Cell::default(),
             unstored: RefCell::default(),
             unstored_bytes: Cell::default(),
             incoming: RefCell::default(),
@@ -106,6 +109,15 @@ impl Replica {
 
     pub(crate) fn note_logged(&self, at: Option<LogId>) {
         self.highest_logged.update(|highest| highest.max(at));
+    }
+
+    /// Returns the entry after which the log has only uncommitted entries that this member has made since its start.
+    pub(crate) fn last_before_own_proposals(&self) -> Option<LogId> {
+        self.highest_inherited.get().max(self.header().applied)
+    }
+
+    pub(crate) fn note_inherited(&self, at: Option<LogId>) {
+        self.highest_inherited.update(|highest| highest.max(at));
     }
 
     pub(crate) fn has_diverged(&self) -> bool {

@@ -16,6 +16,9 @@ use crate::format::{
     Cluster, Entry, Header, History, InstanceId, LogId, Marks, MemberId, Members, Raw, Vote,
 };
 
+/// Counts the releases that have added types of messages. A member is sent only the types that its [`Report::revision`] has.
+pub(crate) const REVISION: u32 = 1;
+
 pub(crate) const OK: &str = "$replicated.ok";
 
 /// A [`Hello`], answered with the receiver's. It alone has no [`Route`].
@@ -31,6 +34,8 @@ pub(crate) const PRE_VOTE: &str = "$replicated.pre_vote";
 pub(crate) const CHUNK: &str = "$replicated.chunk";
 /// An [`Install`], answered with the receiver's [`Vote`].
 pub(crate) const INSTALL: &str = "$replicated.install";
+/// A [`FetchEntries`], answered with [`Entries`]. It needs revision 1.
+pub(crate) const FETCH_ENTRIES: &str = "$replicated.fetch_entries";
 /// A [`Handover`], one-way.
 pub(crate) const HANDOVER: &str = "$replicated.handover";
 /// A [`Packet`], one-way.
@@ -119,6 +124,29 @@ pub(crate) struct Report {
     /// Only a response has the latest members in the log, and the program.
     pub(crate) members: Option<Members>,
     pub(crate) program: Option<Program>,
+    #[serde(default)]
+    pub(crate) revision: u32,
+    /// While the sender recovers, the number of its start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) recovering_start: Option<u64>,
+    /// In a response to such a member: as a leader, the sender has counted none of that member's acknowledgements beyond this entry,
+    /// and will count none from an earlier start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) counted_until: Option<LogId>,
+}
+
+/// Asks for the next entries of the log that leads to `last`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct FetchEntries {
+    /// Places in the sender's log. The entries follow the highest one that the receiver has too.
+    pub(crate) after: Vec<Option<LogId>>,
+    pub(crate) last: LogId,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Entries {
+    pub(crate) previous: Option<LogId>,
+    pub(crate) entries: Vec<Entry>,
 }
 
 /// The service that a member would run as the leader.

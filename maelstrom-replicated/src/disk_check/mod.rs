@@ -5,13 +5,17 @@
 //! least as far. The recovery ends when the member is that far itself. It only withholds messages, which Raft tolerates.
 //!
 //! Members also remember a *mark* for each other: a committed entry that the member has had. A log that ends before its mark is
-//! known to be old. `member/recovering.rs` sends the questions.
+//! known to be old, and so is a disk that lacks a vote or an entry of its own member. That knowledge is stored until the recovery ends.
+//!
+//! `member/recovering.rs` sends the questions, and `member/catching_up.rs` gets the member far enough if no leader does.
 
 mod recovery;
 
 use std::{
     cell::{Cell, RefCell},
+    fmt::Display,
     rc::Rc,
+    time::Duration,
 };
 
 use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
@@ -21,7 +25,7 @@ use crate::{
     format::{History, LogId, Marks, MemberId, Vote},
     link::Link,
     replica::Replica,
-    wire::{Report, VoteRequest},
+    wire::{REVISION, Report, VoteRequest},
 };
 
 /// Beyond this number, the lowest mark is dropped. It belongs to a disk that was replaced long ago.
@@ -34,16 +38,25 @@ pub(crate) struct DiskCheck {
     pub(crate) recovery: RefCell<Option<Recovery>>,
     marks: RefCell<Marks>,
     has_unstored_marks: Cell<bool>,
+    /// When a member has last reported a history that contradicts this disk's.
+    pub(crate) last_contradiction: Cell<Option<Duration>>,
 }
 
 impl DiskCheck {
     pub(crate) fn open(link: &Rc<Link>, replica: &Rc<Replica>) -> Result<Self> {
+        let storage = link.node.storage().part(REPLICATED);
+        let mut recovery = link.has_restarted.then(Recovery::default);
+        if storage.get("is_old")? == Some(true) {
+            recovery.get_or_insert_default().note_old_disk();
+        }
+
         Ok(Self {
             link: Rc::clone(link),
             replica: Rc::clone(replica),
-            recovery: RefCell::new(link.has_restarted.then(Recovery::default)),
-            marks: RefCell::new(link.node.storage().part(REPLICATED).get("marks")?.unwrap_or_default()),
+            recovery: RefCell::new(recovery),
+            marks: RefCell::new(storage.get("marks")?.unwrap_or_default()),
             has_unstored_marks: Cell::default(),
+            last_contradiction: Cell::default(),
         })
     }
 
@@ -83,7 +96,12 @@ impl DiskCheck {
     /// Ends the recovery if this member has all that it may have forgotten, and returns that recovery.
     pub(crate) fn finish(&self, own: Progress) -> Option<Recovery> {
         let is_whole = self.mark(self.link.id) <= own.last && self.allows(|witness| witness.is_within(own));
-        self.recovery.borrow_mut().take_if(|_| is_whole)
+        let recovery = self.recovery.borrow_mut().take_if(|_| is_whole)?;
+
+        if recovery.is_disk_old {
+            self.link.node.storage().part(REPLICATED).remove("is_old");
+        }
+        Some(recovery)
     }
 
     pub(crate) fn contradicts(&self, history: &History) -> bool {
@@ -91,13 +109,33 @@ impl DiskCheck {
     }
 
     pub(crate) fn report(&self) -> Report {
-        Report { marks: self.marks(), history: self.replica.header().history(), members: None, program: None }
+        Report {
+            marks: self.marks(),
+            history: self.replica.header().history(),
+            members: None,
+            program: None,
+            revision: REVISION,
+            recovering_start: self.is_recovering().then(|| self.link.start()),
+            counted_until: None,
+        }
+    }
+
+    /// Returns the last entry for which this member, as a leader, may ever count an acknowledgement from before another's start.
+    pub(crate) fn counted_until(&self, member: MemberId, start: u64) -> Option<LogId> {
+        self.link.peers.borrow_mut().answers_mut(member).note_start(start);
+        self.link.answers(member).acknowledged.max(self.replica.last_before_own_proposals())
     }
 
     /// Takes the marks of another member, unless they are places in another history.
     pub(crate) fn learn(&self, report: Option<&Report>) {
-        if let Some(report) = report.filter(|report| !self.contradicts(&report.history)) {
+        let Some(report) = report else { return };
+
+        if !self.contradicts(&report.history) {
             self.raise_marks(&report.marks);
+        } else if self.last_contradiction.replace(Some(self.link.node.now())).is_none() {
+            self.link
+                .node
+                .log("the data has diverged: another member has applied other writes than this one");
         }
     }
 
@@ -138,15 +176,22 @@ impl DiskCheck {
     pub(crate) fn check_own_mark(&self) {
         if let Some(mark) = self.mark(self.link.id)
             && Some(mark) > self.replica.highest_log_id()
-            && !self.is_disk_old()
         {
-            self.recovery.borrow_mut().get_or_insert_default().note_old_disk();
-            self.link.node.log(format_args!(
-                "this disk is old: it lacks entry {}, which this member has acknowledged; \
-                 the member has no vote until it has caught up with the others",
-                mark.index
-            ));
+            self.note_old_disk(format_args!("entry {}, which this member has acknowledged", mark.index));
         }
+    }
+
+    /// Takes this member's vote away until it has caught up, even across restarts.
+    pub(crate) fn note_old_disk(&self, lost: impl Display) {
+        if self.is_disk_old() {
+            return;
+        }
+
+        self.recovery.borrow_mut().get_or_insert_default().note_old_disk();
+        self.link.node.storage().part(REPLICATED).put("is_old", &true).expect("it is JSON");
+        self.link.node.log(format_args!(
+            "this disk is old: it lacks {lost}; the member has no vote until it has caught up with the others"
+        ));
     }
 
     pub(crate) fn store_marks(&self) -> Result<()> {

@@ -1,4 +1,7 @@
 //! What a member has learned from the other voters, its *witnesses*, since it began to doubt its disk. This file does no input or output.
+//!
+//! An answer never expires, because the witness may have the only other copy of a write. Only a witness that has never answered can
+//! be *excused*, after the startup wait.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -7,7 +10,7 @@ use std::{
 
 use maelstrom::NodeId;
 
-use crate::format::{LeaderId, LogId, Members, Vote};
+use crate::format::{LeaderId, LogId, MemberId, Members, Vote};
 
 /// How far a member has come.
 #[derive(Clone, Copy)]
@@ -24,12 +27,14 @@ pub(crate) struct Recovery {
     /// The end of that log.
     voters_at: Option<LogId>,
     answers: BTreeMap<NodeId, Answer>,
+    /// For each leader that has said so, the last entry for which it may have counted on this member.
+    counted_until: BTreeMap<MemberId, LogId>,
     /// The witnesses whose answers it needs. `None` before the first review.
     needed: Option<BTreeSet<NodeId>>,
     /// When a majority has first answered. Before that, nothing could be decided anyway.
     waiting_since: Option<Duration>,
     pub(crate) is_disk_old: bool,
-    /// The needed witnesses that do not answer.
+    /// The needed witnesses that have not answered, or that are ahead and answer no more.
     pub(crate) awaited: Vec<NodeId>,
     /// When it will do without them, if it can.
     pub(crate) deadline: Option<Duration>,
@@ -46,6 +51,7 @@ struct Answer {
 /// The circumstances of a review.
 pub(crate) struct Review<'r> {
     pub(crate) own_name: &'r NodeId,
+    pub(crate) own_last: Option<LogId>,
     /// The other nodes that it knows. A sole voter asks these, because its cluster may have grown.
     pub(crate) contacts: BTreeSet<NodeId>,
     pub(crate) now: Duration,
@@ -62,6 +68,16 @@ impl Progress {
 
     pub(crate) fn is_within(self, other: Self) -> bool {
         self.vote <= other.vote && self.last <= other.last
+    }
+
+    /// Whether this has a vote or an entry that a member has made and lost. A member stores both before it sends them.
+    pub(crate) fn proves_old(self, member: MemberId, own: Self) -> bool {
+        let (_, candidate) = self.vote;
+        let has_lost_vote = candidate == member && self.vote > own.vote;
+
+        // A later leader may have removed the entry, and all founders make the entry of term 0.
+        let is_lost = |last: LogId| last.leader == member && last.term > 0 && own.vote <= last.leader_id();
+        has_lost_vote || self.last > own.last && self.last.is_some_and(is_lost)
     }
 }
 
@@ -82,6 +98,11 @@ impl Recovery {
         self.answers.insert(witness.clone(), Answer { progress, last_time: now });
     }
 
+    pub(crate) fn note_counted_until(&mut self, leader: MemberId, last: LogId) {
+        let least = self.counted_until.entry(leader).or_insert(last);
+        *least = last.min(*least);
+    }
+
     /// Takes back all excuses, which relied on a disk that was probably sound.
     pub(crate) fn note_old_disk(&mut self) {
         self.is_disk_old = true;
@@ -89,37 +110,62 @@ impl Recovery {
     }
 
     /// Decides which witnesses it needs now.
-    pub(crate) fn review(&mut self, Review { own_name, contacts, now, answer_time, wait }: Review<'_>) {
+    pub(crate) fn review(
+        &mut self,
+        Review { own_name, own_last, contacts, now, answer_time, wait }: Review<'_>,
+    ) {
         let others: BTreeSet<NodeId> =
             self.voters.iter().flatten().filter(|name| *name != own_name).cloned().collect();
         let mut witnesses = if others.is_empty() { contacts } else { others };
-
-        let last_time = |name: &NodeId| self.answers.get(name).map(|answer| answer.last_time);
-        let is_silent = |name: &NodeId| last_time(name).is_none_or(|time| time + answer_time < now);
-        let silent: Vec<NodeId> = witnesses.iter().filter(|name| is_silent(name)).cloned().collect();
+        let silent: Vec<NodeId> =
+            witnesses.iter().filter(|name| !self.answers.contains_key(*name)).cloned().collect();
 
         self.deadline = None;
-        if self.can_do_without(&silent) {
-            let since = *self.waiting_since.get_or_insert(now);
-            self.deadline = Some(silent.iter().filter_map(last_time).fold(since, Duration::max) + wait);
+        if !silent.is_empty() && self.can_do_without(&silent) {
+            self.deadline = Some(*self.waiting_since.get_or_insert(now) + wait);
         }
 
-        let is_over = self.deadline.is_some_and(|deadline| deadline <= now);
-        (self.awaited, self.excused) = if is_over { (Vec::new(), silent) } else { (silent, Vec::new()) };
+        self.excused.clear();
+        if self.deadline.take_if(|deadline| *deadline <= now).is_some() {
+            witnesses.retain(|name| !silent.contains(name));
+            self.excused = silent;
+        }
 
-        witnesses.retain(|name| !self.excused.contains(name));
+        let is_awaited = |name: &&NodeId| {
+            let answer = self.answers.get(*name);
+            answer.is_none_or(|answer| answer.last_time + answer_time < now && self.is_ahead(name, own_last))
+        };
+        self.awaited = witnesses.iter().filter(is_awaited).cloned().collect();
         self.needed = Some(witnesses);
     }
 
-    /// Whether each needed witness has given an answer that passes.
+    /// Whether each needed witness has answered, and its [demand](Self::demand) passes.
     pub(crate) fn allows(&self, passes: impl Fn(Progress) -> bool) -> bool {
-        let has_passed = |name| self.answers.get(name).is_some_and(|answer| passes(answer.progress));
+        let has_passed = |name| self.demand(name).is_some_and(&passes);
         self.needed.as_ref().is_some_and(|needed| needed.iter().all(has_passed))
+    }
+
+    /// Whether a witness has an entry beyond this one that the member may have forgotten.
+    pub(crate) fn is_ahead(&self, witness: &NodeId, last: Option<LogId>) -> bool {
+        self.demand(witness).is_some_and(|demand| demand.last > last)
+    }
+
+    pub(crate) fn highest_vote(&self) -> Option<LeaderId> {
+        self.needed.iter().flatten().filter_map(|name| Some(self.demand(name)?.vote)).max()
     }
 
     /// Whether there are only two voters, so that no leader can be elected without this member.
     pub(crate) fn is_in_pair(&self) -> bool {
         self.voters.iter().any(|voters| voters.len() == 2)
+    }
+
+    /// Returns how far this member may have been, for all that a witness knows.
+    fn demand(&self, witness: &NodeId) -> Option<Progress> {
+        let Progress { vote, last } = self.answers.get(witness)?.progress;
+        let counted =
+            |last: LogId| self.counted_until.get(&last.leader).map_or(last, |until| last.min(*until));
+
+        Some(Progress { vote, last: last.map(counted) })
     }
 
     fn can_do_without(&self, silent: &[NodeId]) -> bool {

@@ -178,8 +178,8 @@ impl Member {
     pub(super) fn why_unavailable(&self) -> &'static str {
         if self.link.cluster().is_none() && self.has_operator() {
             "this member knows no cluster; a new service waits for its operator's `init` or `restore`"
-        } else if self.replica.has_diverged() {
-            "this member's data differs from its leader's"
+        } else if self.has_diverged() {
+            "this member's data differs from another member's"
         } else if self.disk.is_recovering() {
             "this member has restarted, and waits for the other members"
         } else if self.is_restoring() {
@@ -190,7 +190,7 @@ impl Member {
     }
 
     fn leader_timeout(&self) -> Duration {
-        if self.raft.silence().min(self.node.now()) > LEADER_TIMEOUT {
+        if self.has_had_no_leader_for(LEADER_TIMEOUT) {
             SHORT_LEADER_TIMEOUT
         } else {
             self.clock.stretch(LEADER_TIMEOUT).min(MAX_LEADER_TIMEOUT)

@@ -7,6 +7,7 @@
 //! | `hosting.rs` | as the leader, run the service and commit its output |
 //! | `converting.rs` | as a leader with a newer program, decide whether the data may be converted |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
+//! | `catching_up.rs` | while it recovers without a leader, take the votes and entries of other members |
 //! | `roster.rs` | as the leader, add and remove members |
 //! | `upkeep.rs` | store the replica, and shorten the log |
 //! | `fitness.rs` | check that the service could start here |
@@ -15,6 +16,7 @@
 //! `receiving.rs` passes each message to one of them. `operating.rs` serves an operator, with `backups.rs` and `status.rs`.
 
 mod backups;
+mod catching_up;
 mod converting;
 mod enrolling;
 mod fitness;
@@ -42,7 +44,9 @@ use maelstrom::{
     future::{FutureExt, LocalBoxFuture},
 };
 
-use self::{backups::Backup, enrolling::Contacts, fitness::Fitness, forwarding::PendingRequests};
+use self::{
+    backups::Backup, catching_up::CatchUp, enrolling::Contacts, fitness::Fitness, forwarding::PendingRequests,
+};
 use crate::{
     disk_check::DiskCheck,
     limits::Limits,
@@ -60,6 +64,7 @@ pub(crate) struct Member {
     pub(crate) replica: Rc<Replica>,
     disk: Rc<DiskCheck>,
     witness_answered: Signal,
+    catch_up: CatchUp,
     raft: Consensus,
     service: Service,
     /// Only a leader has one.
@@ -99,6 +104,7 @@ impl Member {
             replica,
             disk,
             witness_answered: Signal::default(),
+            catch_up: CatchUp::default(),
             service,
             instance: RefCell::default(),
             pending: RefCell::default(),
@@ -154,6 +160,10 @@ impl Member {
     /// Returns the number of committed entries that it has heard of, and not applied.
     fn lag(&self) -> u64 {
         self.known_commit.get().saturating_sub(self.applied_index())
+    }
+
+    fn has_had_no_leader_for(&self, time: Duration) -> bool {
+        self.raft.silence().min(self.node.now()) > time
     }
 
     fn applied_index(&self) -> u64 {

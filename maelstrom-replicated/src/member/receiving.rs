@@ -9,11 +9,11 @@ use serde::Serialize;
 use super::Member;
 use crate::{
     disk_check::require,
-    format::VERSION,
+    format::{VERSION, Vote},
     link::Peer,
     wire::{
-        APPEND, Append, CHUNK, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES, REQUESTS, Report,
-        Route, VOTE, VoteRequest, VoteResponse,
+        APPEND, Append, CHUNK, FETCH_ENTRIES, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES,
+        REQUESTS, Report, Route, VOTE, VoteRequest, VoteResponse,
     },
 };
 
@@ -72,7 +72,11 @@ impl Member {
             }
             PRE_VOTE => {
                 let request = payload.field("content")?;
-                self.answer_member(message, async |member| member.pre_vote(request).await);
+                self.answer_member(message, async move |member| member.pre_vote(&sender, request).await);
+            }
+            FETCH_ENTRIES => {
+                let request = payload.field("content")?;
+                self.answer_member(message, async |member| member.entries_for(request));
             }
             HANDOVER => {
                 let handover = payload.field("content")?;
@@ -104,12 +108,12 @@ impl Member {
         }
 
         self.disk.raise_marks(&append.marks);
-        require(self.disk.may_follow(append.vote))?;
+        require(self.disk.may_follow(append.vote) || self.is_outvoted(append.vote))?;
         self.compare_log(append)
     }
 
     fn check_install(&self, install: &Install) -> Result<()> {
-        require(self.disk.may_follow(install.vote))?;
+        require(self.disk.may_follow(install.vote) || self.is_outvoted(install.vote))?;
 
         if install.vote.leader_id() >= self.raft.vote().leader_id()
             && self.disk.contradicts(&install.header.history())
@@ -117,6 +121,11 @@ impl Member {
             self.replica.mark_diverged()?;
         }
         self.replica.refuse_if_diverged()
+    }
+
+    /// Raft refuses such a leader too, and its reply makes that leader step down.
+    fn is_outvoted(&self, leader: Vote) -> bool {
+        leader.leader_id() < self.raft.vote().leader_id()
     }
 
     async fn vote(&self, request: VoteRequest) -> Result<VoteResponse> {
@@ -127,16 +136,18 @@ impl Member {
         self.raft.on_vote(request).await
     }
 
-    async fn pre_vote(&self, request: VoteRequest) -> Result<VoteResponse> {
+    async fn pre_vote(&self, sender: &Peer, request: VoteRequest) -> Result<VoteResponse> {
         self.disk.learn(request.report.as_ref());
         let may_support = self.disk.may_support(&request);
         let wants_report = request.report.is_some();
+        let start = request.report.as_ref().and_then(|report| report.recovering_start);
 
         let mut response = self.raft.on_pre_vote(request).await?;
         response.is_granted &= may_support;
         response.report = wants_report.then(|| Report {
             members: Some(self.members_or_founders()),
             program: Some(self.program()),
+            counted_until: start.and_then(|start| self.disk.counted_until(sender.id, start)),
             ..self.disk.report()
         });
         Ok(response)

@@ -1,5 +1,12 @@
 //! Asks other members how far they are: all of them during a [recovery](crate::disk_check), and afterwards the leader, whose
-//! [history](crate::history) has to be this member's.
+//! [history](crate::history) has to be this member's. These are rules 8 and 9 of [`safety`](crate::safety).
+//!
+//! A recovery has three phases:
+//!
+//! 1. The member asks its witnesses, until each has answered or is excused. Meanwhile it neither votes nor follows.
+//! 2. It follows a leader, or votes for a candidate, that is as far as the answers demand. Without either, it
+//!    [catches up](super::catching_up) from the witnesses.
+//! 3. Once it is that far itself, it trusts its disk. A proof that the disk is old begins another recovery.
 
 use std::{rc::Rc, time::Duration};
 
@@ -8,17 +15,17 @@ use maelstrom::{__private::wrapper, NodeId, Result, future::select};
 use super::Member;
 use crate::{
     disk_check::{Progress, Recovery, Review},
-    format::{Entry, LOG, LogId, Members},
+    format::{LogId, Members},
     link::{Peer, is_timeout},
     timing::{POLL_INTERVAL, RPC_TIMEOUT},
-    wire::{Append, VoteResponse},
+    wire::{Append, Report, VoteResponse},
 };
 
 /// How long a member on a real machine waits for a silent witness. It ends well before a typed client gives up.
 const STARTUP_WAIT: Duration = Duration::from_secs(15);
 /// How often a recovering member asks its witnesses.
 const QUESTION_INTERVAL: Duration = Duration::from_millis(200);
-/// A witness that has not answered for this long is silent.
+/// A witness that has not answered for this long shows as awaited in the status.
 const ANSWER_TIME: Duration = Duration::from_millis(700);
 /// How often a follower compares its history with its leader's.
 const COMPARISON_INTERVAL: Duration = Duration::from_secs(1);
@@ -45,9 +52,12 @@ impl Member {
     }
 
     /// Fails if a leader that it would follow contradicts an entry that it has applied. openraft does not look at those.
+    ///
+    /// For example, this member has applied entry 7 of term 2, and the leader sends an entry 7 of term 3. If entry 7 has left the log,
+    /// the leader's entry is still wrong if its term is later than the term of the last applied entry.
     pub(super) fn compare_log(&self, append: &Append) -> Result<()> {
         let Some(applied) = self.replica.header().applied else { return Ok(()) };
-        let own = |index| Some(self.node.storage().part(LOG).entry::<Entry>(index).ok()??.at);
+        let own = |index| Some(self.entry(index)?.at);
         let differs = |at: &LogId| {
             at.index <= applied.index
                 && at.leader_id() != applied.leader_id()
@@ -59,6 +69,15 @@ impl Member {
             self.replica.mark_diverged()?;
         }
         self.replica.refuse_if_diverged()
+    }
+
+    /// Returns how long a member has to be silent before the others decide without it.
+    pub(super) fn startup_wait(&self) -> Duration {
+        // No disk of a test goes back in time, and a long wait would leave a test with kills little to check.
+        match wrapper::deployment(&self.node) {
+            Some(deployment) => deployment.startup_wait.unwrap_or(STARTUP_WAIT),
+            None => self.clock.stretch(RPC_TIMEOUT),
+        }
     }
 
     /// Returns once this member trusts its disk. Fails if Raft has stopped.
@@ -87,6 +106,8 @@ impl Member {
                 return if candidate == self.link.id { self.raft.campaign().await } else { Ok(()) };
             }
 
+            self.catch_up_with_votes(own).await;
+
             if !self.clock.is_recent(last_question, QUESTION_INTERVAL) {
                 last_question = Some(self.node.now());
                 self.known_names().into_iter().for_each(|name| self.question(name));
@@ -97,20 +118,15 @@ impl Member {
 
     /// Gives the recovery some news, if there is one, and lets it decide again whom it needs.
     fn review(&self, note: impl FnOnce(&mut Recovery)) {
-        // No disk of a test goes back in time, and a long wait would leave a test with kills little to check.
-        let wait = match wrapper::deployment(&self.node) {
-            Some(deployment) => deployment.startup_wait.unwrap_or(STARTUP_WAIT),
-            None => self.clock.stretch(RPC_TIMEOUT),
-        };
-
         if let Some(recovery) = &mut *self.disk.recovery.borrow_mut() {
             note(recovery);
             recovery.review(Review {
                 own_name: self.node.id(),
+                own_last: self.replica.highest_log_id(),
                 contacts: self.known_names(),
                 now: self.node.now(),
                 answer_time: self.clock.stretch(ANSWER_TIME),
-                wait,
+                wait: self.startup_wait(),
             });
         }
     }
@@ -126,7 +142,8 @@ impl Member {
 
         let is_leader =
             vote.is_won && vote.leader == witness.id && vote.leader_id() >= self.raft.vote().leader_id();
-        if is_leader && report.as_ref().is_some_and(|report| self.disk.contradicts(&report.history)) {
+        let has_other_history = report.as_ref().is_some_and(|report| self.disk.contradicts(&report.history));
+        if is_leader && has_other_history {
             return self.replica.mark_diverged();
         }
 
@@ -135,19 +152,45 @@ impl Member {
             return Ok(());
         }
 
-        let members = report.and_then(|report| report.members);
+        // No leader of this history could ever have the entries of another. A majority decides between the two.
+        if has_other_history {
+            self.note_answer(&witness, Progress::new(vote, None), None);
+            return Ok(());
+        }
+
+        let progress = Progress::new(vote, last);
+        if progress.proves_old(self.link.id, self.raft.progress().await?) {
+            self.disk.note_old_disk(format_args!(
+                "a vote or an entry that {} has got from this member",
+                witness.name
+            ));
+        }
+        self.note_answer(&witness, progress, report.as_ref());
+
+        match last {
+            Some(last) if report.is_some_and(|report| report.revision >= 1) => {
+                self.catch_up_with_log(&witness, last).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn note_answer(&self, witness: &Peer, progress: Progress, report: Option<&Report>) {
+        let members = report.and_then(|report| report.members.as_ref());
         for name in members.iter().flat_map(|members| members.names.values()) {
             self.contacts.borrow_mut().add(&name.into());
         }
 
         self.review(|recovery| {
-            if let Some(members) = &members {
-                recovery.note_members(members, last);
+            if let Some(members) = members {
+                recovery.note_members(members, progress.last);
             }
-            recovery.note_answer(&witness.name, Progress::new(vote, last), self.node.now());
+            if let Some(last) = report.and_then(|report| report.counted_until) {
+                recovery.note_counted_until(witness.id, last);
+            }
+            recovery.note_answer(&witness.name, progress, self.node.now());
         });
         self.witness_answered.raise();
-        Ok(())
     }
 
     /// Asks whichever disk has this name now.

@@ -118,7 +118,7 @@ impl Member {
     }
 
     fn change_of(&self, id: MemberId, name: &str, members: &Members, watch: &Watch) -> Option<Change> {
-        let last_sign = self.link.peers.borrow().answers(id).any.max(watch.listed_since.get(&id).copied());
+        let last_sign = self.link.answers(id).any.max(watch.listed_since.get(&id).copied());
         let is_silent_for = |time| id != self.link.id && !self.clock.is_recent(last_sign, time);
         let is_excluded = !self.is_wanted(name);
 

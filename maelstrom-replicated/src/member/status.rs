@@ -8,6 +8,9 @@ use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat, Status};
 use super::Member;
 use crate::format::MemberId;
 
+/// Members with different histories get this time to elect a leader. Without one, they compare their histories more often.
+const FORK_TIME: Duration = Duration::from_secs(3);
+
 impl Member {
     pub(super) fn status(&self) -> Status {
         Status {
@@ -117,10 +120,16 @@ impl Member {
             && self.raft.members().voters.iter().any(|voters| voters.contains(&member))
     }
 
+    /// Whether it differs from its leader. While no leader decides between two histories, the members of both have diverged.
+    pub(super) fn has_diverged(&self) -> bool {
+        let is_contradicted = self.clock.is_recent(self.disk.last_contradiction.get(), FORK_TIME);
+        self.replica.has_diverged() || is_contradicted && self.has_had_no_leader_for(FORK_TIME)
+    }
+
     fn role(&self) -> Role {
         match self.raft.role() {
             _ if self.link.cluster().is_none() => Role::New,
-            _ if self.replica.has_diverged() => Role::Diverged,
+            _ if self.has_diverged() => Role::Diverged,
             _ if !self.is_wanted(self.node.id()) => Role::NotAMember,
             _ if self.disk.is_recovering() => Role::Recovering,
             Role::Follower if !self.has_vote(self.link.id) => Role::Joining,

@@ -16,12 +16,13 @@ use super::{
     conversions::{Convert, convert_all},
 };
 use crate::{
-    format::{Entry, LOG, LogId, Vote},
+    format::{Entry, LOG, LogId, MemberId, Vote},
     replica::Replica,
 };
 
 #[derive(Clone)]
 pub(super) struct Log {
+    pub(super) member: MemberId,
     pub(super) node: Rc<Outer>,
     pub(super) replica: Rc<Replica>,
 }
@@ -76,6 +77,7 @@ impl RaftLogStorage<Types> for Log {
         let last = self.entry(self.entries().log_len().saturating_sub(1))?.map(|entry| entry.at);
 
         self.replica.note_logged(last);
+        self.replica.note_inherited(last);
         Ok(LogState {
             last_purged_log_id: purged.map(Convert::convert),
             last_log_id: last.or(purged).map(Convert::convert),
@@ -108,7 +110,12 @@ impl RaftLogStorage<Types> for Log {
                 )));
             }
 
-            self.replica.note_logged(Some(entry.log_id.convert()));
+            let at: LogId = entry.log_id.convert();
+            self.replica.note_logged(Some(at));
+            if at.leader != self.member {
+                self.replica.note_inherited(Some(at));
+            }
+
             log.append(&entry.convert::<Entry>()).map_err(io::Error::other)?;
         }
 

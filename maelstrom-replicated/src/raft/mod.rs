@@ -1,5 +1,6 @@
 //! The adapter for openraft. [`Consensus`] is what the rest of the crate sees of it.
 
+mod adopting;
 mod conversions;
 mod error;
 mod log;
@@ -22,6 +23,7 @@ use openraft::{
     rt::{Instant as _, WatchReceiver as _},
 };
 
+pub(crate) use self::adopting::NOBODY;
 use self::{
     conversions::Convert,
     error::RaftFailure,
@@ -31,7 +33,7 @@ use self::{
 };
 use crate::{
     disk_check::{DiskCheck, Progress},
-    format::{Cluster, Command, Content, Entry, LogId, Marks, MemberId, Members, Vote},
+    format::{Cluster, Command, LogId, MemberId, Members, Vote},
     link::{Link, Peer},
     replica::{Replica, Staged},
     runtime::{Runtime, quietly},
@@ -76,7 +78,7 @@ impl Consensus {
             config.validate().map_err(|error| Error::crash(format_args!("configuring Raft: {error}")))?;
 
         let network = Network { link: Rc::clone(link), disk: Rc::clone(disk), replica: Rc::clone(replica) };
-        let log = Log { node: Rc::clone(&link.node), replica: Rc::clone(replica) };
+        let log = Log { member: link.id, node: Rc::clone(&link.node), replica: Rc::clone(replica) };
 
         let raft = Raft::new(link.id, Arc::new(config), network, log, Machine::new(Rc::clone(replica)));
         raft.await.map(Self).map_err(|error| Error::crash(format_args!("starting Raft: {error}")))
@@ -174,32 +176,6 @@ impl Consensus {
         let founders: BTreeMap<_, _> =
             cluster.founders.iter().map(|(id, name)| (*id, BasicNode::new(name))).collect();
         ask(self.0.initialize(founders)).await
-    }
-
-    /// Writes the very entry that [`bootstrap`](Self::bootstrap) writes at the first founder, and does not campaign.
-    ///
-    /// openraft would give each founder's entry another id. The first leader would then empty the other logs before it fills them.
-    pub(crate) async fn accept_bootstrap(&self, cluster: &Cluster, first: MemberId) -> Result<()> {
-        /// No member has this id. It outranks the vote for itself that an empty disk has in term 0.
-        const NOBODY: MemberId = 1 << 52;
-
-        let at = LogId { term: 0, leader: first, index: 0 };
-        let entries = vec![Entry { at, content: Content::Members(Members::founders_of(cluster)) }];
-        let sender = Vote { term: 0, leader: NOBODY, is_won: true };
-        self.on_append(Append {
-            vote: sender,
-            previous: None,
-            entries,
-            committed: None,
-            marks: Marks::new(),
-        })
-        .await?;
-
-        // A handover ends the sender's lease, which would delay the first election.
-        let vote = Vote { term: 0, leader: NOBODY + 1, is_won: false };
-        self.on_vote(VoteRequest { vote, last: Some(at), handover: Some(sender), report: None })
-            .await
-            .map(drop)
     }
 
     /// Returns once the command has been applied here.

@@ -1,6 +1,6 @@
 //! Raft's messages on their way out.
 
-use std::{pin::pin, rc::Rc, time::Duration};
+use std::{cell::RefMut, pin::pin, rc::Rc, time::Duration};
 
 use futures_util::{Stream, StreamExt, stream};
 use maelstrom::{
@@ -26,6 +26,7 @@ use crate::{
     disk_check::{DiskCheck, require},
     format::{Entry, LogId, Marks, MemberId, Vote, to_raw},
     link::{Link, Peer, is_timeout},
+    peers::Answers,
     replica::Replica,
     timing::RPC_TIMEOUT,
     wire::{
@@ -56,8 +57,6 @@ pub(super) struct Connection {
     matched: Option<LogId>,
     told_marks: Marks,
     marks_told_at: Option<Duration>,
-    /// Whether the member has refused the last append.
-    has_refused: bool,
 }
 
 type Sent<T> = Result<T, RPCError<Types>>;
@@ -75,7 +74,6 @@ impl RaftNetworkFactory<Types> for Network {
             matched: None,
             told_marks: Marks::new(),
             marks_told_at: None,
-            has_refused: false,
         }
     }
 }
@@ -109,24 +107,44 @@ impl Connection {
             && matched >= self.disk.mark(self.peer.id)
         {
             self.matched = matched;
-            self.link.peers.borrow_mut().answers_mut(self.peer.id).intact_request = Some(sent);
+            self.answers().intact_request = Some(sent);
         }
     }
 
     async fn append(&self, append: &Append) -> Result<Appended> {
         require(!self.disk.is_disk_old())?;
 
-        // A leader without a majority has to fall silent, or its remaining followers would elect no other. And entries for a lost
-        // disk would take the bandwidth that its successor needs.
-        if self.has_refused || !self.link.hears_majority() {
+        // Entries for a lost disk would take the bandwidth that its successor needs.
+        let has_refused = self.answers().has_refused;
+        if has_refused || !self.link.hears_majority() {
             self.link.ping(&self.peer).await?;
         }
-        if !self.link.hears_majority() {
+
+        // A leader without a majority has to fall silent, or its remaining followers would elect no other. A member that refuses
+        // does not follow it, and may complete the majority later.
+        if !self.link.hears_majority() && !has_refused {
             return Err(Error::timeout("no majority answers this leader"));
         }
 
+        let restarts = self.answers().restarts;
         let bytes = append.entries.iter().map(Entry::bytes).sum();
-        self.link.call(&self.peer, APPEND, append, bytes).await
+        let reply = self.link.call(&self.peer, APPEND, append, bytes).await;
+
+        // That member may have forgotten this reply, and has been told which of its replies count.
+        let mut answers = self.answers();
+        if answers.restarts != restarts {
+            return Err(Error::timeout("that member has restarted"));
+        }
+
+        answers.has_refused = reply.is_err() && !is_timeout(&reply);
+        if let Ok(Appended::Until(last)) = reply {
+            answers.acknowledged = answers.acknowledged.max(last);
+        }
+        reply
+    }
+
+    fn answers(&self) -> RefMut<'_, Answers> {
+        RefMut::map(self.link.peers.borrow_mut(), |peers| peers.answers_mut(self.peer.id))
     }
 
     /// Fails once the log after this append has to go. openraft keeps the log for a stream until that stream fails.
@@ -203,7 +221,6 @@ impl RaftNetworkV2<Types> for Connection {
         let sent = self.link.node.now();
         let reply =
             select(pin!(self.until_overdue(&append)), pin!(self.append(&append))).await.factor_first().0;
-        self.has_refused = reply.is_err() && !is_timeout(&reply);
 
         let reply = reply.map_err(lost)?;
         self.note_reply(append, sent, &reply);

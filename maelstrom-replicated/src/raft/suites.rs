@@ -16,7 +16,7 @@ impl StoreBuilder<Types, Log, Machine> for NewDisk {
         let node = Rc::new(node);
         let replica = Rc::new(Replica::open(Rc::clone(&node), Limits::USUAL).unwrap());
 
-        Ok(((), Log { node, replica: Rc::clone(&replica) }, Machine::new(replica)))
+        Ok(((), Log { member: 0, node, replica: Rc::clone(&replica) }, Machine::new(replica)))
     }
 }
 

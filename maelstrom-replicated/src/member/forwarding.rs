@@ -31,6 +31,8 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
 /// The most in a slow cluster. A request that is held for much longer could outlast its idempotency key.
 const MAX_LEADER_TIMEOUT: Duration = Duration::from_secs(8);
+/// After this time without a leader, the requests that were sent fail too, so that their callers can go to another member.
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// How often a member with pending requests looks for a new leader. This time adds to each failover.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// After this time, a request without a reply makes room for a new one. The network may have lost it.
@@ -134,6 +136,8 @@ impl Member {
     }
 
     pub(super) async fn forward(&self) {
+        let mut unreachable_since = None;
+
         loop {
             if self.pending.borrow().waiting.is_empty() && self.pending.borrow().sent.is_empty() {
                 self.request_arrived.wait().await;
@@ -145,9 +149,16 @@ impl Member {
             self.node.sleep(Duration::ZERO).await;
 
             self.fail_those_of_ended_instance();
-            match self.address() {
-                Some((leader, instance)) => self.send_waiting(&leader, instance),
-                None => self.refuse_waiting(self.leader_timeout(), self.why_unavailable()),
+            if let Some((leader, instance)) = self.address() {
+                unreachable_since = None;
+                self.send_waiting(&leader, instance);
+                continue;
+            }
+
+            self.refuse_waiting(self.leader_timeout(), self.why_unavailable());
+            unreachable_since.get_or_insert(self.node.now());
+            if !self.clock.is_recent(unreachable_since, UNREACHABLE_TIMEOUT) {
+                self.fail_sent("this member has lost its leader");
             }
         }
     }
@@ -184,6 +195,8 @@ impl Member {
             "this member has restarted, and waits for the other members"
         } else if self.is_restoring() {
             "the service is being restored from a backup"
+        } else if self.would_convert() && !self.has_had_no_leader_for(LEADER_TIMEOUT) {
+            "the service is being upgraded, and waits for the members that may run an older version"
         } else {
             "the service has no leader that this member can reach"
         }

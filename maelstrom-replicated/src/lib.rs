@@ -21,6 +21,7 @@ mod runtime;
 mod safety;
 mod service;
 mod slowdown;
+mod succession;
 mod timing;
 mod wire;
 

@@ -36,7 +36,8 @@ use crate::{
     runtime::Clock,
     timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
     wire::{
-        APPEND, Envelope, HELLO, Hello, PRE_VOTE, Report, Route, Ticket, VOTE, VoteRequest, VoteResponse,
+        APPEND, Envelope, HELLO, Hello, MEASURE, Measurement, PRE_VOTE, Report, Route, Ticket, VOTE,
+        VoteRequest, VoteResponse,
     },
 };
 
@@ -198,6 +199,15 @@ impl Link {
     pub(crate) async fn exchange_reports(&self, to: &Peer, own: Report) -> Result<VoteResponse> {
         let request = VoteRequest { report: Some(own), ..VoteRequest::default() };
         self.exchange(to, PRE_VOTE, &request, REPLY_TIMEOUT).await
+    }
+
+    /// The member may wait for others this long before it answers.
+    pub(crate) async fn request_measurement(&self, to: &Peer, wait: Duration) -> Result<Measurement> {
+        self.exchange(to, MEASURE, &(), REPLY_TIMEOUT + wait).await
+    }
+
+    pub(crate) fn send_report(&self, to: &Peer, own: Report) {
+        self.send(to, PRE_VOTE, &VoteRequest { report: Some(own), ..VoteRequest::default() });
     }
 
     /// Waits until a member answers. Fails if it refuses.

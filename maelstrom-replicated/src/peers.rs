@@ -29,6 +29,8 @@ pub(crate) struct Answers {
     pub(crate) has_refused: bool,
     /// The highest entry that it has acknowledged.
     pub(crate) acknowledged: Option<LogId>,
+    /// The round trip of the last append with entries, which includes its sync.
+    pub(crate) append_time: Duration,
     /// How often it has named another start. The reply to an append counts only if this is unchanged since the request.
     pub(crate) restarts: u64,
     start: Option<u64>,

@@ -44,6 +44,16 @@ impl Slowdown {
         highest.map_or(1, |need| need.factor).max(self.minimum)
     }
 
+    /// Whether this member has lately measured a delay itself.
+    pub(crate) fn has_need(&self, now: Duration) -> bool {
+        self.needs.iter().any(|need| need.is_held(now))
+    }
+
+    /// Forgets its own measurements, because another leader would not have those delays.
+    pub(crate) fn forget_needs(&mut self) {
+        self.needs.clear();
+    }
+
     /// Notes a delay that needs this factor, and so all smaller ones.
     pub(crate) fn need(&mut self, factor: u32, now: Duration) {
         let is_forgotten = |need: &mut Need| !need.is_held(now) && need.last_time + REGULAR_INTERVAL < now;

@@ -7,7 +7,7 @@
 //!
 //! Members upgrade one by one, so each new field is optional.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
 use maelstrom::{__private::wrapper::Versions, NodeId};
 use serde::{Deserialize, Serialize};
@@ -36,6 +36,8 @@ pub(crate) const CHUNK: &str = "$replicated.chunk";
 pub(crate) const INSTALL: &str = "$replicated.install";
 /// A [`FetchEntries`], answered with [`Entries`]. It needs revision 1.
 pub(crate) const FETCH_ENTRIES: &str = "$replicated.fetch_entries";
+/// Has `null`, and is answered with a [`Measurement`]. It needs revision 1.
+pub(crate) const MEASURE: &str = "$replicated.measure";
 /// A [`Handover`], one-way.
 pub(crate) const HANDOVER: &str = "$replicated.handover";
 /// A [`Packet`], one-way.
@@ -121,8 +123,9 @@ pub(crate) struct VoteResponse {
 pub(crate) struct Report {
     pub(crate) marks: Marks,
     pub(crate) history: History,
-    /// Only a response has the latest members in the log, and the program.
+    /// Only a response has the latest members in the log.
     pub(crate) members: Option<Members>,
+    /// A candidate's request has none.
     pub(crate) program: Option<Program>,
     #[serde(default)]
     pub(crate) revision: u32,
@@ -150,10 +153,18 @@ pub(crate) struct Entries {
 }
 
 /// The service that a member would run as the leader.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Program {
     pub(crate) versions: Versions,
     pub(crate) is_unfit: bool,
+    #[serde(default)]
+    pub(crate) is_stopping: bool,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Measurement {
+    /// The time that a member needs to sync a write, and then to hear from a majority. `None` if no majority answers it.
+    pub(crate) commit_time: Option<Duration>,
 }
 
 /// Names the transfer of one snapshot. A later one is greater.

@@ -1,69 +1,68 @@
 //! When a leader may convert the service's data to its program's `version`.
 //!
-//! Older programs can't serve converted data. So a leader with a newer program hands over for as long as an older member can lead, and
-//! converts only once a majority has its version. Until then the upgrade can be rolled back, and any one member can fail.
+//! Older programs can't serve converted data, so the conversion ends the rollback. The leader waits until a majority has its version,
+//! and each other voter has that version too, has said that it stops, or has been silent for the startup wait. An older voter that
+//! can't lead counts as silent. Any other older voter [gets the leadership](crate::succession) meanwhile.
 
-use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
-use maelstrom::{__private::wrapper::Versions, Result};
+use maelstrom::Result;
 
-use super::Member;
+use super::{Member, programs::Known};
 use crate::{
-    format::{MemberId, Members},
+    format::MemberId,
     link::Peer,
     peers::majority_passes,
+    succession::Reason,
     timing::{POLL_INTERVAL, RETRY_DELAY},
-    wire::{Program, VoteResponse},
 };
 
-/// A voter that has not answered for this long counts as stopped. The service waits meanwhile.
-const SILENCE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The least silence that counts, however short the startup wait is. An upgraded voter has to have answered within this time too.
+const MIN_SILENCE: Duration = Duration::from_secs(2);
 
-/// The latest answer of each voter, and when it has arrived.
-type Programs = RefCell<BTreeMap<MemberId, (Program, Duration)>>;
+/// The questions of a leader that has kept its majority since the first one.
+struct Inquiry {
+    began: Duration,
+    /// When it has last asked. Silence counts up to here, so that a stall of the leader is not taken for the silence of another member.
+    asked: Duration,
+    /// When each voter has last shown that it could lead with an older program.
+    last_objections: BTreeMap<MemberId, Duration>,
+}
 
-enum Decision {
-    Convert,
-    HandOver(MemberId),
-    Wait,
+#[derive(Clone, Copy, PartialEq)]
+enum Standing {
+    Upgraded,
+    Stopped,
+    Silent,
+    UnableToLead,
+    /// It may still lead with an older program.
+    Awaited,
 }
 
 impl Member {
     /// Returns once this leader's instance would convert nothing, or may do so.
     pub(super) async fn await_conversion(self: &Rc<Self>) {
-        let programs = Rc::<Programs>::default();
-        let mut first_question = None;
+        let mut inquiry = None;
 
         // The versions of the data never fall, so a replica that lags can't hide a conversion.
         while self.would_convert() {
-            if self.catch_up().await.is_err() {
-                first_question = None;
+            let asked = self.node.now();
+            if self.ask_voters().await.is_err() {
+                inquiry = None;
                 self.node.sleep(RETRY_DELAY).await;
                 continue;
             }
 
-            let members = self.raft.members();
-            first_question.get_or_insert(self.node.now());
-            self.ask_for_programs(&members, &programs);
-            self.node.sleep(self.clock.stretch(POLL_INTERVAL)).await;
+            let inquiry =
+                inquiry.get_or_insert(Inquiry { began: asked, asked, last_objections: BTreeMap::new() });
+            inquiry.asked = asked;
 
-            match self.decide(&members, &programs, first_question) {
-                Decision::Convert => return,
-                Decision::HandOver(older) => {
-                    let name = &members.names[&older];
-
-                    self.node.log(format_args!(
-                        "{name} still runs an older version, so it leads, and the data is not converted yet"
-                    ));
-                    self.raft.hand_over(older).await.ok();
-                }
-                Decision::Wait => {}
+            let standing = |peer: Peer| (self.standing_of(peer.id, inquiry), peer);
+            let voters: Vec<_> = self.other_voters().into_iter().map(standing).collect();
+            if self.would_convert() && self.may_convert(&voters) {
+                return self.log_conversion(&voters);
             }
         }
-    }
-
-    pub(super) fn program(&self) -> Program {
-        Program { versions: self.service.versions.clone(), is_unfit: self.is_unfit() }
     }
 
     /// Whether the data has been converted for a newer program than this member's.
@@ -75,67 +74,76 @@ impl Member {
         self.service.is_newer_than(|part| self.replica.data_version(part))
     }
 
-    async fn catch_up(&self) -> Result<()> {
+    pub(super) fn silence_timeout(&self) -> Duration {
+        self.startup_wait().max(self.clock.stretch(MIN_SILENCE))
+    }
+
+    /// Fails unless a majority confirms this leader afterwards. The replica is then up to date.
+    async fn ask_voters(self: &Rc<Self>) -> Result<()> {
+        self.other_voters().into_iter().for_each(|peer| self.ask_for_program(peer));
+        self.node.sleep(self.clock.stretch(POLL_INTERVAL)).await;
+
         self.raft.confirm_leadership().await?;
         self.replica.store()
     }
 
-    fn ask_for_programs(self: &Rc<Self>, members: &Members, programs: &Rc<Programs>) {
-        for (id, name) in members.names.iter().filter(|(id, _)| **id != self.link.id) {
-            let peer = Peer { id: *id, name: name.into() };
-            let programs = Rc::clone(programs);
-
-            self.spawn(async move |member| {
-                // A release that sends no report knows no versions either.
-                if let Ok(VoteResponse { report, .. }) =
-                    member.link.exchange_reports(&peer, member.disk.report()).await
-                {
-                    let program = report.and_then(|report| report.program).unwrap_or_default();
-                    programs.borrow_mut().insert(peer.id, (program, member.node.now()));
-                }
-            });
+    fn standing_of(&self, voter: MemberId, inquiry: &mut Inquiry) -> Standing {
+        let known = self.known(voter);
+        if known.as_ref().is_some_and(|known| known.program.is_stopping) {
+            return Standing::Stopped;
         }
-    }
 
-    fn decide(&self, members: &Members, programs: &Programs, first_question: Option<Duration>) -> Decision {
-        let mut programs = programs.borrow_mut();
-        programs.retain(|_, (_, time)| self.clock.is_recent(Some(*time), SILENCE_TIMEOUT));
-        programs.insert(self.link.id, (self.program(), self.node.now()));
-
-        let own = &self.service.versions;
-        let data: Versions = own.keys().map(|part| (part.clone(), self.replica.data_version(part))).collect();
-        let passes = |id: &MemberId, test: &dyn Fn(&Program) -> bool| {
-            programs.get(id).is_some_and(|(program, _)| test(program))
+        let is_fresh = |known: &Known| {
+            known.heard_at >= inquiry.began && self.clock.is_recent(Some(known.heard_at), MIN_SILENCE)
         };
-        let is_new = |program: &Program| !is_older(&program.versions, own);
-        let can_lead = |program: &Program| !program.is_unfit && !is_older(&program.versions, &data);
+        let answer = known.filter(is_fresh);
 
-        let mut voters = members.voters.iter().flatten();
-        let older: Vec<_> = voters
-            .clone()
-            .filter(|id| passes(id, &|program| !is_new(program) && can_lead(program)))
-            .collect();
-        if !older.is_empty() {
-            let is_ready = |id: &&MemberId| {
-                self.link.is_answering(**id) && self.raft.matched(**id) >= Some(self.applied_index())
-            };
-            return older.into_iter().find(is_ready).map_or(Decision::Wait, |id| Decision::HandOver(*id));
+        if let Some(answer) = &answer {
+            if !self.succession().is_older(&answer.program) {
+                return Standing::Upgraded;
+            }
+            // That voter has itself waited for as long as a silence has to last.
+            if answer.measured_since(inquiry.began).is_some_and(|measured| measured.commit_time.is_none()) {
+                return Standing::UnableToLead;
+            }
+            if self.succession().allows(Reason::NewerProgram, &answer.program) {
+                inquiry.last_objections.insert(voter, answer.heard_at);
+            }
         }
 
-        let knows_all = voters.all(|id| programs.contains_key(id))
-            || !self.clock.is_recent(first_question, SILENCE_TIMEOUT);
-        let has_majority =
-            members.voters.iter().all(|voters| majority_passes(voters, |id| passes(id, &is_new)));
-
-        if knows_all && has_majority { Decision::Convert } else { Decision::Wait }
+        let since = inquiry.last_objections.get(&voter).copied().unwrap_or(inquiry.began);
+        match answer {
+            _ if inquiry.asked < since + self.silence_timeout() => Standing::Awaited,
+            Some(_) => Standing::UnableToLead,
+            None => Standing::Silent,
+        }
     }
-}
 
-/// The first part that differs decides. So no two programs are each older than the other, and hand over in a circle.
-fn is_older(one: &Versions, other: &Versions) -> bool {
-    let version = |versions: &Versions, part: &str| versions.get(part).copied().unwrap_or(0);
-    let first =
-        one.keys().chain(other.keys()).filter(|part| version(one, part) != version(other, part)).min();
+    fn may_convert(&self, others: &[(Standing, Peer)]) -> bool {
+        let is_upgraded = |id: &MemberId| {
+            *id == self.link.id
+                || others.iter().any(|(standing, peer)| peer.id == *id && *standing == Standing::Upgraded)
+        };
 
-    first.is_some_and(|part| version(one, part) < version(other, part))
+        others.iter().all(|(standing, _)| *standing != Standing::Awaited)
+            && self.raft.members().voters.iter().all(|voters| majority_passes(voters, is_upgraded))
+    }
+
+    fn log_conversion(&self, others: &[(Standing, Peer)]) {
+        let is_new_service = self.replica.header().begun.is_none() && !self.replica.header().is_loaded;
+        if is_new_service {
+            return;
+        }
+
+        let describe = |(standing, Peer { name, .. }): &(Standing, Peer)| match standing {
+            Standing::Stopped => Some(format!("{name} has stopped")),
+            Standing::Silent => Some(format!("{name} has been silent for {:?}", self.silence_timeout())),
+            Standing::UnableToLead => Some(format!("{name} can't start the service, or reaches no majority")),
+            Standing::Upgraded | Standing::Awaited => None,
+        };
+        let absent: Vec<String> = others.iter().filter_map(describe).collect();
+        let cause = if absent.is_empty() { "all members are upgraded" } else { &absent.join("; ") };
+
+        self.node.log(format_args!("converting the data for this program, which ends the rollback: {cause}"));
+    }
 }

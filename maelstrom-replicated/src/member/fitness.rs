@@ -2,7 +2,7 @@
 //!
 //! Only the leader runs the service, so a program that can't read the data would otherwise show at the next failover. A member
 //! therefore makes a *trial*: it starts the service on its copy, and drops the output. It does so after its own start, and when an
-//! operator asks.
+//! operator asks. It repeats a failed trial while its leader is unfit too.
 
 use std::{cell::Cell, time::Duration};
 
@@ -16,6 +16,8 @@ use crate::{format::InstanceId, runtime::Signal, timing::POLL_INTERVAL};
 const TRIAL_DELAY: Duration = Duration::from_secs(1);
 /// Under one leader, a trial counts for this many times its duration. So a monitor can't keep a member with much data busy.
 const TRIAL_REUSE: u32 = 20;
+/// The least time after which a failed trial is repeated.
+const TRIAL_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(super) struct Fitness {
@@ -67,14 +69,23 @@ impl Member {
         let age = self.age_of_reusable_trial();
 
         if age.is_none() {
-            self.fitness.is_trial_wanted.set(true);
-            self.fitness.trial_wanted.raise();
+            self.request_trial();
 
             while self.fitness.is_trial_wanted.get() {
                 self.node.sleep(POLL_INTERVAL).await;
             }
         }
         DataCheck { is_fit: !self.is_unfit(), age_s: age.unwrap_or_default().as_secs() }
+    }
+
+    /// The cause of a failure may have passed, and no leader hands over to a member that says it is unfit.
+    pub(super) fn repeat_failed_trial(&self) {
+        let is_due =
+            |trial: Trial| trial.began + TRIAL_INTERVAL.max(trial.duration * TRIAL_REUSE) < self.node.now();
+
+        if self.fitness.has_failed.get() && self.fitness.last_trial.get().is_none_or(is_due) {
+            self.request_trial();
+        }
     }
 
     /// Returns `None` until it has tried.
@@ -104,6 +115,11 @@ impl Member {
         } else {
             self.report(&doing, error);
         }
+    }
+
+    fn request_trial(&self) {
+        self.fitness.is_trial_wanted.set(true);
+        self.fitness.trial_wanted.raise();
     }
 
     /// The age is zero if nothing was written since.

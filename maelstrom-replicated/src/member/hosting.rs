@@ -8,10 +8,11 @@
 
 use std::{convert::Infallible, future::pending, pin::pin, rc::Rc, sync::Arc, time::Duration};
 
+use futures_util::future::join3;
 use maelstrom::{
     __private::wrapper,
     Body, Error, Message, NodeId, RawMessage, Result,
-    future::{Either, FutureExt, LocalBoxFuture, join, select},
+    future::{Either, FutureExt, LocalBoxFuture, select},
     rand::Rng,
 };
 
@@ -28,6 +29,8 @@ use crate::{
 const QUORUM_MISSES: u32 = 4;
 /// The expected time for sending an entry, as at 10 MB/s.
 const TIME_PER_BYTE: Duration = Duration::from_nanos(100);
+/// The time between a failed start of the service and the next attempt.
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// How often the member checks that the service still waits for a reply.
 const CALL_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -37,13 +40,20 @@ impl Member {
             self.raft.led_term_leaves(None).await;
             let term = self.raft.led_term();
 
-            select(pin!(self.raft.led_term_leaves(term)), pin!(join(self.host(), self.tend_roster()))).await;
+            let duties = join3(self.host(), self.tend_roster(), self.tend_leadership());
+            select(pin!(self.raft.led_term_leaves(term)), pin!(duties)).await;
+
             self.instance.take();
+            self.pause.packets.take();
         }
     }
 
     /// Passes the requests of a member to the service.
     pub(super) fn serve(&self, member: &Peer, packet: Packet) {
+        if self.pause.holds_requests() && self.instance.borrow().is_some() {
+            return self.pause.packets.borrow_mut().push((member.clone(), packet));
+        }
+
         let refusals = self.instance.borrow_mut().as_mut().map(|instance| instance.admit(member, packet));
         self.send_replies(member, refusals.unwrap_or_default());
     }
@@ -55,6 +65,7 @@ impl Member {
         }
 
         loop {
+            self.pause.end().await;
             self.await_conversion().await;
 
             // Once this is applied, so is every batch that can ever count before it.
@@ -84,13 +95,10 @@ impl Member {
         }
     }
 
-    /// Leaves the service to another member, because it can't start here.
+    /// Leaves time to hand over. If no other member is fit, this one tries again.
     async fn resign(&self, error: &Error) {
         self.report_unfit(error);
-
-        // Meanwhile the slower members catch up, one of which may be the only fit transferee.
-        self.node.sleep(self.clock.stretch(RPC_TIMEOUT)).await;
-        self.hand_over().await;
+        self.node.sleep(self.clock.stretch(RESTART_DELAY)).await;
     }
 
     /// Counts the checks without a quorum, and not the time, because the member's own slow step is no isolation.
@@ -124,6 +132,16 @@ impl Member {
             // The member reads its input between any two rounds.
             self.node.sleep(Duration::ZERO).await;
 
+            if self.pause.is_on()
+                && let Some(batch) = in_flight.take()
+            {
+                self.release(id, batch.await?);
+            }
+            self.pause.end().await;
+            for (member, packet) in self.pause.packets.take() {
+                self.serve(&member, packet);
+            }
+
             if in_flight.is_none() {
                 in_flight = self
                     .with_instance(Instance::next_batch)?
@@ -134,7 +152,7 @@ impl Member {
                 self.fitness.has_failed.set(false);
             }
 
-            let woken = select(signal.wait(), if_any(timer));
+            let woken = select(select(signal.wait(), self.pause.ended.wait()), if_any(timer));
             if let Either::Left((committed, _)) = select(if_any(in_flight.as_mut()), woken).await {
                 in_flight = None;
                 self.release(id, committed?);

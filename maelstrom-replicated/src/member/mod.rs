@@ -5,6 +5,7 @@
 //! | `enrolling.rs` | bootstrap a cluster, or join one |
 //! | `forwarding.rs` | take requests to the leader, and replies back |
 //! | `hosting.rs` | as the leader, run the service and commit its output |
+//! | `handover.rs` | as the leader, give way to a better member, with `programs.rs`, `measuring.rs` and `pause.rs` |
 //! | `converting.rs` | as a leader with a newer program, decide whether the data may be converted |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
 //! | `catching_up.rs` | while it recovers without a leader, take the votes and entries of other members |
@@ -21,8 +22,12 @@ mod converting;
 mod enrolling;
 mod fitness;
 mod forwarding;
+mod handover;
 mod hosting;
+mod measuring;
 mod operating;
+mod pause;
+mod programs;
 mod receiving;
 mod recovering;
 mod roster;
@@ -31,6 +36,7 @@ mod upkeep;
 
 use std::{
     cell::{Cell, Ref, RefCell},
+    collections::BTreeMap,
     rc::Rc,
     time::Duration,
 };
@@ -45,12 +51,14 @@ use maelstrom::{
 };
 
 use self::{
-    backups::Backup, catching_up::CatchUp, enrolling::Contacts, fitness::Fitness, forwarding::PendingRequests,
+    backups::Backup, catching_up::CatchUp, enrolling::Contacts, fitness::Fitness,
+    forwarding::PendingRequests, pause::Pause, programs::Known,
 };
 use crate::{
     disk_check::DiskCheck,
+    format::MemberId,
     limits::Limits,
-    link::Link,
+    link::{Link, Peer},
     raft::Consensus,
     replica::Replica,
     runtime::{Clock, Signal, quietly, spawn, within},
@@ -77,6 +85,11 @@ pub(crate) struct Member {
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
     fitness: Fitness,
+    /// What the other members have said of their programs.
+    programs: RefCell<BTreeMap<MemberId, Known>>,
+    pause: Pause,
+    is_measuring: Cell<bool>,
+    is_stopping: Cell<bool>,
 }
 
 impl Member {
@@ -113,6 +126,10 @@ impl Member {
             backup: RefCell::default(),
             known_commit: Cell::default(),
             fitness: Fitness::default(),
+            programs: RefCell::default(),
+            pause: Pause::default(),
+            is_measuring: Cell::default(),
+            is_stopping: Cell::default(),
         });
 
         member.spawn(async |member| member.enrol().await);
@@ -134,7 +151,8 @@ impl Member {
         const STOP_DELAY: Duration = Duration::from_millis(10);
 
         self.spawn(async |member| {
-            member.hand_over().await;
+            member.announce_stop();
+            member.hand_over_before_stop().await;
             member.node.sleep(STOP_DELAY).await;
 
             member.fail_pending_requests();
@@ -154,7 +172,23 @@ impl Member {
     }
 
     async fn track_members(&self) {
-        self.raft.observe_changes(|| self.link.peers.borrow_mut().set_members(self.raft.members())).await;
+        let track = || {
+            let members = self.raft.members();
+
+            self.programs.borrow_mut().retain(|id, _| members.names.contains_key(id));
+            self.link.peers.borrow_mut().set_members(members);
+        };
+        self.raft.observe_changes(track).await;
+    }
+
+    /// During a change, these are the voters both before and after it.
+    fn other_voters(&self) -> Vec<Peer> {
+        let members = self.raft.members();
+        let is_other_voter =
+            |id| id != self.link.id && members.voters.iter().any(|voters| voters.contains(&id));
+
+        let peers = members.names.iter().map(|(id, name)| Peer { id: *id, name: name.into() });
+        peers.filter(|peer| is_other_voter(peer.id)).collect()
     }
 
     /// Returns the number of committed entries that it has heard of, and not applied.

@@ -12,8 +12,8 @@ use crate::{
     format::{VERSION, Vote},
     link::Peer,
     wire::{
-        APPEND, Append, CHUNK, FETCH_ENTRIES, HANDOVER, HELLO, INSTALL, Install, OK, PRE_VOTE, REPLIES,
-        REQUESTS, Report, Route, VOTE, VoteRequest, VoteResponse,
+        APPEND, Append, CHUNK, FETCH_ENTRIES, HANDOVER, HELLO, INSTALL, Install, MEASURE, OK, PRE_VOTE,
+        REPLIES, REQUESTS, Report, Route, VOTE, VoteRequest, VoteResponse,
     },
 };
 
@@ -78,6 +78,7 @@ impl Member {
                 let request = payload.field("content")?;
                 self.answer_member(message, async |member| member.entries_for(request));
             }
+            MEASURE => self.answer_member(message, async |member| member.measure().await),
             HANDOVER => {
                 let handover = payload.field("content")?;
                 self.answer_member(message, async |member| member.raft.on_handover(handover).await);
@@ -138,6 +139,10 @@ impl Member {
 
     async fn pre_vote(&self, sender: &Peer, request: VoteRequest) -> Result<VoteResponse> {
         self.disk.learn(request.report.as_ref());
+        if request.report.as_ref().is_some_and(|report| report.program.is_some()) {
+            self.note_program(sender.id, request.report.as_ref());
+        }
+
         let may_support = self.disk.may_support(&request);
         let wants_report = request.report.is_some();
         let start = request.report.as_ref().and_then(|report| report.recovering_start);
@@ -146,9 +151,8 @@ impl Member {
         response.is_granted &= may_support;
         response.report = wants_report.then(|| Report {
             members: Some(self.members_or_founders()),
-            program: Some(self.program()),
             counted_until: start.and_then(|start| self.disk.counted_until(sender.id, start)),
-            ..self.disk.report()
+            ..self.own_report()
         });
         Ok(response)
     }

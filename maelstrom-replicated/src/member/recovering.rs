@@ -148,6 +148,7 @@ impl Member {
         }
 
         self.disk.learn(report.as_ref());
+        self.note_program(witness.id, report.as_ref());
         if !was_recovering {
             return Ok(());
         }
@@ -197,7 +198,7 @@ impl Member {
     async fn ask_by_name(&self, name: NodeId) -> Result<(Peer, VoteResponse)> {
         let ask = async |id| {
             let peer = Peer { id, name: name.clone() };
-            let answer = self.link.exchange_reports(&peer, self.disk.report()).await?;
+            let answer = self.link.exchange_reports(&peer, self.own_report()).await?;
             Ok((peer, answer))
         };
 

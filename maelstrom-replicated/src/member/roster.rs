@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{__private::wrapper, NodeId, rand::seq::IndexedRandom};
+use maelstrom::{__private::wrapper, NodeId};
 
 use super::Member;
 use crate::{
@@ -60,21 +60,6 @@ impl Member {
             {
                 self.node.log(format_args!("a change of the members has failed: {}", error.text()));
             }
-        }
-    }
-
-    /// Asks a voter with the longest log to take over, if this member leads.
-    pub(super) async fn hand_over(&self) {
-        let mut transferees: Vec<MemberId> = self.raft.members().voters.pop().into_iter().flatten().collect();
-        transferees.retain(|id| *id != self.link.id && self.link.is_answering(*id));
-
-        let longest = transferees.iter().filter_map(|id| self.raft.matched(*id)).max();
-        transferees.retain(|id| longest.is_some() && self.raft.matched(*id) == longest);
-
-        // By chance, or two members that can't start the service could pass it back and forth.
-        let transferee = transferees.choose(&mut self.node.rng());
-        if let Some(transferee) = transferee {
-            self.raft.hand_over(*transferee).await.ok();
         }
     }
 

@@ -103,6 +103,10 @@ impl Connection {
             self.marks_told_at = Some(sent);
         }
 
+        if !append.entries.is_empty() {
+            self.answers().append_time = self.link.node.now().saturating_sub(sent);
+        }
+
         if let Appended::Until(matched @ Some(_)) = *reply
             && matched >= self.disk.mark(self.peer.id)
         {

@@ -1,0 +1,84 @@
+//! How fast a member would commit as the leader: it syncs a write, and then pings a majority. That shows a slow disk and slow links alike.
+
+use std::{collections::BTreeSet, future::pending, pin::pin, rc::Rc, time::Duration};
+
+use futures_util::{StreamExt, stream::FuturesUnordered};
+use maelstrom::{
+    __private::wrapper::REPLICATED,
+    Error, Result,
+    future::{Either, select},
+};
+
+use super::Member;
+use crate::{
+    disk_check::require, link::Peer, peers::majority_passes, timing::POLL_INTERVAL, wire::Measurement,
+};
+
+impl Member {
+    /// Does not wait for the answer, which shows in [`known`](Self::known).
+    pub(super) fn ask_for_measurement(self: &Rc<Self>, peer: Peer) {
+        let asked = self.node.now();
+
+        self.spawn(async move |member| {
+            if let Ok(measurement) = member.link.request_measurement(&peer, member.silence_timeout()).await {
+                member.programs.borrow_mut().entry(peer.id).or_default().measurement =
+                    Some((asked, measurement));
+            }
+        });
+    }
+
+    /// Answers a leader, which repeats its request meanwhile.
+    pub(super) async fn measure(&self) -> Result<Measurement> {
+        require(!self.disk.is_recovering())?;
+        if self.is_measuring.replace(true) {
+            return Err(Error::temporarily_unavailable("this member is already measuring"));
+        }
+
+        // The first sleep ends after its own sync, whose time is no silence of the others.
+        let silence = pin!(async {
+            self.node.sleep(POLL_INTERVAL).await;
+            self.node.sleep(self.silence_timeout()).await;
+        });
+        let commit_time = match select(pin!(self.time_commit()), silence).await {
+            Either::Left((time, _)) => Some(time),
+            Either::Right(_) => None,
+        };
+
+        self.is_measuring.set(false);
+        Ok(Measurement { commit_time })
+    }
+
+    /// Measures the leader without its service, because slow handlers and large writes would follow the leadership to any member.
+    pub(super) async fn commits_within(&self, limit: Duration) -> bool {
+        let _paused = self.pause.begin();
+
+        // The present step, and then the batch that is on its way.
+        self.node.sleep(Duration::from_millis(1)).await;
+        while self.replica.header().applied < self.replica.highest_log_id() {
+            self.node.sleep(POLL_INTERVAL).await;
+        }
+
+        matches!(select(pin!(self.time_commit()), self.node.sleep(limit)).await, Either::Left(_))
+    }
+
+    /// Waits for as long as no majority answers.
+    async fn time_commit(&self) -> Duration {
+        let began = self.node.now();
+        let voters = self.raft.members().voters;
+
+        // No ping leaves before this is durable.
+        self.node.storage().part(REPLICATED).put("measured", &self.link.next_ticket()).expect("it is JSON");
+
+        let ping = async |peer: Peer| self.link.ping(&peer).await.ok().map(|()| peer.id);
+        let mut pings: FuturesUnordered<_> = self.other_voters().into_iter().map(ping).collect();
+        let mut answered = BTreeSet::from([self.link.id]);
+
+        while !voters.iter().all(|voters| majority_passes(voters, |id| answered.contains(id))) {
+            match pings.next().await {
+                Some(member) => answered.extend(member),
+                None => pending().await,
+            }
+        }
+        self.node.now().saturating_sub(began)
+    }
+}

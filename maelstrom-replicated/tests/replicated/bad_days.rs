@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 
 use crate::{
     generated::cases,
-    machines::{FAST, LOAD_TIME, Machines, Name, Speed, add, note},
+    ledger::{LOAD_TIME, add, note},
+    machines::{FAST, Machines, Name, Speed},
     nodes::TINY,
 };
 

@@ -2,82 +2,23 @@
 //! computes or syncs. All times are milliseconds. Each reply to a client is checked as it arrives.
 
 use std::{
-    cell::Cell,
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
     time::Duration,
 };
 
 use maelstrom::{
-    Durable, DurableMap,
-    engine::{Engine, EngineOptions, Output},
+    __private::{AnyEngine, UnstartedNode},
+    engine::{EngineOptions, Output},
     storage::{Batch, Snapshot},
 };
 use maelstrom_admin::{Role, Status};
 use maelstrom_replicated::{__private::Limits, Replicated};
 use serde_json::{Value, json};
 
+use crate::ledger::{IS_BROKEN, LOAD_TIME, Ledger, NewLedger, WORK, add};
+
 pub(crate) type Name = &'static str;
-
-thread_local! {
-    /// The time for which the present step has computed.
-    static WORK: Cell<u64> = const { Cell::new(0) };
-    pub(crate) static LOAD_TIME: Cell<u64> = const { Cell::new(0) };
-}
-
-#[derive(Default)]
-struct Ledger {
-    total: Durable<u64>,
-    /// The total after each small write, by its id.
-    totals: DurableMap<u64, u64>,
-    notes: DurableMap<u64, String>,
-}
-
-#[maelstrom::node(durable(total, totals, notes))]
-impl Ledger {
-    #[init]
-    fn new(_limits: Limits) -> Self {
-        Self::default()
-    }
-
-    #[loaded]
-    fn index(&self) {
-        WORK.set(WORK.get() + LOAD_TIME.get());
-    }
-
-    #[rpc(reply(total))]
-    fn add(&mut self, id: u64, work: u64) -> u64 {
-        WORK.set(WORK.get() + work);
-        *self.total += 1;
-
-        // Only the latest ids are kept, so that a snapshot has few chunks even with tiny limits.
-        assert_eq!(self.totals.insert(id, *self.total), None, "a write runs once");
-        if self.totals.len() > 8 {
-            self.totals.pop_first();
-        }
-        *self.total
-    }
-
-    #[rpc(reply(total))]
-    fn note(&mut self, key: u64, bytes: usize) -> u64 {
-        *self.total += 1;
-        self.notes.insert(key, format!("{}{}", *self.total, "x".repeat(bytes)));
-        *self.total
-    }
-
-    #[rpc(reply(total))]
-    fn read(&self) -> u64 {
-        *self.total
-    }
-}
-
-pub(crate) fn add(work: u64) -> Value {
-    json!({"type": "add", "work": work})
-}
-
-pub(crate) fn note(key: u64, bytes: usize) -> Value {
-    json!({"type": "note", "key": key, "bytes": bytes})
-}
 
 /// A link is as slow as its slower end.
 #[derive(Clone, Copy, Debug)]
@@ -96,6 +37,12 @@ pub(crate) struct Machines {
     pub(crate) speeds: BTreeMap<Name, Speed>,
     /// All messages to and from these members are lost.
     pub(crate) isolated: BTreeSet<Name>,
+    /// All messages from the first member to the second are lost.
+    pub(crate) cut: BTreeSet<(Name, Name)>,
+    /// These members start with a higher `version`.
+    pub(crate) upgraded: BTreeSet<Name>,
+    /// The service fails to start at these members.
+    pub(crate) broken: BTreeSet<Name>,
     /// The synced batches. Any beginning of them is an old copy, or a cut log.
     pub(crate) disks: BTreeMap<Name, Vec<Batch>>,
     pub(crate) logs: String,
@@ -112,7 +59,7 @@ pub(crate) struct Machines {
 }
 
 struct Process {
-    engine: Engine<Replicated<Ledger>>,
+    engine: AnyEngine,
     started_at: u64,
     busy_until: Option<u64>,
     input: Vec<String>,
@@ -130,6 +77,9 @@ impl Machines {
             deployment: json!({"is_embedded": true}),
             speeds: founders.iter().map(|name| (*name, speed)).collect(),
             isolated: BTreeSet::new(),
+            cut: BTreeSet::new(),
+            upgraded: BTreeSet::new(),
+            broken: BTreeSet::new(),
             disks: BTreeMap::new(),
             logs: String::new(),
             founders: founders.to_vec(),
@@ -154,7 +104,12 @@ impl Machines {
 
     /// Starts a member on its disk. One that runs is killed.
     pub(crate) fn start(&mut self, name: Name) {
-        let engine = Engine::new(self.limits, EngineOptions::new(self.next_id).stored(self.disk(name)));
+        let node = if self.upgraded.contains(name) {
+            UnstartedNode::new::<Replicated<NewLedger>>(self.limits)
+        } else {
+            UnstartedNode::new::<Replicated<Ledger>>(self.limits)
+        };
+        let engine = AnyEngine::new(node, EngineOptions::new(self.next_id).stored(self.disk(name)));
         let process = Process {
             engine,
             started_at: self.now,
@@ -174,6 +129,24 @@ impl Machines {
 
     pub(crate) fn kill(&mut self, name: Name) {
         self.running.remove(name);
+    }
+
+    /// Ends the input of a member, and waits for its end.
+    pub(crate) fn stop(&mut self, name: Name) {
+        let process = self.running.get_mut(name).unwrap();
+        process.engine.shutdown(Duration::from_millis(self.now - process.started_at));
+
+        self.run(50 + 4 * self.speeds[name].sync);
+        assert!(matches!(self.running.remove(name).unwrap().engine.outcome(), Some(Ok(()))));
+    }
+
+    /// Lets a member stand still. Its input waits.
+    pub(crate) fn stall(&mut self, name: Name, time: u64) {
+        self.running.get_mut(name).unwrap().busy_until = Some(self.now + time);
+    }
+
+    pub(crate) fn separate(&mut self, name: Name, others: &[Name]) {
+        self.cut.extend(others.iter().flat_map(|other| [(name, *other), (*other, name)]));
     }
 
     pub(crate) fn wipe(&mut self, name: Name) {
@@ -197,7 +170,7 @@ impl Machines {
     }
 
     pub(crate) fn stored(&self, name: Name) -> Snapshot {
-        self.running[name].engine.state().unwrap().stored()
+        self.running[name].engine.node().unwrap().downcast_ref::<Replicated<Ledger>>().unwrap().stored()
     }
 
     pub(crate) fn status(&mut self, name: Name) -> Status {
@@ -240,6 +213,16 @@ impl Machines {
             failures += 1;
             self.run(20);
         }
+    }
+
+    /// Sends a write to each of these members. Returns whether one succeeds within this time.
+    pub(crate) fn serves(&mut self, members: &[Name], time: u64) -> bool {
+        let ids: Vec<u64> = members.iter().map(|name| self.send(name, add(0))).collect();
+
+        (0..time / 10).any(|_| {
+            self.run(10);
+            ids.iter().any(|id| self.replies.get(id).is_some_and(|reply| reply["type"] == "add_ok"))
+        })
     }
 
     pub(crate) fn run(&mut self, time: u64) {
@@ -294,6 +277,7 @@ impl Machines {
             return self.put_out(name, output);
         }
 
+        IS_BROKEN.set(self.broken.contains(name));
         let age = self.now - process.started_at;
         for line in process.input.drain(..) {
             process.engine.receive_str(Duration::from_millis(age), &line);
@@ -307,7 +291,7 @@ impl Machines {
 
     fn put_out(&mut self, from: Name, output: Output) {
         output.logs.iter().for_each(|line| self.log(format_args!("{from} {}", line.text)));
-        assert!(output.failures.is_empty(), "{from}: {:?}", output.failures);
+        assert!(output.failures.is_empty() || self.broken.contains(from), "{from}: {:?}", output.failures);
 
         for (to, line) in output.messages() {
             match self.speeds.get_key_value(to.as_str()) {
@@ -322,7 +306,7 @@ impl Machines {
     }
 
     fn transmit(&mut self, from: Name, to: Name, line: &str) {
-        if self.isolated.contains(from) || self.isolated.contains(to) {
+        if self.isolated.contains(from) || self.isolated.contains(to) || self.cut.contains(&(from, to)) {
             return;
         }
 

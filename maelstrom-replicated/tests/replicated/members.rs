@@ -4,7 +4,8 @@ use maelstrom_replicated::Replicated;
 use serde_json::{Value, json};
 
 use crate::{
-    machines::{FAST, Machines, Speed, add},
+    ledger::add,
+    machines::{FAST, Machines, Speed},
     nodes::{Bank, TinyBank},
     rig::{Rig, THREE, pay},
 };

@@ -160,3 +160,42 @@ fn a_member_with_another_history_keeps_it_and_says_so() {
         }
     }
 }
+
+#[test]
+fn a_fork_shows_without_a_leader() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [old, witness, behind] = rig.roles();
+    let copy = rig.disks[old].clone();
+
+    // The witness gets the highest term, so it would follow no leader of the others.
+    rig.kill(behind);
+    for _ in 0..3 {
+        rig.start::<Bank>(old, &THREE);
+        rig.pay(old, 1);
+        rig.run(500);
+    }
+
+    rig.kill(witness);
+    rig.disks.insert(old, copy);
+    rig.start::<Bank>(old, &THREE);
+    rig.start::<Bank>(behind, &THREE);
+    rig.pay(old, 100);
+    rig.run(500);
+
+    rig.kill(behind);
+    rig.start::<Bank>(old, &THREE);
+    rig.start::<Bank>(witness, &THREE);
+    rig.run(5_000);
+    for name in [old, witness] {
+        assert_eq!(status(&mut rig, name)["role"], "diverged");
+    }
+
+    rig.start::<Bank>(behind, &THREE);
+    rig.run(8_000);
+    assert_eq!(rig.pay(old, 0), 100);
+    assert_eq!(
+        THREE.map(|name| status(&mut rig, name)["role"] == "diverged"),
+        THREE.map(|name| name == witness)
+    );
+    assert_eq!(std::mem::take(&mut rig.failures).len(), 1);
+}

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use crate::nodes::Config;
 
 pub(crate) const THREE: [&str; 3] = ["n0", "n1", "n2"];
+pub(crate) const FIVE: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
 
 pub(crate) struct Rig {
     pub(crate) now: Duration,

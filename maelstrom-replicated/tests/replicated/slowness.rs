@@ -4,7 +4,8 @@ use maelstrom_admin::{ELECTION_TIMEOUT_MS, Role};
 use serde_json::json;
 
 use crate::{
-    machines::{FAST, LOAD_TIME, Machines, Speed, add, note},
+    ledger::{LOAD_TIME, add, note},
+    machines::{FAST, Machines, Speed},
     rig::THREE,
 };
 

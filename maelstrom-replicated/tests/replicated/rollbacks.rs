@@ -1,0 +1,103 @@
+//! The moment at which an upgrade can no longer be rolled back.
+
+use maelstrom::rand::{
+    RngExt, SeedableRng,
+    rngs::ChaCha8Rng,
+    seq::{IndexedRandom, SliceRandom},
+};
+
+use crate::{
+    generated::cases,
+    ledger::add,
+    machines::{FAST, Machines, Name},
+    rig::{FIVE, THREE},
+};
+
+fn upgrade(machines: &mut Machines, names: &[Name]) {
+    for name in names {
+        machines.stop(name);
+        machines.upgraded.insert(name);
+        machines.start(name);
+        machines.run(2_000);
+    }
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_no_hiccup_of_the_last_old_member_ends_the_rollback() {
+    for case in cases(12) {
+        let mut rng = ChaCha8Rng::seed_from_u64(case);
+        let mut names = FIVE[..*[3, 3, 5].choose(&mut rng).unwrap()].to_vec();
+        let mut machines = Machines::new(&names, FAST, case).serving();
+
+        // An earlier stop says nothing about a member that has returned.
+        names.shuffle(&mut rng);
+        let old = names.pop().unwrap();
+        machines.stop(old);
+        machines.start(old);
+        machines.run(1_000);
+        upgrade(&mut machines, &names);
+
+        for _ in 0..2 {
+            let time = rng.random_range(1_000..14_500);
+            match rng.random_range(0..4) {
+                0 => machines.stall(old, time),
+                1 => machines.kill(old),
+                2 => machines.separate(old, &names),
+                _ => machines.cut.extend(names.iter().map(|name| (old, *name))),
+            }
+            machines.run(time);
+
+            machines.cut.clear();
+            if !machines.is_running(old) {
+                machines.start(old);
+            }
+            machines.retry(names[0], &add(0), 20_000);
+            machines.run(1_000);
+            assert_eq!(machines.status(names[0]).data_version, Some(0), "CASE={case}");
+        }
+
+        machines.upgraded.clear();
+        names.iter().for_each(|name| machines.start(name));
+        machines.retry(old, &add(0), 20_000);
+    }
+}
+
+#[test]
+fn the_data_is_converted_once_the_last_old_member_is_gone() {
+    let check = |end: fn(&mut Machines), wait: u64, line: &str| {
+        let mut machines = Machines::new(&THREE, FAST, 0).serving();
+        upgrade(&mut machines, &["n0", "n1"]);
+
+        let began = machines.now;
+        end(&mut machines);
+        machines.retry("n0", &add(0), wait + 2_000);
+        assert!(machines.now >= began + wait);
+
+        machines.run(500);
+        assert_eq!(machines.status("n0").data_version, Some(1));
+        assert_eq!(machines.logs.matches(&format!("which ends the rollback: {line}\n")).count(), 1);
+    };
+    let return_upgraded = |machines: &mut Machines| {
+        machines.upgraded.insert("n2");
+        machines.start("n2");
+    };
+
+    check(|machines| machines.stop("n2"), 0, "n2 has stopped");
+    check(|machines| machines.kill("n2"), 15_000, "n2 has been silent for 15s");
+    check(return_upgraded, 0, "all members are upgraded");
+}
+
+#[test]
+fn a_leader_does_not_take_its_own_stall_for_the_silence_of_an_old_member() {
+    let mut machines = Machines::new(&THREE, FAST, 0).serving();
+    upgrade(&mut machines, &["n0", "n1"]);
+    machines.stall("n2", 4_000);
+    machines.run(3_000);
+
+    machines.stall("n0", 20_000);
+    machines.stall("n1", 20_000);
+    machines.retry("n0", &add(0), 40_000);
+    machines.run(1_000);
+    assert_eq!(machines.status("n0").data_version, Some(0));
+}

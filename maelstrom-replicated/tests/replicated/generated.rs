@@ -1,6 +1,6 @@
 //! Generated clusters, loads and faults, with tiny limits. The node is its own model. `CASES` sets the number of cases.
 
-use std::{marker::PhantomData, time::Duration};
+use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use maelstrom::{
     Context, Durable, DurableMap, Result,
@@ -8,9 +8,9 @@ use maelstrom::{
 };
 use maelstrom_replicated::{__private::Limits, Replicated};
 use maelstrom_workbench::{
-    Run, Scheduled, Simulation,
+    Run, Scheduled, Simulation, Step,
     checker::Verdict,
-    nemesis::{Fault, Nemesis, NodeChange},
+    nemesis::{Nemesis, NodeChange},
 };
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +34,8 @@ struct Counters<C, const VERSION: u8> {
 
 const KEYS: usize = 6;
 const SPARES: usize = 1;
+/// The time of a log line at the start of a simulation.
+const EPOCH: Duration = Duration::from_secs(1_704_067_200);
 
 #[maelstrom::node(durable(map, value), volatile(config))]
 impl<C: Config, const VERSION: u8> Counters<C, VERSION> {
@@ -133,42 +135,57 @@ fn with_progress(test: Simulation<Old>) -> Simulation<Old> {
     })
 }
 
-/// Whether a majority may be lost, or a founder has left before the start. Then the service has to stop, and not to start anew.
+/// Whether a majority was lost at one moment, or a founder has left before the start. Then the service has to stop, and not to start
+/// anew. The run needs a journal, for the statuses in its log.
 fn may_stop(run: &Run) -> bool {
-    let count = |change| {
-        let is_change = |fault: &Fault| fault.node_change().is_some_and(|(own, _)| own == change);
-        run.schedule
-            .steps
-            .iter()
-            .filter(|step| matches!(&step.action, Scheduled::Fault(fault) if is_change(fault)))
-            .count()
+    let loss = |step: &Step| match &step.action {
+        Scheduled::Fault(fault) => {
+            let (change, node) = fault.node_change()?;
+            let is_loss = matches!(change, NodeChange::DiskLoss | NodeChange::Leave);
+            is_loss
+                .then(|| (change, run.schedule.nodes[node].as_str(), EPOCH + run.history_start + step.time))
+        }
+        Scheduled::Op { .. } => None,
     };
-    let has_started = run.logs.iter().any(|line| line.text.starts_with("the members are now"));
-    let founders = run.schedule.nodes.len() - SPARES;
-    let lost = count(NodeChange::DiskLoss) + count(NodeChange::Leave);
+    let losses: Vec<_> = run.schedule.steps.iter().filter_map(loss).collect();
 
-    2 * lost > founders || count(NodeChange::Leave) > 0 && !has_started
+    let votes: Vec<_> = run.logs.iter().filter(|line| line.text.starts_with("#[status] follower")).collect();
+    let is_repaired = |node: &str, lost: Duration, now: Duration| {
+        votes.iter().any(|line| line.node.as_deref() == Some(node) && lost < line.time && line.time < now)
+    };
+    let count_at = |now: Duration| {
+        let open = losses.iter().filter(|(_, node, lost)| *lost <= now && !is_repaired(node, *lost, now));
+        open.map(|(_, node, _)| node).collect::<BTreeSet<_>>().len()
+    };
+
+    let founders = run.schedule.nodes.len() - SPARES;
+    let has_started = run.logs.iter().any(|line| line.text.starts_with("the members are now"));
+    losses.iter().any(|(change, _, time)| {
+        2 * count_at(*time) > founders || *change == NodeChange::Leave && !has_started
+    })
 }
 
-fn check(case: u64) {
+/// Returns whether the service has gone on. If it had to stop, only its safety is checked.
+fn check(case: u64) -> bool {
     // Faults can follow each other so closely that no request of a short run succeeds.
     for seconds in [12, 60] {
-        let test = with_progress(with_faults(case, seconds));
-        let run = test.run_seed(case);
+        let test = || with_progress(with_faults(case, seconds));
 
-        match run.verdict() {
-            Verdict::Valid => return,
-            _ if may_stop(&run) => {
-                return assert_ne!(
+        match test().run_seed(case).verdict() {
+            Verdict::Valid => break,
+            _ if may_stop(&test().journal().run_seed(case)) => {
+                assert_ne!(
                     with_faults(case, seconds).run_seed(case).verdict(),
                     Verdict::Invalid,
                     "CASE={case}"
                 );
+                return false;
             }
             Verdict::Unknown if seconds < 60 => {}
-            _ => test.run().assert_valid(),
+            _ => test().run().assert_valid(),
         }
     }
+    true
 }
 
 /// Returns the cases from `CASE` up to `CASES`. `CASE` alone selects one.
@@ -182,8 +199,11 @@ pub(crate) fn cases(usual_count: u64) -> std::ops::Range<u64> {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_cluster_behaves_like_one_node() {
-    cases(40).for_each(check);
-    println!("{} cases have passed", cases(40).count());
+    let count = cases(40).count();
+    let stopped = cases(40).filter(|case| !check(*case)).count();
+
+    assert!(stopped <= 1 + count / 6, "{stopped} of {count} cases were excused from making progress");
+    println!("{count} cases have passed, {stopped} of them without a majority");
 }
 
 #[test]

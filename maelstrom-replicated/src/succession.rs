@@ -3,7 +3,7 @@
 //! Raft elects any member with a long enough log. That leader hands over to a voter that is better in the first of these points in
 //! which the two differ:
 //!
-//! 1. It can serve: it is not stopping, and its program starts on the present data.
+//! 1. It can serve: it is not stopping, it reaches enough members, and its program starts on the present data.
 //! 2. Its program is older. A newer one would convert the data, which ends the rollback.
 //! 3. It would commit much faster.
 //!
@@ -36,8 +36,10 @@ pub(crate) struct Succession<'s> {
 impl Succession<'_> {
     /// Whether a member with this program may take over. To succeed a slow leader, it also has to be [faster](tolerated_time).
     pub(crate) fn allows(&self, reason: Reason, program: &Program) -> bool {
-        let can_serve =
-            !program.is_stopping && !program.is_unfit && compare(&program.versions, &self.data).is_ge();
+        let can_serve = !program.is_stopping
+            && !program.is_blocked
+            && !program.is_unfit
+            && compare(&program.versions, &self.data).is_ge();
 
         can_serve
             && match reason {

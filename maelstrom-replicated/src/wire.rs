@@ -159,6 +159,9 @@ pub(crate) struct Program {
     pub(crate) is_unfit: bool,
     #[serde(default)]
     pub(crate) is_stopping: bool,
+    /// Whether its recovery waits without a limit for members that don't answer it.
+    #[serde(default)]
+    pub(crate) is_blocked: bool,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]

@@ -68,6 +68,11 @@ impl DiskCheck {
         self.recovery.borrow().as_ref().is_some_and(|recovery| recovery.is_disk_old)
     }
 
+    /// Whether it waits without a limit for members that don't answer.
+    pub(crate) fn is_blocked(&self) -> bool {
+        self.recovery.borrow().as_ref().is_some_and(Recovery::is_blocked)
+    }
+
     /// Whether it may acknowledge a leader, although it may have forgotten a vote for a later one.
     pub(crate) fn may_follow(&self, leader: Vote) -> bool {
         self.allows(|witness| witness.vote <= leader.leader_id())

@@ -150,6 +150,10 @@ impl Recovery {
         self.demand(witness).is_some_and(|demand| demand.last > last)
     }
 
+    pub(crate) fn is_blocked(&self) -> bool {
+        self.deadline.is_none() && self.awaited.iter().any(|name| !self.answers.contains_key(name))
+    }
+
     pub(crate) fn highest_vote(&self) -> Option<LeaderId> {
         self.needed.iter().flatten().filter_map(|name| Some(self.demand(name)?.vote)).max()
     }

@@ -138,7 +138,9 @@ impl Member {
         let describe = |(standing, Peer { name, .. }): &(Standing, Peer)| match standing {
             Standing::Stopped => Some(format!("{name} has stopped")),
             Standing::Silent => Some(format!("{name} has been silent for {:?}", self.silence_timeout())),
-            Standing::UnableToLead => Some(format!("{name} can't start the service, or reaches no majority")),
+            Standing::UnableToLead => {
+                Some(format!("{name} can't start the service, or reaches too few members"))
+            }
             Standing::Upgraded | Standing::Awaited => None,
         };
         let absent: Vec<String> = others.iter().filter_map(describe).collect();

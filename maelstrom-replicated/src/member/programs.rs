@@ -32,6 +32,7 @@ impl Member {
             versions: self.service.versions.clone(),
             is_unfit: self.is_unfit(),
             is_stopping: self.is_stopping.get(),
+            is_blocked: self.disk.is_blocked(),
         }
     }
 

@@ -5,6 +5,7 @@ use maelstrom::rand::{
     rngs::ChaCha8Rng,
     seq::{IndexedRandom, SliceRandom},
 };
+use maelstrom_admin::Role;
 
 use crate::{
     generated::cases,
@@ -86,6 +87,26 @@ fn the_data_is_converted_once_the_last_old_member_is_gone() {
     check(|machines| machines.stop("n2"), 0, "n2 has stopped");
     check(|machines| machines.kill("n2"), 15_000, "n2 has been silent for 15s");
     check(return_upgraded, 0, "all members are upgraded");
+}
+
+#[test]
+fn an_old_member_that_reaches_only_the_leader_counts_as_silent() {
+    for is_restarted in [false, true] {
+        let mut machines = Machines::new(&FIVE, FAST, 0).serving();
+        upgrade(&mut machines, &FIVE[1..]);
+        machines.separate("n0", &FIVE);
+        machines.run(3_000);
+
+        let leader = FIVE[1..].iter().find(|name| machines.status(name).role == Role::Leader).unwrap();
+        machines.cut.retain(|(from, to)| from != leader && to != leader);
+        if is_restarted {
+            machines.start("n0");
+        }
+
+        machines.run(10_000);
+        assert_eq!(machines.status(leader).data_version, Some(0));
+        machines.retry(leader, &add(0), 7_000);
+    }
 }
 
 #[test]

@@ -67,6 +67,53 @@ pub(crate) fn a_forgotten_vote_revives_no_deposed_leader() -> Result<(), Symptom
     }
 }
 
+pub(crate) fn a_late_acknowledgement_of_an_old_disk_commits_nothing() -> Result<(), Symptom> {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, old, behind] = rig.roles();
+    let copy = rig.disks[old].clone();
+
+    rig.kill(behind);
+    rig.holds = Box::new(move |message| message["src"] == old);
+    let id = rig.send("c1", leader, pay(1));
+    rig.run(1);
+
+    rig.holds = Box::new(|message| message["body"]["type"] == "$replicated.append");
+    rig.disks.insert(old, copy);
+    rig.start::<Bank>(old, &THREE);
+    rig.in_flight.extend(rig.held.drain(..));
+    rig.run(1);
+
+    rig.kill(leader);
+    rig.held.clear();
+    rig.heal();
+    rig.start::<Bank>(behind, &THREE);
+    rig.run(FAILOVER);
+
+    let acknowledged = u64::from(rig.replies.contains_key(&id));
+    expect_total(&mut rig, behind, acknowledged)
+}
+
+pub(crate) fn a_restarted_witness_protects_its_whole_log() -> Result<(), Symptom> {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, old, behind] = rig.roles();
+
+    // No upkeep follows the write, so the leader forgets that it was committed.
+    rig.run(20);
+    let copy = rig.disks[old].clone();
+    rig.kill(behind);
+    rig.pay(leader, 1);
+
+    rig.kill(old);
+    rig.start::<Bank>(leader, &THREE);
+    rig.disks.insert(old, copy);
+    rig.start::<Bank>(old, &THREE);
+
+    rig.kill(leader);
+    rig.start::<Bank>(behind, &THREE);
+    rig.run(FAILOVER);
+    expect_total(&mut rig, behind, 1)
+}
+
 pub(crate) fn a_changed_batch_is_noticed() -> Result<(), Symptom> {
     let mut rig = Rig::new::<TinyBank>(&THREE);
     let [leader, follower, _] = rig.roles();

@@ -174,6 +174,20 @@ fn an_old_disk_that_follows_a_deposed_leader_allows_a_stale_read() {
 }
 
 #[test]
+fn an_acknowledgement_that_counts_after_its_senders_restart_loses_a_write() {
+    let check = disk_checks::a_late_acknowledgement_of_an_old_disk_commits_nothing;
+
+    assert_found(&[ForgottenAcknowledgementCounts], check, LostWrite);
+}
+
+#[test]
+fn a_restarted_leader_that_takes_its_last_entry_for_unacknowledged_loses_a_write() {
+    let check = disk_checks::a_restarted_witness_protects_its_whole_log;
+
+    assert_found(&[RestartedLeaderDisownsEntries], check, LostWrite);
+}
+
+#[test]
 fn a_batch_without_a_checksum_can_differ_in_silence() {
     let check = disk_checks::a_changed_batch_is_noticed;
 

@@ -22,6 +22,8 @@ pub(crate) enum Mistake {
     RestartTrustsDisk,
     MarksAreForgotten,
     RecoveryFollowsAnyLeader,
+    ForgottenAcknowledgementCounts,
+    RestartedLeaderDisownsEntries,
     SealIsNotChecked,
     SnapshotReplacesAnyHistory,
 }
@@ -145,6 +147,14 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
     (
         Mistake::RecoveryFollowsAnyLeader,
         &[Edit { right: "self.disk.may_follow(append.vote)", wrong: "true" }],
+    ),
+    (
+        Mistake::ForgottenAcknowledgementCounts,
+        &[Edit { right: "answers.restarts != restarts", wrong: "false" }],
+    ),
+    (
+        Mistake::RestartedLeaderDisownsEntries,
+        &[Edit { right: "self.replica.note_inherited(last)", wrong: "()" }],
     ),
     (Mistake::SealIsNotChecked, &[Edit { right: "header.fits(&records, seal)", wrong: "true" }]),
     (

@@ -75,6 +75,48 @@ fn deep_an_old_disk_loses_no_write_once_its_witnesses_have_answered() {
     }
 }
 
+/// Restarts amid changing partitions leave votes and entries that only some members have. Then a minority stays nearly cut off.
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_sound_disks_catch_up_from_any_witnesses() {
+    for case in cases(20) {
+        let mut rng = ChaCha8Rng::seed_from_u64(case);
+        let mut names = FIVE[..*[3, 5, 5].choose(&mut rng).unwrap()].to_vec();
+
+        // No log is shortened, because only a leader sends snapshots.
+        let mut machines = Machines::new(&names, Speed { sync: rng.random_range(0..20), ..FAST }, case);
+        machines.limits = Limits { log_bytes: Limits::USUAL.log_bytes, ..TINY };
+        machines.deployment["startup_wait_ms"] = json!(500);
+        machines.log(format_args!("CASE={case}"));
+        let mut machines = machines.serving();
+
+        for _ in 0..12 {
+            machines.cut.clear();
+            for name in &names {
+                let others: Vec<_> = names.iter().copied().filter(|_| rng.random_bool(0.35)).collect();
+                machines.separate(name, &others);
+                machines.send(name, add(0));
+            }
+
+            machines.run(rng.random_range(0..60));
+            names.iter().filter(|_| rng.random_bool(0.3)).for_each(|name| machines.start(name));
+            machines.run(*[10, 50, 850, 1_500, 3_000].choose(&mut rng).unwrap());
+        }
+
+        // The minority stays connected to one member, which may still need its entries.
+        names.shuffle(&mut rng);
+        let sound = names.split_off(names.len() / 2);
+        machines.cut.clear();
+        for name in &names {
+            machines.separate(name, &[&names, &sound[1..]].concat());
+        }
+        sound[1..].iter().for_each(|name| machines.start(name));
+
+        assert!((0..30).any(|_| machines.serves(&sound, 1_000)), "{sound:?} do not serve");
+        assert!(!machines.logs.contains("this disk is old"), "a false alarm");
+    }
+}
+
 #[test]
 fn the_proof_of_an_old_disk_outlasts_its_witness_and_a_restart() {
     let mut machines = cluster(&THREE, 0);

@@ -92,7 +92,8 @@ pub enum Role {
     Joining,
     /// It does not trust its disk yet. [`Status::recovery`] says why.
     Recovering,
-    /// It has applied other writes than its leader. It keeps its data, and takes no part.
+    /// It has applied other writes than its leader. It keeps its data, and takes no part. While there is no leader, all
+    /// members that differ from each other have this role.
     Diverged,
     /// An operator has removed it, or has not added it.
     NotAMember,

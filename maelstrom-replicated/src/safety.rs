@@ -4,7 +4,8 @@
 //! the same entries in the same order, and a committed entry is never lost. Raft assumes that a member never forgets a vote or an
 //! entry. Rules 1 to 4 derive the promise from Raft, and rules 5 to 9 protect Raft's assumptions.
 //!
-//! **No rule relies on a clock,** except for the wait in rule 8, which is part of the promise. No read uses a lease.
+//! **No rule relies on a clock,** except for the wait in rule 8, which is part of the promise. No read uses a lease. Nor does any rule
+//! depend on [who leads](crate::succession), since a handover is an election.
 //!
 //! Each rule names the mistakes that `tests/mistakes` plants in it. The generated tests in `tests/replicated` check the rules together.
 //!
@@ -62,19 +63,32 @@
 //! Each vote or acknowledgement that has left a member is known to another voter, and so is each entry that the member has committed as
 //! a leader. After a start, the member acts as if it had the highest vote and the longest log that any other voter reports. That is at
 //! least as strict as its forgotten state. The voters are taken from the most advanced log among the answers, and any later change of
-//! the voters would show in one of their logs.
+//! the voters would show in one of their logs. An answer counts until the member is that far, even if its sender is gone.
 //!
-//! - **Assumes** that the other disks are sound, and that no voter stays silent through the startup wait. Without that voter, an old
-//!   disk looks like an honest restart. A mark removes the doubt: then the member does without silent voters only if they could not
-//!   have formed a majority with it.
-//! - **Code:** `disk_check`.
-//! - **Mistakes:** `RestartTrustsDisk`, `RecoveryFollowsAnyLeader`, `MarksAreForgotten`.
+//! An uncommitted entry at a voter that can't win would then stop all others. Two things prevent that:
+//!
+//! - Only the leader that has made an entry counts acknowledgements for it. If that leader has not restarted since, it says how far the
+//!   member has acknowledged, and drops the replies that are still on their way. Its later entries are no promise of the member.
+//! - Without a leader, the member takes the vote and the log from the voter. A higher vote only makes it refuse more. The log ends
+//!   with a higher entry than the member's, so it has every entry that the member's acknowledgements can commit (section 3.6.3).
+//!
+//! If neither is possible, because the voter is gone or has shortened its log, the member waits for a leader.
+//!
+//! - **Assumes** that the other disks are sound, and that each voter answers once within the startup wait of each start. Without that
+//!   voter, an old disk looks like an honest restart. A mark removes the doubt, and so does a vote or an entry of the member that only
+//!   others have. The member stores that knowledge, and then does without silent voters only if they could not have formed a majority
+//!   with it.
+//! - **Code:** `disk_check`, `member/catching_up.rs` and `Connection::append`.
+//! - **Mistakes:** `RestartTrustsDisk`, `RecoveryFollowsAnyLeader`, `MarksAreForgotten`, `ForgottenAcknowledgementCounts`,
+//!   `RestartedLeaderDisownsEntries`.
 //!
 //! # 9. Members never differ in silence
 //! If an assumption fails, two members can apply different entries. A member that differs from its leader stops before a batch or a
-//! snapshot changes its copy.
+//! snapshot changes its copy. No member votes for a candidate with another history, and while that leaves them without a leader, both
+//! report that they have diverged.
 //!
 //! - **Assumes** that the leader still remembers an instance that the member knows. Otherwise a snapshot replaces the member's copy.
+//!   Only applied entries are compared, so a lost write that no remaining member has applied goes unnoticed.
 //! - **Code:** `stored/history.rs` of `maelstrom-admin`, `Member::compare_log` and `Member::check_install`.
 //! - **Mistakes:** `SealIsNotChecked`, `SnapshotReplacesAnyHistory`.
 //!
@@ -84,5 +98,7 @@
 //! - **A snapshot can be newer than its metadata at the leader.** It holds only committed entries, and the receiver takes the metadata
 //!   from the snapshot's own header. The leader then merely underestimates that member.
 //! - **A founder appends the first entry itself,** in the name of a leader of term 0. That term has no election, and commits nothing.
+//! - **A recovering member appends another's log itself,** in the name of the leader of its last entry. If its vote is past that
+//!   leader, it first votes for an id that no member has, and uses that name. Such an id makes no entry, and commits nothing.
 //! - **`allow_log_reversion` is on,** so that a leader refills an old disk. Rule 8 gives the protection that this option takes away.
 //! - **The clock runs slower** by the [slowdown](crate::slowdown), and members can differ in that. Only lease reads would suffer.

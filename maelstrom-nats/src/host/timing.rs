@@ -29,7 +29,7 @@ pub(crate) struct Timing {
         env = STARTUP_WAIT_VARIABLE,
         value_name = "TIME",
         value_parser = |text: &str| startup_wait(text).map_err(naming(STARTUP_WAIT_VARIABLE)),
-        help = "How long a starting member waits for a silent one [default: 15s]"
+        help = "How long a start or a conversion of the data waits for a silent member [default: 15s]"
     )]
     #[serde(skip_serializing_if = "Option::is_none")]
     startup_wait_ms: Option<u64>,

@@ -124,8 +124,9 @@ impl Fault {
                  node's /proc/PID/fd into a new directory, and only then restart its host there"
             }
             Self::Diverged => {
-                "has applied other writes than its leader, and takes no part: stop its host, move its directory aside, and start it \
-                 empty; keep that directory, since it may hold acknowledged writes that the others lack"
+                "has applied other writes than another member: start all members; if the others then serve without it, stop its \
+                 host, move its directory aside, and start it empty; keep that directory, since it may hold acknowledged writes that \
+                 the others lack"
             }
             Self::Crashed => "has crashed, and waits for its restart: see its log",
             Self::Stuck => "does not answer its host: wait, since the host restarts it after 20 s",
@@ -157,7 +158,10 @@ fn step_of_recovery(recovery: &Recovery) -> &'static str {
     match recovery.remaining_ms {
         _ if recovery.awaited.is_empty() => "keep the other members running",
         Some(_) => "start those members, or wait",
-        None => "start those members, or restore a backup if they are lost",
+        None if recovery.is_disk_old => "start those members, or restore a backup if they are lost",
+        None => {
+            "start those members; if they are lost, restart its host, or restore a backup if no majority is left"
+        }
     }
 }
 

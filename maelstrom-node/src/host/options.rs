@@ -72,7 +72,8 @@ impl HostOptions {
         self
     }
 
-    /// Sets how long a starting member of a replicated service waits for a silent member.
+    /// Sets how long a starting member of a replicated service waits for a silent member. A leader waits as long before it converts
+    /// the data to a new `version`.
     ///
     /// The default is 15 s. A node that is not replicated ignores this setting.
     #[must_use]

@@ -68,11 +68,12 @@
 //! An uncommitted entry at a voter that can't win would then stop all others. Two things prevent that:
 //!
 //! - Only the leader that has made an entry counts acknowledgements for it. If that leader has not restarted since, it says how far the
-//!   member has acknowledged, and drops the replies that are still on their way. Its later entries are no promise of the member.
+//!   member has acknowledged, and drops the replies that are still on their way. The member has promised nothing for the rest of that term.
 //! - Without a leader, the member takes the vote and the log from the voter. A higher vote only makes it refuse more. The log ends
 //!   with a higher entry than the member's, so it has every entry that the member's acknowledgements can commit (section 3.6.3).
 //!
-//! If neither is possible, because the voter is gone or has shortened its log, the member waits for a leader.
+//! Otherwise the member waits for a leader: if the voter is gone, has shortened its log or runs an earlier release, or if the member's
+//! disk is known to be old.
 //!
 //! - **Assumes** that the other disks are sound, and that each voter answers once within the startup wait of each start. Without that
 //!   voter, an old disk looks like an honest restart. A mark removes the doubt, and so does a vote or an entry of the member that only
@@ -84,7 +85,7 @@
 //!
 //! # 9. Members never differ in silence
 //! If an assumption fails, two members can apply different entries. A member that differs from its leader stops before a batch or a
-//! snapshot changes its copy. No member votes for a candidate with another history, and while that leaves them without a leader, both
+//! snapshot changes its copy. No member votes for a candidate that reports another history, and while that leaves them without a leader, both
 //! report that they have diverged.
 //!
 //! - **Assumes** that the leader still remembers an instance that the member knows. Otherwise a snapshot replaces the member's copy.

@@ -2,7 +2,7 @@
 //!
 //! Nothing on a disk shows that it has gone back in time, but whatever its member has helped to decide, another voter knows too.
 //! So a starting member *recovers*: it asks the other voters how far they are, and helps only a leader or a candidate that is at
-//! least as far. The recovery ends when the member is that far itself. It only withholds messages, which Raft tolerates.
+//! least as far. The recovery ends when the member is that far itself.
 //!
 //! Members also remember a *mark* for each other: a committed entry that the member has had. A log that ends before its mark is
 //! known to be old, and so is a disk that lacks a vote or an entry of its own member. That knowledge is stored until the recovery ends.

@@ -27,8 +27,8 @@ pub(crate) struct Recovery {
     /// The end of that log.
     voters_at: Option<LogId>,
     answers: BTreeMap<NodeId, Answer>,
-    /// For each leader that has said so, the last entry for which it may have counted on this member.
-    counted_until: BTreeMap<MemberId, LogId>,
+    /// By a leader and its vote at the time, the last entry for which it may have counted on this member.
+    counted_until: BTreeMap<(MemberId, LeaderId), LogId>,
     /// The witnesses whose answers it needs. `None` before the first review.
     needed: Option<BTreeSet<NodeId>>,
     /// When a majority has first answered. Before that, nothing could be decided anyway.
@@ -98,8 +98,8 @@ impl Recovery {
         self.answers.insert(witness.clone(), Answer { progress, last_time: now });
     }
 
-    pub(crate) fn note_counted_until(&mut self, leader: MemberId, last: LogId) {
-        let least = self.counted_until.entry(leader).or_insert(last);
+    pub(crate) fn note_counted_until(&mut self, leader: MemberId, vote: LeaderId, last: LogId) {
+        let least = self.counted_until.entry((leader, vote)).or_insert(last);
         *least = last.min(*least);
     }
 
@@ -166,9 +166,15 @@ impl Recovery {
     /// Returns how far this member may have been, for all that a witness knows.
     fn demand(&self, witness: &NodeId) -> Option<Progress> {
         let Progress { vote, last } = self.answers.get(witness)?.progress;
-        let counted =
-            |last: LogId| self.counted_until.get(&last.leader).map_or(last, |until| last.min(*until));
 
+        // What a leader has said does not cover its later terms, whose entries can follow those of another leader.
+        let counted = |last: LogId| {
+            let later = self.counted_until.range((last.leader, last.leader_id())..);
+            later
+                .take_while(|((leader, _), _)| *leader == last.leader)
+                .map(|(_, until)| *until)
+                .fold(last, LogId::min)
+        };
         Some(Progress { vote, last: last.map(counted) })
     }
 
@@ -178,5 +184,27 @@ impl Recovery {
             let count = silent.iter().filter(|name| voters.contains(*name)).count();
             if self.is_disk_old { 2 * (count + 1) <= voters.len() } else { 2 * count < voters.len() }
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_leader_has_counted_covers_only_its_own_terms_so_far() {
+        let own = LogId { term: 1, leader: 1, index: 5 };
+        let witness = NodeId::from("n1");
+
+        for (term, leader, is_ahead) in
+            [(2, 7, false), (3, 7, false), (4, 7, true), (2, 6, true), (2, 8, true)]
+        {
+            let last = Some(LogId { term, leader, index: 9 });
+            let mut recovery = Recovery::default();
+
+            recovery.note_counted_until(7, (3, 7), own);
+            recovery.note_answer(&witness, Progress { vote: (term, leader), last }, Duration::ZERO);
+            assert_eq!(recovery.is_ahead(&witness, Some(own)), is_ahead, "{last:?}");
+        }
     }
 }

@@ -97,13 +97,18 @@ impl Member {
             }
 
             let request = FetchEntries { after: vec![own.last, copied, self.replica.header().applied], last };
-            let entries = self.link.call(witness, FETCH_ENTRIES, &request, 0).await?;
+            let entries: Entries = self.link.call(witness, FETCH_ENTRIES, &request, 0).await?;
 
             // One sender for all, so that any later vote ends the copying.
             let sender = match chosen_sender {
                 Some(sender) => sender,
                 None => *chosen_sender.insert(self.sender_of_copy(witness, last).await?),
             };
+
+            // A leader may have committed entries here since the request, and the witness's log need not have those.
+            if entries.previous.map(|at| at.index) < self.replica.header().applied.map(|at| at.index) {
+                return Err(Error::abort("this member has applied further entries meanwhile"));
+            }
             copied = self.raft.adopt_entries(sender, entries).await?;
         }
     }

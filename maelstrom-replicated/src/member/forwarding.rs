@@ -195,7 +195,7 @@ impl Member {
             "this member has restarted, and waits for the other members"
         } else if self.is_restoring() {
             "the service is being restored from a backup"
-        } else if self.would_convert() && !self.has_had_no_leader_for(LEADER_TIMEOUT) {
+        } else if self.would_convert() && self.raft.silence() < 3 * HEARTBEAT_INTERVAL {
             "the service is being upgraded, and waits for the members that may run an older version"
         } else {
             "the service has no leader that this member can reach"
@@ -203,7 +203,7 @@ impl Member {
     }
 
     fn leader_timeout(&self) -> Duration {
-        if self.has_had_no_leader_for(LEADER_TIMEOUT) {
+        if self.raft.silence().min(self.node.now()) > LEADER_TIMEOUT {
             SHORT_LEADER_TIMEOUT
         } else {
             self.clock.stretch(LEADER_TIMEOUT).min(MAX_LEADER_TIMEOUT)

@@ -84,6 +84,8 @@ pub(crate) struct Member {
     backup: RefCell<Option<Backup>>,
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
+    /// When its vote has last changed.
+    voted_at: Cell<Duration>,
     fitness: Fitness,
     /// What the other members have said of their programs.
     programs: RefCell<BTreeMap<MemberId, Known>>,
@@ -125,6 +127,7 @@ impl Member {
             contacts: RefCell::new(contacts),
             backup: RefCell::default(),
             known_commit: Cell::default(),
+            voted_at: Cell::default(),
             fitness: Fitness::default(),
             programs: RefCell::default(),
             pause: Pause::default(),
@@ -140,7 +143,7 @@ impl Member {
         member.spawn(async |member| member.keep_up().await);
         member.spawn(async |member| member.log_changes().await);
         member.spawn(async |member| member.log_slowdown().await);
-        member.spawn(async |member| member.track_members().await);
+        member.spawn(async |member| member.track_changes().await);
         member.spawn(async |member| member.clock.time_steps().await);
         Ok(member)
     }
@@ -171,10 +174,16 @@ impl Member {
         self.disk.store_marks()
     }
 
-    async fn track_members(&self) {
-        let track = || {
-            let members = self.raft.members();
+    async fn track_changes(&self) {
+        let mut last_vote = self.raft.vote().leader_id();
 
+        let track = || {
+            if last_vote != self.raft.vote().leader_id() {
+                last_vote = self.raft.vote().leader_id();
+                self.voted_at.set(self.node.now());
+            }
+
+            let members = self.raft.members();
             self.programs.borrow_mut().retain(|id, _| members.names.contains_key(id));
             self.link.peers.borrow_mut().set_members(members);
         };
@@ -196,8 +205,9 @@ impl Member {
         self.known_commit.get().saturating_sub(self.applied_index())
     }
 
+    /// Whether it has neither heard of a leader nor taken part in an election for this long.
     fn has_had_no_leader_for(&self, time: Duration) -> bool {
-        self.raft.silence().min(self.node.now()) > time
+        self.raft.silence() > time && !self.clock.is_recent(Some(self.voted_at.get()), time)
     }
 
     fn applied_index(&self) -> u64 {

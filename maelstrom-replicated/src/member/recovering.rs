@@ -187,7 +187,7 @@ impl Member {
                 recovery.note_members(members, progress.last);
             }
             if let Some(last) = report.and_then(|report| report.counted_until) {
-                recovery.note_counted_until(witness.id, last);
+                recovery.note_counted_until(witness.id, progress.vote, last);
             }
             recovery.note_answer(&witness.name, progress, self.node.now());
         });

@@ -36,8 +36,8 @@ use crate::{
     runtime::Clock,
     timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
     wire::{
-        APPEND, Envelope, HELLO, Hello, MEASURE, Measurement, PRE_VOTE, Report, Route, Ticket, VOTE,
-        VoteRequest, VoteResponse,
+        APPEND, Envelope, HELLO, Hello, MEASURE, Measurement, PRE_VOTE, PaddedPing, Report, Route, Ticket,
+        VOTE, VoteRequest, VoteResponse,
     },
 };
 
@@ -202,8 +202,13 @@ impl Link {
     }
 
     /// The member may wait for others this long before it answers.
-    pub(crate) async fn request_measurement(&self, to: &Peer, wait: Duration) -> Result<Measurement> {
-        self.exchange(to, MEASURE, &(), REPLY_TIMEOUT + wait).await
+    pub(crate) async fn request_measurement(
+        &self,
+        to: &Peer,
+        bytes: usize,
+        wait: Duration,
+    ) -> Result<Measurement> {
+        self.exchange(to, MEASURE, &bytes, REPLY_TIMEOUT + wait).await
     }
 
     pub(crate) fn send_report(&self, to: &Peer, own: Report) {
@@ -213,6 +218,18 @@ impl Link {
     /// Waits until a member answers. Fails if it refuses.
     pub(crate) async fn ping(&self, to: &Peer) -> Result<()> {
         self.node.within(REPLY_TIMEOUT, self.probe_until_answered(to)).await
+    }
+
+    /// Waits until a member has received this text. Fails if it refuses.
+    pub(crate) async fn ping_with(&self, to: &Peer, padding: &str) -> Result<()> {
+        let request = PaddedPing { request: VoteRequest::default(), padding };
+
+        loop {
+            let reply = self.call::<IgnoredAny>(to, PRE_VOTE, &request, padding.len()).await;
+            if !is_timeout(&reply) {
+                return reply.map(drop);
+            }
+        }
     }
 
     pub(crate) async fn exchange_hellos(&self, to: &NodeId, own: &Hello) -> Result<Hello> {

@@ -36,7 +36,7 @@ pub(crate) const CHUNK: &str = "$replicated.chunk";
 pub(crate) const INSTALL: &str = "$replicated.install";
 /// A [`FetchEntries`], answered with [`Entries`]. It needs revision 1.
 pub(crate) const FETCH_ENTRIES: &str = "$replicated.fetch_entries";
-/// Has `null`, and is answered with a [`Measurement`]. It needs revision 1.
+/// A number of bytes, answered with a [`Measurement`]. It needs revision 1.
 pub(crate) const MEASURE: &str = "$replicated.measure";
 /// A [`Handover`], one-way.
 pub(crate) const HANDOVER: &str = "$replicated.handover";
@@ -107,6 +107,14 @@ pub(crate) struct VoteRequest {
     /// A pre-vote with a report gets one in its response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) report: Option<Report>,
+}
+
+/// The receiver ignores the padding.
+#[derive(Serialize)]
+pub(crate) struct PaddedPing<'p> {
+    #[serde(flatten)]
+    pub(crate) request: VoteRequest,
+    pub(crate) padding: &'p str,
 }
 
 #[derive(Serialize, Deserialize)]

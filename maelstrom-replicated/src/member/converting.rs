@@ -146,6 +146,8 @@ impl Member {
         let absent: Vec<String> = others.iter().filter_map(describe).collect();
         let cause = if absent.is_empty() { "all members are upgraded" } else { &absent.join("; ") };
 
-        self.node.log(format_args!("converting the data for this program, which ends the rollback: {cause}"));
+        self.node.log(format_args!(
+            "converting the data for this program, which ends the rollback if it succeeds: {cause}"
+        ));
     }
 }

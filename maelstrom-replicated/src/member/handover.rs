@@ -56,7 +56,7 @@ impl Member {
 
     pub(super) async fn hand_over_before_stop(&self) {
         let succession = self.succession();
-        let candidates = self.eligible_voters().into_iter().filter_map(|peer| {
+        let candidates = self.other_voters().into_iter().filter_map(|peer| {
             // The followers of an earlier release name their programs only when they are asked.
             let program = self.known(peer.id).map(|known| known.program);
             let is_allowed =
@@ -97,16 +97,19 @@ impl Member {
 
     /// Waits for as long as there is none.
     async fn choose_successor(self: &Rc<Self>, reason: Reason) -> Successor {
+        if reason != Reason::Slow {
+            return self.fastest_suitable_voter(reason, 0).await;
+        }
+
         let mut losses = 0;
-
         loop {
-            let successor = self.fastest_suitable_voter(reason).await;
-            if reason != Reason::Slow {
-                return successor;
-            }
+            let bytes = self.largest_batch.get().min(self.replica.limits.message_bytes);
+            let successor = self.fastest_suitable_voter(reason, bytes).await;
 
-            if self.commits_within(tolerated_time(successor.commit_time)).await {
+            if self.commits_within(tolerated_time(successor.commit_time), bytes).await {
                 losses = 0;
+                self.largest_batch.set(0);
+
                 let spacing = successor.commit_time.saturating_mul(COMPARISON_SPACING);
                 self.node.sleep(spacing.max(COMPARISON_INTERVAL)).await;
             } else {
@@ -119,14 +122,15 @@ impl Member {
         }
     }
 
-    async fn fastest_suitable_voter(self: &Rc<Self>, reason: Reason) -> Successor {
+    /// The voters measure the commit of this many bytes.
+    async fn fastest_suitable_voter(self: &Rc<Self>, reason: Reason, bytes: usize) -> Successor {
         let began = self.node.now();
         let goal = Some(self.applied_index());
 
         loop {
             let mut measured = Vec::new();
 
-            for peer in self.eligible_voters() {
+            for peer in self.other_voters() {
                 self.ask_for_program(peer.clone());
 
                 let Some(known) = self.known(peer.id).filter(|known| known.heard_at >= began) else {
@@ -138,11 +142,10 @@ impl Member {
 
                 match known.measured_since(began).and_then(|measurement| measurement.commit_time) {
                     Some(time) => measured.push((time, peer)),
-                    // An earlier release can't measure, but an append includes its sync.
-                    None if known.revision == 0 => {
-                        measured.push((self.link.answers(peer.id).append_time, peer))
-                    }
-                    None => self.ask_for_measurement(peer),
+                    None if known.revision >= 1 => self.ask_for_measurement(peer, bytes),
+                    // An earlier release can't measure. An append includes its sync, but also the delays of this leader.
+                    None if reason == Reason::Slow => {}
+                    None => measured.push((self.link.answers(peer.id).append_time, peer)),
                 }
             }
 
@@ -194,11 +197,5 @@ impl Member {
     async fn transfer(&self, successor: &Peer, reason: Reason) {
         self.node.log(format_args!("hands the leadership to {}, because {reason}", successor.name));
         self.raft.hand_over(successor.id).await.ok();
-    }
-
-    /// Returns the other voters, without those that a change is removing.
-    fn eligible_voters(&self) -> Vec<Peer> {
-        let staying = self.raft.members().voters.pop().unwrap_or_default();
-        self.other_voters().into_iter().filter(|peer| staying.contains(&peer.id)).collect()
     }
 }

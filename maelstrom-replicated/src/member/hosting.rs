@@ -120,6 +120,7 @@ impl Member {
             self.clock.allow_for_round_trip(time, u32::MAX);
             self.raft.confirm_leadership().await.ok();
         }
+        self.largest_batch.update(|bytes| bytes.max(records.get().len()));
         self.clock.time_step();
     }
 

@@ -1,4 +1,5 @@
-//! How fast a member would commit as the leader: it syncs a write, and then pings a majority. That shows a slow disk and slow links alike.
+//! How fast a member would commit as the leader: it syncs a write, and then sends as many bytes to a majority. That shows a slow
+//! disk, distant links and thin links alike.
 
 use std::{collections::BTreeSet, future::pending, pin::pin, rc::Rc, time::Duration};
 
@@ -16,11 +17,13 @@ use crate::{
 
 impl Member {
     /// Does not wait for the answer, which shows in [`known`](Self::known).
-    pub(super) fn ask_for_measurement(self: &Rc<Self>, peer: Peer) {
+    pub(super) fn ask_for_measurement(self: &Rc<Self>, peer: Peer, bytes: usize) {
         let asked = self.node.now();
 
         self.spawn(async move |member| {
-            if let Ok(measurement) = member.link.request_measurement(&peer, member.silence_timeout()).await {
+            if let Ok(measurement) =
+                member.link.request_measurement(&peer, bytes, member.silence_timeout()).await
+            {
                 member.programs.borrow_mut().entry(peer.id).or_default().measurement =
                     Some((asked, measurement));
             }
@@ -28,7 +31,7 @@ impl Member {
     }
 
     /// Answers a leader, which repeats its request meanwhile.
-    pub(super) async fn measure(&self) -> Result<Measurement> {
+    pub(super) async fn measure(&self, bytes: usize) -> Result<Measurement> {
         require(!self.disk.is_recovering())?;
         if self.is_measuring.replace(true) {
             return Err(Error::temporarily_unavailable("this member is already measuring"));
@@ -39,7 +42,7 @@ impl Member {
             self.node.sleep(POLL_INTERVAL).await;
             self.node.sleep(self.silence_timeout()).await;
         });
-        let commit_time = match select(pin!(self.time_commit()), silence).await {
+        let commit_time = match select(pin!(self.time_commit(bytes)), silence).await {
             Either::Left((time, _)) => Some(time),
             Either::Right(_) => None,
         };
@@ -48,8 +51,8 @@ impl Member {
         Ok(Measurement { commit_time })
     }
 
-    /// Measures the leader without its service, because slow handlers and large writes would follow the leadership to any member.
-    pub(super) async fn commits_within(&self, limit: Duration) -> bool {
+    /// Measures the leader without its service, because slow handlers and a high load would follow the leadership to any member.
+    pub(super) async fn commits_within(&self, limit: Duration, bytes: usize) -> bool {
         let _paused = self.pause.begin();
 
         // The present step, and then the batch that is on its way.
@@ -58,18 +61,23 @@ impl Member {
             self.node.sleep(POLL_INTERVAL).await;
         }
 
-        matches!(select(pin!(self.time_commit()), self.node.sleep(limit)).await, Either::Left(_))
+        matches!(select(pin!(self.time_commit(bytes)), self.node.sleep(limit)).await, Either::Left(_))
     }
 
     /// Waits for as long as no majority answers.
-    async fn time_commit(&self) -> Duration {
+    async fn time_commit(&self, bytes: usize) -> Duration {
         let began = self.node.now();
         let voters = self.raft.members().voters;
+        let padding = "0".repeat(bytes.min(self.replica.limits.message_bytes));
 
         // No ping leaves before this is durable.
-        self.node.storage().part(REPLICATED).put("measured", &self.link.next_ticket()).expect("it is JSON");
+        self.node
+            .storage()
+            .part(REPLICATED)
+            .put("measured", &(self.link.next_ticket(), &padding))
+            .expect("it is JSON");
 
-        let ping = async |peer: Peer| self.link.ping(&peer).await.ok().map(|()| peer.id);
+        let ping = async |peer: Peer| self.link.ping_with(&peer, &padding).await.ok().map(|()| peer.id);
         let mut pings: FuturesUnordered<_> = self.other_voters().into_iter().map(ping).collect();
         let mut answered = BTreeSet::from([self.link.id]);
 

@@ -90,6 +90,8 @@ pub(crate) struct Member {
     /// What the other members have said of their programs.
     programs: RefCell<BTreeMap<MemberId, Known>>,
     pause: Pause,
+    /// The size of its largest batch since it has last compared its speed with the others.
+    largest_batch: Cell<usize>,
     is_measuring: Cell<bool>,
     is_stopping: Cell<bool>,
 }
@@ -131,6 +133,7 @@ impl Member {
             fitness: Fitness::default(),
             programs: RefCell::default(),
             pause: Pause::default(),
+            largest_batch: Cell::default(),
             is_measuring: Cell::default(),
             is_stopping: Cell::default(),
         });

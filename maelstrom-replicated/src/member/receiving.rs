@@ -78,7 +78,10 @@ impl Member {
                 let request = payload.field("content")?;
                 self.answer_member(message, async |member| member.entries_for(request));
             }
-            MEASURE => self.answer_member(message, async |member| member.measure().await),
+            MEASURE => {
+                let bytes = payload.field("content")?;
+                self.answer_member(message, async move |member| member.measure(bytes).await);
+            }
             HANDOVER => {
                 let handover = payload.field("content")?;
                 self.answer_member(message, async |member| member.raft.on_handover(handover).await);

@@ -64,6 +64,18 @@ fn a_leader_that_slows_down_hands_over_and_leaves_no_long_timeouts() {
 }
 
 #[test]
+fn a_leader_whose_links_are_too_thin_for_its_writes_hands_over() {
+    let mut machines = Machines::new(&THREE, FAST, 0).serving();
+    machines.speeds.insert("n0", Speed { bytes_per_ms: 100, ..FAST });
+
+    for _ in 0..20 {
+        machines.retry("n1", &note(0, 50_000), 10_000);
+    }
+    assert_eq!(machines.logs.matches("hands the leadership to").count(), 1);
+    assert_eq!(machines.retry("n1", &note(0, 50_000), 10), 0);
+}
+
+#[test]
 fn slowness_that_any_leader_would_have_causes_no_handover() {
     let mut rng = ChaCha8Rng::seed_from_u64(0);
 

@@ -6,11 +6,12 @@ use maelstrom::rand::{
     seq::{IndexedRandom, SliceRandom},
 };
 use maelstrom_admin::Role;
+use serde_json::json;
 
 use crate::{
     generated::cases,
     ledger::add,
-    machines::{FAST, Machines, Name},
+    machines::{FAST, Machines, Name, Speed},
     rig::{FIVE, THREE},
 };
 
@@ -77,7 +78,10 @@ fn the_data_is_converted_once_the_last_old_member_is_gone() {
 
         machines.run(500);
         assert_eq!(machines.status("n0").data_version, Some(1));
-        assert_eq!(machines.logs.matches(&format!("which ends the rollback: {line}\n")).count(), 1);
+        assert_eq!(
+            machines.logs.matches(&format!("which ends the rollback if it succeeds: {line}\n")).count(),
+            1
+        );
     };
     let return_upgraded = |machines: &mut Machines| {
         machines.upgraded.insert("n2");
@@ -106,6 +110,23 @@ fn an_old_member_that_reaches_only_the_leader_counts_as_silent() {
         machines.run(10_000);
         assert_eq!(machines.status(leader).data_version, Some(0));
         machines.retry(leader, &add(0), 7_000);
+    }
+}
+
+#[test]
+fn the_last_old_member_may_stall_at_any_moment_of_its_removal() {
+    for delay in (0..400).step_by(40) {
+        let mut machines = Machines::new(&THREE, Speed { latency: 20, ..FAST }, 0).serving();
+        upgrade(&mut machines, &["n1", "n2"]);
+
+        let removal = json!({"type": "$replicated.remove_member", "node": "n0"});
+        machines.send("n0", removal.clone());
+        machines.run(200 + delay);
+        machines.stall("n0", 2_000);
+        machines.run(2_000);
+
+        machines.retry("n1", &removal, 30_000);
+        machines.retry("n1", &add(0), 5_000);
     }
 }
 

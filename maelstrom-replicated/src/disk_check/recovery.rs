@@ -99,8 +99,8 @@ impl Recovery {
     }
 
     pub(crate) fn note_counted_until(&mut self, leader: MemberId, vote: LeaderId, last: LogId) {
-        let least = self.counted_until.entry((leader, vote)).or_insert(last);
-        *least = last.min(*least);
+        let until = self.counted_until.entry((leader, vote)).or_insert(last);
+        *until = last.min(*until);
     }
 
     /// Takes back all excuses, which relied on a disk that was probably sound.

@@ -177,7 +177,7 @@ impl Member {
 
         // Raft ends this term, even if the transfer fails.
         self.transfer(peer, reason).await;
-        pending().await
+        pending::<()>().await;
     }
 
     /// Waits until the successor has the whole log, and knows the present timeouts as a majority does.

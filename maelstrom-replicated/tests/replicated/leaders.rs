@@ -107,7 +107,9 @@ fn slowness_that_any_leader_would_have_causes_no_handover() {
 fn unfit_members_hold_no_elections_and_serve_once_one_is_fit() {
     let mut machines = Machines::new(&THREE, FAST, 0).serving();
     machines.broken.extend(THREE);
-    THREE.iter().for_each(|name| machines.start(name));
+    for name in THREE {
+        machines.start(name);
+    }
     machines.run(5_000);
 
     let term = machines.status("n0").term;

@@ -60,7 +60,9 @@ fn deep_no_hiccup_of_the_last_old_member_ends_the_rollback() {
         }
 
         machines.upgraded.clear();
-        names.iter().for_each(|name| machines.start(name));
+        for name in &names {
+            machines.start(name);
+        }
         machines.retry(old, &add(0), 20_000);
     }
 }

@@ -51,19 +51,25 @@ fn deep_an_old_disk_loses_no_write_once_its_witnesses_have_answered() {
         witnesses.shuffle(&mut rng);
         let old = witnesses.pop().unwrap();
 
-        behind.iter().for_each(|name| machines.kill(name));
+        for name in &behind {
+            machines.kill(name);
+        }
         let copy = machines.disks[old].clone();
         write(&mut machines, *[1, 1, 2, 20].choose(&mut rng).unwrap());
 
         // A witness that restarts forgets its latest marks, and what was acknowledged to it.
         witnesses.iter().filter(|_| rng.random()).for_each(|name| machines.start(name));
-        witnesses.iter().for_each(|name| machines.separate(name, &behind));
+        for name in &witnesses {
+            machines.separate(name, &behind);
+        }
         machines.disks.insert(old, copy);
         machines.start(old);
         machines.run(*[2, 5, 100, 3_000].choose(&mut rng).unwrap());
 
         machines.isolated.extend(&witnesses);
-        behind.iter().for_each(|name| machines.start(name));
+        for name in &behind {
+            machines.start(name);
+        }
         machines.run(18_000);
         machines.serves(&behind, 3_000);
 

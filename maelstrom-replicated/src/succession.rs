@@ -36,10 +36,8 @@ pub(crate) struct Succession<'s> {
 impl Succession<'_> {
     /// Whether a member with this program may take over. To succeed a slow leader, it also has to be [faster](tolerated_time).
     pub(crate) fn allows(&self, reason: Reason, program: &Program) -> bool {
-        let can_serve = !program.is_stopping
-            && !program.is_blocked
-            && !program.is_unfit
-            && compare(&program.versions, &self.data).is_ge();
+        let can_serve =
+            !program.is_stopping && !program.is_unfit && compare(&program.versions, &self.data).is_ge();
 
         can_serve
             && match reason {

@@ -106,7 +106,7 @@ impl Member {
             if answer.measured_since(inquiry.began).is_some_and(|measured| measured.commit_time.is_none()) {
                 return Standing::UnableToLead;
             }
-            if self.succession().allows(Reason::NewerProgram, &answer.program) {
+            if self.succession().allows(Reason::NewerProgram, &answer.program) && !answer.program.is_blocked {
                 inquiry.last_objections.insert(voter, answer.heard_at);
             }
         }

@@ -137,6 +137,19 @@ fn a_leader_that_stops_skips_unfit_members() {
 }
 
 #[test]
+fn a_leader_that_stops_hands_over_to_members_that_have_just_restarted() {
+    let mut machines = Machines::new(&THREE, FAST, 0).serving();
+    for name in ["n1", "n2"] {
+        machines.stop(name);
+        machines.start(name);
+        machines.run(400);
+    }
+
+    machines.stop("n0");
+    assert_eq!(machines.retry("n1", &add(0), 100), 0);
+}
+
+#[test]
 fn a_member_that_is_cut_off_ends_its_open_requests() {
     for name in ["n0", "n1"] {
         let mut machines = Machines::new(&THREE, FAST, 0).serving();

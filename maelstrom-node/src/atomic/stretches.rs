@@ -1,7 +1,7 @@
 //! The `async` code of an atomic node. Each *stretch*, from one `.await` that waits to the next, is a transaction.
 //!
 //! Once a stretch has had an effect, an `Err` undoes nothing, since the last changes may be the refund for the first. The caller then
-//! gets an indefinite error.
+//! gets an indefinite error. A read-only call is no effect.
 
 use std::{
     future::poll_fn,

@@ -92,6 +92,7 @@ impl<'e> Transaction<'e> {
 
         runtime.transactions.is_open.set(true);
         runtime.transactions.failure.take();
+        runtime.transactions.sent_reads.set(0);
         runtime.store.begin();
         whole.timers.begin();
 
@@ -118,7 +119,7 @@ impl<'e> Transaction<'e> {
             None => self.commit(),
             Some(error) => self.undo(node, error),
         }
-        let has_changed = failure.is_none() && Mark::of(runtime) != self.before;
+        let has_changed = failure.is_none() && self.has_effect();
         runtime.transactions.is_open.set(false);
         drop(self.issuer);
 
@@ -201,6 +202,15 @@ impl<'e> Transaction<'e> {
         runtime.transactions.failure.take().map_or(Ok(()), Err)
     }
 
+    /// Whether it has done more than read, here or at other nodes.
+    fn has_effect(&self) -> bool {
+        let runtime = &self.shared.runtime;
+        let (before, now) = (self.before, Mark::of(runtime));
+
+        now.messages() != before.messages() + runtime.transactions.sent_reads.get()
+            || Mark { lines: before.lines, delayed_lines: before.delayed_lines, ..now } != before
+    }
+
     fn commit(&self) {
         self.shared.runtime.store.commit();
         self.whole.timers.commit();
@@ -242,6 +252,10 @@ impl Mark {
             noted_effects: runtime.keys.noted_effects.get(),
             has_ticket: Ticket::is_issued(),
         }
+    }
+
+    fn messages(self) -> usize {
+        self.lines + self.delayed_lines
     }
 }
 

@@ -119,6 +119,8 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
     }
 
     /// Declares that the request changes nothing, so that the error of a retry is returned as it is.
+    ///
+    /// In an [`atomic`](macro@crate::node#atomic-nodes) node it is then no effect, so a later `Err` still undoes the handler.
     pub fn read_only(self) -> Self {
         self.with(|request| request.is_read_only = true)
     }

@@ -123,6 +123,8 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
     }
 
     /// Declares that the request changes nothing, so that a definite error stays definite.
+    ///
+    /// In an [`atomic`](macro@crate::node#atomic-nodes) node it is then no effect, so a later `Err` still undoes the handler.
     pub fn read_only(mut self) -> Self {
         self.request.is_read_only = true;
         self

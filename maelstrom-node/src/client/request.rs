@@ -274,6 +274,10 @@ impl Request {
         let msg_id = runtime.next_call_id(to, payload);
         let reply = ReplyReceiver::new(runtime, to, msg_id);
         runtime.send_request(to, msg_id, &self.prefix, payload);
+
+        if self.is_read_only && runtime.transactions.is_open.get() {
+            runtime.transactions.sent_reads.update(|count| count + 1);
+        }
         Ok(reply)
     }
 }

@@ -252,6 +252,7 @@ impl Timestamps {
     /// Returns a new timestamp: 0, 1, 2, … over the whole cluster. It is greater than all that were returned before
     /// this request was sent.
     pub fn ts(&self) -> Call<u64, Field> {
-        self.0.call("ts", &[], "ts_ok", Field("ts"))
+        // A timestamp that nobody uses needs no undoing.
+        self.0.call("ts", &[], "ts_ok", Field("ts")).read_only()
     }
 }

@@ -23,6 +23,8 @@ pub(crate) struct Transactions {
     pub(crate) is_open: Cell<bool>,
     /// The first bug that was reported in the open transaction, such as a reply that can't be serialized.
     pub(crate) failure: Cell<Option<Error>>,
+    /// The number of read-only requests that the open transaction has sent. Unlike its other messages, they are no effect.
+    pub(crate) sent_reads: Cell<usize>,
     pub(crate) held_replies: RefCell<Vec<HeldReply>>,
     pub(crate) actions: RefCell<Vec<Action>>,
     pub(crate) step_size: StepSize,

@@ -68,6 +68,12 @@ impl<N: Node> Context<N> {
 
     /// Sends a one-way message with any payload that serializes as an object with a `type`, such as a variant of the
     /// node's payload enum.
+    ///
+    /// Put a client's JSON into a field. As the whole payload, it chooses the receiver's handler, even one that is only for peers.
+    ///
+    /// An [`atomic`](macro@crate::node#atomic-nodes) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the types
+    /// `init`, `$reliable`, `$reliable_ack` and `$replicated.…`. Nothing is sent then, an atomic handler is undone, and a test fails. If
+    /// the node has a `#[fallback]`, a payload with a number in `in_reply_to` is sent, as a handwritten reply to `to`.
     pub fn send<T: Serialize + ?Sized>(&self, to: impl Into<NodeId>, payload: &T) {
         self.runtime().send(&[to.into()], "", payload);
     }

@@ -181,7 +181,7 @@ impl Runtime {
         let mut outbox = self.links.outbox.borrow_mut();
 
         while let Some((receiver, batch, pause)) = outbox.take_ready() {
-            self.send(std::slice::from_ref(&receiver), "", &batch);
+            self.send_reserved(&receiver, &batch);
 
             let patience = self.begin_round_trip(&receiver, &batch);
             self.set_timeout(receiver, pause.max(patience) + self.send_delay());
@@ -219,7 +219,7 @@ impl Runtime {
             }
         }
 
-        self.send(std::slice::from_ref(sender), "", &admission.acknowledgement);
+        self.send_reserved(sender, &admission.acknowledgement);
         Ok(())
     }
 

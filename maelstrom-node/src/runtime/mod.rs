@@ -13,6 +13,7 @@ pub(crate) mod links;
 pub(crate) mod log;
 pub(crate) mod observed;
 pub(crate) mod output;
+pub(crate) mod payload_check;
 pub(crate) mod pending_calls;
 pub(crate) mod sending;
 mod sleep;

@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::{
     Runtime,
     output::{Failure, Ids, MAX_KEPT_BYTES, Output, complete_body},
+    payload_check::PayloadCheck,
 };
 use crate::{
     error::Error,
@@ -23,16 +24,29 @@ pub(crate) struct Sending {
     next_msg_id: Cell<u64>,
     /// A buffer for the body that is written.
     body: Cell<Vec<u8>>,
+    check: Cell<Option<PayloadCheck>>,
 }
 
 impl Runtime {
+    /// Applies a check to all further messages and requests of the node's own code.
+    pub(crate) fn check_payloads(&self, check: PayloadCheck) {
+        self.sending.check.set(Some(check));
+    }
+
     /// Sends a one-way message to each receiver.
     pub(crate) fn send<T: Serialize + ?Sized>(&self, to: &[NodeId], prefix: &str, payload: &T) {
+        self.send_with(to, prefix, self.sending.check.get(), &|text| write_json(text, payload));
+    }
+
+    /// Sends a one-way message of the runtime itself, whose type is reserved.
+    pub(super) fn send_reserved(&self, to: &NodeId, payload: &impl Serialize) {
+        self.send_with(std::slice::from_ref(to), "", None, &|text| write_json(text, payload));
+    }
+
+    fn send_with(&self, to: &[NodeId], prefix: &str, check: Option<PayloadCheck>, payload: WritePayload<'_>) {
         let ids = Ids { msg_id: None, in_reply_to: None };
 
-        if let Err(error) =
-            self.write(&self.identity().id, to, prefix, ids, &|text| write_json(text, payload))
-        {
+        if let Err(error) = self.write(&self.identity().id, to, prefix, ids, check, payload) {
             self.report_unsent("message", to, &error);
         }
     }
@@ -46,7 +60,8 @@ impl Runtime {
             Ok(())
         };
 
-        if let Err(error) = self.write(&self.identity().id, to, prefix, ids, &copy) {
+        if let Err(error) = self.write(&self.identity().id, to, prefix, ids, self.sending.check.get(), &copy)
+        {
             self.report_unsent("request", to, &error);
         }
     }
@@ -74,9 +89,9 @@ impl Runtime {
         let msg_id = self.fingerprints().is_none().then(|| self.sending.next_msg_id.get());
         let ids = Ids { msg_id, in_reply_to: Some(in_reply_to) };
         let receivers = std::slice::from_ref(to);
-        if let Err(error) = self.write(from, receivers, "", ids, payload) {
+        if let Err(error) = self.write(from, receivers, "", ids, None, payload) {
             let payload = self.report_unserializable_reply(to, in_reply_to, &error);
-            self.write(from, receivers, "", ids, &|text| write_json(text, &payload))
+            self.write(from, receivers, "", ids, None, &|text| write_json(text, &payload))
                 .expect("an error reply can be serialized");
         }
         self.sending.next_msg_id.set(self.sending.next_msg_id.get() + 1);
@@ -102,6 +117,7 @@ impl Runtime {
         to: &[NodeId],
         prefix: &str,
         ids: Ids,
+        check: Option<PayloadCheck>,
         payload: WritePayload<'_>,
     ) -> serde_json::Result<()> {
         if to.is_empty() {
@@ -111,6 +127,9 @@ impl Runtime {
         self.with_buffer(|text| {
             payload(text)?;
             complete_body(text, prefix, ids)?;
+            if let Some(check) = check {
+                check.run(text, ids.msg_id)?;
+            }
 
             // The sender of a request exists.
             let delayed = if ids.in_reply_to.is_none() { self.startup.delayed() } else { None };

@@ -171,7 +171,11 @@ impl<P: Serialize> Serialize for WithoutIds<P> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let json = to_json(&self.payload).map_err(Error::custom)?;
 
-        for (CowStr(name), value) in split_fields(&json).unwrap_or_default() {
+        // A name that can't be read could hide an id. Values other than objects are refused when they become a body.
+        let fields = json.get().starts_with('{').then(|| json.deserialize_any(FieldsVisitor));
+        let fields = fields.transpose().map_err(Error::custom)?;
+
+        for (CowStr(name), value) in fields.unwrap_or_default() {
             let is_repeated =
                 name == "in_reply_to" && self.in_reply_to.is_some_and(|id| value.get().parse() == Ok(id));
             if !is_repeated && value.get() != "null" {

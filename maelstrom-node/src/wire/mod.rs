@@ -51,7 +51,7 @@ pub(crate) use self::{
     field_text::FieldText,
     flat::empty_is_null,
     lossless::Lossless,
-    raw_payload::invalid_value,
+    raw_payload::{invalid_value, read_body},
     text::plain_len,
     writer::{to_json, to_text, write_json, write_string},
 };

@@ -181,6 +181,14 @@ impl Body<RawPayload<'_>> {
     }
 }
 
+/// Reads the text of a body, with its ids.
+pub(crate) fn read_body(text: &[u8]) -> serde_json::Result<Body<RawPayload<'_>>> {
+    let mut body = RawMessage::empty().body;
+
+    BodySeed(&mut body).deserialize(&mut serde_json::Deserializer::from_slice(text))?;
+    Ok(body)
+}
+
 /// Describes why the text of the field `name` can't be read, with the path of the nested field that is the cause.
 #[cold]
 pub(crate) fn invalid_value(name: &str, json: &str, error: &serde_json::Error) -> String {

@@ -58,6 +58,7 @@ pub(crate) struct Instance {
 }
 
 struct Caller {
+    name: NodeId,
     member: Peer,
     ticket: Ticket,
 }
@@ -130,7 +131,8 @@ impl Instance {
                     wrapper::warn(&self.node, format_args!("dropped a message from {sender}: {error}"));
                 }
                 (None, ticket) => {
-                    let caller = ticket.map(|ticket| Caller { member: member.clone(), ticket });
+                    let caller =
+                        ticket.map(|ticket| Caller { name: sender.clone(), member: member.clone(), ticket });
                     let msg_id = caller.map(|caller| self.add_caller(caller, is_one_way));
                     self.receive(&sender, Body { msg_id, in_reply_to: None, payload: &request });
                 }
@@ -139,7 +141,7 @@ impl Instance {
         refusals
     }
 
-    /// Passes a message to the service. Its payload is an object with a type.
+    /// Passes a message to the service. Its payload is an object.
     pub(crate) fn receive(&mut self, sender: &NodeId, body: Body<&RawValue>) {
         if self.end.is_some() {
             return;
@@ -263,9 +265,17 @@ impl Instance {
     fn sort_output(&mut self, batch: &mut Held) -> Result<()> {
         let mut has_reliable = false;
 
-        for (_, line) in self.output.messages() {
-            let RawMessage { src, dest, body } = RawMessage::from_line(line)?;
-            has_reliable |= wrapper::is_reliable(body.payload.kind());
+        for (to, line) in self.output.messages() {
+            let RawMessage { src, dest, body } = match RawMessage::from_line(line) {
+                Ok(message) => message,
+                // A reply may have too many fields. Its receiver would skip it too, and the batch has the writes of other handlers.
+                Err(error) => {
+                    wrapper::warn(&self.node, format_args!("dropped a message to {to}: {}", error.text()));
+                    continue;
+                }
+            };
+
+            has_reliable |= body.in_reply_to.is_none() && wrapper::is_reliable(body.payload.kind());
             let body =
                 Body { msg_id: body.msg_id, in_reply_to: body.in_reply_to, payload: payload(&body.payload) };
 
@@ -273,9 +283,19 @@ impl Instance {
                 batch.messages.push(Message { src, dest, body });
                 continue;
             };
-            let caller = self.callers.remove(&request).or_else(|| self.one_way_callers.remove(&request));
-            if let Some(Caller { member, ticket }) = caller {
+
+            // The ids of all clients come from one counter, so an id alone could answer the request of another.
+            let caller = [&mut self.callers, &mut self.one_way_callers]
+                .into_iter()
+                .find(|callers| callers.get(&request).is_some_and(|caller| caller.name == dest))
+                .and_then(|callers| callers.remove(&request));
+            if let Some(Caller { member, ticket, .. }) = caller {
                 batch.replies.entry(member).or_default().push(Reply { ticket, payload: body.payload });
+            } else {
+                wrapper::warn(
+                    &self.node,
+                    format_args!("dropped a reply to {dest}, which has no pending request {request}"),
+                );
             }
         }
 
@@ -312,5 +332,10 @@ fn write_line(line: &mut String, sender: &NodeId, body: &Body<&RawValue>) -> std
     if let Some(id) = body.in_reply_to {
         write!(line, r#""in_reply_to":{id},"#)?;
     }
-    write!(line, "{}}}", body.payload.get().strip_prefix('{').unwrap_or_default())
+
+    let fields = body.payload.get().strip_prefix('{').unwrap_or_default();
+    if fields == "}" && line.ends_with(',') {
+        line.pop();
+    }
+    write!(line, "{fields}}}")
 }

@@ -71,6 +71,7 @@ impl Service {
         let mut engine = AnyEngine::new((self.make)(), options);
         engine.load_in_slices(limits.slice);
         engine.limit_step_bytes(limits.step_bytes());
+        engine.check_payloads();
 
         let of_other_roles = node.node_ids().iter().filter(|name| name.role() != node.id().role());
         let names: Vec<&str> = of_other_roles.map(NodeId::as_str).chain([NAME]).collect();

@@ -2,6 +2,8 @@
 //!
 //! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Its writes are
 //! held back until it has ended, so the disk gets the converted data together with the new versions, or nothing.
+//!
+//! All that a conversion touches is stored in the new form, even if its value is equal, because the next version may read only that form.
 
 use std::collections::BTreeMap;
 
@@ -54,6 +56,7 @@ impl Conversion {
 
         if !raised.is_empty() {
             store.hold_writes();
+            store.is_converting.set(true);
         }
 
         // Otherwise the first values of a start that is killed halfway would pass for data of version 0.

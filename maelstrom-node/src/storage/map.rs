@@ -95,10 +95,17 @@ impl<'c, K: Key, V> Map<'c, K, V> {
         let value = Json::of(value).map_err(storing)?;
 
         self.with_index(|index| {
-            // An equal key keeps its place, even if its type is now written differently.
-            let place = match index.get(key) {
-                Some(place) => Arc::clone(place),
-                None => self.add_key(index, key).map_err(storing)?,
+            // Outside of a conversion, an equal key keeps its place, even if its type is now written differently.
+            let place = match index.get(key).cloned() {
+                Some(place) if !self.storage.store.is_converting.get() => place,
+                old_place => {
+                    let place = self.add_key(index, key).map_err(storing)?;
+
+                    if let Some(left) = old_place.filter(|old_place| *old_place != place) {
+                        self.storage.remove(&left);
+                    }
+                    place
+                }
             };
 
             if self.storage.snapshot().get(&place) != Some(&value) {

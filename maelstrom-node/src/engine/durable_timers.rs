@@ -1,9 +1,9 @@
 //! Fires the [durable timers](crate::DurableTimers) that are due.
 
-use std::hash::Hasher;
+use std::{hash::Hasher, mem};
 
 use super::any_engine::AnyEngine;
-use crate::{durable::Clock, runtime::observed::stable_hasher::StableHasher};
+use crate::runtime::observed::stable_hasher::StableHasher;
 
 /// A step stays small, also after a long outage.
 const MAX_TIMERS_PER_STEP: usize = 256;
@@ -11,14 +11,15 @@ const MAX_TIMERS_PER_STEP: usize = 256;
 impl AnyEngine {
     #[inline(never)]
     pub(super) fn fire_durable_timers(&mut self) {
-        let mut clocks = Clock::BOTH;
+        // A full step runs no tasks, so the next one is theirs.
+        if mem::take(&mut self.have_timers_filled_step) {
+            return;
+        }
 
         for _ in 0..MAX_TIMERS_PER_STEP {
             let runtime = &self.shared.runtime;
             let Some(node) = self.state.as_mut().filter(|_| !runtime.is_step_full()) else { return };
-            let due = clocks
-                .iter()
-                .find_map(|clock| self.shared.whole.durable.due_timer(runtime, node.any_state(), *clock));
+            let due = self.shared.whole.durable.due_timer(runtime, node.any_state());
             let Some((timer, event)) = due else { return };
 
             // The state has only the keys, so the step's name does not yet say which timer fires.
@@ -30,9 +31,7 @@ impl AnyEngine {
 
             self.run_event_handler(event, Some(&timer));
             self.follow_handler();
-
-            // Neither clock may keep the other waiting.
-            clocks.reverse();
+            self.have_timers_filled_step = self.runtime().is_step_full();
         }
     }
 }

@@ -49,6 +49,8 @@ pub(crate) struct Instance {
     /// The batches that are complete, and not yet on their way into the log.
     queue: VecDeque<Held>,
     queued_bytes: usize,
+    /// How many of them have to leave before timers fire again. Timers that are always due would otherwise keep the queue full.
+    batches_before_timers: usize,
     /// Why no batch follows them.
     end: Option<Error>,
     /// Whether the output of its whole start has become a batch.
@@ -99,6 +101,7 @@ impl Instance {
             next_msg_id: 0,
             queue,
             queued_bytes: 0,
+            batches_before_timers: 0,
             end: None,
             output: Output::default(),
             line: String::new(),
@@ -157,9 +160,14 @@ impl Instance {
     /// Fires the timers that are due. Returns the time until the next.
     pub(crate) fn advance(&mut self) -> Option<Duration> {
         if self.time_to_next_timer()?.is_zero() {
+            let queued = self.queue.len();
             let now = self.set_clock();
             self.engine.advance(now);
             self.after_step();
+
+            if self.has_started && self.queue.len() > queued {
+                self.batches_before_timers = self.queue.len();
+            }
         }
         self.time_to_next_timer()
     }
@@ -170,6 +178,7 @@ impl Instance {
             self.end_batch();
         }
 
+        self.batches_before_timers = self.batches_before_timers.saturating_sub(1);
         match (self.queue.pop_front(), &self.end) {
             (None, Some(error)) => Err(error.clone()),
             (batch, _) => Ok(batch.inspect(|batch| self.queued_bytes -= batch.bytes)),
@@ -185,9 +194,10 @@ impl Instance {
         is_full.then(|| Error::temporarily_unavailable("too much output of the service waits for its commit"))
     }
 
-    /// While the queue is full, timers wait, as they would for a slow disk.
+    /// While the queue is full or has their last batch, timers wait, as they would for a slow disk.
     fn time_to_next_timer(&self) -> Option<Duration> {
-        let deadline = self.engine.deadline().filter(|_| self.is_loading() || self.refusal().is_none())?;
+        let has_room = || self.batches_before_timers == 0 && self.refusal().is_none();
+        let deadline = self.engine.deadline().filter(|_| self.is_loading() || has_room())?;
         Some(deadline.saturating_sub(self.age()))
     }
 

@@ -21,7 +21,7 @@ pub struct Deadline {
 }
 
 impl Clock {
-    pub(crate) const BOTH: [Self; 2] = [Self::Running, Self::Wall];
+    pub(super) const BOTH: [Self; 2] = [Self::Running, Self::Wall];
 }
 
 impl Deadline {

@@ -21,8 +21,11 @@ pub trait TimerField {
     /// Returns when the first timer of a clock is due.
     fn first_deadline(&self, clock: Clock) -> Option<Deadline>;
 
-    /// Returns the key of that timer, which has to exist, and how often its event has failed.
-    fn first_key(&self, clock: Clock) -> (Box<dyn Any>, u32);
+    /// Returns the timers of a clock that are due, in their order.
+    fn due(&self, clock: Clock, is_due: &dyn Fn(Deadline) -> bool) -> Vec<(Deadline, Box<dyn TimerKey>)>;
+
+    /// Returns when a timer fires and how often its event has failed, if it is pending.
+    fn next_attempt(&self, key: &dyn Any) -> Option<Retry>;
 
     fn remove(&mut self, key: &dyn Any);
 
@@ -31,6 +34,13 @@ pub trait TimerField {
 
     /// Returns all timers, in the order of their keys.
     fn list(&self) -> Vec<(Deadline, Option<Retry>)>;
+}
+
+/// The key of a timer, of any type.
+pub trait TimerKey: Any {
+    fn duplicate(&self) -> Box<dyn TimerKey>;
+
+    fn json(&self) -> Option<Json>;
 }
 
 /// The next attempt of a timer whose event has failed. It is not stored.
@@ -169,9 +179,20 @@ impl<K: Key> TimerField for DurableTimers<K> {
         Some(Deadline { clock, nanos: *nanos }).filter(|deadline| !deadline.is_never())
     }
 
-    fn first_key(&self, clock: Clock) -> (Box<dyn Any>, u32) {
-        let (_, key) = self.queues.by_clock[clock as usize].first().expect("a timer is due");
-        (Box::new(key.clone()), self.queues.retries.get(key).map_or(0, |retry| retry.failures))
+    fn due(&self, clock: Clock, is_due: &dyn Fn(Deadline) -> bool) -> Vec<(Deadline, Box<dyn TimerKey>)> {
+        self.queues.by_clock[clock as usize]
+            .iter()
+            .map(|(nanos, key)| (Deadline { clock, nanos: *nanos }, key))
+            .take_while(|(deadline, _)| is_due(*deadline))
+            .map(|(deadline, key)| (deadline, key.duplicate()))
+            .collect()
+    }
+
+    fn next_attempt(&self, key: &dyn Any) -> Option<Retry> {
+        let key = typed::<K>(key);
+        let first = Retry { deadline: *self.deadlines.get(key)?, failures: 0 };
+
+        Some(self.queues.retries.get(key).copied().unwrap_or(first))
     }
 
     fn remove(&mut self, key: &dyn Any) {
@@ -193,6 +214,16 @@ impl<K: Key> TimerField for DurableTimers<K> {
             .iter()
             .map(|(key, deadline)| (*deadline, self.queues.retries.get(key).copied()))
             .collect()
+    }
+}
+
+impl<K: Key> TimerKey for K {
+    fn duplicate(&self) -> Box<dyn TimerKey> {
+        Box::new(self.clone())
+    }
+
+    fn json(&self) -> Option<Json> {
+        Json::of(self).ok()
     }
 }
 

@@ -16,8 +16,11 @@ use std::{
     time::Duration,
 };
 
-pub(crate) use self::{deadline::Clock, schedule::DueTimer};
-use self::{deadline::Deadline, field::Queues};
+pub(crate) use self::schedule::DueTimer;
+use self::{
+    deadline::{Clock, Deadline},
+    field::Queues,
+};
 pub(super) use self::{field::TimerField, running_time::CLOCK, schedule::Schedule};
 use super::{DurableMap, map_records::Changes, tag::Tag};
 use crate::{context::Context, node::Node};
@@ -104,6 +107,8 @@ impl<K: Ord + Clone> DurableTimers<K> {
     /// Sets or replaces the timer of a key, for a time since the Unix epoch.
     ///
     /// It follows the [wall clock](Context::unix_time) of the machine that runs the node then, and notices a jump of that clock within 10 s.
+    ///
+    /// A time in the past is due at once. If an event sets it, the timer goes behind those that were due together with that event.
     pub fn at(&mut self, key: K, unix_time: Duration) {
         self.set(key, Deadline::new(Clock::Wall, unix_time));
     }

@@ -1,17 +1,26 @@
 //! When the durable timers of a node and its parts are due, and which fires next.
+//!
+//! Timers fire in *rounds*. A round has all timers that are due when it begins, and each fires at most once in it. So whatever time an
+//! event sets its timer for, it starves no other.
 
 use std::{
     any::Any,
     cell::{Cell, RefCell},
+    collections::VecDeque,
     hash::{Hash, Hasher},
     time::Duration,
 };
 
-use super::{Clock, Deadline, TimerField, field::Retry, running_time::RunningTime};
+use super::{
+    Clock, Deadline, TimerField,
+    field::{Retry, TimerKey},
+    running_time::RunningTime,
+};
 use crate::{
     any_node::AnyEvent,
     durable::{Registry, registry::part_and_key},
     runtime::Runtime,
+    storage::Json,
 };
 
 /// No host says when its wall clock is set, so the node looks this often.
@@ -26,11 +35,14 @@ pub(crate) struct Schedule {
     fields: RefCell<Vec<FieldId>>,
     running_time: RunningTime,
     first_by_clock: Cell<[Option<Deadline>; 2]>,
+    /// The rest of the current round. Its timers may have been cancelled or moved since.
+    round: RefCell<Round>,
     /// All timers, but only in an engine with fingerprints.
     listed: RefCell<Vec<(Deadline, Option<Retry>)>>,
 }
 
 type FieldId = (usize, usize);
+type Round = VecDeque<(FieldId, Box<dyn TimerKey>)>;
 
 /// A timer whose event is about to run.
 pub(crate) struct DueTimer {
@@ -84,6 +96,13 @@ impl Schedule {
         }
     }
 
+    /// Hashes the timers that a step has left of its round. Usually there are none, and it adds nothing.
+    pub(crate) fn hash_round(&self, hasher: &mut impl Hasher) {
+        for (field, key) in &*self.round.borrow() {
+            (field, key.json().as_ref().map(Json::as_str)).hash(hasher);
+        }
+    }
+
     /// Returns the deadline of a timer that is set now, in place of another.
     pub(super) fn deadline_after(
         &self,
@@ -97,6 +116,10 @@ impl Schedule {
         }
 
         Deadline::new(Clock::Running, self.running_time.at(runtime, runtime.deadline_after(delay)))
+    }
+
+    fn is_due(&self, runtime: &Runtime, deadline: Deadline) -> bool {
+        !deadline.is_never() && self.engine_time(runtime, deadline) <= runtime.now()
     }
 
     /// Returns the engine's time of a deadline, or now if that has passed.
@@ -147,28 +170,54 @@ impl Registry {
         }
     }
 
-    /// Returns the first timer of a clock with its event, if it is due.
-    pub(crate) fn due_timer(
-        &self,
-        runtime: &Runtime,
-        node: &mut dyn Any,
-        clock: Clock,
-    ) -> Option<(DueTimer, AnyEvent)> {
-        let fields = self.schedule.fields.borrow();
-        let firsts = fields.iter().filter_map(|field| {
-            Some((*field, self.with_timers(*field, node, |timers| timers.first_deadline(clock))??))
-        });
+    /// Returns the timer that fires next with its event, if any is due.
+    pub(crate) fn due_timer(&self, runtime: &Runtime, node: &mut dyn Any) -> Option<(DueTimer, AnyEvent)> {
+        self.next_of_round(runtime, node).or_else(|| {
+            self.begin_round(runtime, node);
+            self.next_of_round(runtime, node)
+        })
+    }
 
-        let (field, deadline) = firsts.min_by_key(|(_, deadline)| deadline.nanos)?;
-        if self.schedule.engine_time(runtime, deadline) > runtime.now() {
-            return None;
+    fn next_of_round(&self, runtime: &Runtime, node: &mut dyn Any) -> Option<(DueTimer, AnyEvent)> {
+        loop {
+            let (field, key) = self.schedule.round.borrow_mut().pop_front()?;
+            let attempt = self.with_timers(field, node, |timers| timers.next_attempt(&*key)).flatten();
+
+            if let Some(Retry { deadline, failures }) = attempt
+                && self.schedule.is_due(runtime, deadline)
+            {
+                let event = self.groups.borrow()[field.0].due_event(field.1, key.duplicate());
+                return Some((DueTimer { field, key, failures }, event));
+            }
+        }
+    }
+
+    fn begin_round(&self, runtime: &Runtime, node: &mut dyn Any) {
+        let [running, mut wall] = Clock::BOTH.map(|clock| self.due_by(clock, runtime, node));
+        let mut round = Round::new();
+
+        // The times of two clocks can't be compared, so they take turns.
+        for timer in running {
+            round.push_back(timer);
+            round.extend(wall.pop_front());
+        }
+        round.append(&mut wall);
+
+        self.schedule.round.replace(round);
+    }
+
+    /// Returns the timers of a clock that are due, ordered by their times, fields and keys.
+    fn due_by(&self, clock: Clock, runtime: &Runtime, node: &mut dyn Any) -> Round {
+        let is_due = |deadline| self.schedule.is_due(runtime, deadline);
+        let mut due = Vec::new();
+
+        for &field in &*self.schedule.fields.borrow() {
+            let of_field = self.with_timers(field, node, |timers| timers.due(clock, &is_due));
+            due.extend(of_field.into_iter().flatten().map(|(deadline, key)| (deadline.nanos, field, key)));
         }
 
-        let mut first_key = || self.with_timers(field, node, |timers| timers.first_key(clock));
-        let ((key, failures), (key_for_event, _)) = (first_key()?, first_key()?);
-
-        let event = self.groups.borrow()[field.0].due_event(field.1, key_for_event);
-        Some((DueTimer { field, key, failures }, event))
+        due.sort_by_key(|(nanos, ..)| *nanos);
+        due.into_iter().map(|(_, field, key)| (field, key)).collect()
     }
 
     fn has_written_timers(&self, runtime: &Runtime, first_record: u64) -> bool {

@@ -152,6 +152,7 @@ impl AnyEngine {
         runtime.keys.hash_pending(&mut hasher);
         runtime.waiters.hash_pending(&mut hasher);
         self.shared.whole.durable.schedule.hash_pending(runtime, now, &mut hasher);
+        self.shared.whole.durable.schedule.hash_round(&mut hasher);
         fingerprints.hash_pending(&mut hasher);
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));
@@ -183,6 +184,7 @@ impl AnyEngine {
         runtime.keys.hash_pending(&mut hasher.0);
         runtime.waiters.hash_pending(&mut hasher.0);
         self.shared.whole.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher.0);
+        self.shared.whole.durable.schedule.hash_round(&mut hasher.0);
         fingerprints.hash_pending(&mut hasher.0);
         Some(hasher.0.finish())
     }

@@ -368,6 +368,7 @@ impl ::maelstrom::Node for Counter {
             ),
             embedded: ::core::option::Option::None,
             durable: &[],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::None,

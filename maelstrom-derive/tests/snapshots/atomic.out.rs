@@ -228,6 +228,7 @@ impl ::maelstrom::Node for Locks {
                     >(key, |key| LocksEvent::Expire { lock: key })),
                 },
             ],
+            has_volatile: false,
             is_atomic: true,
             version: 2u32,
             loaded: ::core::option::Option::None,

@@ -362,6 +362,7 @@ impl ::maelstrom::Node for Broadcast {
             ),
             embedded: ::core::option::Option::None,
             durable: &[],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::None,

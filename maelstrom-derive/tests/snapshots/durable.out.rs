@@ -200,6 +200,7 @@ impl ::maelstrom::Node for Shop {
                     on_due: ::core::option::Option::None,
                 },
             ],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::Some(|state, ctx| {

@@ -694,6 +694,7 @@ where
             ),
             embedded: ::core::option::Option::None,
             durable: &[],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::None,

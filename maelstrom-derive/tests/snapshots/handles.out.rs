@@ -227,6 +227,7 @@ impl ::maelstrom::Node for Counter {
             handlers: ::core::option::Option::Some(&["take", "collect"]),
             embedded: ::core::option::Option::None,
             durable: &[],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::None,

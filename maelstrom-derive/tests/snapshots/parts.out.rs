@@ -259,6 +259,7 @@ impl ::maelstrom::Node for Bank {
             handlers: ::core::option::Option::Some(&["transfer"]),
             embedded: ::core::option::Option::None,
             durable: &[],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::None,

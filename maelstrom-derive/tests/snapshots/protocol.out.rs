@@ -165,6 +165,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             handlers: ::core::option::Option::Some(&["get", "put"]),
             embedded: ::core::option::Option::None,
             durable: &[],
+            has_volatile: false,
             is_atomic: false,
             version: 0u32,
             loaded: ::core::option::Option::None,

@@ -77,7 +77,7 @@ pub(crate) fn run(
 
     // An `async` handler has only been queued. If that counted, each new waiter would test all others.
     if access == Access::Write && runtime.tasks.unbegun.borrow().len() == unbegun {
-        runtime.waiters.note_change();
+        runtime.note_access();
     }
     transaction.end(node, outcome).map(|result| result.map(drop))
 }
@@ -93,6 +93,7 @@ impl<'e> Transaction<'e> {
         runtime.transactions.is_open.set(true);
         runtime.transactions.failure.take();
         runtime.transactions.sent_reads.set(0);
+        runtime.waiters.has_timed_out.set(false);
         runtime.store.begin();
         whole.timers.begin();
 
@@ -120,6 +121,7 @@ impl<'e> Transaction<'e> {
             Some(error) => self.undo(node, error),
         }
         let has_changed = failure.is_none() && self.has_effect();
+        let has_stored = runtime.store.next_record() > self.before.next_record;
         runtime.transactions.is_open.set(false);
         drop(self.issuer);
 
@@ -132,6 +134,9 @@ impl<'e> Transaction<'e> {
 
         // Waiters come last, and so see only what is committed. The engine tests them before the step ends.
         self.whole.durable.note_written_entries(runtime);
+        if has_stored {
+            runtime.waiters.note_change();
+        }
 
         outcome.map(|result| result.map(|()| Committed { has_effect }))
     }
@@ -147,7 +152,7 @@ impl<'e> Transaction<'e> {
 
             let ctx = AnyContext::new(self.shared, runtime.identity().id.clone(), None);
             let _access = NodeAccess::begin();
-            runtime.waiters.note_change();
+            runtime.note_access();
 
             for event in callbacks.into_iter().filter_map(|callback| self.whole.timers.pop(callback.key)) {
                 // An event holds no message, so a full backlog must not refuse it.

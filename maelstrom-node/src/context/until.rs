@@ -44,6 +44,9 @@ impl<N: Node<State = N>> Handle<N> {
     /// node, and may miss a state that another task or waiter changes again at once. Write `move` before a condition that uses the
     /// handler's parameters.
     ///
+    /// While more than 16 conditions wait, the handlers that store nothing share one test a second. The runtime can't see whether a volatile
+    /// field has changed, so in a node with one, that applies only to the code between a wait that has timed out and its next `.await`.
+    ///
     /// A call with an idempotency key that has stored and sent nothing runs again when it is retried after a restart or a failover. Its
     /// limit then begins anew. The node does not notice a caller that has left, so keep the limit short.
     ///

@@ -15,6 +15,11 @@ impl Messages {
         }
     }
 
+    /// Returns whether the node itself or one of its parts lists a volatile field.
+    pub(crate) fn has_volatile_anywhere(&self) -> bool {
+        self.has_volatile || self.parts.iter().any(|part| part.messages.has_volatile_anywhere())
+    }
+
     /// Returns the types for which the node ignores an idempotency key.
     pub fn reads(&self) -> BTreeSet<String> {
         if !self.is_atomic {

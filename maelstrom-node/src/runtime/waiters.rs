@@ -1,6 +1,9 @@
 //! The tasks that wait in [`Handle::until`](crate::Handle::until) or [`Handle::until_entry`](crate::Handle::until_entry).
 //!
 //! The engine tests their conditions itself, oldest first, and runs each task before it tests the next. So one job wakes one worker.
+//!
+//! Any code that has the node mutably may change what a condition reads. But if each idle poll tested all others, polls would cost the square
+//! of their number. So among many waiters, the transactions that are unlikely to have changed anything share one *delayed test*.
 
 use std::{
     cell::{Cell, RefCell},
@@ -19,6 +22,10 @@ use futures_util::FutureExt;
 
 use super::{Runtime, Sleep, backlog::Backlog};
 
+/// Up to this many waiters, a test is so cheap that it is never delayed.
+const FEW_WAITERS: usize = 16;
+const TEST_DELAY: Duration = Duration::from_secs(1);
+
 pub(crate) type Condition = Rc<dyn Fn() -> bool>;
 
 /// An entry of any durable map, for which the waiter with an id can register.
@@ -36,6 +43,12 @@ pub(crate) struct Waiters {
     next_id: Cell<u64>,
     /// Whether the node may have changed since its waiters were tested.
     has_changed: Cell<bool>,
+    /// When they are tested even without a change.
+    delayed_test: Cell<Option<Duration>>,
+    /// Whether the node or a part has fields that change without a record.
+    pub(crate) has_volatile_fields: Cell<bool>,
+    /// Whether the last wait of the open transaction has reached its limit.
+    pub(crate) has_timed_out: Cell<bool>,
     /// The waiters whose entries were written since they were tested.
     written: RefCell<BTreeSet<u64>>,
     /// The messages whose handlers wait.
@@ -58,6 +71,24 @@ pub struct Until {
     limit: Sleep,
     /// `None` unless it waits.
     id: Option<u64>,
+}
+
+impl Runtime {
+    /// Notes that code has the node mutably. If its transaction stores something, that is a [change](Waiters::note_change) in any case.
+    #[inline]
+    pub(crate) fn note_access(&self) {
+        let waiters = &self.waiters;
+        let is_change_likely = waiters.has_volatile_fields.get() && !waiters.has_timed_out.get();
+
+        // Fingerprints do not cover a delayed test.
+        let may_delay = self.transactions.is_open.get() && self.fingerprints().is_none();
+
+        if waiters.of_node.borrow().len() <= FEW_WAITERS || is_change_likely || !may_delay {
+            waiters.note_change();
+        } else if waiters.deadline().is_none() {
+            waiters.delayed_test.set(Some(self.now().saturating_add(TEST_DELAY)));
+        }
+    }
 }
 
 impl Waiters {
@@ -85,9 +116,24 @@ impl Waiters {
         self.has_changed.get()
     }
 
+    /// Returns the time of the delayed test.
+    #[inline]
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.delayed_test.get()
+    }
+
+    /// Has the waiters tested if the delayed test is due.
+    pub(crate) fn advance(&self, now: Duration) {
+        if self.deadline().is_some_and(|due| due <= now) {
+            self.delayed_test.set(None);
+            self.note_change();
+        }
+    }
+
     /// Returns the ids that one round tests.
     pub(crate) fn begin_round(&self) -> Range<u64> {
         self.has_changed.set(false);
+        self.delayed_test.set(None);
         0..self.next_id()
     }
 
@@ -190,6 +236,7 @@ impl Future for Until {
         }
 
         self.deregister();
+        self.runtime.waiters.has_timed_out.set(!holds);
         self.runtime.mix(holds);
         Poll::Ready(holds)
     }

@@ -242,13 +242,15 @@ pub(crate) fn duration(input: ParseStream<'_>) -> Result<TokenStream> {
             "ms" => Some(("from_millis", number)),
             "s" => Some(("from_secs", number)),
             "min" => Some(("from_secs", number.checked_mul(60)?)),
+            "h" => Some(("from_secs", number.checked_mul(3_600)?)),
+            "d" => Some(("from_secs", number.checked_mul(86_400)?)),
             _ => None,
         }),
         _ => None,
     };
     let Some((constructor, number)) = duration.filter(|(_, number)| *number > 0) else {
         let message = format!(
-            "`{}` is not a valid time: use a positive whole number with the unit `us`, `ms`, `s` or `min`, such as `300ms`",
+            "`{}` is not a valid time: use a positive whole number with the unit `us`, `ms`, `s`, `min`, `h` or `d`, such as `300ms`",
             literal.to_token_stream()
         );
         return Err(syn::Error::new(literal.span(), message));

@@ -231,6 +231,7 @@ impl ::maelstrom::Node for Locks {
             has_volatile: false,
             is_atomic: true,
             version: 2u32,
+            idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             unchecked_size: ::core::mem::size_of::<Self>(),
             wrapped: ::core::option::Option::None,

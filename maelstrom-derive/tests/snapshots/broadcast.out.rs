@@ -365,6 +365,7 @@ impl ::maelstrom::Node for Broadcast {
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
+            idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             unchecked_size: ::core::mem::size_of::<Self>(),
             wrapped: ::core::option::Option::None,

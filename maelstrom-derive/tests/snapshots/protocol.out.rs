@@ -168,6 +168,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
+            idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             unchecked_size: 0,
             wrapped: ::core::option::Option::None,

@@ -107,8 +107,8 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
     ///
     /// A key has 1 to 255 bytes, and all callers of a node share its keys. The same key with another request is error 12.
     ///
-    /// A call knows only its own attempts. It is up to you to repeat it within two minutes, and errors 1, 10, 11 and 12 say
-    /// nothing about an earlier call.
+    /// A call knows only its own attempts. It is up to you to repeat it while the receiver keeps the key: **for two minutes, or for its
+    /// [`idempotency_ttl`](Self::at_most_once).** Errors 1, 10, 11 and 12 say nothing about an earlier call.
     pub fn idempotency_key(self, key: impl fmt::Display) -> Self {
         self.with(|request| request.key = Some(Key::Given(key.to_string().into())))
     }

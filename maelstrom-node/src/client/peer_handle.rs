@@ -81,6 +81,8 @@ pub struct PeerHandle<'c, N, To> {
     prefix: Cow<'c, str>,
     to: To,
     atomic: Option<AtomicReceiver>,
+    /// Whether the receivers have an `idempotency_ttl`.
+    retains_keys: bool,
     node: PhantomData<fn() -> N>,
 }
 
@@ -97,8 +99,9 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
         // A constant, so that a caller does not link the declarations of other nodes.
         let messages = const { if P::DECLARED.is_atomic { Some(P::DECLARED) } else { None } };
         let atomic = messages.map(|messages| AtomicReceiver { messages, prefix_len: prefix.len() });
+        let retains_keys = const { !P::DECLARED.longest_idempotency_ttl().is_zero() };
 
-        Self { runtime, prefix: Cow::Borrowed(prefix), to, atomic, node: PhantomData }
+        Self { runtime, prefix: Cow::Borrowed(prefix), to, atomic, retains_keys, node: PhantomData }
     }
 
     /// Sends a one-way message to each receiver. The payload is serialized once.
@@ -129,12 +132,14 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
             prefix,
             to: self.to.clone(),
             atomic: self.atomic,
+            retains_keys: self.retains_keys,
             node: PhantomData,
         }
     }
 
     fn request<P: Serialize + ?Sized>(&self, payload: &P) -> Request {
         let mut request = Request::new(self.runtime, payload).prefix(&self.prefix);
+        request.is_for_retaining_node = self.retains_keys;
 
         if let Some(AtomicReceiver { messages, prefix_len }) = self.atomic {
             request.mark_if_read(messages, &self.prefix[prefix_len..]);

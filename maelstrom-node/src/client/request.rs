@@ -48,6 +48,9 @@ pub(crate) struct Request {
     pub(super) deadline: Option<Duration>,
     pub(super) is_read_only: bool,
     pub(super) key: Option<Key>,
+    /// Whether the receiver is known to have an `idempotency_ttl`. Only then is a generated key marked, since saved traces have the
+    /// bytes of other requests.
+    pub(super) is_for_retaining_node: bool,
 }
 
 /// The idempotency key of a request.
@@ -83,6 +86,7 @@ impl Request {
             deadline: None,
             is_read_only: false,
             key: keyed_retries.map(|_| Key::ByDefault),
+            is_for_retaining_node: false,
         }
     }
 
@@ -175,7 +179,10 @@ impl Request {
     }
 
     fn set_plain_key(&mut self, key: &str, prefix: &str, payload: &[u8]) {
-        self.payload = self.runtime.with_key(once::Key::Plain(key.into()), prefix, payload);
+        let is_marked = self.is_for_retaining_node && !matches!(self.key, Some(Key::Given(_)));
+        let key = if is_marked { once::Key::Generated(key.into()) } else { once::Key::Plain(key.into()) };
+
+        self.payload = self.runtime.with_key(key, prefix, payload);
     }
 
     async fn attempts(&mut self, to: &NodeId, mut numbering: Option<Box<Numbering>>) -> Result<Box<str>> {

@@ -4,8 +4,10 @@
 //! | --- | --- |
 //! | `wire.rs` | the message that carries a key, and what its errors say about other attempts |
 //! | `digest/` | whether two requests are the same |
-//! | `ledger.rs` | the stored keys and replies, with their limits |
+//! | `ledger.rs` | the stored keys and replies, in two tables |
+//! | `table.rs` | one of these, with its limits |
 //! | `period.rs` | the running time by which keys age, across restarts |
+//! | `retention/` | when the keys expire that a node keeps for its `idempotency_ttl` |
 //! | `sessions.rs` | numbered keys, of which a node keeps only the latest |
 //!
 //! `runtime/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent, and the rustdoc of `Storage` what is stored.
@@ -13,15 +15,18 @@
 mod digest;
 mod ledger;
 mod period;
+mod retention;
 mod sessions;
+mod table;
 #[cfg(test)]
 mod tests;
 mod wire;
 
 pub(crate) use self::{
     digest::Digest,
-    ledger::{Entry, Found, Ledger, Outcome, Place},
+    ledger::{Found, Ledger, Place, Request},
     sessions::{Session, Sessions},
+    table::{Entry, Outcome},
     wire::{Key, KeyedRequest, is_unavailable},
 };
 pub use self::{

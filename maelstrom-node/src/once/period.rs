@@ -54,11 +54,14 @@ impl Period {
 
     /// Stores the elapsed time, if that is due.
     pub(super) fn save(&mut self, header: Storage<'_>) {
-        let interval = (self.now / 2).clamp(Duration::from_millis(1), SAVE_INTERVAL);
-
-        if self.has_restarted && self.elapsed >= self.saved + interval {
+        if self.has_restarted && self.elapsed >= self.saved + save_interval(self.now) {
             self.saved = self.elapsed;
             header.put("elapsed", &(self.number, self.saved.as_millis())).expect("numbers can be stored");
         }
     }
+}
+
+/// Returns by how much a time has to grow until it is stored again, in a life of this length.
+pub(super) fn save_interval(life: Duration) -> Duration {
+    (life / 2).clamp(Duration::from_millis(1), SAVE_INTERVAL)
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 use serde_json::{Value, json};
 
-use super::ledger::{ENTRIES, Limits};
+use super::{ledger::ENTRIES, table::Limits};
 use crate::{
     Context, Error, Later, Reply, Result,
     any_node::UnstartedNode,

@@ -39,8 +39,14 @@ pub(crate) struct KeyedRequest<'m> {
 }
 
 pub(crate) enum Key<'k> {
+    /// It counts as chosen by the caller, since no form of a text proves otherwise.
     Plain(Cow<'k, str>),
-    Numbered { session: Cow<'k, str>, number: u64 },
+    /// A plain key that serves only one call, as its message says with `"generated":true`.
+    Generated(Cow<'k, str>),
+    Numbered {
+        session: Cow<'k, str>,
+        number: u64,
+    },
 }
 
 /// Checks the length of a key.
@@ -68,6 +74,8 @@ impl<'k> Key<'k> {
         let key = if is_pair {
             let (session, number) = payload.field("key")?;
             Self::Numbered { session, number }
+        } else if payload.get("generated").is_some_and(|flag| flag.get() == "true") {
+            Self::Generated(payload.str_field("key")?)
         } else {
             Self::Plain(payload.str_field("key")?)
         };
@@ -77,14 +85,14 @@ impl<'k> Key<'k> {
     }
 
     pub(crate) fn check(&self) -> Result<()> {
-        let (Self::Plain(text) | Self::Numbered { session: text, .. }) = self;
+        let (Self::Plain(text) | Self::Generated(text) | Self::Numbered { session: text, .. }) = self;
         check_key(text)
     }
 
     /// Returns the text under which its entry is stored.
     pub(crate) fn plain_form(&self) -> Rc<str> {
         match self {
-            Self::Plain(text) => (**text).into(),
+            Self::Plain(text) | Self::Generated(text) => (**text).into(),
             Self::Numbered { session, number } => {
                 [session, NUMBER_SIGN, itoa::Buffer::new().format(*number)].concat().into()
             }
@@ -95,7 +103,7 @@ impl<'k> Key<'k> {
 impl Serialize for Key<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            Self::Plain(text) => text.serialize(serializer),
+            Self::Plain(text) | Self::Generated(text) => text.serialize(serializer),
             Self::Numbered { session, number } => (session, number).serialize(serializer),
         }
     }
@@ -120,7 +128,11 @@ impl<'m> KeyedRequest<'m> {
 
 impl Serialize for KeyedRequest<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let payload = PayloadSerializer::new(serializer, KEYED);
-        payload.field("key", &self.key).field("request", &self.request).end()
+        let mut payload = PayloadSerializer::new(serializer, KEYED).field("key", &self.key);
+
+        if matches!(self.key, Key::Generated(_)) {
+            payload = payload.field("generated", &true);
+        }
+        payload.field("request", &self.request).end()
     }
 }

@@ -29,7 +29,8 @@ use super::{
 use crate::{
     error::{Error, Result},
     once::{
-        Digest, Entry, Found, KEYED, Key, KeyedRequest, Ledger, Outcome, Place, Sessions, is_unavailable,
+        Digest, Entry, Found, KEYED, Key, KeyedRequest, Ledger, Outcome, Place, Request, Sessions,
+        is_unavailable,
     },
     wire::{NodeId, RawPayload, to_json},
 };
@@ -59,7 +60,7 @@ pub(crate) struct Keys {
 /// An error 11 that was sent, and has to be stored if its handler turns out to have had an effect.
 struct Refusal {
     key: Rc<str>,
-    request: Digest,
+    request: Request,
     reply: Box<RawValue>,
     first_record: u64,
 }
@@ -78,7 +79,7 @@ pub(crate) struct HeldReply {
 }
 
 struct Running {
-    request: Digest,
+    request: Request,
     /// Its entry, if the handler has returned without a reply.
     begun: Option<Place>,
     /// The entries of earlier calls of its session. They refuse late copies until this call has an entry.
@@ -191,7 +192,7 @@ impl Runtime {
     pub(crate) fn admit(
         self: &Rc<Self>,
         key: &Key<'_>,
-        request: Digest,
+        digest: Digest,
         attempt: Attempt,
     ) -> Result<Admission> {
         // The requests that have waited for `init` share a step, so it is not yet known what an earlier one has written.
@@ -204,7 +205,7 @@ impl Runtime {
 
         let name = key.plain_form();
         if let Some(running) = self.keys.running.borrow_mut().get_mut(&name) {
-            require_same(&name, running.request, request)?;
+            require_same(&name, running.request.digest, digest)?;
             return self.keys.wait(running, attempt).map(|()| Admission::Retry);
         }
 
@@ -216,13 +217,15 @@ impl Runtime {
                 ));
             }
             Found::Nothing { earlier } => {
-                ledger.make_room(self.storage()).inspect_err(|error| {
+                let request = Request { digest, is_retained: ledger.retains(key) };
+
+                ledger.make_room(self.storage(), request).inspect_err(|error| {
                     self.warn(format_args!("refused `{KEYED}` from {}: {}", attempt.sender, error.text()));
                 })?;
                 return Ok(Admission::First(Claim::new(self, name, request, earlier)));
             }
         };
-        require_same(&name, first, request)?;
+        require_same(&name, first, digest)?;
 
         match outcome {
             Outcome::Replied(reply) => {
@@ -293,7 +296,7 @@ impl Runtime {
 }
 
 impl Claim {
-    fn new(runtime: &Rc<Runtime>, key: Rc<str>, request: Digest, earlier: Vec<Place>) -> Self {
+    fn new(runtime: &Rc<Runtime>, key: Rc<str>, request: Request, earlier: Vec<Place>) -> Self {
         let first_record = runtime.store.next_record();
         let running = Running {
             request,

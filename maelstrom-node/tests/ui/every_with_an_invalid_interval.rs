@@ -24,8 +24,8 @@ impl Counter {
     #[every(5m)]
     fn unknown_unit(&mut self) {}
 
-    #[every(2h, jitter = 5)]
-    fn hours(&mut self) {}
+    #[every(2w, jitter = 5)]
+    fn weeks(&mut self) {}
 
     #[every(0.5s)]
     fn half(&mut self) {}

@@ -15,10 +15,7 @@ use crate::{
     Backoff, Context, Durable, Error, ErrorCode, Handle, Result,
     any_node::UnstartedNode,
     engine::{Engine, EngineOptions, Output, any_engine::AnyEngine},
-    once::{
-        RETRY_TIME,
-        ledger::{ENTRIES, Limits},
-    },
+    once::{RETRY_TIME, ledger::ENTRIES, table::Limits},
     participant::{Participant, retry_with_keys},
     storage::Snapshot,
 };

@@ -1,4 +1,14 @@
 //! No request restarts a replicated atomic node, and its waiting calls outlive a leader.
+//!
+//! The modules test the promises of `atomic` on generated inputs, both bare and replicated. `CASES` sets the number of cases.
+
+mod conversions;
+mod keys;
+mod polls;
+mod reads;
+mod sending;
+mod service;
+mod timers;
 
 use std::time::Duration;
 

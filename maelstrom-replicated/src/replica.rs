@@ -4,6 +4,7 @@
 
 use std::{
     cell::{Cell, Ref, RefCell},
+    ops::Range,
     rc::{Rc, Weak},
     time::Duration,
 };
@@ -16,7 +17,7 @@ use maelstrom::{
 use serde::Serialize;
 
 use crate::{
-    format::{Copies, Effect, Entry, Header, LogId, name_of_copy},
+    format::{Copies, Effect, Entry, Header, LOG, LogId, name_of_copy},
     limits::Limits,
     wire::{Chunk, Transfer},
 };
@@ -105,6 +106,26 @@ impl Replica {
     /// Returns the highest entry that this disk has had since the member's start.
     pub(crate) fn highest_log_id(&self) -> Option<LogId> {
         self.highest_logged.get().max(self.header().applied)
+    }
+
+    pub(crate) fn entry(&self, index: u64) -> Result<Option<Entry>> {
+        self.node.storage().part(LOG).entry(index)
+    }
+
+    /// Returns as many of these entries of the log as go into one message.
+    pub(crate) fn entries_for_message(&self, indices: Range<u64>) -> Result<Vec<Entry>> {
+        let (mut entries, mut bytes) = (Vec::new(), 0);
+
+        for index in indices {
+            let Some(entry) = self.entry(index)? else { break };
+            bytes += entry.bytes();
+            entries.push(entry);
+
+            if bytes >= self.limits.message_bytes {
+                break;
+            }
+        }
+        Ok(entries)
     }
 
     pub(crate) fn note_logged(&self, at: Option<LogId>) {

@@ -15,7 +15,7 @@ use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
 use super::Member;
 use crate::{
     disk_check::{Progress, Recovery},
-    format::{Entry, LOG, LeaderId, LogId, MemberId},
+    format::{LeaderId, LogId, MemberId},
     link::Peer,
     raft::NOBODY,
     timing::ELECTION_TIMEOUT,
@@ -71,19 +71,8 @@ impl Member {
             .filter(|_| self.has_in_log(Some(last)))
             .ok_or_else(|| Error::abort("this log no longer has those entries"))?;
 
-        let mut entries = Vec::new();
-        let mut bytes = 0;
-        for index in previous.map_or(0, |previous| previous.index + 1)..=last.index {
-            entries.extend(self.entry(index).inspect(|entry| bytes += entry.bytes()));
-            if bytes >= self.replica.limits.message_bytes {
-                break;
-            }
-        }
-        Ok(Entries { previous, entries })
-    }
-
-    pub(super) fn entry(&self, index: u64) -> Option<Entry> {
-        self.node.storage().part(LOG).entry(index).ok()?
+        let first = previous.map_or(0, |previous| previous.index + 1);
+        Ok(Entries { previous, entries: self.replica.entries_for_message(first..last.index + 1)? })
     }
 
     async fn copy_log(&self, witness: &Peer, last: LogId) -> Result<()> {
@@ -152,7 +141,7 @@ impl Member {
     /// Whether its log has this entry, or begins right after it.
     fn has_in_log(&self, at: Option<LogId>) -> bool {
         let purged = self.node.storage().part(REPLICATED).get("purged");
-        let entry = at.and_then(|at| self.entry(at.index));
+        let entry = at.and_then(|at| self.replica.entry(at.index).ok()?);
 
         purged.is_ok_and(|purged| purged == at) || entry.is_some_and(|entry| Some(entry.at) == at)
     }

@@ -119,16 +119,14 @@ impl Member {
     fn check_install(&self, install: &Install) -> Result<()> {
         require(self.disk.may_follow(install.vote) || self.is_outvoted(install.vote))?;
 
-        if install.vote.leader_id() >= self.raft.vote().leader_id()
-            && self.disk.contradicts(&install.header.history())
-        {
+        if !self.is_outvoted(install.vote) && self.disk.contradicts(&install.header.history()) {
             self.replica.mark_diverged()?;
         }
         self.replica.refuse_if_diverged()
     }
 
-    /// Raft refuses such a leader too, and its reply makes that leader step down.
-    fn is_outvoted(&self, leader: Vote) -> bool {
+    /// Whether this member has a later vote. Raft then refuses the leader, with a reply that makes it step down.
+    pub(super) fn is_outvoted(&self, leader: Vote) -> bool {
         leader.leader_id() < self.raft.vote().leader_id()
     }
 

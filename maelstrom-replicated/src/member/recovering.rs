@@ -57,7 +57,7 @@ impl Member {
     /// the leader's entry is still wrong if its term is later than the term of the last applied entry.
     pub(super) fn compare_log(&self, append: &Append) -> Result<()> {
         let Some(applied) = self.replica.header().applied else { return Ok(()) };
-        let own = |index| Some(self.entry(index)?.at);
+        let own = |index| Some(self.replica.entry(index).ok()??.at);
         let differs = |at: &LogId| {
             at.index <= applied.index
                 && at.leader_id() != applied.leader_id()
@@ -65,7 +65,7 @@ impl Member {
         };
 
         let mut log_ids = append.previous.iter().chain(append.entries.iter().map(|entry| &entry.at));
-        if append.vote.leader_id() >= self.raft.vote().leader_id() && log_ids.any(differs) {
+        if !self.is_outvoted(append.vote) && log_ids.any(differs) {
             self.replica.mark_diverged()?;
         }
         self.replica.refuse_if_diverged()
@@ -140,8 +140,7 @@ impl Member {
         let was_recovering = self.disk.is_recovering();
         let (witness, VoteResponse { vote, last, report, .. }) = self.ask_by_name(name).await?;
 
-        let is_leader =
-            vote.is_won && vote.leader == witness.id && vote.leader_id() >= self.raft.vote().leader_id();
+        let is_leader = vote.is_won && vote.leader == witness.id && !self.is_outvoted(vote);
         let has_other_history = report.as_ref().is_some_and(|report| self.disk.contradicts(&report.history));
         if is_leader && has_other_history {
             return self.replica.mark_diverged();

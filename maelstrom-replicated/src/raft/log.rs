@@ -37,7 +37,7 @@ impl Log {
     }
 
     fn entry(&self, index: u64) -> io::Result<Option<Entry>> {
-        self.entries().entry(index).map_err(io::Error::other)
+        self.replica.entry(index).map_err(io::Error::other)
     }
 }
 
@@ -50,18 +50,7 @@ impl RaftLogReader<Types> for Log {
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<EntryOf<Types>>> {
-        let (mut entries, mut bytes) = (Vec::new(), 0);
-
-        for index in start..end {
-            let Some(entry) = self.entry(index)? else { break };
-            bytes += entry.bytes();
-            entries.push(entry.convert());
-
-            if bytes >= self.replica.limits.message_bytes {
-                break;
-            }
-        }
-        Ok(entries)
+        self.replica.entries_for_message(start..end).map(convert_all).map_err(io::Error::other)
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<VoteOf<Types>>> {

@@ -21,6 +21,8 @@ pub(crate) const ANNOTATIONS: [&str; 7] =
 pub(crate) const STATUS: &str = "status";
 /// Like [`STATUS`], it is recognised only in this spelling.
 pub(crate) const LOADED: &str = "loaded";
+/// Like [`STATUS`], and only without options: the crate `contracts` has `#[invariant(condition)]`.
+pub(crate) const INVARIANT: &str = "invariant";
 /// The annotation of parameters.
 pub(crate) const FIELD: &str = "field";
 
@@ -29,7 +31,7 @@ pub(crate) enum Annotation {
     Message(MessageOptions),
     /// `#[every]`, or `#[event]` without an interval.
     Event(Option<Every>),
-    /// `#[init]`, `#[loaded]`, `#[shutdown]`, `#[fallback]` or `#[status]`.
+    /// `#[init]`, `#[loaded]`, `#[shutdown]`, `#[fallback]`, `#[status]` or `#[invariant]`.
     Hook,
 }
 
@@ -78,6 +80,11 @@ pub(crate) fn exact_name(attr: &Attribute) -> Option<&'static str> {
         2 if path.segments[0].ident == "maelstrom" => &path.segments[1].ident,
         _ => return None,
     };
+
+    if ident == INVARIANT {
+        let is_ours = matches!(attr.meta, Meta::Path(_)) || path.segments.len() == 2;
+        return is_ours.then_some(INVARIANT);
+    }
     ANNOTATIONS.iter().chain([&STATUS, &LOADED, &FIELD]).copied().find(|name| ident == name)
 }
 

@@ -21,6 +21,7 @@ use crate::{
 // For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
 pub use crate::{
     any_node::UnstartedNode,
+    checks::collect_values,
     client::Patience,
     driver::{SLOW_DISK_WORDS, run_intercepted},
     durable::version::stored_versions,
@@ -38,7 +39,13 @@ pub use crate::{
         },
     },
     logging::{is_silenced, panic_sites::PanicSites},
-    runtime::{cluster_startup::startup_time, observed::Circumstance},
+    runtime::{
+        cluster_startup::startup_time,
+        observed::{
+            Circumstance,
+            rules::{CheckedRules, Rule},
+        },
+    },
     storage::durable_texts::DurableTexts,
 };
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
@@ -92,6 +99,10 @@ pub mod protocol {
 
 pub mod durable {
     pub use crate::durable::generated::*;
+}
+
+pub mod invariant {
+    pub use crate::checks::generated::*;
 }
 
 pub mod gossip {

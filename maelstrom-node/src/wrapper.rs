@@ -58,11 +58,12 @@ pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
     (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))
 }
 
-/// Returns options for an inner engine, whose handlers count for the coverage of a search, and are timed by the outer engine's host.
+/// Returns options for an inner engine, whose handlers count for the coverage of a search, and are checked and timed like the outer ones.
 pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
     let outer = Rc::clone(ctx.runtime());
 
     EngineOptions::new(seed)
+        .checked_rules(outer.observed.rules)
         .unrun_handlers(outer.observed.unrun_handlers.clone())
         .after_handler(move |name| outer.handler_returned(name))
 }

@@ -12,6 +12,7 @@ mod gossip;
 mod guards;
 mod hooks;
 mod implementation;
+mod invariants;
 mod node;
 mod parts;
 mod payload;

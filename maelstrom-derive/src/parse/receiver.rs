@@ -5,14 +5,14 @@ use syn::{FnArg, Receiver, ReceiverKind, Signature, Token, Type};
 
 use super::method::MethodParser;
 use crate::{
-    annotation::{LOADED, STATUS},
+    annotation::{INVARIANT, LOADED, STATUS},
     errors::Errors,
     syntax::Impl,
     types,
 };
 
 /// For these annotations, `async` is reported as an error.
-const NEVER_ASYNC: [&str; 3] = ["fallback", STATUS, LOADED];
+const NEVER_ASYNC: [&str; 4] = ["fallback", STATUS, LOADED, INVARIANT];
 
 /// Returns the `async` handler because of which all handlers share the node. Its `cfg` is ignored, because the receivers of other
 /// handlers cannot depend on it.

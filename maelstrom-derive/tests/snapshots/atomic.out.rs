@@ -233,6 +233,7 @@ impl ::maelstrom::Node for Locks {
             version: 2u32,
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
+            invariants: &[],
             unchecked_size: ::core::mem::size_of::<Self>(),
             wrapped: ::core::option::Option::None,
         }

@@ -210,6 +210,7 @@ impl ::maelstrom::Node for Shop {
                 ::maelstrom::__private::fallible::<(), _>(Self::resume(state, &ctx))?;
                 ::core::result::Result::Ok(())
             }),
+            invariants: &[],
             unchecked_size: ::core::mem::size_of::<Self>(),
             wrapped: ::core::option::Option::None,
         }

@@ -232,6 +232,7 @@ impl ::maelstrom::Node for Counter {
             version: 0u32,
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
+            invariants: &[],
             unchecked_size: ::core::mem::size_of::<Self>(),
             wrapped: ::core::option::Option::None,
         }

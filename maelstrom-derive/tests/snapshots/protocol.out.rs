@@ -170,6 +170,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             version: 0u32,
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
+            invariants: &[],
             unchecked_size: 0,
             wrapped: ::core::option::Option::None,
         }

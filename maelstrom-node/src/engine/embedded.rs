@@ -166,6 +166,8 @@ impl AnyEngine {
                 }
             }
 
+            self.check_after(&format_args!("a task of {}", embedding.kind.name));
+
             let has_new_tasks = self.state.is_some() && !runtime.tasks.spawned.borrow().is_empty();
             if has_new_tasks {
                 // No deadline stands for tasks that the executor has not taken yet.

@@ -86,6 +86,7 @@ impl AnyEngine {
                 ctx.send_reply(&|text| write_json(text, &reply));
                 self.phase = Phase::Running;
                 self.state = Some(state);
+                self.check_after(&"`init`");
                 self.handle_immediate_events();
 
                 for (number, line) in std::mem::take(&mut self.queue) {

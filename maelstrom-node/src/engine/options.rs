@@ -5,7 +5,10 @@ use std::{fmt, rc::Rc, sync::Arc, time::Duration};
 use super::{Interception, LogLine, UnrunHandlers};
 use crate::{
     logging::Scope,
-    runtime::{Options, observed::fingerprint::Fingerprints},
+    runtime::{
+        Options,
+        observed::{fingerprint::Fingerprints, rules::CheckedRules},
+    },
     storage::{Owner, Snapshot},
 };
 
@@ -106,6 +109,14 @@ impl EngineOptions {
     #[must_use]
     pub fn after_handler(mut self, observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
         *self.runtime.log.after_handler.get_mut() = Some(Box::new(observer));
+        self
+    }
+
+    /// Sets what the engine checks after each handler.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn checked_rules(mut self, rules: CheckedRules) -> Self {
+        self.runtime.observed.rules = rules;
         self
     }
 

@@ -193,6 +193,9 @@ impl<P: Node> Member for Binding<P> {
             if let Some(fields) = fields {
                 running.ctx.any.whole().durable.add(fields, Some(lent_state(&running)));
             }
+            if let Some(checks) = &running.ctx.any.whole().checks {
+                checks.add_part(running.ctx.any.part_path(), P::MESSAGES, lent_state(&running));
+            }
             assert!(part.running.set(running).is_ok(), "a part is started once");
             Ok(())
         })

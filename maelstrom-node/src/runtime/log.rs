@@ -78,11 +78,7 @@ impl Runtime {
 
     /// Reports a panic, and returns the error for the sender of the request.
     pub(crate) fn report_panic(&self, doing: &str, panic: Box<dyn Any + Send>) -> Error {
-        let text = panic
-            .downcast_ref::<&str>()
-            .map(|text| (*text).to_owned())
-            .or_else(|| panic.downcast_ref::<String>().cloned())
-            .unwrap_or_else(|| "unknown panic".to_owned());
+        let text = panic_text(&*panic).to_owned();
         self.report(Failure { doing: doing.to_owned(), text, panic: Some(panic) })
     }
 
@@ -107,4 +103,9 @@ impl NodeLog for Runtime {
     fn write_line(&self, text: &dyn fmt::Display) {
         self.log(text);
     }
+}
+
+pub(crate) fn panic_text(panic: &(dyn Any + Send)) -> &str {
+    let literal = panic.downcast_ref::<&str>().copied();
+    literal.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("unknown panic")
 }

@@ -5,7 +5,7 @@
 
 use std::{any::Any, fmt, ops::Range, time::Duration};
 
-use super::tokio_limitation::TokioLimitation;
+use super::{observed::rules::Rule, tokio_limitation::TokioLimitation};
 use crate::{
     storage::Batch,
     wire::{NodeId, write_json, write_string},
@@ -55,7 +55,7 @@ pub struct LogLine {
     pub text: String,
 }
 
-/// A bug in the node that the engine caught: a panic, or a message that could not be serialized.
+/// A bug in the node that the engine caught: a panic, a message that could not be serialized, or in a test a broken invariant.
 ///
 /// A program logs it, a [`TestNode`](crate::testing::TestNode) panics, and a simulated run becomes invalid.
 pub struct Failure {
@@ -63,7 +63,7 @@ pub struct Failure {
     pub doing: String,
     /// What went wrong.
     pub text: String,
-    /// The payload of the panic, if it was one.
+    /// The payload of the panic, if it was one. A broken invariant has a payload of a private type.
     pub panic: Option<Box<dyn Any + Send>>,
 }
 
@@ -75,7 +75,7 @@ impl fmt::Debug for Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let verb = if self.panic.is_some() { "panicked" } else { "failed" };
+        let verb = if self.panic.is_some() && Rule::of(self).is_none() { "panicked" } else { "failed" };
         write!(f, "{verb} while {}: {}", self.doing, self.text)
     }
 }

@@ -135,6 +135,9 @@ impl Future for HandlerTask {
         let previous = self.runtime.input.line.replace(self.line);
         let poll = self.future.as_mut().map_or(Poll::Ready(()), |future| future.as_mut().poll(cx));
         self.runtime.handler_returned(format_args!("`{}`", self.name));
+        if let Some(observer) = self.runtime.observed.after_poll.get() {
+            observer(self.name);
+        }
         self.runtime.input.line.set(previous);
         poll
     }

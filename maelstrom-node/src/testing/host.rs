@@ -11,6 +11,7 @@ use crate::{
     context::Context,
     engine::{Engine, EngineOptions, Failure, LogLine, Output, any_engine::AnyEngine},
     error::Result,
+    runtime::observed::rules::{CheckedRules, Rule},
     storage::{Batch, Snapshot},
     wire::{Body, Message, NodeId},
 };
@@ -53,7 +54,7 @@ impl Host {
         }
 
         Self {
-            engine: AnyEngine::new(node, EngineOptions::new(seed)),
+            engine: AnyEngine::new(node, options(seed)),
             seed,
             next_msg_id: 1,
             output: Output::default(),
@@ -73,7 +74,7 @@ impl Host {
         let identity = runtime.id().cloned().map(|id| (id, runtime.identity().node_ids.clone()));
         // With the same seed, the node would draw the same ids again.
         self.seed = self.seed.wrapping_add(1);
-        let options = EngineOptions::new(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
+        let options = options(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
         self.engine = AnyEngine::new(node, options);
         if let Some((id, node_ids)) = identity {
             self.init(&id, node_ids);
@@ -256,9 +257,13 @@ impl Host {
         for failure in self.output.failures.drain(..) {
             match (&mut self.failures, failure.panic) {
                 (Some(failures), panic) => failures.push(Failure { panic, ..failure }),
-                (None, Some(panic)) => resume_unwind(panic),
-                (None, None) => panic!("the node failed while {}: {}", failure.doing, failure.text),
+                (None, Some(panic)) if !panic.is::<Rule>() => resume_unwind(panic),
+                (None, _) => panic!("the node failed while {}: {}", failure.doing, failure.text),
             }
         }
     }
+}
+
+fn options(seed: u64) -> EngineOptions {
+    EngineOptions::new(seed).checked_rules(CheckedRules::IN_EVERY_TEST)
 }

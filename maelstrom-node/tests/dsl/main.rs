@@ -5,6 +5,7 @@ mod calls_to_many;
 mod errors;
 mod extensions;
 mod field_options;
+mod invariants;
 mod optional_references;
 mod overrides;
 mod payloads;

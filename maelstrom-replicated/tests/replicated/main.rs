@@ -6,6 +6,7 @@ mod atomic;
 mod bad_days;
 mod failover;
 mod generated;
+mod invariants;
 mod language;
 mod leaders;
 mod ledger;

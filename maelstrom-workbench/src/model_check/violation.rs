@@ -36,7 +36,10 @@ pub(crate) enum Defect {
 impl Defect {
     pub(crate) fn kind(&self) -> ProblemKind {
         match self {
-            Self::Participant(failure, _) => ProblemKind::NodeFailure(Gist::of(&failure.to_string())),
+            Self::Participant(failure, _) => match &**failure {
+                Failure::Engine(failure) => ProblemKind::of_failure(failure, &failure.to_string()),
+                other => ProblemKind::NodeFailure(Gist::of(&other.to_string())),
+            },
             Self::Property(violation) => violation.kind(),
             Self::DuringRecovery(defect) | Self::DuringWarmUp { defect, .. } => defect.kind(),
         }

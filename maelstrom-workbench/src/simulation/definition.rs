@@ -62,6 +62,8 @@ pub(super) struct TestDefinition {
     /// The time for the diagnosis of a failure, if not the default.
     pub(super) diagnosis_time: Option<Duration>,
     pub(super) check_determinism: bool,
+    /// Whether a handler that changes durable data, and gives its client a definite error, fails the run.
+    pub(super) checks_refusals: bool,
     pub(super) availability: Option<RequiredAvailability>,
     pub(super) consistency_models: ConsistencyModels,
     pub(super) allowed: BTreeSet<Quirk>,
@@ -103,6 +105,7 @@ impl TestDefinition {
             strategy: PLAIN,
             diagnosis_time: None,
             check_determinism: false,
+            checks_refusals: false,
             availability: None,
             consistency_models: ConsistencyModels::default(),
             allowed: BTreeSet::new(),

@@ -251,9 +251,14 @@ impl TestDefinition {
         }
 
         if let Operations::Typed(typed) = &self.operations {
-            let has_properties = !self.properties.is_empty() || self.config.silent_within.is_some();
+            let has_properties = !self.properties.is_empty()
+                || self.config.silent_within.is_some()
+                || self.roles.have_invariants();
             let has_checks = typed.model.is_some() || !self.scripts.is_empty() || has_properties;
-            assert!(has_checks, "the test checks nothing: add a model, a scenario or a property");
+            assert!(
+                has_checks,
+                "the test checks nothing: add a model, a scenario or a property, or give the node an `#[invariant]`"
+            );
             let has_operations = typed.load.is_some() || !self.scripts.is_empty();
             assert!(
                 has_operations || typed.model.is_none(),

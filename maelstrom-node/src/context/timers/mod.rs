@@ -132,6 +132,7 @@ pub(crate) struct Timers {
 }
 
 /// A timer without a delay, whose event belongs to the current step.
+#[derive(Clone, Copy)]
 pub(crate) struct Immediate {
     pub(crate) key: Key,
     pub(crate) is_callback: bool,
@@ -200,6 +201,14 @@ impl Timers {
     #[inline]
     pub(crate) fn has_immediate(&self) -> bool {
         !self.immediate.borrow().is_empty()
+    }
+
+    /// Adds the callbacks that were just set to `known`, and removes those that have run.
+    pub(crate) fn track_callbacks(&self, known: &mut Vec<Immediate>) {
+        known.extend(self.immediate.borrow().iter().filter(|timer| timer.is_callback));
+        known.retain(|callback| self.pending.borrow().contains_key(&callback.key));
+        known.sort_by_key(|callback| callback.key);
+        known.dedup_by_key(|callback| callback.key);
     }
 
     /// Returns the timers without a delay that were set since the last call. They stay pending.

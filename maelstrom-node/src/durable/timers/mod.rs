@@ -78,6 +78,21 @@ impl<K> DurableTimers<K> {
         Self { deadlines, queues: Queues::new() }
     }
 
+    /// Returns the keys whose events are still to come, in their own order.
+    pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + ExactSizeIterator {
+        self.deadlines.keys()
+    }
+
+    /// Returns the number of pending timers.
+    pub fn len(&self) -> usize {
+        self.deadlines.len()
+    }
+
+    /// Returns whether no timer is pending.
+    pub fn is_empty(&self) -> bool {
+        self.deadlines.is_empty()
+    }
+
     /// The running time is left out, or the model checker would never see the same state twice.
     fn shown(&self) -> impl Iterator<Item = (&K, Shown)> {
         self.deadlines.iter().map(|(key, deadline)| match deadline.clock {

@@ -4,23 +4,28 @@
 //! - [`fingerprint`] names pending tasks and requests, so that equal states can be recognised.
 //! - [`event_fields`] hashes the fields of pending events.
 //! - [`debug_text`] hashes a `Debug` text, and notices when that omits something.
+//! - [`rules`] names what a test checks after each handler.
 //! - [`stable_hasher`] computes these hashes, and derived seeds, in the same way in every release.
 
 pub(crate) mod debug_text;
 pub(crate) mod event_fields;
 pub(crate) mod fingerprint;
 pub(crate) mod observation;
+pub(crate) mod rules;
 pub(crate) mod stable_hasher;
 
 use std::{
     borrow::Cow,
-    cell::{Cell, RefCell},
+    cell::{Cell, OnceCell, RefCell},
     hash::Hash,
     rc::Rc,
     time::Duration,
 };
 
-use self::fingerprint::Fingerprints;
+use self::{
+    fingerprint::Fingerprints,
+    rules::{CheckedRules, PollObserver},
+};
 use super::Runtime;
 
 #[derive(Default)]
@@ -39,6 +44,9 @@ pub(crate) struct Observed {
     pub(crate) fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.
     pub(crate) unrun_handlers: Option<UnrunHandlers>,
+    pub(crate) rules: CheckedRules,
+    /// Only engines with a rule to check have it.
+    pub(crate) after_poll: OnceCell<PollObserver>,
 }
 
 /// Something that a node can read through its context, and that no request determines.

@@ -1,22 +1,13 @@
 //! The values by which a property says why it does not hold.
 
-use std::{cell::Cell, fmt};
+use maelstrom::__private::collect_values;
 
 use crate::harness::checker::format;
 
 /// The length of their text, in characters.
 const MAX_CHARS: usize = 1_000;
 
-thread_local! {
-    static LAST: Cell<Option<String>> = const { Cell::new(None) };
-}
-
-/// Returns `holds`. If that is false, and the property that calls this fails, its failure shows the `values` instead
-/// of the states of the nodes.
-///
-/// It works in every `always…` and `eventually…` method and in every mode, and changes no verdict. Of several
-/// false conditions in one evaluation, the last one is shown. The values are formatted only for a false condition.
-/// For a sentence, pass `format_args!(…)`.
+/// Lets a property show values instead of the states of the nodes, in every `always…` and `eventually…` method and in every mode.
 ///
 /// ```
 /// use maelstrom_workbench::{Simulation, with_values};
@@ -38,18 +29,11 @@ thread_local! {
 ///     .run_seed(0);
 /// assert!(run.explanations()[0].ends_with("values: -3"));
 /// ```
-#[must_use = "the property has to return it"]
-pub fn with_values(holds: bool, values: impl fmt::Debug) -> bool {
-    if !holds {
-        LAST.set(Some(format::truncated(&format!("{values:?}"), MAX_CHARS)));
-    }
-    holds
-}
+pub use maelstrom::with_values;
 
 /// Evaluates a property. Also returns the values that it has given.
 pub(super) fn collect<T>(evaluate: impl FnOnce() -> T) -> (T, Option<String>) {
-    LAST.set(None);
-    let result = evaluate();
+    let (result, values) = collect_values(evaluate);
 
-    (result, LAST.take().map(|values| format!("values: {values}")))
+    (result, values.map(|values| format!("values: {}", format::truncated(&values, MAX_CHARS))))
 }

@@ -6,6 +6,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
+use maelstrom::{__private::Rule, engine::Failure};
 use serde::{Deserialize, Serialize};
 
 use crate::{base::history::without_numbers, harness::handshake::HandshakeError};
@@ -46,6 +47,8 @@ pub(crate) enum ProblemKind {
     WrongReply,
     /// A handler failed, or a node could not be driven any more.
     NodeFailure(Gist),
+    /// A node broke a rule that its engine checks, such as an `#[invariant]`.
+    BrokenRule(Rule),
     /// A process ended by itself.
     Crash,
     /// The invariant with this name does not hold, or the property panicked.
@@ -141,6 +144,11 @@ impl Problem {
 }
 
 impl ProblemKind {
+    /// Returns the kind of a bug that an engine has caught, and that is reported with this text.
+    pub(crate) fn of_failure(failure: &Failure, text: &str) -> Self {
+        Rule::of(failure).cloned().map_or_else(|| Self::NodeFailure(Gist::of(text)), Self::BrokenRule)
+    }
+
     /// Whether something that the test expects has not happened. A right node has that problem too, if a run lacks the
     /// operations, the changes of nodes or the time for it.
     pub(crate) fn is_lack_of_progress(&self) -> bool {

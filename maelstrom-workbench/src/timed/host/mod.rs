@@ -523,7 +523,7 @@ impl<'h> Host<'h> {
         for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
             let text = format!("{} {failure}", self.names[node]);
             let text = shortened_with_size(&text, MAX_FAILURE_CHARS).into_owned();
-            self.cluster.recording.node_failure(node, ProblemKind::NodeFailure(Gist::of(&text)), text);
+            self.cluster.recording.node_failure(node, ProblemKind::of_failure(&failure, &text), text);
 
             self.failures += 1;
             if self.failures == MAX_FAILURES {

@@ -2,6 +2,7 @@
 
 mod durable_fields;
 mod handles;
+mod invariants;
 mod keys;
 mod loads;
 mod models;

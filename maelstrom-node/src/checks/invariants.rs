@@ -1,0 +1,100 @@
+//! The invariants of one node or part.
+//!
+//! Nothing here is hidden state for the model checker. Between two steps `before` equals the node, and a trace ends at its first failure.
+
+use std::{
+    any::Any,
+    panic::{AssertUnwindSafe, catch_unwind},
+};
+
+use super::{
+    collect_values,
+    generated::{Condition, Invariant},
+};
+use crate::{
+    any_node::AnyNode,
+    durable::{PartState, Watch},
+    part::Messages,
+    runtime::{Runtime, log::panic_text, observed::rules::Rule},
+};
+
+pub(super) struct Invariants {
+    /// What their names begin with: `outer.inner.` in a part of a part.
+    prefix: String,
+    /// `None` for the node itself, whose state the engine has.
+    part: Option<PartState>,
+    /// Each is reported once in a life, or all later handlers would be blamed too.
+    unbroken: Vec<&'static Invariant>,
+    /// The node at the last check, if an invariant needs that.
+    before: Option<Box<dyn Any>>,
+}
+
+impl Invariants {
+    pub(super) fn of_node(node: &Messages) -> Self {
+        Self { prefix: String::new(), part: None, unbroken: node.invariants.iter().collect(), before: None }
+    }
+
+    pub(super) fn of_part(path: &str, part: &Messages, state: PartState) -> Self {
+        Self { prefix: format!("{}.", path.replace('/', ".")), part: Some(state), ..Self::of_node(part) }
+    }
+
+    pub(super) fn check(&mut self, runtime: &Runtime, node: &mut dyn AnyNode, handler: &str) {
+        let before = self.before.take();
+
+        with_state(self.part.as_ref(), node, &mut |state| {
+            self.unbroken.retain(|invariant| {
+                let Some(complaint) = complaint(invariant.condition, state, before.as_deref()) else {
+                    return true;
+                };
+
+                let name = format!("{}{}", self.prefix, invariant.name);
+                let text = format!("afterwards the invariant `{name}` {complaint}");
+                runtime.add_failure(Rule::Invariant(name).broken_by(handler, text));
+                false
+            });
+
+            match catch_unwind(AssertUnwindSafe(|| copy_for(&self.unbroken, state))) {
+                Ok(copy) => self.before = copy,
+                Err(panic) => drop(runtime.report_panic("cloning the node for `before`", panic)),
+            }
+        });
+    }
+
+    pub(super) fn accept_changes(&mut self, node: &mut dyn AnyNode) {
+        with_state(self.part.as_ref(), node, &mut |state| self.before = copy_for(&self.unbroken, state));
+    }
+}
+
+/// Skips a part that a waiting task has borrowed.
+fn with_state(part: Option<&PartState>, node: &mut dyn AnyNode, work: &mut dyn FnMut(&dyn Any)) {
+    // Otherwise the step would take the fields of a copy for durable values that the node forgot to list.
+    let _watch = Watch::begin();
+
+    let Some(part) = part else { return work(node.any_state()) };
+    (part.lend)(&mut |state| {
+        work(state);
+        Ok(())
+    });
+}
+
+/// Returns the end of a sentence about an invariant, unless it holds.
+fn complaint(condition: Condition, state: &dyn Any, before: Option<&dyn Any>) -> Option<String> {
+    let evaluate = || match condition {
+        Condition::OfState(holds) => holds(state),
+        Condition::OfChange { holds, .. } => before.is_none_or(|before| holds(state, before)),
+    };
+
+    match collect_values(|| catch_unwind(AssertUnwindSafe(evaluate))) {
+        (Ok(true), _) => None,
+        (Ok(false), None) => Some("does not hold".to_owned()),
+        (Ok(false), Some(values)) => Some(format!("does not hold\n  values: {values}")),
+        (Err(panic), _) => Some(format!("panics: {}", panic_text(&*panic))),
+    }
+}
+
+fn copy_for(invariants: &[&Invariant], state: &dyn Any) -> Option<Box<dyn Any>> {
+    invariants.iter().find_map(|invariant| match invariant.condition {
+        Condition::OfState(_) => None,
+        Condition::OfChange { copy, .. } => Some(copy(state)),
+    })
+}

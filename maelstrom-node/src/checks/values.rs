@@ -1,0 +1,27 @@
+//! The values by which an invariant or a property says why it does not hold.
+
+use std::{cell::Cell, fmt};
+
+thread_local! {
+    static LAST: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Returns `holds`. If that is false, and the `#[invariant]` or the property that calls this fails, its failure shows the `values`.
+///
+/// It changes no verdict. Of several false conditions in one evaluation, the last one is shown. The values are formatted only for a
+/// false condition. For a sentence, pass `format_args!(…)`.
+#[must_use = "the invariant or the property has to return it"]
+pub fn with_values(holds: bool, values: impl fmt::Debug) -> bool {
+    if !holds {
+        LAST.set(Some(format!("{values:?}")));
+    }
+    holds
+}
+
+/// Evaluates an invariant or a property. Also returns the values that it has given.
+pub fn collect_values<T>(evaluate: impl FnOnce() -> T) -> (T, Option<String>) {
+    LAST.set(None);
+    let result = evaluate();
+
+    (result, LAST.take())
+}

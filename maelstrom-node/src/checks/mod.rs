@@ -4,12 +4,16 @@
 //! | --- | --- |
 //! | `generated.rs` | what the code for `#[invariant]` uses |
 //! | `invariants.rs` | the invariants of one node or part |
+//! | `refusals.rs` | the definite errors that have changed durable data |
+//! | `same_data.rs` | which differences between two values count |
 //! | `values.rs` | the values that a failure shows |
 //!
-//! A check only adds a failure to the output, so the node replies and stores as it does in production.
+//! A check only adds a failure to the output, so the node has the same replies and data as in production.
 
 pub(crate) mod generated;
 mod invariants;
+mod refusals;
+mod same_data;
 mod values;
 
 use std::{
@@ -21,13 +25,14 @@ use std::{
 use smol_str::{SmolStr, format_smolstr};
 
 use self::invariants::Invariants;
+pub(crate) use self::refusals::Refusals;
 pub use self::values::{collect_values, with_values};
 use crate::{
     any_node::AnyNode,
     context::{Immediate, Shared},
     durable::PartState,
     part::Messages,
-    runtime::Runtime,
+    runtime::{Runtime, observed::rules::Handling},
 };
 
 pub(crate) struct Checks {
@@ -36,22 +41,31 @@ pub(crate) struct Checks {
     callbacks: RefCell<Vec<Immediate>>,
     /// The handler whose check waits for these callbacks.
     unchecked: Cell<Option<SmolStr>>,
+    pub(crate) refusals: Option<Refusals>,
 }
 
 impl Checks {
     /// Returns `None` if there is nothing to check.
     pub(crate) fn of(root: &Weak<Shared>, runtime: &Runtime, node: &Messages) -> Option<Box<Self>> {
-        if !runtime.observed.rules.invariants || !node.has_invariant_anywhere() {
+        let rules = runtime.observed.rules?;
+
+        // An atomic node undoes such a handler, or makes its error indefinite.
+        let checks_refusals = rules.refusals && !node.is_atomic && node.has_durable_anywhere();
+        if !checks_refusals && !node.has_invariant_anywhere() {
             return None;
         }
 
         let root = Weak::clone(root);
-        runtime.observed.after_poll.get_or_init(|| Box::new(move |task| after_poll(&root, task)));
+        runtime
+            .observed
+            .after_poll
+            .get_or_init(|| Box::new(move |task, handling| after_poll(&root, task, handling)));
 
         Some(Box::new(Self {
             invariants: RefCell::new(vec![Invariants::of_node(node)]),
             callbacks: RefCell::default(),
             unchecked: Cell::default(),
+            refusals: checks_refusals.then(Refusals::default),
         }))
     }
 
@@ -63,10 +77,20 @@ impl Checks {
 
     /// Follows the start, each handler, and each poll of a task. An atomic node has committed or undone it by then.
     #[inline(never)]
-    pub(crate) fn after_handler(&self, shared: &Shared, node: &mut dyn AnyNode, name: &dyn fmt::Display) {
+    pub(crate) fn after_handler(
+        &self,
+        shared: &Shared,
+        node: &mut dyn AnyNode,
+        name: &dyn fmt::Display,
+        handling: Option<Handling>,
+    ) {
         // `#[shutdown]` may take the node apart.
         if shared.runtime.tasks.shutdown_deadline.get().is_some() {
             return;
+        }
+
+        if let Some(refusals) = &self.refusals {
+            refusals.after_handler(shared, node, name, handling);
         }
 
         let handler = self.unchecked.take().unwrap_or_else(|| format_smolstr!("{name}"));
@@ -100,10 +124,10 @@ impl Checks {
     }
 }
 
-fn after_poll(root: &Weak<Shared>, task: &str) {
+fn after_poll(root: &Weak<Shared>, task: &str, handling: Option<Handling>) {
     let Some(shared) = root.upgrade() else { return };
     let Some(checks) = &shared.whole.checks else { return };
 
     // There is no node yet while `#[init]` waits.
-    shared.place.with_lent(|node| checks.after_handler(&shared, node, &format_args!("`{task}`")));
+    shared.place.with_lent(|node| checks.after_handler(&shared, node, &format_args!("`{task}`"), handling));
 }

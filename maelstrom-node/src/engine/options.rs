@@ -112,10 +112,10 @@ impl EngineOptions {
         self
     }
 
-    /// Sets what the engine checks after each handler.
+    /// Sets what the engine checks after each handler. By default it checks nothing, not even invariants.
     #[doc(hidden)]
     #[must_use]
-    pub fn checked_rules(mut self, rules: CheckedRules) -> Self {
+    pub fn checked_rules(mut self, rules: Option<CheckedRules>) -> Self {
         self.runtime.observed.rules = rules;
         self
     }

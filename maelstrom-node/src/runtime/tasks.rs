@@ -13,7 +13,7 @@ use std::{
 
 use futures_util::FutureExt;
 
-use super::{Runtime, Sleep, embedded::Embedded};
+use super::{Runtime, Sleep, embedded::Embedded, observed::rules::Handling};
 use crate::error::{Error, Result};
 
 /// After this number of polls in one step, no further round of the executor begins. If tasks are still ready then, the next
@@ -56,6 +56,15 @@ impl Runtime {
             Some(embedded) => (embedded.adopt)(future),
             None => future,
         }
+    }
+
+    /// Returns the message whose handler the engine has just called, if any.
+    pub(crate) fn handling(&self) -> Option<Handling> {
+        let line = self.input.line.get()?;
+        let (spawned, unbegun) = (self.tasks.spawned.borrow(), self.tasks.unbegun.borrow());
+        let is_pending = spawned.iter().chain(&*unbegun).any(|task| task.own_line() == Some(line));
+
+        Some(Handling { line, is_pending })
     }
 
     pub(crate) fn count_poll(&self) {
@@ -125,6 +134,11 @@ impl HandlerTask {
         self.message_bytes = message_bytes;
         self
     }
+
+    /// Returns its line if it is that message's handler, and not a task that the handler has spawned.
+    fn own_line(&self) -> Option<u64> {
+        self.message_bytes.and(self.line)
+    }
 }
 
 impl Future for HandlerTask {
@@ -136,7 +150,8 @@ impl Future for HandlerTask {
         let poll = self.future.as_mut().map_or(Poll::Ready(()), |future| future.as_mut().poll(cx));
         self.runtime.handler_returned(format_args!("`{}`", self.name));
         if let Some(observer) = self.runtime.observed.after_poll.get() {
-            observer(self.name);
+            let handling = self.own_line().map(|line| Handling { line, is_pending: poll.is_pending() });
+            observer(self.name, handling);
         }
         self.runtime.input.line.set(previous);
         poll

@@ -265,5 +265,5 @@ impl Host {
 }
 
 fn options(seed: u64) -> EngineOptions {
-    EngineOptions::new(seed).checked_rules(CheckedRules::IN_EVERY_TEST)
+    EngineOptions::new(seed).checked_rules(Some(CheckedRules::default()))
 }

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::PanicSites;
+use maelstrom::__private::{CheckedRules, PanicSites};
 use maelstrom_check::WORKLOAD_CHECKERS;
 
 use super::{
@@ -112,6 +112,10 @@ impl TestDefinition {
             panic_sites: PanicSites::default(),
             given: BTreeMap::new(),
         }
+    }
+
+    pub(super) fn checked_rules(&self) -> CheckedRules {
+        CheckedRules { refusals: self.checks_refusals }
     }
 
     /// What clients do, and how they are checked.

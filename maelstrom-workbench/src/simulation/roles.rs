@@ -7,7 +7,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, CheckedRules, Embedded, Interception, Messages, UnrunHandlers, UnstartedNode},
+    __private::{AnyEngine, Embedded, Interception, Messages, UnrunHandlers, UnstartedNode},
     Node,
     engine::EngineOptions,
 };
@@ -119,7 +119,6 @@ impl Roles {
         let index = names[..node].iter().filter(|other| role_of(other) == name).count();
 
         let options = options.interception(self.interception.as_ref(), started_at);
-        let options = options.checked_rules(CheckedRules::IN_EVERY_TEST);
         self.type_of(&names[node], version).create(index, options.unix_epoch(epoch).stored(stored))
     }
 

@@ -379,7 +379,10 @@ impl TestDefinition {
             let unrun =
                 unrun.as_ref().map(|unrun| unrun.of(self.roles.type_of(&names[start.node], start.version)));
             Ok(engine(&self.roles, start, &names, seed, delays_first_messages, |options| {
-                options.after_handler(after_handler).unrun_handlers(unrun)
+                options
+                    .after_handler(after_handler)
+                    .unrun_handlers(unrun)
+                    .checked_rules(Some(self.checked_rules()))
             }))
         };
         let host = Host::new(config, self.workload(), Box::new(start));

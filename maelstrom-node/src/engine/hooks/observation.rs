@@ -154,6 +154,9 @@ impl AnyEngine {
         self.shared.whole.durable.schedule.hash_pending(runtime, now, &mut hasher);
         self.shared.whole.durable.schedule.hash_round(&mut hasher);
         fingerprints.hash_pending(&mut hasher);
+        if let Some(refusals) = self.shared.whole.refusals() {
+            refusals.hash_pending(&mut hasher);
+        }
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));
 

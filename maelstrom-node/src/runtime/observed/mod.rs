@@ -44,7 +44,8 @@ pub(crate) struct Observed {
     pub(crate) fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.
     pub(crate) unrun_handlers: Option<UnrunHandlers>,
-    pub(crate) rules: CheckedRules,
+    /// Only the engines of tests have them.
+    pub(crate) rules: Option<CheckedRules>,
     /// Only engines with a rule to check have it.
     pub(crate) after_poll: OnceCell<PollObserver>,
 }

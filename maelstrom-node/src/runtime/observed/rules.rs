@@ -3,13 +3,21 @@
 use crate::runtime::output::Failure;
 
 /// Receives the name of a task after each poll, while the node is still lent.
-pub(crate) type PollObserver = Box<dyn Fn(&'static str)>;
+pub(crate) type PollObserver = Box<dyn Fn(&'static str, Option<Handling>)>;
 
-/// Which rules an engine checks. By default it checks none.
+/// The message whose own handler has just run. Events and spawned tasks have none.
+#[derive(Clone, Copy)]
+pub(crate) struct Handling {
+    /// The number of its input line.
+    pub(crate) line: u64,
+    pub(crate) is_pending: bool,
+}
+
+/// What the engine of a test checks besides invariants.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CheckedRules {
-    /// The methods with `#[invariant]`.
-    pub invariants: bool,
+    /// That a handler which gives a client a definite error has changed no durable field.
+    pub refusals: bool,
 }
 
 /// What a node has broken. Failures with an equal rule show the same bug, whatever their values.
@@ -17,11 +25,8 @@ pub struct CheckedRules {
 pub enum Rule {
     /// The method with this name, after the fields of its parts: `ledger.is_balanced`.
     Invariant(String),
-}
-
-impl CheckedRules {
-    /// Those of every test whose nodes are in its own process.
-    pub const IN_EVERY_TEST: Self = Self { invariants: true };
+    /// That the definite errors of this handler change nothing.
+    Refusal(String),
 }
 
 impl Rule {

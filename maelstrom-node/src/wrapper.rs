@@ -2,7 +2,7 @@
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 
-use std::{cell::Ref, collections::BTreeSet, rc::Rc, time::Duration};
+use std::{cell::Ref, collections::BTreeSet, rc::Rc, task::Waker, time::Duration};
 
 use serde::Serialize;
 
@@ -64,8 +64,24 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
 
     EngineOptions::new(seed)
         .checked_rules(outer.observed.rules)
+        .has_time_jumped(outer.time_jumps.of_inner.get().is_some())
         .unrun_handlers(outer.observed.unrun_handlers.clone())
         .after_handler(move |name| outer.handler_returned(name))
+}
+
+/// Returns by how much a simulation has let the inner node's time jump since the wrapper's start.
+pub fn inner_jumps(ctx: &Outer) -> Duration {
+    ctx.runtime().time_jumps.of_inner.get().unwrap_or_default()
+}
+
+/// Returns the inner node's wall clock.
+pub fn inner_unix_time(ctx: &Outer) -> Duration {
+    ctx.unix_time() + inner_jumps(ctx)
+}
+
+/// Sets what each further jump wakes.
+pub fn wake_at_jumps(ctx: &Outer, waker: Waker) {
+    ctx.runtime().time_jumps.inner_waker.replace(Some(waker));
 }
 
 /// Sends a request, and returns the line of its reply.

@@ -152,9 +152,12 @@ export class Plot extends Drawing {
       const reach = this.content.reach?.(fault) ?? [[TOP, this.bottom]];
       for (const [top, bottom] of [[0, TOP], ...reach]) c.rect(from, top, Math.max(to - from, 2), bottom - top);
 
+      // A jump of time has no length, so its name stands beside it.
+      const end = labelOf(fault).kind === "change" ? this.width : to;
+
       // The number of a step may be at its beginning.
       [3, 14].some((indent) => {
-        const name = this.labels.fitted(labelOf(fault).label, to - from - indent - 3);
+        const name = this.labels.fitted(labelOf(fault).label, end - from - indent - 3);
         return this.labels.write(name, [[from + indent, 12]], { colour: "lost", isOnShape: true });
       });
     }

@@ -154,6 +154,11 @@ fn check_mode(fault: Nemesis, test: &Test) -> Result<(), String> {
         );
     }
 
+    if fault.kind() == Nemesis::time_jumps().kind() {
+        return Err("`time-jump` does not work on programs: use `pause`, or test the node in a `Simulation`"
+            .to_owned());
+    }
+
     let is_beyond_maelstrom = matches!(fault.kind(), FaultKind::Node(_)) || fault.aimed_at().is_some();
     if is_beyond_maelstrom && test.options.checks.maelstrom_compat {
         return Err(format!("Maelstrom has no `{fault}`, so it can't be used with --maelstrom-compat"));

@@ -18,6 +18,7 @@ pub struct EngineOptions {
     pub(super) storage_owner: Option<Owner>,
     /// With the time of the run at which the node starts.
     pub(super) interception: Option<(Interception, Duration)>,
+    pub(super) has_time_jumped: bool,
 }
 
 impl EngineOptions {
@@ -30,7 +31,7 @@ impl EngineOptions {
         let runtime =
             Options { seed, unix_epoch, call_timeout: Duration::from_secs(1), ..Options::default() };
 
-        Self { runtime, storage_owner: None, interception: None }
+        Self { runtime, storage_owner: None, interception: None, has_time_jumped: false }
     }
 
     /// Sets the Unix time at the engine's time zero.

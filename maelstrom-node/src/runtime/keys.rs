@@ -185,8 +185,10 @@ impl Runtime {
     }
 
     /// Returns the time by which keys age. In the model checker none does, or states would differ by their clocks.
+    ///
+    /// Jumps of time do not count. A client's clock does not jump, so it would retry with a key that has expired.
     pub(crate) fn time_of_keys(&self) -> Duration {
-        if self.fingerprints().is_some() { Duration::ZERO } else { self.now() }
+        if self.fingerprints().is_some() { Duration::ZERO } else { self.now().saturating_sub(self.jumped()) }
     }
 
     pub(crate) fn admit(

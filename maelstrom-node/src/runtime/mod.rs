@@ -18,6 +18,7 @@ pub(crate) mod pending_calls;
 pub(crate) mod sending;
 mod sleep;
 pub(crate) mod tasks;
+mod time_jumps;
 mod tokio_advice;
 pub(crate) mod tokio_limitation;
 mod transactions;
@@ -34,7 +35,8 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 use self::{
     backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, identity::Identity, keys::Keys,
     links::Links, log::Log, observed::Observed, output::Output, pending_calls::PendingCalls,
-    sending::Sending, sleep::Sleepers, tasks::Tasks, transactions::Transactions, waiters::Waiters,
+    sending::Sending, sleep::Sleepers, tasks::Tasks, time_jumps::TimeJumps, transactions::Transactions,
+    waiters::Waiters,
 };
 pub use self::{backoff::Backoff, sleep::Sleep};
 use crate::{
@@ -50,6 +52,7 @@ pub(crate) struct Runtime {
     // What the host gives the node.
     identity: OnceCell<Identity>,
     pub(crate) clock: Clock,
+    pub(crate) time_jumps: TimeJumps,
     rng: RefCell<ChaCha8Rng>,
     pub(crate) input: Input,
     pub(crate) waker: Waker,
@@ -110,6 +113,7 @@ impl Runtime {
         Self {
             identity: OnceCell::new(),
             clock: Clock { now: Cell::default(), unix_epoch: Cell::new(options.unix_epoch) },
+            time_jumps: TimeJumps::default(),
             rng: RefCell::new(ChaCha8Rng::seed_from_u64(options.seed)),
             input: Input::default(),
             waker: options.waker.unwrap_or_else(|| Arc::new(|| {})),

@@ -86,7 +86,8 @@ pub struct Sleep {
 
 impl Sleep {
     pub(crate) fn new(runtime: &Rc<Runtime>, time: Duration) -> Self {
-        Self { deadline: runtime.deadline_after(time), runtime: Rc::clone(runtime), id: None }
+        let deadline = runtime.deadline_after(runtime.paced_delay(time));
+        Self { deadline, runtime: Rc::clone(runtime), id: None }
     }
 }
 

@@ -40,6 +40,8 @@ pub(crate) struct Instance {
     clock: Rc<Clock>,
     limits: Limits,
     started_at: Duration,
+    /// The jumps of a simulation that it has followed, or that came before its start.
+    known_jumps: Duration,
     seen: BTreeMap<MemberId, SeenPackets>,
     /// By the `msg_id` that the service has got.
     callers: BTreeMap<u64, Caller>,
@@ -78,7 +80,8 @@ pub(crate) struct Held {
 impl Instance {
     pub(crate) fn start(id: InstanceId, service: &Service, clock: &Rc<Clock>, replica: &Replica) -> Self {
         let node = &clock.node;
-        let signal = Arc::default();
+        let signal = Arc::<Signal>::default();
+        wrapper::wake_at_jumps(node, Arc::clone(&signal).into());
 
         let mut data = replica.data();
         let mut queue = VecDeque::new();
@@ -95,6 +98,7 @@ impl Instance {
             clock: Rc::clone(clock),
             limits: replica.limits,
             started_at: node.now(),
+            known_jumps: wrapper::inner_jumps(node),
             seen: BTreeMap::new(),
             callers: BTreeMap::new(),
             one_way_callers: BTreeMap::new(),
@@ -159,6 +163,8 @@ impl Instance {
 
     /// Fires the timers that are due. Returns the time until the next.
     pub(crate) fn advance(&mut self) -> Option<Duration> {
+        self.follow_jumps();
+
         if self.time_to_next_timer()?.is_zero() {
             let queued = self.queue.len();
             let now = self.set_clock();
@@ -209,14 +215,25 @@ impl Instance {
     }
 
     fn age(&self) -> Duration {
-        self.node.now().saturating_sub(self.started_at)
+        self.node.now().saturating_sub(self.started_at) + self.engine.jumped()
+    }
+
+    /// Passes on the new jumps of a simulation. During the start only the wall clock moves, or the calls of `#[init]` would time out.
+    fn follow_jumps(&mut self) {
+        let length = wrapper::inner_jumps(&self.node).saturating_sub(self.known_jumps);
+
+        if !length.is_zero() {
+            self.known_jumps += length;
+            self.engine.jump(if self.has_started { length } else { Duration::ZERO });
+        }
     }
 
     /// Gives the service the member's wall clock, and returns the time since its start.
     fn set_clock(&mut self) -> Duration {
+        self.follow_jumps();
         let age = self.age();
 
-        self.engine.set_unix_epoch(self.node.unix_time().saturating_sub(age));
+        self.engine.set_unix_epoch(wrapper::inner_unix_time(&self.node).saturating_sub(age));
         age
     }
 

@@ -66,7 +66,8 @@ impl Service {
     /// Returns an engine that has received `init`.
     fn start(&self, node: &Outer, data: Snapshot, limits: Limits, signal: Arc<Signal>) -> AnyEngine {
         let options = wrapper::inner_options(node, node.rng().next_u64());
-        let options = options.stored(data).unix_epoch(node.unix_time()).waker(move || signal.raise());
+        let options =
+            options.stored(data).unix_epoch(wrapper::inner_unix_time(node)).waker(move || signal.raise());
 
         let mut engine = AnyEngine::new((self.make)(), options);
         engine.load_in_slices(limits.slice);

@@ -20,6 +20,7 @@ mod operators;
 mod rig;
 mod rollbacks;
 mod slowness;
+mod time_jumps;
 mod upgrades;
 mod versions;
 mod witnesses;

@@ -180,6 +180,9 @@ fn describe_fault(run: &RunRecord, time: Duration) -> Option<String> {
     if let Some(event) = run.faults.changes.iter().find(|event| event.time == at) {
         return Some(event.what());
     }
+    if let Some(jump) = run.faults.jumps.iter().find(|jump| jump.time == at) {
+        return Some(jump.what());
+    }
     if let Some(event) = run.faults.messages.iter().find(|event| event.time == at) {
         return Some(event.what());
     }

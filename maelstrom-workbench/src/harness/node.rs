@@ -23,7 +23,7 @@ pub(crate) fn node_seed(seed: u64, name: &str, restarts: u32) -> u64 {
     Streams::new(seed).stream(&stream).rng().next_u64()
 }
 
-/// A node that is driven step by step. Its time counts from its start.
+/// A node that is driven step by step. Its time counts from its start, without jumps.
 pub(crate) trait SimulatedNode {
     /// Performs a step.
     fn give(&mut self, now: Duration, input: &NodeInput) -> io::Result<()>;
@@ -112,11 +112,14 @@ pub(crate) trait SimulatedNode {
 
 impl SimulatedNode for AnyEngine {
     fn give(&mut self, now: Duration, input: &NodeInput) -> io::Result<()> {
+        let now = now + self.jumped();
+
         match input {
             NodeInput::Message(line) => self.receive_str(now, line),
             NodeInput::Time => self.advance(now),
             NodeInput::Epoch(epoch) => self.set_unix_epoch(*epoch),
             NodeInput::Seed(seed) => self.reseed(*seed),
+            NodeInput::Jump(length) => self.jump(*length),
         }
         Ok(())
     }
@@ -130,7 +133,7 @@ impl SimulatedNode for AnyEngine {
     }
 
     fn deadline(&self) -> Option<Duration> {
-        Self::deadline(self)
+        Some(Self::deadline(self)?.saturating_sub(self.jumped()))
     }
 
     fn state(&self) -> Option<&dyn Any> {
@@ -222,6 +225,8 @@ pub(crate) enum NodeInput {
     Epoch(Duration),
     /// Another seed for its random generator.
     Seed(u64),
+    /// A jump of its clocks.
+    Jump(Duration),
 }
 
 impl NodeInput {
@@ -242,6 +247,7 @@ pub(crate) struct NodeStart {
     pub(crate) started_at: Duration,
     /// The Unix time by the node's clock.
     pub(crate) epoch: Duration,
+    pub(crate) has_time_jumped: bool,
     /// The contents of its storage.
     pub(crate) stored: Snapshot,
 }
@@ -260,6 +266,7 @@ impl NodeStart {
             restarts: 0,
             started_at: Duration::ZERO,
             epoch: SIMULATED_EPOCH,
+            has_time_jumped: false,
             stored: Snapshot::default(),
         }
     }
@@ -275,10 +282,17 @@ pub(crate) struct NodePast {
     pub(crate) now: Duration,
     /// Whether it was killed, and has not restarted.
     pub(crate) is_down: bool,
+    pub(crate) jumped_while_down: Duration,
 }
 
 impl NodePast {
     pub(crate) fn new(start: NodeStart) -> Self {
-        Self { start, inputs: Vec::new(), now: Duration::ZERO, is_down: false }
+        Self {
+            start,
+            inputs: Vec::new(),
+            now: Duration::ZERO,
+            is_down: false,
+            jumped_while_down: Duration::ZERO,
+        }
     }
 }

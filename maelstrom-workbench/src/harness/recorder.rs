@@ -19,7 +19,7 @@ use crate::{
     harness::{
         nemesis::{
             CrashWindow, Fault, FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange,
-            NodeEvent, links_to_json,
+            NodeEvent, TimeJump, links_to_json,
         },
         workload::Op,
     },
@@ -133,6 +133,16 @@ impl Recorder<'_> {
 
         let time = self.history_time();
         self.run.faults.changes.extend(name.map(|node| NodeEvent { time, node, change }));
+    }
+
+    pub(crate) fn time_jumped(&mut self, length: Duration) {
+        self.nemesis_entries(
+            FaultKind::TimeJump.name(),
+            Value::Null,
+            TimeJump::details(length),
+            Further::new(),
+        );
+        self.run.faults.jumps.push(TimeJump { time: self.history_time(), length });
     }
 
     /// Records that a fault has hit the message with this id.

@@ -108,13 +108,15 @@ pub struct MessageFault {
 }
 
 /// A kind of fault that is newer than [`Fault`]. In a [`Fault::End`] it can also stand for the beginning of such a fault, or for
-/// the `latency` or the `end` of a schedule.
+/// the `latency`, the `end` or a `final-jump` of a schedule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct NewerFault {
     kind: inner::FaultKind,
     /// The key of a beginning in [`KEPT`].
     beginning: Option<&'static str>,
     setting: Option<Setting>,
+    /// The length of a jump of time.
+    jump: Option<Duration>,
 }
 
 /// What a schedule has besides its steps. The released one has no field for it, so there it is a step.
@@ -123,6 +125,7 @@ pub(super) enum Setting {
     Latency(Duration),
     /// The main phase lasts until the time of the step.
     End,
+    FinalJump(Duration),
 }
 
 /// What the `Copy` types of this module refer to, each kept once for as long as the program runs: names, and the
@@ -158,7 +161,7 @@ impl Fault {
 
     /// To a program that asks for its kind, it is the end of a delay, which does nothing.
     pub(super) fn of_setting(setting: Setting) -> Self {
-        let newer = NewerFault { kind: inner::FaultKind::Hold, beginning: None, setting: Some(setting) };
+        let newer = NewerFault { setting: Some(setting), ..NewerFault::of(inner::FaultKind::Hold) };
         Self::End(FaultKind::Newer(newer))
     }
 
@@ -179,6 +182,7 @@ impl Fault {
         match self.setting() {
             Some(Setting::Latency(_)) => "latency",
             Some(Setting::End) => "end",
+            Some(Setting::FinalJump(_)) => "final-jump",
             None => FaultStep::from(self.clone()).name(),
         }
     }
@@ -223,6 +227,12 @@ impl FromStr for FaultKind {
     }
 }
 
+impl NewerFault {
+    fn of(kind: inner::FaultKind) -> Self {
+        Self { kind, beginning: None, setting: None, jump: None }
+    }
+}
+
 impl MessageFault {
     /// Creates the fault of the first message that fits.
     pub fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
@@ -263,6 +273,10 @@ impl From<FaultStep> for Fault {
             FaultStep::End(kind) => Self::End(kind.into()),
             FaultStep::Node(change, node) => Self::of_node(change, node),
             FaultStep::Message(fault) => Self::of_message((&fault).into()),
+            FaultStep::TimeJump(length) => {
+                let newer = NewerFault { jump: Some(length), ..NewerFault::of(inner::FaultKind::TimeJump) };
+                Self::End(FaultKind::Newer(newer))
+            }
         }
     }
 }
@@ -279,6 +293,9 @@ impl From<Fault> for FaultStep {
             Fault::SetClocks { ahead_ms } => inner::Fault::Clocks(ahead_ms),
             Fault::End(FaultKind::Newer(NewerFault { beginning: Some(key), .. })) => {
                 kept()[key].clone().expect("it was kept with its key")
+            }
+            Fault::End(FaultKind::Newer(NewerFault { jump: Some(length), .. })) => {
+                return Self::TimeJump(length);
             }
             Fault::End(FaultKind::OfNode(change, node)) => return Self::Node(change, node),
             Fault::End(FaultKind::OfMessage(fault)) => return Self::Message(fault.into()),
@@ -303,7 +320,7 @@ impl From<inner::FaultKind> for FaultKind {
             inner::FaultKind::Messages(kind) => Self::Messages(kind),
             inner::FaultKind::Clock => Self::Clock,
             inner::FaultKind::Node(change) => Self::Node(change),
-            _ => Self::Newer(NewerFault { kind, beginning: None, setting: None }),
+            _ => Self::Newer(NewerFault::of(kind)),
         }
     }
 }
@@ -339,7 +356,7 @@ impl From<MessageFault> for inner::MessageFault {
 
 fn beginning_of_newer(fault: inner::Fault) -> Fault {
     let key = keep(&format!("{fault:?}"));
-    let newer = NewerFault { kind: fault.kind(), beginning: Some(key), setting: None };
+    let newer = NewerFault { beginning: Some(key), ..NewerFault::of(fault.kind()) };
 
     kept().insert(key, Some(fault));
     Fault::End(FaultKind::Newer(newer))

@@ -160,7 +160,9 @@ impl FromStr for Schedule {
 }
 
 impl From<inner::Schedule> for Schedule {
-    fn from(inner::Schedule { seed, nodes, concurrency, steps, latency, end }: inner::Schedule) -> Self {
+    fn from(
+        inner::Schedule { seed, nodes, concurrency, steps, latency, end, final_jumps }: inner::Schedule,
+    ) -> Self {
         let step = |inner::Step { time, action }| {
             let action = match action {
                 inner::Scheduled::Op { worker, op } => Scheduled::Op { worker, op },
@@ -175,6 +177,9 @@ impl From<inner::Schedule> for Schedule {
         if let Some(end) = end {
             steps.insert(steps.partition_point(|step| step.time <= end), setting(end, Setting::End));
         }
+
+        let last = steps.last().map_or(Duration::ZERO, |step| step.time);
+        steps.extend(final_jumps.into_iter().map(|length| setting(last, Setting::FinalJump(length))));
 
         Self { seed, nodes, concurrency, steps }
     }
@@ -191,6 +196,10 @@ impl From<Schedule> for inner::Schedule {
                     None => inner::Scheduled::Fault(fault.into()),
                     Some(Setting::Latency(latency)) => {
                         schedule.latency = Some(latency);
+                        continue;
+                    }
+                    Some(Setting::FinalJump(length)) => {
+                        schedule.final_jumps.push(length);
                         continue;
                     }
                     Some(Setting::End) => {

@@ -111,7 +111,7 @@ impl Roles {
     pub(super) fn create(
         &self,
         names: &[String],
-        NodeStart { node, version, started_at, epoch, stored, .. }: NodeStart,
+        NodeStart { node, version, started_at, epoch, has_time_jumped, stored, .. }: NodeStart,
         options: EngineOptions,
     ) -> Box<dyn SimulatedNode> {
         let name = role_of(&names[node]);
@@ -119,6 +119,7 @@ impl Roles {
         let index = names[..node].iter().filter(|other| role_of(other) == name).count();
 
         let options = options.interception(self.interception.as_ref(), started_at);
+        let options = options.has_time_jumped(has_time_jumped);
         self.type_of(&names[node], version).create(index, options.unix_epoch(epoch).stored(stored))
     }
 

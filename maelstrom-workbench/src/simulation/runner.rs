@@ -250,6 +250,15 @@ impl TestDefinition {
             panic!("{mistake}");
         }
 
+        let has_jumps =
+            self.config.has_time_jumps() || nemeses.iter().any(|it| it.kind == FaultKind::TimeJump);
+        if let Some(embedded) = self.roles.embedded().filter(|_| has_jumps) {
+            panic!(
+                "the fault `time-jump` does not work on a node that runs {}, whose intervals would make up for years of ticks: use `pause`",
+                embedded.name
+            );
+        }
+
         if let Operations::Typed(typed) = &self.operations {
             let has_properties = !self.properties.is_empty()
                 || self.config.silent_within.is_some()

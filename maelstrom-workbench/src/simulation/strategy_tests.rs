@@ -233,9 +233,11 @@ fn the_faults_that_a_run_records_are_those_that_its_history_has() {
 
         assert_eq!(read.windows(&run.schedule.nodes), run.fault_windows(), "seed {}", run.seed);
         assert_eq!((&read.changes, &read.messages), (&run.faults.changes, &run.faults.messages));
+        assert_eq!(read.jumps, run.faults.jumps);
 
         kinds.extend(run.faults.lasting.iter().map(|(_, step)| step.kind()));
         kinds.extend(run.faults.changes.iter().map(|event| FaultKind::Node(event.change)));
+        kinds.extend(run.faults.jumps.iter().map(|_| FaultKind::TimeJump));
     }
     assert_eq!(kinds, FaultKind::all().collect());
 }

@@ -6,7 +6,7 @@ use super::strategy::Steering;
 use crate::{
     base::layout::Layout,
     harness::{
-        nemesis::{Nemesis, Opening},
+        nemesis::{FaultKind, Nemesis, Opening, TimeJump},
         network::{Latency, topology::Topology},
         observer::RunObserver,
         properties::QuietTime,
@@ -205,6 +205,23 @@ impl RunConfig {
     /// Returns the recurring faults, and those that a strategy may cause.
     pub fn all_faults(&self) -> impl Iterator<Item = &Nemesis> {
         self.nemeses.iter().chain(self.variation.steering.iter().flat_map(|steering| &steering.faults))
+    }
+
+    /// Whether its nemeses or its schedule let time jump.
+    pub(crate) fn has_time_jumps(&self) -> bool {
+        match &self.schedule {
+            Some(schedule) => schedule.jumps().next().is_some(),
+            None => self.nemeses.iter().any(|nemesis| nemesis.kind == FaultKind::TimeJump),
+        }
+    }
+
+    /// Returns the jumps of time that follow the recovery.
+    pub(crate) fn final_jumps(&self) -> &[Duration] {
+        match &self.schedule {
+            Some(schedule) => &schedule.final_jumps,
+            None if self.has_time_jumps() => &TimeJump::FINAL_YEAR,
+            None => &[],
+        }
     }
 
     /// Returns the opening of one of its faults.

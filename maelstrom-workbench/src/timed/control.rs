@@ -119,7 +119,9 @@ impl<'r> ControlRuns<'r> {
     /// Runs a schedule in the cluster of the failing run.
     fn time_of_failure(&mut self, kind: &ProblemKind, schedule: Schedule) -> Option<Duration> {
         let Schedule { seed, concurrency, ref nodes, .. } = self.run.schedule;
-        let schedule = Schedule { seed, concurrency, nodes: nodes.clone(), ..schedule };
+        // A property may wait for the final jumps, as it waits for the recovery.
+        let final_jumps = self.run.schedule.final_jumps.clone();
+        let schedule = Schedule { seed, concurrency, nodes: nodes.clone(), final_jumps, ..schedule };
         let time_limit = self.config.time_limit.max(schedule.length());
 
         let mut config =

@@ -364,6 +364,7 @@ fn note_faults(schedule: &Schedule) {
         match &step.action {
             Scheduled::Fault(fault) if fault.message_fault().is_some() => note(fault.name()),
             Scheduled::Fault(fault) if fault.node_change().is_some() => note(fault.name()),
+            Scheduled::Fault(fault) if fault.name() == "time-jump" => note(fault.name()),
             Scheduled::Fault(Fault::End(_)) | Scheduled::Op { .. } => {}
             Scheduled::Fault(fault) => note(fault.kind().name()),
         }

@@ -206,6 +206,9 @@ impl<'a> Cluster<'a> {
         if let Some(fault) = fault.message_fault() {
             return self.check_message_fault(fault);
         }
+        if ["time-jump", "final-jump"].contains(&fault.name()) {
+            return self.allowance.fault("time-jump").map(drop);
+        }
         self.check_lengths(time)?;
 
         let kind = fault.kind().name();

@@ -109,7 +109,8 @@ impl Test {
 impl Declared {
     fn draw(tolerated: Tolerated, roles: &[Role], draw: &mut Draw) -> Self {
         let is_change = ["upgrade", "downgrade", "join", "leave"].contains(&tolerated.kind);
-        let may_be_aimed = !is_change && !FAULTS_OF_ALL_LINKS.contains(&tolerated.kind);
+        let may_be_aimed =
+            !is_change && tolerated.kind != "time-jump" && !FAULTS_OF_ALL_LINKS.contains(&tolerated.kind);
         let any_role = (may_be_aimed && draw.one_in(4)).then(|| draw.one_of(roles).name);
 
         Self {

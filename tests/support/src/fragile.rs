@@ -87,6 +87,11 @@ pub fn all() -> Vec<Fragile> {
         Fragile::new(Nemesis::disk_losses(), "relies on its own disk", set()),
         Fragile::new(Nemesis::joins(), "tells a new node nothing of the past", set().spare_nodes("n", 1)),
         Fragile::new(Nemesis::leaves(), "waits for all nodes", relying_on(|node| node.missing_answers == 0)),
+        Fragile::new(
+            Nemesis::time_jumps(),
+            "counts milliseconds in 32 bits",
+            Simulation::<Uptime>::new(Echo),
+        ),
     ]
 }
 
@@ -196,5 +201,24 @@ impl Pinger {
     fn pong(&mut self, ctx: &Context<Self>, sent_at: Duration) {
         self.missing_answers -= 1;
         self.longest_wait = self.longest_wait.max(ctx.now().saturating_sub(sent_at));
+    }
+}
+
+/// An echo server whose uptime overflows after 50 days.
+#[derive(Default)]
+struct Uptime {
+    millis: u32,
+}
+
+#[maelstrom::node]
+impl Uptime {
+    #[rpc(reply(echo))]
+    fn echo(&self, echo: String) -> String {
+        echo
+    }
+
+    #[every(1s)]
+    fn measure(&mut self, ctx: &Context<Self>) {
+        self.millis = ctx.now().as_millis().try_into().expect("the uptime fits");
     }
 }

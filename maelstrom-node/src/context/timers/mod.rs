@@ -282,6 +282,7 @@ impl Timers {
     }
 
     fn schedule(&self, due: Due, pending: Pending) -> Key {
+        let due = if let Due::After(delay) = due { Due::After(self.runtime.paced_delay(delay)) } else { due };
         let delay = if let Due::After(delay) = due { delay } else { Duration::ZERO };
         let key = self.insert(self.runtime.deadline_after(delay), pending);
 
@@ -353,10 +354,11 @@ impl Timers {
 
 /// Returns the first multiple of the interval after `tick` that is still to come, unless it is beyond all times.
 fn next_tick(tick: Duration, interval: Duration, now: Duration) -> Option<Duration> {
-    let missed = now.saturating_sub(tick).as_nanos() / interval.as_nanos();
-    let ticks = u32::try_from(missed + 1).unwrap_or(u32::MAX);
+    let since_last = now.saturating_sub(tick).as_nanos() % interval.as_nanos();
+    let last =
+        now.max(tick).saturating_sub(Duration::from_nanos(u64::try_from(since_last).unwrap_or_default()));
 
-    tick.checked_add(interval.checked_mul(ticks)?)
+    last.checked_add(interval)
 }
 
 fn draw_jitter(runtime: &Runtime, max: Duration) -> Duration {

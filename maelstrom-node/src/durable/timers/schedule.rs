@@ -37,6 +37,8 @@ pub(crate) struct Schedule {
     first_by_clock: Cell<[Option<Deadline>; 2]>,
     /// The rest of the current round. Its timers may have been cancelled or moved since.
     round: RefCell<Round>,
+    /// Whether timers have been due ever since the last round began.
+    is_catching_up: Cell<bool>,
     /// All timers, but only in an engine with fingerprints.
     listed: RefCell<Vec<(Deadline, Option<Retry>)>>,
 }
@@ -64,7 +66,7 @@ impl Schedule {
     /// Returns the engine's time at which a timer is due, or a clock needs attention.
     pub(crate) fn deadline(&self, runtime: &Runtime) -> Option<Duration> {
         let next = |first: Deadline| {
-            let due = self.engine_time(runtime, first);
+            let due = self.engine_time(runtime, first).max(self.earliest_round(runtime));
 
             match first.clock {
                 _ if runtime.fingerprints().is_some() => due,
@@ -116,6 +118,12 @@ impl Schedule {
         }
 
         Deadline::new(Clock::Running, self.running_time.at(runtime, runtime.deadline_after(delay)))
+    }
+
+    /// Returns the engine's time before which no timer fires. It is now, except after a jump of time.
+    fn earliest_round(&self, runtime: &Runtime) -> Duration {
+        let is_paced = self.is_catching_up.get() && self.round.borrow().is_empty();
+        if is_paced { runtime.now() + runtime.catch_up_pause() } else { runtime.now() }
     }
 
     fn is_due(&self, runtime: &Runtime, deadline: Deadline) -> bool {
@@ -193,6 +201,10 @@ impl Registry {
     }
 
     fn begin_round(&self, runtime: &Runtime, node: &mut dyn Any) {
+        if self.schedule.earliest_round(runtime) > runtime.now() {
+            return;
+        }
+
         let [running, mut wall] = Clock::BOTH.map(|clock| self.due_by(clock, runtime, node));
         let mut round = Round::new();
 
@@ -203,6 +215,9 @@ impl Registry {
         }
         round.append(&mut wall);
 
+        if self.schedule.is_catching_up.replace(!round.is_empty()) {
+            runtime.count_catch_ups(round.len());
+        }
         self.schedule.round.replace(round);
     }
 

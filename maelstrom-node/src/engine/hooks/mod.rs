@@ -6,6 +6,7 @@
 //! - [`coverage`] lists the handlers that have not run yet.
 //! - [`status`] asks a node for its status, which reports show.
 //! - [`stopwatch`] finds handlers that block their thread. Programs use it too, to log a warning.
+//! - [`time_jumps`] moves the clocks of a node ahead of the simulation's.
 
 pub(super) mod coverage;
 pub(crate) mod inspection;
@@ -13,3 +14,4 @@ pub(crate) mod interception;
 pub(crate) mod observation;
 pub(super) mod status;
 pub(super) mod stopwatch;
+mod time_jumps;

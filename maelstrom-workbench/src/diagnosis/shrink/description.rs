@@ -12,7 +12,7 @@ impl Size {
             nodes: schedule.nodes.len(),
             clients: schedule.concurrency,
             operations: run.history.outline().invocations().count(),
-            faults: super::smaller_schedules::faults(schedule).len(),
+            faults: super::smaller_schedules::faults(schedule).len() + schedule.final_jumps.len(),
         }
     }
 }

@@ -16,6 +16,7 @@ mod failure;
 mod scope;
 mod single_messages;
 pub(crate) mod smaller_schedules;
+mod time_jumps;
 
 use std::{fmt, ops::ControlFlow, time::Duration};
 
@@ -299,6 +300,7 @@ impl Shrinker<'_> {
             if self.best.end.is_some() && !self.scope.keeps_load {
                 self.try_schedule(Schedule { end: None, ..before.clone() });
             }
+            self.reduce_final_jumps();
             self.reduce_faults();
 
             // Fixed latencies are faults that have to go again, so they have to be worth it.
@@ -324,6 +326,7 @@ impl Shrinker<'_> {
                 self.without_clients();
             }
 
+            self.simplify_jumps();
             self.change_steps(smaller_schedules::with_fault_on_fewer);
             if !self.scope.keeps_load {
                 self.change_steps(smaller_schedules::with_shorter_wait);

@@ -23,7 +23,7 @@ pub(crate) struct Scope {
     strain: Strain,
     /// Properties and scenarios count nodes, and name them.
     pub(super) keeps_nodes: bool,
-    /// Whether the failure is that something has not happened, for which an upgrade or a join may be due.
+    /// Whether the failure is that something has not happened, for which an upgrade, a join or a final jump may be due.
     keeps_changes: bool,
     /// Whether all operations stay, at their times, and the run keeps its length.
     pub(super) keeps_load: bool,
@@ -64,7 +64,8 @@ impl Scope {
 
         let has_nodes = has_all_nodes
             || !self.keeps_nodes && self.layout.keeps_each_role(&original.nodes, &smaller.nodes);
-        let has_changes = !self.keeps_changes || changes(smaller).eq(changes(original));
+        let has_changes = !self.keeps_changes
+            || changes(smaller).eq(changes(original)) && smaller.final_jumps == original.final_jumps;
         let has_load = !self.keeps_load || has_all_nodes && operations(smaller).eq(operations(original));
 
         has_nodes

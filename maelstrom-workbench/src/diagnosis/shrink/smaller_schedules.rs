@@ -94,13 +94,15 @@ pub(crate) fn with_nodes(schedule: &Schedule, kept: &[usize], concurrency: usize
             Scheduled::Fault(FaultStep::Node(change, node)) => {
                 Scheduled::Fault(FaultStep::Node(*change, number(*node)?))
             }
-            Scheduled::Fault(FaultStep::End(_) | FaultStep::Message(_)) => step.action.clone(),
+            Scheduled::Fault(FaultStep::End(_) | FaultStep::Message(_) | FaultStep::TimeJump(_)) => {
+                step.action.clone()
+            }
         };
         Some(Step { time: step.time, action })
     };
     let steps = schedule.steps.iter().filter_map(step).collect();
     let nodes = kept.iter().map(|node| schedule.nodes[*node].clone()).collect();
-    Schedule { nodes, concurrency, steps, ..*schedule }
+    Schedule { nodes, concurrency, steps, final_jumps: schedule.final_jumps.clone(), ..*schedule }
 }
 
 pub(crate) fn with_clients(schedule: &Schedule, concurrency: usize) -> Schedule {

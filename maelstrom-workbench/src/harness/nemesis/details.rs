@@ -2,6 +2,7 @@
 
 use super::{
     BlockedLinks, Fault, FaultKind, FaultStep, LinkFault, LinkFaultKind, MessageFault, PartitionKind,
+    TimeJump,
 };
 use crate::{
     Value,
@@ -23,6 +24,7 @@ impl FaultStep {
             Self::End(_) => Value::Null,
             Self::Node(_, node) => nodes[*node].as_str().into(),
             Self::Message(fault) => fault.details(None),
+            Self::TimeJump(length) => TimeJump::details(*length),
         }
     }
 
@@ -72,6 +74,12 @@ impl Reader<'_> {
             FaultKind::Pause => Fault::Pause(self.list(self.details)?),
             FaultKind::Messages(kind) => self.link_fault(kind)?,
             FaultKind::Clock => self.clocks()?,
+            FaultKind::TimeJump => {
+                let length = TimeJump::length_from(self.details);
+                return length
+                    .map(FaultStep::TimeJump)
+                    .ok_or_else(|| self.expected(r#"`{"seconds": WHOLE_NUMBER}`"#));
+            }
             FaultKind::Node(change) => {
                 self.details.as_str().ok_or_else(|| self.expected("the name of a node"))?;
                 return Ok(FaultStep::Node(change, self.node(self.details)?));
@@ -184,8 +192,8 @@ mod tests {
 
         let mut faults: Vec<_> =
             lasting.into_iter().chain(LinkFaultKind::ALL.map(link_fault)).map(FaultStep::Begin).collect();
-        faults
-            .extend(FaultKind::all().filter(|kind| !matches!(kind, FaultKind::Node(_))).map(FaultStep::End));
+        faults.extend(FaultKind::all().filter(|kind| kind.is_lasting()).map(FaultStep::End));
+        faults.push(FaultStep::TimeJump(Duration::from_secs(86_400)));
         faults.extend(NodeChange::ALL.iter().map(|change| FaultStep::Node(*change, 11)));
         for fate in [Fate::Drop, Fate::Delay(Duration::from_nanos(7)), Fate::Copy(Duration::from_secs(2))] {
             let fault = MessageFault::new("n1", "lin-kv", "raft/Vote", fate);

@@ -5,6 +5,7 @@ use std::{ops::Range, time::Duration};
 use super::{
     Fault, FaultKind, FaultStep, LinkFault, Nemesis, Opening, PartitionKind, Targets, blocked_links,
     partition::{links_among_members, one_way, separation},
+    time_jump::DrawnJumps,
 };
 use crate::base::{
     layout::Roster,
@@ -25,6 +26,8 @@ pub(crate) struct FaultGenerator {
     /// What is left of it.
     opening: Opening,
     is_active: bool,
+    /// Only for jumps of time.
+    jumps: Option<DrawnJumps>,
 }
 
 impl FaultGenerator {
@@ -40,10 +43,18 @@ impl FaultGenerator {
             possible: Duration::ZERO..Duration::ZERO,
             opening,
             is_active: false,
+            jumps: None,
         };
 
+        if nemesis.kind == FaultKind::TimeJump {
+            let jumps = DrawnJumps::new(&mut generator.kinds);
+            generator.nemesis =
+                nemesis.interval(nemesis.mean_interval().saturating_mul(jumps.interval_factor()));
+            generator.jumps = Some(jumps);
+        }
+
         // At the very beginning a node has nothing that a change could lose.
-        if generator.changes_nodes() || !generator.opening.is_empty() {
+        if !nemesis.kind.is_lasting() || !generator.opening.is_empty() {
             generator.draw_next_time(Duration::ZERO);
         }
         generator
@@ -69,6 +80,10 @@ impl FaultGenerator {
     /// The time at which the next step is due, from the beginning of the main phase. A kill, or a change of a node, waits
     /// until all nodes have been up for a while; `all_up_since` is when the last one started.
     pub(crate) fn due(&self, all_up_since: Option<Duration>) -> Option<Duration> {
+        if self.jumps.as_ref().is_some_and(DrawnJumps::are_over) {
+            return None;
+        }
+
         let takes_node_down = self.changes_nodes() || self.nemesis.kind == FaultKind::Kill && !self.is_active;
         if !takes_node_down {
             return Some(self.next);
@@ -84,7 +99,7 @@ impl FaultGenerator {
         self.draw_next_time(due);
         self.is_active = !self.is_active;
 
-        if self.is_active || self.changes_nodes() {
+        if self.is_active || !self.nemesis.kind.is_lasting() {
             self.begin(roster, jump)
         } else {
             Some(FaultStep::End(self.nemesis.kind))
@@ -136,6 +151,9 @@ impl FaultGenerator {
                     (node, size_ms.map_or(drawn, |size| size.max(drawn.abs()) * drawn.signum()))
                 });
                 Fault::Clocks(clocks.collect())
+            }
+            FaultKind::TimeJump => {
+                return Some(FaultStep::TimeJump(self.jumps.as_mut()?.draw(&mut self.kinds)));
             }
             FaultKind::Node(change) => {
                 let mut candidates = roster.candidates(change, role);

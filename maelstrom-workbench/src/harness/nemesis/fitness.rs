@@ -22,6 +22,8 @@ pub enum Unfit {
 pub enum Lack {
     /// The fault is aimed at a role, but hits all links.
     Aim,
+    /// The fault is aimed at a role, but hits all nodes.
+    AimAtNodes,
     /// Links on which messages can overtake each other.
     UnorderedLinks,
     /// A second version of the node.
@@ -62,6 +64,7 @@ fn lack_of(nemesis: &Nemesis, roster: &Roster, layout: &Layout, all: &[Nemesis])
 
     match nemesis.kind {
         FaultKind::Messages(_) if nemesis.role.is_some() => Some(Lack::Aim),
+        FaultKind::TimeJump if nemesis.role.is_some() => Some(Lack::AimAtNodes),
         FaultKind::Messages(LinkFaultKind::Reorder) if layout.ordered_links => Some(Lack::UnorderedLinks),
         FaultKind::Node(NodeChange::Upgrade | NodeChange::Downgrade)
             if !has_candidates(NodeChange::Upgrade) =>
@@ -95,6 +98,7 @@ impl fmt::Display for Lack {
             Self::Aim => {
                 "hits all links, and can't be aimed at a role; `partition`, `one-way` and `hold` can"
             }
+            Self::AimAtNodes => "hits all nodes, and can't be aimed at a role; `pause` and `clock` can",
             Self::UnorderedLinks => {
                 "can't happen on ordered links; `hold` and `slow` delay messages in order"
             }

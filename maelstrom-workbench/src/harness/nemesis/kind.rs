@@ -24,6 +24,8 @@ pub enum FaultKind {
     Clock,
     /// A node is changed once and for all.
     Node(NodeChange),
+    /// Time passes at once on all nodes.
+    TimeJump,
 }
 
 /// What a kind of fault is called.
@@ -50,6 +52,12 @@ impl FaultKind {
             .chain(LinkFaultKind::ALL.map(Self::Messages))
             .chain([Self::Clock])
             .chain(NodeChange::ALL.iter().copied().map(Self::Node))
+            .chain([Self::TimeJump])
+    }
+
+    /// Whether its faults last until a step ends them.
+    pub(crate) fn is_lasting(self) -> bool {
+        !matches!(self, Self::Node(_) | Self::TimeJump)
     }
 
     /// The name on the command line.
@@ -88,6 +96,9 @@ impl FaultKind {
             }
             Self::Clock => ["clock", "start-clock", "stop-clock", "changes wall clocks (simulation only)"],
             Self::Node(change) => [change.name(), change.name(), change.name(), about_change(change)],
+            Self::TimeJump => {
+                ["time-jump", "time-jump", "time-jump", "lets up to years pass at once (only in Rust tests)"]
+            }
         };
 
         Names { name, begin, end, about }

@@ -4,7 +4,8 @@
 //! verdict, shrinking and reports use the log, so they need not parse the history.
 
 use super::{
-    Effect, Fault, FaultStep, FaultWindows, MessageEvent, NodeChange, NodeEvent, message_fault, node_event,
+    Effect, Fault, FaultStep, FaultWindows, MessageEvent, NodeChange, NodeEvent, TimeJump, message_fault,
+    node_event,
 };
 
 /// The faults that have taken effect in a run, each list in order of time. Times are in ns by the history's clock.
@@ -16,6 +17,7 @@ pub struct FaultLog {
     pub changes: Vec<NodeEvent>,
     /// The faults that have hit single messages.
     pub messages: Vec<MessageEvent>,
+    pub(crate) jumps: Vec<TimeJump>,
     /// The nodes that were no members at the beginning, though faults of links may name them.
     pub(crate) spares: Vec<String>,
     /// The crashes in a live cluster. The nemesis has not caused them, so they are not in the history.

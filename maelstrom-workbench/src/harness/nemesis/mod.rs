@@ -2,7 +2,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`kind`], [`partition`], [`link_faults`], [`message_fault`] | what can happen |
+//! | [`kind`], [`partition`], [`link_faults`], [`message_fault`], [`time_jump`] | what can happen |
 //! | [`step`], [`details`] | one step of a fault, and its form in schedules |
 //! | [`fitness`], [`fault_generator`], [`opening`] | whether a [`Nemesis`] fits a cluster, and the steps that it draws |
 //! | [`log`], [`windows`], [`node_event`], [`told`] | what has happened in a run, and how reports describe it |
@@ -18,6 +18,7 @@ mod node_event;
 mod opening;
 mod partition;
 mod step;
+mod time_jump;
 mod told;
 mod windows;
 
@@ -29,6 +30,7 @@ pub(crate) use self::{
     log::CrashWindow,
     opening::Opening,
     partition::{isolation, links_among_members, separation},
+    time_jump::TimeJump,
     told::FaultSubject,
     windows::windows,
 };
@@ -206,10 +208,29 @@ impl Nemesis {
 
     /// Changes the wall clocks of nodes, by up to some minutes in either direction. Their timers are not affected.
     ///
-    /// The shift is between 4 ms and four minutes, and shows in `ctx.unix_time()` and in ULIDs. This is the only fault
-    /// that does not work on processes in real time.
+    /// The shift is between 4 ms and four minutes, and shows in `ctx.unix_time()` and in ULIDs. This fault
+    /// does not work on processes in real time.
     pub fn wrong_clocks() -> Self {
         Self::of_kind(FaultKind::Clock)
+    }
+
+    /// Lets seconds to years pass at once on all nodes, so that a timer of 30 days fires in a run of seconds.
+    ///
+    /// A jump advances `ctx.now()`, `ctx.unix_time()` and all timers, so the calls that nodes wait for may time out. The clock of
+    /// clients, scenarios, properties and reports does not jump. In a replicated service only the service's time jumps, and not Raft's.
+    ///
+    /// Each run draws its longest jump, from 100 s to three years. Its jumps come at one, two or six times the
+    /// [interval](Self::interval), or not at all, and end after 50 years. After the recovery of every run, a year passes in eight
+    /// jumps. The cluster then recovers again, before the final reads and the check of liveness.
+    ///
+    /// # Special cases
+    /// - For a node that is down or starting, and for a service without a leader, only the wall clock moves, as in any outage.
+    /// - Idempotency keys do not age in a jump, so a retry still takes effect once.
+    /// - An `#[every]` timer fires once after a jump. Timers that make up for each period that they have missed run 500 times per
+    ///   second, so they may still be behind at the end.
+    /// - Programs, and nodes that run tokio, are refused.
+    pub fn time_jumps() -> Self {
+        Self::of_kind(FaultKind::TimeJump)
     }
 
     /// Upgrades nodes one by one, in random order: see [`Simulation::upgrade`](crate::Simulation::upgrade).

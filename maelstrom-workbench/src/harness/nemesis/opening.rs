@@ -32,7 +32,11 @@ impl Nemesis {
             // It needs an upgrade before it.
             FaultKind::Node(NodeChange::Downgrade) => &[(55, 65)],
             FaultKind::Node(_) => &[(35, 50)],
-            FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Messages(_) => &[],
+            FaultKind::Partition
+            | FaultKind::OneWay
+            | FaultKind::Hold
+            | FaultKind::Messages(_)
+            | FaultKind::TimeJump => &[],
         };
 
         let period = |percent: u32| (length * percent / 100).min(self.max_length());

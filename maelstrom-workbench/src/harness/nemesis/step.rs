@@ -1,5 +1,7 @@
 //! One step of a nemesis, as schedules have it.
 
+use std::time::Duration;
+
 use super::{BlockedLinks, FaultKind, LinkFault, MessageFault, NodeChange, PartitionKind};
 
 /// One step of a nemesis. Nodes are given by their indices.
@@ -13,6 +15,8 @@ pub enum FaultStep {
     Node(NodeChange, usize),
     /// Hits a single message.
     Message(MessageFault),
+    /// Lets this time pass on all nodes. It is a whole number of seconds.
+    TimeJump(Duration),
 }
 
 /// A fault that lasts until a step ends it.
@@ -42,6 +46,7 @@ impl FaultStep {
             Self::End(kind) => *kind,
             Self::Node(change, _) => FaultKind::Node(*change),
             Self::Message(fault) => FaultKind::Messages(fault.fate.link_fault()),
+            Self::TimeJump(_) => FaultKind::TimeJump,
         }
     }
 
@@ -52,6 +57,7 @@ impl FaultStep {
             Self::End(kind) => kind.names().end,
             Self::Node(change, _) => change.name(),
             Self::Message(fault) => fault.fate.name(),
+            Self::TimeJump(_) => FaultKind::TimeJump.name(),
         }
     }
 }

@@ -7,7 +7,7 @@ use maelstrom_check::__private::{CompactSort, format};
 use super::{Effect, FaultKind, FaultLog, FaultStep, MessageEvent};
 use crate::base::history::{History, Process};
 
-/// The beginning or the end of a fault, a change of a node, or the fate of a message.
+/// The beginning or the end of a fault, a change of a node, a jump of time, or the fate of a message.
 pub(crate) struct ToldFault<'l> {
     /// In ns by the history's clock.
     pub(crate) time: u64,
@@ -44,6 +44,12 @@ impl FaultLog {
             position: positions.take(event.time, event.fault.fate.name()),
             text: event.what(),
             subject: FaultSubject::Message(event),
+        }));
+        told.extend(self.jumps.iter().map(|jump| ToldFault {
+            time: jump.time,
+            position: positions.take(jump.time, FaultKind::TimeJump.name()),
+            text: jump.what(),
+            subject: FaultSubject::Cluster,
         }));
 
         told.compact_sort_by_key(|fault| (fault.time, fault.position));

@@ -10,7 +10,9 @@ use crate::{
     Difference, Quirk, Value,
     base::history::{History, Operation, Process},
     harness::{
-        nemesis::{FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent},
+        nemesis::{
+            FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent, TimeJump,
+        },
         node::SIMULATED_EPOCH,
     },
 };
@@ -74,6 +76,7 @@ impl FaultLog {
                 .filter_map(|(asked, done)| Some((done.time, lasting_fault(asked, done, nodes)?)))
                 .collect(),
             changes: entries.clone().filter_map(change_of_node).collect(),
+            jumps: entries.clone().filter_map(jump_of_time).collect(),
             spares: entries.clone().find_map(spare_nodes).unwrap_or_default(),
             messages: entries.filter_map(fault_of_message).collect(),
             crashes: Vec::new(),
@@ -162,6 +165,12 @@ fn change_of_node(entry: &Operation) -> Option<NodeEvent> {
     let change = *NodeChange::ALL.iter().find(|change| change.name() == entry.f)?;
 
     Some(NodeEvent { time: entry.time, node: entry.value.as_str()?.to_owned(), change })
+}
+
+/// Only the second entry has the length.
+fn jump_of_time(entry: &Operation) -> Option<TimeJump> {
+    let length = TimeJump::length_from(&entry.value).filter(|_| entry.f == FaultKind::TimeJump.name())?;
+    Some(TimeJump { time: entry.time, length })
 }
 
 fn spare_nodes(entry: &Operation) -> Option<Vec<String>> {

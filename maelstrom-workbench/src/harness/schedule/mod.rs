@@ -31,6 +31,8 @@ pub struct Schedule {
     pub latency: Option<Duration>,
     /// The time at which the main phase ends, if that is not with its last step: a timer may cause a failure after that.
     pub end: Option<Duration>,
+    /// The jumps of time that follow the recovery, in whole seconds.
+    pub final_jumps: Vec<Duration>,
 }
 
 /// One entry of a [`Schedule`].
@@ -80,6 +82,15 @@ impl Schedule {
         })
     }
 
+    /// Returns the lengths of all its jumps of time, in order.
+    pub(crate) fn jumps(&self) -> impl Iterator<Item = Duration> {
+        let of_main_phase = self.faults().filter_map(|(_, step)| match step {
+            FaultStep::TimeJump(length) => Some(*length),
+            _ => None,
+        });
+        of_main_phase.chain(self.final_jumps.iter().copied())
+    }
+
     /// Returns the time of its last step, or of its end.
     pub(crate) fn length(&self) -> Duration {
         self.steps.last().map(|step| step.time).max(self.end).unwrap_or_default()
@@ -126,6 +137,10 @@ impl fmt::Display for Schedule {
             if let Some(time) = time {
                 writeln!(f, "  \"{name}\": {},", time.as_nanos())?;
             }
+        }
+        if !self.final_jumps.is_empty() {
+            let seconds: Vec<u64> = self.final_jumps.iter().map(Duration::as_secs).collect();
+            writeln!(f, "  \"final-jumps\": {seconds:?},")?;
         }
 
         f.write_str("  \"steps\": [")?;

@@ -10,7 +10,7 @@ use crate::{
         input::{InputError, Json, Members, excerpt},
     },
     harness::{
-        nemesis::{Fate, Fault, FaultStep},
+        nemesis::{Fate, Fault, FaultStep, TimeJump},
         workload::Op,
     },
 };
@@ -40,7 +40,8 @@ impl<'t> Parsed<'t> {
         }
 
         let mut warnings = Vec::new();
-        let known = [format_version::KEY, "seed", "nodes", "concurrency", "latency", "end", "steps"];
+        let known =
+            [format_version::KEY, "seed", "nodes", "concurrency", "latency", "end", "final-jumps", "steps"];
         check_names(&file, &known, &mut warnings)?;
 
         let nodes = file.required("nodes")?;
@@ -52,12 +53,19 @@ impl<'t> Parsed<'t> {
             steps: Vec::new(),
             latency: optional_time(&file, "latency")?,
             end: optional_time(&file, "end")?,
+            final_jumps: final_jumps(&file)?,
         };
 
         let steps: Vec<Json<'t>> = file.required("steps")?.elements("steps", max_steps)?.collect();
         for (index, json) in steps.iter().enumerate() {
             let step = step(*json, &schedule, &mut warnings).map_err(|error| in_step(index, error))?;
             schedule.steps.push(step);
+        }
+
+        if schedule.jumps().fold(Duration::ZERO, Duration::saturating_add) > TimeJump::MAX_TOTAL {
+            return Err(file
+                .required("steps")?
+                .error("its jumps of time exceed the limit of 100 years; their lengths are in seconds"));
         }
         Ok(Self { schedule, nodes, concurrency, steps, warnings })
     }
@@ -76,6 +84,13 @@ fn optional_time(file: &Members<'_>, name: &str) -> Result<Option<Duration>, Inp
         return Err(json.unexpected(name, "at most a week, in nanoseconds"));
     }
     Ok(Some(time))
+}
+
+fn final_jumps(file: &Members<'_>) -> Result<Vec<Duration>, InputError> {
+    let Some(json) = file.get("final-jumps") else { return Ok(Vec::new()) };
+    let seconds: Vec<u64> = json.decode("final-jumps", "a list of whole numbers of seconds")?;
+
+    Ok(seconds.into_iter().map(Duration::from_secs).collect())
 }
 
 fn step(json: Json<'_>, schedule: &Schedule, warnings: &mut Vec<InputError>) -> Result<Step, InputError> {

@@ -18,7 +18,7 @@ use crate::{
         layout::{Layout, Roster},
     },
     harness::{
-        nemesis::{Fault, FaultKind, FaultStep, MessageFault},
+        nemesis::{Fault, FaultKind, FaultStep, MessageFault, TimeJump},
         service,
     },
 };
@@ -77,6 +77,10 @@ impl ScheduleReplay<'_> {
             return Err(
                 concurrency.error(format_args!("it is for --concurrency {theirs}, but the test has {ours}"))
             );
+        }
+
+        if !self.is_simulated && schedule.jumps().next().is_some() {
+            return Err(nodes.error(TimeJump::NOT_FOR_PROGRAMS));
         }
 
         // A run sorts the steps, too.
@@ -182,7 +186,7 @@ impl ScheduleReplay<'_> {
                 let affected = active.0.remove(kind.name());
                 affected.map_or(Ok(()), |affected| self.check_end(fault, step, &affected))
             }
-            FaultStep::Node(..) => Ok(()),
+            FaultStep::Node(..) | FaultStep::TimeJump(_) => Ok(()),
             FaultStep::Message(fault) => self.check_link(fault),
         }
     }

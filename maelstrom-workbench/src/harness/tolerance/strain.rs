@@ -147,7 +147,7 @@ impl Walk<'_> {
                 self.blocking.remove(&kind);
             }
             FaultStep::Node(change, node) => self.change(*change, *node),
-            FaultStep::Begin(_) | FaultStep::Message(_) => {}
+            FaultStep::Begin(_) | FaultStep::Message(_) | FaultStep::TimeJump(_) => {}
         }
     }
 

@@ -249,16 +249,21 @@ impl RunningNode {
 
         let mut node = (self.plan.setup.start_node)(past.start.clone())?;
         let mut output = Output::default();
+        let mut jumped = past.jumped_while_down;
         for (now, input) in &past.inputs {
             node.give(*now, input)?;
             node.take_output(&mut output);
             self.next_start.stored.apply(&output.writes);
 
-            if let NodeInput::Epoch(epoch) = input {
-                self.next_start.epoch = *epoch;
+            match input {
+                NodeInput::Epoch(epoch) => self.next_start.epoch = *epoch,
+                NodeInput::Jump(length) => jumped += *length,
+                _ => {}
             }
         }
 
+        self.next_start.epoch += jumped;
+        self.next_start.has_time_jumped |= !jumped.is_zero();
         self.now = past.now;
         self.node = (!past.is_down).then_some(node);
         Ok(())

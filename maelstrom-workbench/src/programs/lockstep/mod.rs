@@ -40,6 +40,7 @@ use crate::{
     base::{format_version::Format, layout::role_of, speed::suggest_release, terminal::harmless_line},
     harness::{
         checker::Options,
+        nemesis::TimeJump,
         node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
         record::{RunRecord, Warning},
         workload::Workload,
@@ -118,6 +119,9 @@ fn simulate_until(
     checks: &Options,
     transcriber: &mut Transcriber,
 ) -> io::Result<RunRecord> {
+    // A search may have added them since the test was checked.
+    Programs::refuse_time_jumps(&config)?;
+
     let blocking = BlockingHandlers::default();
     let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
     let core = SharedCore::new().map(Rc::new);
@@ -448,6 +452,7 @@ impl SimulatedNode for LockstepProcess {
             NodeInput::Time => self.step(&["advance", number.format(now.as_nanos())]),
             NodeInput::Epoch(epoch) => self.step(&["clock", number.format(epoch.as_nanos())]),
             NodeInput::Seed(seed) => self.step(&["seed", number.format(*seed)]),
+            NodeInput::Jump(_) => Err(io::Error::other(TimeJump::NOT_FOR_PROGRAMS)),
         }
     }
 

@@ -9,7 +9,7 @@ use std::{
 
 use crate::{
     base::layout::{Layout, role_of},
-    harness::nemesis::check_fitness,
+    harness::nemesis::{TimeJump, check_fitness},
     timed::config::RunConfig,
 };
 
@@ -183,6 +183,8 @@ impl Programs {
 
     /// Checks that a run has the nodes that these programs name, and that its faults can happen.
     pub(crate) fn check(&self, config: &RunConfig) -> io::Result<()> {
+        Self::refuse_time_jumps(config)?;
+
         // Shrinking may have removed any node.
         if config.schedule.is_some() {
             return Ok(());
@@ -199,6 +201,13 @@ impl Programs {
         }
         let faults: Vec<_> = config.all_faults().copied().collect();
         check_fitness(&config.nodes, &self.layout(), &faults).map_err(|unfit| invalid(unfit.to_string()))
+    }
+
+    pub(crate) fn refuse_time_jumps(config: &RunConfig) -> io::Result<()> {
+        if config.has_time_jumps() {
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, TimeJump::NOT_FOR_PROGRAMS));
+        }
+        Ok(())
     }
 
     /// The program that [`new`](Self::new) got.

@@ -344,6 +344,13 @@ fn faults(run: &RunRecord) -> Vec<FaultWindow> {
         end: (event.change != NodeChange::Leave).then_some(micros(event.time)),
         stops: None,
     }));
+    faults.extend(run.faults.jumps.iter().map(|jump| FaultWindow {
+        what: jump.what(),
+        node: None,
+        start: micros(jump.time),
+        end: Some(micros(jump.time)),
+        stops: None,
+    }));
     faults.extend(run.faults.messages.iter().map(|event| {
         FaultWindow {
             what: event.what(),

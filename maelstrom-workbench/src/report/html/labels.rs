@@ -82,6 +82,9 @@ fn fault_labels(run: &RunRecord) -> BTreeMap<String, FaultLabel> {
     for event in &run.faults.changes {
         labels.insert(event.what(), FaultLabel { kind: Shape::Change, label: event.label() });
     }
+    for jump in &run.faults.jumps {
+        labels.insert(jump.what(), FaultLabel { kind: Shape::Change, label: jump.what() });
+    }
     for event in &run.faults.messages {
         let kind = if matches!(event.fault.fate, Fate::Copy(_)) { Shape::Copy } else { Shape::Message };
         labels.insert(event.what(), FaultLabel { kind, label: event.what() });

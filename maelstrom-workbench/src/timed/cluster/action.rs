@@ -1,6 +1,6 @@
 //! What a cluster asks of the host of its nodes.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use crate::harness::properties::NodeFault;
 
@@ -29,6 +29,8 @@ pub(crate) enum HostAction {
         /// By how many milliseconds the clock is fast.
         ahead_ms: i64,
     },
+    /// Let this time pass on all nodes.
+    TimeJump(Duration),
     /// Nothing is to be done: the actions of this fault have all come before.
     Completed(NodeFault),
 }

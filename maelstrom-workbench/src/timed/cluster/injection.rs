@@ -23,6 +23,10 @@ impl Cluster<'_> {
             FaultStep::Begin(fault) => self.begin_fault(fault.clone(), actions),
             FaultStep::End(kind) => self.end_faults(*kind, actions),
             FaultStep::Node(change, node) => self.change_node(*change, *node, actions),
+            FaultStep::TimeJump(length) => {
+                actions.push(HostAction::TimeJump(*length));
+                self.recording.recorder().time_jumped(*length);
+            }
             FaultStep::Message(fault) => {
                 let copy = self.faults.aim_at_message(fault.clone(), &self.transport, &mut self.recording);
                 if let Some(copy) = copy {
@@ -74,7 +78,7 @@ impl Cluster<'_> {
                 self.transport.network.faults.remove(&kind);
             }
             FaultKind::Clock => self.nodes.reset_clocks(actions),
-            FaultKind::Node(_) => {}
+            FaultKind::Node(_) | FaultKind::TimeJump => {}
         }
 
         self.recording.recorder().faults_ended(kind, revived.as_deref());

@@ -207,6 +207,11 @@ impl Cluster<'_> {
         self.network().bytes_in_flight + self.nodes.early_bytes
     }
 
+    /// Returns the sum of all jumps of time so far, by which the wall clocks of nodes are ahead.
+    pub(crate) fn jumped(&self) -> Duration {
+        self.faults.jumped
+    }
+
     /// Whether the run is over.
     pub(crate) fn is_done(&self) -> bool {
         matches!(self.phases.current, Phase::Done | Phase::Aborted)

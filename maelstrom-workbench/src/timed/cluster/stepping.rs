@@ -47,6 +47,7 @@ impl Cluster<'_> {
                 Some(self.now().max(self.phases.recovery_end(*since, &self.config)))
                     .filter(|_| !self.clients.requests.has_init())
             }
+            Phase::Jumping { until } => Some(*until),
             Phase::Final(phase) => phase.deadline(),
             _ => None,
         }
@@ -81,10 +82,11 @@ impl Cluster<'_> {
                 if now < self.phases.recovery_end(since, &self.config) || self.clients.requests.has_init() {
                     return false;
                 }
-                self.phases.begin_final(self.workload, &self.config, &self.recording);
+                self.jump_or_begin_final(actions);
             }
+            Phase::Jumping { until } if now >= until => self.jump_or_begin_final(actions),
             Phase::Final(_) => return self.step_final(),
-            Phase::SetUp { .. } | Phase::Done | Phase::Aborted => return false,
+            Phase::SetUp { .. } | Phase::Jumping { .. } | Phase::Done | Phase::Aborted => return false,
         }
         true
     }
@@ -228,7 +230,10 @@ impl Cluster<'_> {
     fn end_draining(&mut self, actions: &mut Vec<HostAction>) {
         // Only a recovery shows whether a restarted node ever starts.
         let is_starting = self.clients.requests.has_init() && !self.config.compat;
-        let recovers = self.config.recovers || self.config.silent_within.is_some() || is_starting;
+        let recovers = self.config.recovers
+            || self.config.silent_within.is_some()
+            || is_starting
+            || !self.config.final_jumps().is_empty();
 
         if !recovers && !has_final_operations(self.workload, &self.run().history) {
             return self.phases.begin_settling(self.now(), &self.config);
@@ -238,6 +243,13 @@ impl Cluster<'_> {
             self.inject(&FaultStep::End(kind), actions);
         }
         self.phases.begin_recovery(self.now(), &self.config, &self.nodes, &self.transport.network);
+    }
+
+    fn jump_or_begin_final(&mut self, actions: &mut Vec<HostAction>) {
+        match self.phases.take_final_jump(self.now(), &self.config, &self.nodes, &self.transport.network) {
+            Some(length) => self.inject(&FaultStep::TimeJump(length), actions),
+            None => self.phases.begin_final(self.workload, &self.config, &self.recording),
+        }
     }
 
     fn step_final(&mut self) -> bool {

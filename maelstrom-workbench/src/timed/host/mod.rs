@@ -11,6 +11,7 @@ mod scenario;
 mod second_start;
 mod startup;
 mod statuses;
+mod time_jumps;
 mod transcribing;
 
 use std::{io, rc::Rc, time::Duration};
@@ -92,6 +93,8 @@ pub(crate) struct Host<'h> {
     /// Only in a run for a report.
     statuses: Option<Statuses>,
     now: Duration,
+    /// The jumps of time so far. The cluster's sum is ahead by those that the host has yet to perform.
+    jumped: Duration,
 }
 
 impl<'h> Host<'h> {
@@ -119,6 +122,7 @@ impl<'h> Host<'h> {
             failures: 0,
             holds: StartupHolds::default(),
             now: Duration::ZERO,
+            jumped: Duration::ZERO,
         };
         for node in (0..host.nodes.len()).filter(|node| host.cluster.roster().is_founder(*node)) {
             host.nodes[node].node = Some((host.start)(host.nodes[node].start(node))?);
@@ -336,6 +340,7 @@ impl<'h> Host<'h> {
                 self.step(node, Cause::Timer, NodeInput::Epoch(epoch));
                 self.reschedule(node);
             }
+            HostAction::TimeJump(length) => self.jump(length),
             HostAction::Completed(fault) => {
                 // The disk of a node which is down would otherwise last until its start.
                 if let NodeFault::Change(NodeChange::DiskLoss, node) = fault {
@@ -375,6 +380,7 @@ impl<'h> Host<'h> {
         hosted.restarts += 1;
         hosted.received.clear();
         hosted.started_at = self.now;
+        hosted.missed_jumps = self.jumped;
         let start = hosted.start(node);
         if let Some(past) = &mut hosted.past {
             *past = NodePast::new(start.clone());

@@ -21,6 +21,8 @@ pub(super) struct HostedNode {
     pub(super) version: usize,
     pub(super) restarts: u32,
     pub(super) started_at: Duration,
+    /// The jumps of time that came before it was up. They are part of its epoch, while the node itself adds the later ones.
+    pub(super) missed_jumps: Duration,
     /// The milliseconds by which its clock is fast.
     pub(super) ahead_ms: i64,
     /// The node's own deadline after its last step, by its own clock.
@@ -48,6 +50,7 @@ impl HostedNode {
             version: 0,
             restarts: 0,
             started_at: Duration::ZERO,
+            missed_jumps: Duration::ZERO,
             ahead_ms: 0,
             timer: None,
             deadline: None,
@@ -66,7 +69,8 @@ impl HostedNode {
             node,
             version: self.version,
             restarts: self.restarts,
-            started_at: self.started_at,
+            started_at: self.started_at + self.missed_jumps,
+            has_time_jumped: !self.missed_jumps.is_zero(),
             epoch: self.epoch(),
             stored: self.disk.stored().clone(),
         }
@@ -74,7 +78,7 @@ impl HostedNode {
 
     /// The Unix time of the node's start by its own clock.
     pub(super) fn epoch(&self) -> Duration {
-        let right = SIMULATED_EPOCH + self.started_at;
+        let right = SIMULATED_EPOCH + self.started_at + self.missed_jumps;
         let ahead = Duration::from_millis(self.ahead_ms.unsigned_abs());
         if self.ahead_ms < 0 { right.saturating_sub(ahead) } else { right + ahead }
     }

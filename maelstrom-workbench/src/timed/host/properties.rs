@@ -200,7 +200,8 @@ impl Host<'_> {
         if let Err(violation) = monitor.observe(&scene, memories, moment)
             && !is_prefix
         {
-            if self.cluster.is_recovering() {
+            // A shorter recovery would not prevent what a jump has caused.
+            if self.cluster.is_recovering() && self.cluster.jumped().is_zero() {
                 self.cluster.recording.remark(IN_RECOVERY.to_owned());
             }
             self.cluster.give_up(violation.kind(), violation.to_string());

@@ -35,7 +35,10 @@ pub(crate) use self::{
     reactor::{Admission, Reactor, Surroundings},
     swarm::SWARM,
 };
-use crate::{base::random::Stream, harness::nemesis::Nemesis};
+use crate::{
+    base::random::Stream,
+    harness::nemesis::{FaultKind, Nemesis},
+};
 
 /// A way to choose the load and the faults of one run. All its choices follow from the run's seed.
 trait Strategy {
@@ -112,7 +115,14 @@ pub(crate) struct Named {
 impl Named {
     /// Draws the conditions of a run.
     pub(crate) fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
-        (self.draw)(random).conditions(test, random)
+        let mut conditions = (self.draw)(random).conditions(test, random);
+
+        // Jumps vary by themselves from run to run, and a property may rely on the final year.
+        let jumps = test.tolerance.faults().iter().find(|fault| fault.kind == FaultKind::TimeJump);
+        if let Some(jumps) = jumps.filter(|_| self != PLAIN) {
+            conditions.set(*jumps);
+        }
+        conditions
     }
 }
 

@@ -11,6 +11,7 @@ mod ordered_links;
 mod silence;
 mod simulation;
 mod stalls;
+mod time_jumps;
 mod unfit_models;
 mod unknown_seeds;
 mod unused;

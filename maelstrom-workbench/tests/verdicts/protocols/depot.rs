@@ -131,7 +131,7 @@ fn protocol(mistake: Mistake) -> Protocol {
         Mistake::PlainTimer => (&["kill"], Some(Limits::new(2, &["kill"]))),
     };
     let facts = Facts {
-        tolerates: Tolerated::all(&[&["kill", "pause", "clock"]]),
+        tolerates: Tolerated::all(&[&["kill", "pause", "clock", "time-jump"]]),
         shown_by,
         shown_within,
         ..Facts::new(Role::new("n", 1), Clients::Load)

@@ -71,7 +71,7 @@ fn protocol(mistake: Mistake, draw: &mut Draw) -> Protocol {
     };
 
     let facts = Facts {
-        tolerates: Tolerated::all(&[DELAYS, LOSSES, &["duplicate", "kill", "pause", "clock"]]),
+        tolerates: Tolerated::all(&[DELAYS, LOSSES, &["duplicate", "kill", "pause", "clock", "time-jump"]]),
         shown_by,
         shown_within: Some(shown_within),
         ..Facts::new(Role::new("n", draw.one_of(&[2, 2, 3])), Clients::Load)

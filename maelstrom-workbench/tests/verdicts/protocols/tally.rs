@@ -51,7 +51,7 @@ impl Tally {
 
 fn protocol(draw: &mut Draw) -> Protocol {
     let facts = Facts {
-        tolerates: Tolerated::all(&[&["kill", "pause", "clock"]]),
+        tolerates: Tolerated::all(&[&["kill", "pause", "clock", "time-jump"]]),
         shown_within: Some(Limits::new(2, &[]).timers(2)),
         ..Facts::new(Role::new("n", draw.one_of(&[1, 2])), Clients::Load)
     };

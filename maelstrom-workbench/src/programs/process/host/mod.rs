@@ -262,7 +262,7 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
             HostAction::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
             HostAction::Completed(_) => {}
             // Only a schedule can have this fault.
-            HostAction::Clock { .. } => {
+            HostAction::Clock { .. } | HostAction::TimeJump(_) => {
                 self.cluster.recording.remark(
                     "faults of clocks had no effect, since processes use the machine's clock".to_owned(),
                 );

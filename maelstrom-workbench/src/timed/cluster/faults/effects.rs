@@ -37,6 +37,7 @@ impl FaultEffects {
     ) {
         let (named, hit): (&[usize], Vec<usize>) = match step {
             FaultStep::End(_) | FaultStep::Message(_) => return,
+            FaultStep::TimeJump(_) => (&[], roster.members().collect()),
             FaultStep::Begin(Fault::Links(_)) => (&[], Vec::new()),
             FaultStep::Begin(Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links)) => {
                 (&[], links_among_members(links, roster).flatten().collect())
@@ -146,7 +147,7 @@ fn miss(kind: FaultKind) -> &'static str {
     match kind {
         FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold => "it hit no link between two nodes",
         FaultKind::Kill | FaultKind::Pause => "it hit no running node",
-        FaultKind::Clock => "it changed the clock of no node",
+        FaultKind::Clock | FaultKind::TimeJump => "it changed the clock of no node",
         FaultKind::Messages(LinkFaultKind::Slow) => "no message between nodes was sent while it lasted",
         FaultKind::Messages(_) => "it hit no message between nodes",
         FaultKind::Node(_) => "it changed no node before the load ended",

@@ -5,6 +5,8 @@
 mod effects;
 mod messages;
 
+use std::time::Duration;
+
 pub(super) use self::messages::missed_message_fault;
 use self::{effects::FaultEffects, messages::WaitingFaults};
 use super::{
@@ -24,8 +26,10 @@ use crate::{
 /// The faults that have been injected.
 #[derive(Default)]
 pub(crate) struct Faults {
-    /// The kinds of the faults, in the order of their first steps.
+    /// The kinds of the faults, in the order of their first steps. Jumps of time are left out, since they excuse nothing.
     kinds: Vec<FaultKind>,
+    /// The sum of the jumps.
+    pub(super) jumped: Duration,
     effects: FaultEffects,
     waiting: WaitingFaults,
 }
@@ -52,7 +56,7 @@ impl Faults {
         let others = self.kinds.iter().filter(|kind| !kinds.contains(kind));
         kinds.extend(others.copied().collect::<Vec<_>>());
 
-        kinds.retain(|kind| !matches!(kind, FaultKind::Node(_)));
+        kinds.retain(|kind| kind.is_lasting());
         kinds
     }
 
@@ -65,7 +69,9 @@ impl Faults {
         run: &RunRecord,
         has_idled: bool,
     ) {
-        if !self.kinds.contains(&step.kind()) {
+        if let FaultStep::TimeJump(length) = step {
+            self.jumped += *length;
+        } else if !self.kinds.contains(&step.kind()) {
             self.kinds.push(step.kind());
         }
         self.effects.note(step, roster, transport, run, has_idled);

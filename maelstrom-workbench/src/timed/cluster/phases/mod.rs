@@ -1,4 +1,4 @@
-//! The phases of a run: handshakes, set-up, main phase, recovery, final operations.
+//! The phases of a run: handshakes, set-up, main phase, recovery, final operations. Final jumps of time come between two recoveries.
 //!
 //! `late_ends.rs` limits the faults that last while the last operations complete.
 
@@ -26,7 +26,8 @@ use crate::{
     timed::config::RunConfig,
 };
 
-/// How long a run without a recovery waits at most for the messages in flight: this time, and so many mean latencies.
+/// How long a run without a recovery waits at most for the messages in flight: this time, and so many mean latencies. Final jumps
+/// are equally far apart.
 const SETTLING_TIME: Duration = Duration::from_millis(100);
 const SETTLING_HOPS: u32 = 10;
 
@@ -43,6 +44,8 @@ pub(crate) enum Phase {
     Settling { until: Duration },
     /// Faults have ended, and the cluster recovers.
     Recovering { since: Duration },
+    /// The timers of a final jump run, until the next jump.
+    Jumping { until: Duration },
     /// Clients perform final operations.
     Final(Box<FinalOperations>),
     /// The run has ended normally, or at a limit.
@@ -57,11 +60,17 @@ pub(crate) struct Phases {
     pub(super) late_ends: LateEnds,
     /// The watch of the recovery, from its beginning, if nodes have to fall silent.
     traffic_watch: Option<TrafficWatch>,
+    final_jumps_made: usize,
 }
 
 impl Phases {
     pub(crate) fn new() -> Self {
-        Self { current: Phase::Handshake, late_ends: LateEnds::default(), traffic_watch: None }
+        Self {
+            current: Phase::Handshake,
+            late_ends: LateEnds::default(),
+            traffic_watch: None,
+            final_jumps_made: 0,
+        }
     }
 
     #[inline]
@@ -89,7 +98,7 @@ impl Phases {
 
     /// Lets the messages in flight arrive, in a run without a recovery. Maelstrom does not wait for them.
     pub(crate) fn begin_settling(&mut self, now: Duration, config: &RunConfig) {
-        let until = now + SETTLING_TIME + config.latency.mean * SETTLING_HOPS;
+        let until = now + settling_time(config);
         self.current = if config.compat { Phase::Done } else { Phase::Settling { until } };
     }
 
@@ -108,6 +117,26 @@ impl Phases {
             let calm_since = effects.fold(now, Duration::max);
             self.traffic_watch = Some(TrafficWatch::new(quiet, calm_since));
         }
+    }
+
+    /// Removes the next final jump, if one is left, and begins the wait after it.
+    pub(crate) fn take_final_jump(
+        &mut self,
+        now: Duration,
+        config: &RunConfig,
+        nodes: &Nodes,
+        network: &Network,
+    ) -> Option<Duration> {
+        let (length, later) = config.final_jumps()[self.final_jumps_made..].split_first()?;
+        self.final_jumps_made += 1;
+
+        if later.is_empty() {
+            // All leases and timeouts have just expired, so correct nodes may have to elect a leader again.
+            self.begin_recovery(now, config, nodes, network);
+        } else {
+            self.current = Phase::Jumping { until: now + settling_time(config) };
+        }
+        Some(*length)
     }
 
     /// Returns the end of a recovery that began at the time `since`.
@@ -240,4 +269,8 @@ impl Phases {
             recording.extend_schedule(elapsed.min(config.time_limit));
         }
     }
+}
+
+fn settling_time(config: &RunConfig) -> Duration {
+    SETTLING_TIME + config.latency.mean * SETTLING_HOPS
 }

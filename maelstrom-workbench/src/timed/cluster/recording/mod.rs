@@ -53,6 +53,7 @@ impl Recording {
             nodes: config.nodes.clone(),
             concurrency: config.concurrency,
             latency: config.variation.has_varied_latency.then_some(config.latency.mean),
+            final_jumps: config.final_jumps().to_vec(),
             ..Schedule::default()
         };
 

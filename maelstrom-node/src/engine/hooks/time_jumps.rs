@@ -1,0 +1,34 @@
+//! Jumps of time, which move the clocks of a node ahead of its host's.
+
+use std::time::Duration;
+
+use crate::engine::{EngineOptions, any_engine::AnyEngine};
+
+impl EngineOptions {
+    /// Says whether a simulation has let time jump before this start, so that stored timers may be years behind.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_time_jumped(mut self, has_jumped: bool) -> Self {
+        self.has_time_jumped = has_jumped;
+        self
+    }
+}
+
+impl AnyEngine {
+    /// Lets time jump for the node, or for the node within a wrapper. It runs no handler.
+    pub fn jump(&mut self, length: Duration) {
+        let jumps = &self.runtime().time_jumps;
+        let total = if self.is_wrapper { &jumps.of_inner } else { &jumps.own };
+        total.set(Some(total.get().unwrap_or_default() + length));
+
+        if let Some(waker) = &*jumps.inner_waker.borrow() {
+            waker.wake_by_ref();
+        }
+    }
+
+    /// Returns by how much the engine's time is ahead. Its host adds this to each time that it passes in, and subtracts it from deadlines.
+    #[inline]
+    pub fn jumped(&self) -> Duration {
+        self.runtime().jumped()
+    }
+}

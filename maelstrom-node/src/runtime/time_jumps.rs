@@ -1,0 +1,79 @@
+//! What a node knows of the jumps of time in a simulation. No other host makes any.
+//!
+//! A timer that renews itself from its last deadline makes up for each period that it has missed. After a jump of years that would take
+//! millions of events at one instant, which is a livelock to a simulation. So such timers *catch up* at a limited rate.
+
+use std::{
+    cell::{Cell, RefCell},
+    task::Waker,
+    time::Duration,
+};
+
+use super::Runtime;
+
+/// So many timers catch up in each period.
+const MAX_CATCH_UPS: usize = 500;
+const CATCH_UP_PERIOD: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(crate) struct TimeJumps {
+    /// The jumps of the node's own clock since its start. `None` until time has jumped, in this life or before it.
+    pub(crate) own: Cell<Option<Duration>>,
+    /// The same for the node within a wrapper. The wrapper's own clock never jumps.
+    pub(crate) of_inner: Cell<Option<Duration>>,
+    /// Wakes the task that runs that node.
+    pub(crate) inner_waker: RefCell<Option<Waker>>,
+    /// Whether the current step runs timers. A timer that a request sets does not catch up.
+    pub(crate) is_in_timer_step: Cell<bool>,
+    period_end: Cell<Duration>,
+    catch_ups: Cell<usize>,
+    has_logged_limit: Cell<bool>,
+}
+
+impl Runtime {
+    /// Returns the part of [`now`](Self::now) that is due to jumps.
+    #[inline]
+    pub(crate) fn jumped(&self) -> Duration {
+        self.time_jumps.own.get().unwrap_or_default()
+    }
+
+    /// Returns the delay of a timer or a sleep that asks for this one.
+    #[inline]
+    pub(crate) fn paced_delay(&self, delay: Duration) -> Duration {
+        if !delay.is_zero() || !self.time_jumps.is_in_timer_step.get() {
+            return delay;
+        }
+
+        let pause = self.catch_up_pause();
+        self.count_catch_ups(1);
+        pause
+    }
+
+    /// Returns the time until another timer may catch up.
+    pub(crate) fn catch_up_pause(&self) -> Duration {
+        if self.time_jumps.catch_ups.get() < MAX_CATCH_UPS {
+            return Duration::ZERO;
+        }
+        self.time_jumps.period_end.get().saturating_sub(self.now())
+    }
+
+    /// Counts timers that were already due when other timers set them.
+    pub(crate) fn count_catch_ups(&self, timers: usize) {
+        let jumps = &self.time_jumps;
+        if jumps.own.get().is_none() {
+            return;
+        }
+
+        if self.now() >= jumps.period_end.get() {
+            jumps.period_end.set(self.now() + CATCH_UP_PERIOD);
+            jumps.catch_ups.set(0);
+        }
+        jumps.catch_ups.update(|count| count + timers);
+
+        if jumps.catch_ups.get() >= MAX_CATCH_UPS && !jumps.has_logged_limit.replace(true) {
+            self.log(format_args!(
+                "timers make up for a jump of time; the simulation runs only {MAX_CATCH_UPS} of them per second"
+            ));
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Jumps of time, which move the clocks of all nodes ahead of the run's.
+
+use std::time::Duration;
+
+use super::Host;
+use crate::{base::journal::Cause, harness::node::NodeInput};
+
+impl Host<'_> {
+    pub(super) fn jump(&mut self, length: Duration) {
+        self.jumped += length;
+
+        for node in 0..self.nodes.len() {
+            if self.nodes[node].node.as_ref().is_some_and(|node| node.state().is_some()) {
+                self.step(node, Cause::Timer, NodeInput::Jump(length));
+            } else {
+                self.move_wall_clock(node, length);
+            }
+            self.reschedule(node);
+        }
+    }
+
+    /// Lets a jump count as one before the node's start. Otherwise the calls of `#[init]` would time out, and the start would fail.
+    fn move_wall_clock(&mut self, node: usize, length: Duration) {
+        let hosted = &mut self.nodes[node];
+        hosted.missed_jumps += length;
+        if let (None, Some(past)) = (&hosted.node, &mut hosted.past) {
+            past.jumped_while_down += length;
+        }
+
+        self.step(node, Cause::Timer, NodeInput::Epoch(self.nodes[node].epoch()));
+        // Its stored timers may have to catch up all the same.
+        self.step(node, Cause::Timer, NodeInput::Jump(Duration::ZERO));
+    }
+}

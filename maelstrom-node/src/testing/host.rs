@@ -117,7 +117,7 @@ impl Host {
             let replies =
                 self.caller.as_mut().map(|caller| std::mem::take(&mut caller.inbox)).unwrap_or_default();
             if replies.is_empty() {
-                let deadlines = self.engine.deadline().into_iter().chain(engine.deadline());
+                let deadlines = self.next_step(engine.deadline()).into_iter().chain(engine.deadline());
                 let next = deadlines.min().expect("a client waits for a reply or for a time");
                 self.advance(next.saturating_sub(self.now()));
                 engine.advance(self.now());
@@ -175,7 +175,7 @@ impl Host {
 
     pub(super) fn advance(&mut self, time: Duration) {
         let end = self.now() + time;
-        self.run_while(|deadline, _| deadline <= end);
+        self.run_until(Some(end));
         self.engine.advance(end);
         self.collect_output();
     }
@@ -183,7 +183,7 @@ impl Host {
     pub(super) fn shutdown(&mut self) -> Result<()> {
         self.engine.shutdown(self.now());
         self.collect_output();
-        self.run_while(|_, engine| engine.outcome().is_none());
+        self.run_until(None);
         self.engine.outcome().cloned().unwrap_or(Ok(()))
     }
 
@@ -211,11 +211,19 @@ impl Host {
         self.engine.runtime().now()
     }
 
-    /// Advances the engine from deadline to deadline, while the condition holds.
-    fn run_while(&mut self, condition: impl Fn(Duration, &AnyEngine) -> bool) {
+    /// Returns the time of the node's next step, if it gets no input before `next_input`.
+    fn next_step(&self, next_input: Option<Duration>) -> Option<Duration> {
+        let deadline = self.engine.deadline()?;
+        let idle_until = self.engine.work_deadline().into_iter().chain(next_input).min()?;
+
+        Some(AnyEngine::skip_upkeep(deadline, idle_until))
+    }
+
+    /// Advances the engine from deadline to deadline, up to a time or until it has stopped.
+    fn run_until(&mut self, end: Option<Duration>) {
         let mut steps = 0;
-        while let Some(deadline) = self.engine.deadline()
-            && condition(deadline, &self.engine)
+        while let Some(deadline) = self.next_step(end)
+            && end.is_none_or(|end| deadline <= end)
         {
             steps = if deadline > self.now() { 0 } else { steps + 1 };
             assert!(

@@ -37,6 +37,11 @@ pub(crate) trait SimulatedNode {
     /// The time at which it has to run next.
     fn deadline(&self) -> Option<Duration>;
 
+    /// See [`AnyEngine::work_deadline`]. A program does not tell.
+    fn work_deadline(&self) -> Option<Duration> {
+        self.deadline()
+    }
+
     /// Returns its state, after its start, if it is in this process.
     fn state(&self) -> Option<&dyn Any> {
         None
@@ -134,6 +139,10 @@ impl SimulatedNode for AnyEngine {
 
     fn deadline(&self) -> Option<Duration> {
         Some(Self::deadline(self)?.saturating_sub(self.jumped()))
+    }
+
+    fn work_deadline(&self) -> Option<Duration> {
+        Some(Self::work_deadline(self)?.saturating_sub(self.jumped()))
     }
 
     fn state(&self) -> Option<&dyn Any> {

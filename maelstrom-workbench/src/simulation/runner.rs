@@ -368,7 +368,7 @@ impl TestDefinition {
         stopwatch: &Stopwatch,
         unrun: Option<NodeHandlers>,
     ) -> Host<'_> {
-        let (seed, names, stopwatch) = (config.seed, config.nodes.clone(), stopwatch.clone());
+        let (seed, names, of_nodes) = (config.seed, config.nodes.clone(), stopwatch.clone());
         let delays_first_messages = config.rules().delays_first_messages;
 
         let (step_handlers, has_properties) = (Rc::<StepHandlers>::default(), !self.properties.is_empty());
@@ -376,7 +376,7 @@ impl TestDefinition {
         let handlers = Rc::<HandlerNames>::default();
         let of_host = Rc::clone(&handlers);
         let start = move |start: NodeStart| {
-            let (mut measure, handled) = (stopwatch.observer(), Rc::clone(&handled));
+            let (mut measure, handled) = (of_nodes.observer(), Rc::clone(&handled));
             let handlers = Rc::clone(&of_host);
             let after_handler = move |handler: &dyn fmt::Display| {
                 measure(handler);
@@ -397,6 +397,7 @@ impl TestDefinition {
         let host = Host::new(config, self.workload(), Box::new(start));
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
+        host.stopwatch = Some(stopwatch.clone());
         if let Some(clients) = host.cluster.connect_scenarios(self.scripts.len()) {
             host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
         }

@@ -16,7 +16,7 @@ use std::{
     time::Duration,
 };
 
-pub(crate) use self::schedule::DueTimer;
+pub(crate) use self::schedule::{DueTimer, UPKEEP_INTERVAL};
 use self::{
     deadline::{Clock, Deadline},
     field::Queues,

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use super::UPKEEP_INTERVAL;
 use crate::runtime::Runtime;
 
 /// The part of the storage that has the time.
@@ -15,7 +16,7 @@ const NANOS: &str = "nanos";
 
 /// The time is stored at intervals that double from the first of these to the second. A shorter life could hardly sync a write.
 const MIN_INTERVAL: Duration = Duration::from_millis(1);
-const MAX_INTERVAL: Duration = Duration::from_secs(10);
+const MAX_INTERVAL: Duration = UPKEEP_INTERVAL;
 /// A change of the timers stores the time too, but not more often than this.
 const INTERVAL_FOR_CHANGES: Duration = Duration::from_millis(100);
 
@@ -55,6 +56,11 @@ impl RunningTime {
     pub(super) fn next_write(&self, runtime: &Runtime) -> Duration {
         let age = self.stored_age.get();
         self.origin(runtime).engine + age + age.clamp(MIN_INTERVAL, MAX_INTERVAL)
+    }
+
+    /// Whether the interval of regular writes has stopped growing.
+    pub(super) fn is_steady(&self) -> bool {
+        self.stored_age.get() >= MAX_INTERVAL
     }
 
     /// Stores the time if that is due. A new timer counts from now, so an old time would add to its delay after a restart.

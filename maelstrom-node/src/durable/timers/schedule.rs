@@ -23,8 +23,8 @@ use crate::{
     storage::Json,
 };
 
-/// No host says when its wall clock is set, so the node looks this often.
-const WALL_CLOCK_INTERVAL: Duration = Duration::from_secs(10);
+/// How often a waiting node stores its running time, and looks at the wall clock. No host says when that is set.
+pub(crate) const UPKEEP_INTERVAL: Duration = Duration::from_secs(10);
 /// The pause after a failed event begins at a second, and doubles this often.
 const MAX_DOUBLINGS: u32 = 6;
 
@@ -71,10 +71,20 @@ impl Schedule {
             match first.clock {
                 _ if runtime.fingerprints().is_some() => due,
                 Clock::Running => due.min(self.running_time.next_write(runtime)),
-                Clock::Wall => due.min(runtime.now().saturating_add(WALL_CLOCK_INTERVAL)),
+                Clock::Wall => due.min(runtime.now().saturating_add(UPKEEP_INTERVAL)),
             }
         };
         self.first_by_clock.get().into_iter().flatten().map(next).min()
+    }
+
+    /// Like [`deadline`](Self::deadline), without the attention that recurs at each [`UPKEEP_INTERVAL`].
+    pub(crate) fn work_deadline(&self, runtime: &Runtime) -> Option<Duration> {
+        let [running, wall] = self.first_by_clock.get();
+        if running.is_some() && !self.running_time.is_steady() {
+            return self.deadline(runtime);
+        }
+
+        running.into_iter().chain(wall).map(|first| self.engine_time(runtime, first)).min()
     }
 
     pub(crate) fn list_deadlines(&self, runtime: &Runtime, deadlines: &mut Vec<Duration>) {

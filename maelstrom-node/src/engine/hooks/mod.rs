@@ -4,11 +4,13 @@
 //! - [`interception`] gives a node virtual time and seeded entropy when it asks the system.
 //! - [`inspection`] reads and restores a node that serves as the model or the client of a test.
 //! - [`coverage`] lists the handlers that have not run yet.
+//! - [`idle`] lets a host in virtual time leave out the steps of a long wait.
 //! - [`status`] asks a node for its status, which reports show.
 //! - [`stopwatch`] finds handlers that block their thread. Programs use it too, to log a warning.
 //! - [`time_jumps`] moves the clocks of a node ahead of the simulation's.
 
 pub(super) mod coverage;
+mod idle;
 pub(crate) mod inspection;
 pub(crate) mod interception;
 pub(crate) mod observation;

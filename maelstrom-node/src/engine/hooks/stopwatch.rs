@@ -98,6 +98,17 @@ impl Stopwatch {
         now - self.start
     }
 
+    /// Like [`resume`](Self::resume), but cheap enough for each step of a simulation.
+    #[doc(hidden)]
+    pub fn begin_step(&self) {
+        let tick = coarse_clock();
+        let last_tick = std::mem::replace(&mut self.measurements.borrow_mut().tick, tick);
+
+        if tick.is_none() || tick != last_tick {
+            self.resume();
+        }
+    }
+
     /// Returns the time since the stopwatch was made.
     pub fn elapsed(&self) -> Duration {
         self.start.elapsed()

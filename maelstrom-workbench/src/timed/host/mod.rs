@@ -3,6 +3,7 @@
 mod deadlines;
 mod disk;
 mod gaps;
+mod idle;
 mod node;
 mod prefix;
 mod properties;
@@ -18,7 +19,7 @@ use std::{io, rc::Rc, time::Duration};
 
 use maelstrom::{
     __private::TokioLimitation,
-    engine::{LogLine, Output, OutputLine},
+    engine::{LogLine, Output, OutputLine, Stopwatch},
 };
 use maelstrom_check::__private::shortened_with_size;
 
@@ -75,6 +76,8 @@ pub(crate) struct Host<'h> {
     pub(crate) scenario: Option<ScenarioRun>,
     pub(crate) properties: Option<PropertyChecks>,
     pub(crate) handlers: Rc<HandlerNames>,
+    /// It times the handlers of nodes in this process.
+    pub(crate) stopwatch: Option<Stopwatch>,
     transcriber: Transcriber,
     /// The number of the history's entries that it has seen.
     transcribed_entries: usize,
@@ -115,6 +118,7 @@ impl<'h> Host<'h> {
             scenario: None,
             properties: None,
             handlers: Rc::default(),
+            stopwatch: None,
             transcriber: Transcriber::default(),
             transcribed_entries: 0,
             output: Output::default(),
@@ -218,11 +222,13 @@ impl<'h> Host<'h> {
         let mut actions = Vec::new();
         let mut steps_at_once = 0;
         while let Some(deadline) = self.cluster.deadline() {
-            let timer = self.deadlines.first();
-            let next = timer.map_or(deadline, |(at, _)| at.min(deadline));
             // One that has outlasted the time limit is not continued.
             let scenario = self.scenario.as_ref().filter(|_| self.cluster.is_scenario_running());
-            let next = scenario.and_then(ScenarioRun::deadline).map_or(next, |at| at.min(next));
+            let next_input = scenario.and_then(ScenarioRun::deadline).map_or(deadline, |at| at.min(deadline));
+            self.skip_upkeep(next_input);
+
+            let timer = self.deadlines.first();
+            let next = timer.map_or(next_input, |(at, _)| at.min(next_input));
             if next > self.until || self.transcriber.is_stopped() {
                 break;
             }
@@ -232,6 +238,7 @@ impl<'h> Host<'h> {
                 self.nodes.iter_mut().for_each(|node| node.disk.random.redraw(seed));
                 self.other_seed = Some(seed);
                 (0..self.nodes.len()).for_each(|node| self.reseed(node));
+                self.restore_upkeep();
                 continue;
             }
             steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
@@ -451,6 +458,9 @@ impl<'h> Host<'h> {
         let recording = &self.cluster.config.recorded.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);
+        if let Some(stopwatch) = &self.stopwatch {
+            stopwatch.begin_step();
+        }
         let mut done = stepped.give(now, &input);
         let may_have_converted = hosted.version > 0 && input.is_init();
         if may_have_converted {

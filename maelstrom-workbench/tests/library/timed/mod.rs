@@ -6,6 +6,7 @@ mod changes;
 mod compatibility;
 mod default_faults;
 mod faults;
+mod idle_time;
 mod long_reads;
 mod ordered_links;
 mod silence;

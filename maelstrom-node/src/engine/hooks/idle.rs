@@ -1,0 +1,31 @@
+//! Long waits in virtual time.
+//!
+//! A node with a pending durable timer wakes at a fixed interval for *upkeep*: it stores its running time, and reads the wall clock.
+//! Each such step replaces the effect of the one before. So a host that knows when the next thing happens makes only the last steps
+//! before that, at their usual times. A kill then finds what it would find in production.
+
+use std::time::Duration;
+
+use crate::{durable::UPKEEP_INTERVAL, engine::any_engine::AnyEngine};
+
+impl AnyEngine {
+    /// A shorter wait keeps all its steps. Each write draws a time for its sync, on which saved seeds rely.
+    pub const LONG_WAIT: Duration = Duration::from_secs(300);
+
+    /// Returns the first deadline that is not for upkeep.
+    pub fn work_deadline(&self) -> Option<Duration> {
+        self.deadline_with(|| self.shared.whole.durable.schedule.work_deadline(self.runtime()))
+    }
+
+    /// Returns the time that can replace a deadline, if there is neither work nor input before `idle_until`.
+    pub fn skip_upkeep(deadline: Duration, idle_until: Duration) -> Duration {
+        let wait = idle_until.saturating_sub(deadline);
+        if wait < Self::LONG_WAIT {
+            return deadline;
+        }
+
+        // Two writes remain, since a kill can lose the last.
+        let skipped = wait.as_secs() / UPKEEP_INTERVAL.as_secs() - 1;
+        deadline + Duration::from_secs(skipped * UPKEEP_INTERVAL.as_secs())
+    }
+}

@@ -1,0 +1,42 @@
+//! Long waits, in which no node has more to do than the [upkeep](AnyEngine::skip_upkeep) of its durable timers.
+
+use std::time::Duration;
+
+use maelstrom::__private::AnyEngine;
+
+use super::{Host, node::HostedNode};
+
+impl Host<'_> {
+    /// Moves the deadlines of nodes close to the next event, if that is far away. `next_input` is that of the cluster and the scenario.
+    #[inline]
+    pub(super) fn skip_upkeep(&mut self, next_input: Duration) {
+        if next_input.saturating_sub(self.now) < AnyEngine::LONG_WAIT {
+            return;
+        }
+        let Some(idle_until) = self.end_of_long_wait(next_input) else { return };
+
+        for (node, hosted) in self.nodes.iter_mut().enumerate() {
+            hosted.deadline = hosted.deadline.map(|deadline| AnyEngine::skip_upkeep(deadline, idle_until));
+            self.deadlines.set(node, hosted.deadline);
+        }
+    }
+
+    /// Undoes that, since the next event may now come earlier.
+    pub(super) fn restore_upkeep(&mut self) {
+        (0..self.nodes.len()).for_each(|node| self.reschedule(node));
+    }
+
+    fn end_of_long_wait(&self, next_input: Duration) -> Option<Duration> {
+        let mut work = self.nodes.iter().filter_map(HostedNode::next_work);
+        work.try_fold(next_input, |end, due| (due >= self.now + AnyEngine::LONG_WAIT).then(|| end.min(due)))
+    }
+}
+
+impl HostedNode {
+    fn next_work(&self) -> Option<Duration> {
+        if self.is_waiting() {
+            return self.deadline;
+        }
+        Some(self.started_at.saturating_add(self.node.as_ref()?.work_deadline()?))
+    }
+}

@@ -27,7 +27,7 @@ use maelstrom_workbench::{
     workload::Broadcast,
 };
 
-use crate::lockstep_tests::{atomic, compatibility, switches};
+use crate::lockstep_tests::{atomic, compatibility, invariants, switches};
 
 fn main() {
     match env::var("NODE_UNDER_TEST").as_deref() {
@@ -39,6 +39,7 @@ fn main() {
         Ok("beats") => return maelstrom::run::<compatibility::Beats>().unwrap(),
         Ok("needs_load") => return maelstrom::run::<compatibility::NeedsLoad>().unwrap(),
         Ok("asks") => return maelstrom::run::<compatibility::Asks>().unwrap(),
+        Ok("unsound") => return maelstrom::run::<invariants::Unsound>().unwrap(),
         Ok("counts_cores") => return maelstrom::run::<switches::CountsCores>().unwrap(),
         Ok(_) => return maelstrom::run::<Gossip>().unwrap(),
         Err(_) => {}
@@ -62,6 +63,7 @@ fn main() {
         compatibility::a_message_that_a_program_cannot_read_is_named_in_a_model_check,
         compatibility::a_message_that_a_program_cannot_read_is_named_in_real_time,
         compatibility::errors_between_programs_in_another_language_count_by_their_codes,
+        invariants::a_program_runs_no_invariant_and_its_test_says_so,
         switches::idle_steps_wait_for_the_next_command_if_the_program_agrees,
         switches::a_program_has_all_cores_until_init_and_the_caller_after_the_run,
     ]);

@@ -26,7 +26,8 @@
 //! log TEXT                  a log line, as a JSON string
 //! blocked TIME HANDLER      a handler that blocked the node: the real time in ns, and its name as a JSON string
 //! failure TEXT              a bug that the engine caught, as a JSON string
-//! gap NAME                  a difference from tokio that the node has met, such as `full-pool`; unknown ones are ignored
+//! gap NAME                  a difference from tokio that the node has met, such as `full-pool`, or `invariants` if it has
+//!                           some, which a program does not check; unknown ones are ignored
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
 //! fingerprint HASHES        both, as a JSON array, or `null`
@@ -148,6 +149,7 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
 
     let refusal_of_model_check =
         embedded.map(Embedded::in_model_checker).or_else(|| node.messages.refusal_of_model_check());
+    let has_invariants = node.messages.declared().has_invariant_anywhere();
     let mut unrun = UnrunAnswers::new(node.messages);
     let mut node = Some(node);
     let mut stored = Snapshot::default();
@@ -194,6 +196,9 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
 
                 if env::var_os(IDLE_VARIABLE).is_some() {
                     writeln!(responses, "idles")?;
+                }
+                if has_invariants && reports_gaps {
+                    writeln!(responses, "gap invariants")?;
                 }
             }
             ("receive", Some(engine)) => {

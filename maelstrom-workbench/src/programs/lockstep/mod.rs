@@ -12,7 +12,7 @@ mod handlers;
 mod shared_core;
 
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
     io,
     process::{Command, Stdio},
@@ -42,7 +42,7 @@ use crate::{
         checker::Options,
         nemesis::TimeJump,
         node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
-        record::{RunRecord, Warning},
+        record::{RunRecord, Warning, WarningKind},
         workload::Workload,
     },
     model_check::Bounds,
@@ -125,13 +125,23 @@ fn simulate_until(
     let blocking = BlockingHandlers::default();
     let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
     let core = SharedCore::new().map(Rc::new);
-    let timed = Timed { blocking: Rc::clone(&blocking), core, is_for_report: config.is_for_report() };
+    let has_invariants = Rc::<Cell<bool>>::default();
+    let timed = Timed {
+        blocking: Rc::clone(&blocking),
+        has_invariants: Rc::clone(&has_invariants),
+        core,
+        is_for_report: config.is_for_report(),
+    };
     let start = start_node(programs, stderr, &config, Mode::Timed(timed), handlers.clone(), cut_off.clone());
     let config = RunConfig { layout: programs.layout(), ..config };
     let host = Host::new(config, workload, Box::new(move |node| start(node)))?;
 
     let mut run = host.run(checks, transcriber);
     run.warnings.extend(blocking.borrow().values().map(Warning::remark));
+    if has_invariants.get() {
+        let text = "the node's invariants were not checked, since a program never runs them: test it with a `Simulation`";
+        run.warnings.push(Warning { text: text.to_owned(), kind: WarningKind::Gap });
+    }
     transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
 
     suggest_release();
@@ -149,6 +159,7 @@ pub(super) enum Mode {
 #[derive(Clone, Default)]
 pub(super) struct Timed {
     blocking: BlockingHandlers,
+    has_invariants: Rc<Cell<bool>>,
     core: Option<Rc<SharedCore>>,
     is_for_report: bool,
 }
@@ -384,6 +395,7 @@ impl LockstepProcess {
                 self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
             }
             "version" => Format::Lockstep.check(rest.trim())?,
+            "gap" if rest.trim() == "invariants" => self.run.has_invariants.set(true),
             "gap" => TokioLimitation::in_output(&mut self.output).extend(TokioLimitation::named(rest.trim())),
             "idles" => self.can_idle = true,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,

@@ -66,6 +66,15 @@ pub use crate::{
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };
 
+/// For the workbench's comparison of a node with a restarted copy.
+pub mod restart {
+    pub use crate::{
+        checks::same_data::{is_same_data, shown},
+        durable::inspection::Address,
+        engine::hooks::restart::RestartPoint,
+    };
+}
+
 pub mod first_panic {
     pub use crate::first_panic::*;
 }

@@ -13,7 +13,7 @@
 pub(crate) mod generated;
 mod invariants;
 mod refusals;
-mod same_data;
+pub(crate) mod same_data;
 mod values;
 
 use std::{

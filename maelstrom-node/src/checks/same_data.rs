@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::{limits::shortened, storage::Json};
 
 /// Compares two records, of which `None` does not exist.
-pub(crate) fn is_same_data(one: Option<&Json>, other: Option<&Json>) -> bool {
+pub fn is_same_data(one: Option<&Json>, other: Option<&Json>) -> bool {
     let content = |record: Option<&Json>| match record?.read().ok()? {
         // A map to `()` is a set, whose entries have nothing else to show.
         Value::Null => Some(Value::Null),
@@ -18,7 +18,8 @@ pub(crate) fn is_same_data(one: Option<&Json>, other: Option<&Json>) -> bool {
     one == other || content(one) == content(other)
 }
 
-pub(crate) fn shown(record: Option<&Json>) -> String {
+/// Returns a record for the text of a failure.
+pub fn shown(record: Option<&Json>) -> String {
     record.map_or_else(|| "no entry".to_owned(), |value| shortened(value.as_str()))
 }
 

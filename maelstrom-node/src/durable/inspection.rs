@@ -13,8 +13,8 @@ use crate::{
 };
 
 /// Where a field, or one of its entries, is stored.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Address {
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Address {
     part: String,
     field: &'static str,
     key: String,
@@ -25,7 +25,7 @@ pub(crate) type OldValues = BTreeMap<Address, Option<Json>>;
 
 impl Address {
     /// Returns the field after its parts: `ledger.accounts`.
-    pub(crate) fn field(&self) -> String {
+    pub fn field(&self) -> String {
         let parts = self.part.split('/').filter(|part| !part.is_empty());
         parts.chain([self.field]).collect::<Vec<_>>().join(".")
     }

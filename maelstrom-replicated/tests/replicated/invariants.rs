@@ -44,3 +44,9 @@ fn the_leader_checks_the_service() {
 
     assert!(explanations[0].contains("`add`: afterwards the invariant `only_rises`"), "{explanations:?}");
 }
+
+#[test]
+#[should_panic = "`check_restarts` does not take `Replicated<Counter>`: test a bare `Counter`"]
+fn restarted_copies_are_refused() {
+    Simulation::<Replicated<Counter>>::without_model().check_restarts().run().assert_valid();
+}

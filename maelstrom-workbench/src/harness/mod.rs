@@ -17,6 +17,7 @@
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
 //! | [`attempts`] | which requests with an idempotency key are one operation, and which reply ends it |
 //! | [`reply`] | which errors are results, definite or indefinite |
+//! | [`restarted_copy`] | in what a copy that is restarted from the storage has to equal its node |
 //! | [`unreadable`] | which messages and stored values that a node can't read are bugs |
 //! | [`unseen_errors`] | which errors within nodes a failing run names |
 //! | [`properties`] | invariants, liveness and reachability properties |
@@ -44,6 +45,7 @@ pub(crate) mod record;
 pub(crate) mod recorder;
 pub(crate) mod recovery;
 pub(crate) mod reply;
+pub(crate) mod restarted_copy;
 pub(crate) mod schedule;
 pub(crate) mod second_start;
 pub mod service;

@@ -47,6 +47,11 @@ pub(crate) trait SimulatedNode {
         None
     }
 
+    /// Returns its engine, if it is in this process.
+    fn into_engine(self: Box<Self>) -> Option<AnyEngine> {
+        None
+    }
+
     /// See [`AnyEngine::holds_messages`]. A program does not tell.
     fn holds_messages(&self) -> bool {
         false
@@ -147,6 +152,10 @@ impl SimulatedNode for AnyEngine {
 
     fn state(&self) -> Option<&dyn Any> {
         self.node()
+    }
+
+    fn into_engine(self: Box<Self>) -> Option<AnyEngine> {
+        Some(*self)
     }
 
     fn holds_messages(&self) -> bool {

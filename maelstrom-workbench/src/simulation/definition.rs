@@ -64,6 +64,7 @@ pub(super) struct TestDefinition {
     pub(super) check_determinism: bool,
     /// Whether a handler that changes durable data, and gives its client a definite error, fails the run.
     pub(super) checks_refusals: bool,
+    pub(super) checks_restarts: bool,
     pub(super) availability: Option<RequiredAvailability>,
     pub(super) consistency_models: ConsistencyModels,
     pub(super) allowed: BTreeSet<Quirk>,
@@ -106,6 +107,7 @@ impl TestDefinition {
             diagnosis_time: None,
             check_determinism: false,
             checks_refusals: false,
+            checks_restarts: false,
             availability: None,
             consistency_models: ConsistencyModels::default(),
             allowed: BTreeSet::new(),

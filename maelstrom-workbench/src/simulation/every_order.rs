@@ -205,6 +205,10 @@ impl TestDefinition {
 
     #[track_caller]
     fn check_nodes_are_supported(&self) {
+        assert!(
+            !self.checks_restarts,
+            "the model checker does not take `check_restarts`: use `run` or `find`, or a model with `Bounds::kills`"
+        );
         if let Some(embedded) = self.roles.embedded() {
             panic!("{}", embedded.in_model_checker());
         }

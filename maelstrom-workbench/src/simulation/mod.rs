@@ -9,6 +9,7 @@
 //! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`], [`names`] | properties, what they see, and names that match nothing |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
 //! | [`ready_properties`], [`interception`] | convergence and silence; the system's clocks and entropy |
+//! | [`restarts`] | the comparison with a restarted copy |
 //! | [`node_handlers`], [`single_strategy`] | the handlers that a search has not run; its strategies one by one |
 //! | [`samples`], [`trace_liveness`] | the samples of a load for the model checker; liveness that a trace can't judge |
 //! | [`deprecated`](mod@deprecated) | what only earlier releases need |
@@ -32,6 +33,7 @@ mod node_states;
 mod properties;
 mod ready_properties;
 mod report;
+mod restarts;
 mod roles;
 mod runner;
 mod samples;

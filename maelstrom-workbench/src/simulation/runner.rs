@@ -239,6 +239,7 @@ impl TestDefinition {
         // It panics here, and not in a thread of `run`.
         self.roles.check_configurations();
         self.roles.check_interception();
+        self.check_node_can_be_copied();
         self.check_properties_see_all_versions();
         assert!(
             !self.config.has_no_time_for_silence(),
@@ -262,7 +263,8 @@ impl TestDefinition {
         if let Operations::Typed(typed) = &self.operations {
             let has_properties = !self.properties.is_empty()
                 || self.config.silent_within.is_some()
-                || self.roles.have_invariants();
+                || self.roles.have_invariants()
+                || self.checks_restarts;
             let has_checks = typed.model.is_some() || !self.scripts.is_empty() || has_properties;
             assert!(
                 has_checks,
@@ -398,6 +400,9 @@ impl TestDefinition {
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
         host.stopwatch = Some(stopwatch.clone());
+        if self.checks_restarts {
+            host.keep_lives(self.engines_of_copies(&host.cluster.config));
+        }
         if let Some(clients) = host.cluster.connect_scenarios(self.scripts.len()) {
             host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
         }

@@ -21,6 +21,10 @@ const NOT_GENERATED: &[(&str, &str)] = &[
     ("Simulation::budget", "it is the deprecated name of `message_limit`"),
     ("Simulation::memory", "it is the deprecated name of `memory_limit`"),
     ("Simulation::with_config", "it is deprecated, and only calls `new` and `config`"),
+    (
+        "Simulation::check_restarts",
+        "the model checker refuses it; `library/modes/restarts.rs` has its right and wrong nodes",
+    ),
     ("Simulation::diagnosis_time", "only a failing `assert_valid` uses it, and no verdict depends on it"),
     (
         "Simulation::intercept",

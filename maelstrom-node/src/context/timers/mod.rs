@@ -185,6 +185,10 @@ impl Timers {
         Ok(())
     }
 
+    pub(crate) fn stop_recurring(&self) {
+        self.pending.borrow_mut().retain(|_, pending| matches!(pending, Pending::Once { .. }));
+    }
+
     pub(crate) fn deadline(&self) -> Option<Duration> {
         self.pending.borrow().first_key_value().map(|((due, _), _)| *due)
     }

@@ -8,7 +8,10 @@ use std::{
 };
 
 use super::UPKEEP_INTERVAL;
-use crate::runtime::Runtime;
+use crate::{
+    runtime::Runtime,
+    storage::{Snapshot, Storage, Store},
+};
 
 /// The part of the storage that has the time.
 pub(in crate::durable) const CLOCK: &str = "$clock";
@@ -82,6 +85,15 @@ impl RunningTime {
             let nanos = self.stored(runtime).as_nanos();
             runtime.storage().part(CLOCK).put(NANOS, &nanos).expect("a number can be stored");
         }
+    }
+
+    /// Writes the present time to a copy of the storage, so that a start from there loses none.
+    pub(super) fn write_to(&self, runtime: &Runtime, data: &mut Snapshot) {
+        let store = Store::default();
+        let nanos = self.at(runtime, runtime.now()).as_nanos();
+
+        Storage::new(&store).part(CLOCK).put(NANOS, &nanos).expect("a number can be stored");
+        data.apply(&store.take_writes());
     }
 
     fn origin(&self, runtime: &Runtime) -> Origin {

@@ -20,7 +20,7 @@ use crate::{
     any_node::AnyEvent,
     durable::{Registry, registry::part_and_key},
     runtime::Runtime,
-    storage::Json,
+    storage::{Json, Snapshot},
 };
 
 /// How often a waiting node stores its running time, and looks at the wall clock. No host says when that is set.
@@ -54,6 +54,13 @@ pub(crate) struct DueTimer {
 }
 
 impl Schedule {
+    /// See [`RunningTime::write_to`].
+    pub(crate) fn write_running_time(&self, runtime: &Runtime, data: &mut Snapshot) {
+        if self.has_fields() {
+            self.running_time.write_to(runtime, data);
+        }
+    }
+
     pub(in crate::durable) fn add_field(&self, field: FieldId) {
         self.fields.borrow_mut().push(field);
     }

@@ -2,6 +2,7 @@
 //!
 //! - [`observation`] begins a step for the model checker, and hashes the state after it.
 //! - [`interception`] gives a node virtual time and seeded entropy when it asks the system.
+//! - [`restart`] gives a restarted copy of a node the same data, time and random numbers.
 //! - [`inspection`] reads and restores a node that serves as the model or the client of a test.
 //! - [`coverage`] lists the handlers that have not run yet.
 //! - [`idle`] lets a host in virtual time leave out the steps of a long wait.
@@ -14,6 +15,7 @@ mod idle;
 pub(crate) mod inspection;
 pub(crate) mod interception;
 pub(crate) mod observation;
+pub(crate) mod restart;
 pub(super) mod status;
 pub(super) mod stopwatch;
 mod time_jumps;

@@ -49,6 +49,8 @@ pub(crate) enum ProblemKind {
     NodeFailure(Gist),
     /// A node broke a rule that its engine checks, such as an `#[invariant]`.
     BrokenRule(Rule),
+    /// A restarted copy of the node differs in this request or field.
+    RestartedCopy(String),
     /// A process ended by itself.
     Crash,
     /// The invariant with this name does not hold, or the property panicked.

@@ -8,6 +8,7 @@ mod node;
 mod prefix;
 mod properties;
 mod recent;
+mod restarted_copy;
 mod scenario;
 mod second_start;
 mod startup;
@@ -46,6 +47,7 @@ use crate::{
         properties::NodeFault,
         record::{Gist, Limit, NodeState, ProblemKind, RunRecord},
         recorder::NumberedLine,
+        restarted_copy::RestartedCopies,
         workload::Workload,
     },
     timed::{
@@ -75,6 +77,7 @@ pub(crate) struct Host<'h> {
     start: Starter<'h>,
     pub(crate) scenario: Option<ScenarioRun>,
     pub(crate) properties: Option<PropertyChecks>,
+    copies: Option<RestartedCopies<'h>>,
     pub(crate) handlers: Rc<HandlerNames>,
     /// It times the handlers of nodes in this process.
     pub(crate) stopwatch: Option<Stopwatch>,
@@ -117,6 +120,7 @@ impl<'h> Host<'h> {
             start,
             scenario: None,
             properties: None,
+            copies: None,
             handlers: Rc::default(),
             stopwatch: None,
             transcriber: Transcriber::default(),
@@ -265,6 +269,7 @@ impl<'h> Host<'h> {
 
         if self.cluster.is_done() {
             self.observe_end();
+            self.check_restarted_copies();
         }
         *transcriber = std::mem::take(&mut self.transcriber);
         self
@@ -390,7 +395,10 @@ impl<'h> Host<'h> {
         hosted.missed_jumps = self.jumped;
         let start = hosted.start(node);
         if let Some(past) = &mut hosted.past {
-            *past = NodePast::new(start.clone());
+            let life = std::mem::replace(past, NodePast::new(start.clone()));
+            if let Some(copies) = &mut self.copies {
+                copies.lives.push(life);
+            }
         }
         match (self.start)(start) {
             Ok(started) => hosted.node = Some(started),

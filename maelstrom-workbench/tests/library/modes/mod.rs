@@ -8,6 +8,7 @@ mod loads;
 mod models;
 mod properties;
 mod ready_properties;
+mod restarts;
 mod roles;
 mod scenarios;
 mod shared_rules;

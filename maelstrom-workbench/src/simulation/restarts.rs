@@ -1,0 +1,83 @@
+//! [`Simulation::check_restarts`], and the tests that can have it.
+
+use maelstrom::Node;
+
+use super::{Simulation, definition::TestDefinition, runner::engine};
+use crate::{harness::restarted_copy::CreateEngine, timed::config::RunConfig};
+
+impl<N: Node> Simulation<N> {
+    /// Checks that a restart of a single node makes no difference. That finds a field or a timer that should be durable, without a model.
+    ///
+    /// Before each request, a copy of the node is started from its storage, and has to give the same reply. After the last request of
+    /// each life, a copy also has to have the same durable fields a year later. The copies get the node's wall clock and random numbers,
+    /// and don't affect the run.
+    ///
+    /// ```
+    /// use maelstrom_workbench::Simulation;
+    ///
+    /// #[derive(Default)]
+    /// struct Tickets { last: u64 }
+    ///
+    /// #[maelstrom::node]
+    /// impl Tickets {
+    ///     #[rpc(reply(number))]
+    ///     fn draw(&mut self) -> u64 { self.last += 1; self.last }
+    /// }
+    ///
+    /// let test = Simulation::<Tickets>::without_model().load(|node, _| node.draw().into()).nodes(1);
+    /// assert!(test.check_restarts().run_seed(0).explanations()[0].contains("answers `draw` differently"));
+    /// ```
+    ///
+    /// Don't use it for a node that shows its restarts on purpose, as by replying with a volatile statistic, its uptime or a count of its
+    /// starts. Nor may results depend on the order of a `HashMap`, or of two loops that sleep.
+    ///
+    /// It does not compare a reply that takes a wait, a request that arrives meanwhile, the order of lists, or the text of errors.
+    /// A test warns if it could never compare a reply, or never the data.
+    ///
+    /// # Panics
+    /// When the test runs, if it has several nodes, a replicated node or [interception](Self::intercept), and in the model checker.
+    #[must_use]
+    pub fn check_restarts(mut self) -> Self {
+        self.test.checks_restarts = true;
+        self
+    }
+}
+
+impl TestDefinition {
+    #[track_caller]
+    pub(super) fn check_node_can_be_copied(&self) {
+        if !self.checks_restarts {
+            return;
+        }
+
+        if let Some(service) = self.roles.own().versions.iter().find_map(|version| version.messages.wrapped) {
+            let name = service.name;
+            panic!(
+                "`check_restarts` does not take `Replicated<{name}>`: test a bare `{name}`, whose restart is like a failover"
+            );
+        }
+
+        let nodes = self.config.schedule.as_ref().map_or(&self.config.nodes, |schedule| &schedule.nodes);
+        assert!(
+            nodes.len() == 1,
+            "`check_restarts` needs a single node, since one of several may recover from the others: use `.nodes(1)`, without other roles"
+        );
+        assert!(
+            self.roles.interception.is_none(),
+            "`check_restarts` can't give a copy the entropy of a node with `intercept`: use a model and `Nemesis::kills()`"
+        );
+    }
+
+    /// Returns engines like those of the run, which no report or coverage knows of.
+    pub(super) fn engines_of_copies(&self, config: &RunConfig) -> CreateEngine<'_> {
+        let (names, seed) = (config.nodes.clone(), config.seed);
+        let delays_first_messages = config.rules().delays_first_messages;
+
+        Box::new(move |start, handlers| {
+            let node = engine(&self.roles, start, &names, seed, delays_first_messages, |options| {
+                options.after_handler(move |_| handlers.set(handlers.get() + 1))
+            });
+            node.into_engine().expect("the nodes of a `Simulation` are engines")
+        })
+    }
+}

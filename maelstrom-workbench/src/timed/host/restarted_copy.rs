@@ -1,0 +1,36 @@
+//! The [restarted copies](crate::harness::restarted_copy) of the only node of a timed run.
+
+use super::Host;
+use crate::harness::{
+    node::NodePast,
+    panics::without_messages,
+    restarted_copy::{CreateEngine, Mismatch, RestartedCopies},
+};
+
+impl<'h> Host<'h> {
+    /// Keeps the inputs of the node, to compare it with copies at the end.
+    pub(crate) fn keep_lives(&mut self, create: CreateEngine<'h>) {
+        let hosted = &mut self.nodes[0];
+
+        hosted.past = Some(NodePast::new(hosted.start(0)));
+        self.copies = Some(RestartedCopies::new(create));
+    }
+
+    pub(super) fn check_restarted_copies(&mut self) {
+        let recording = &mut self.cluster.recording;
+        let Some(mut copies) = self.copies.take().filter(|_| !recording.has_problems()) else { return };
+        copies.lives.extend(self.nodes[0].past.clone());
+
+        match without_messages(|| copies.check()) {
+            Ok(warnings) => {
+                for warning in warnings {
+                    recording.warn(warning.kind, warning.text);
+                }
+            }
+            Err(Mismatch { kind, text }) => {
+                let text = format!("a copy of {} that is restarted from its storage {text}", self.names[0]);
+                recording.node_failure(0, kind, text);
+            }
+        }
+    }
+}

@@ -4,7 +4,7 @@ use clap::Args;
 use maelstrom_workbench::{
     COMMON_CHECKERS,
     checker::Verdict,
-    nemesis::FaultKind,
+    nemesis::{FaultKind, Nemesis},
     network::Distribution,
     topology::Topology,
     workload::{self, WORKLOADS, WorkloadEntry},
@@ -89,7 +89,8 @@ fn print_all() {
         println!("  {:<16} {} (`check` only)", entry.name, entry.about);
     }
     println!("\nFaults (--nemesis)");
-    for kind in FaultKind::all() {
+    // The time of a program can't jump.
+    for kind in FaultKind::all().filter(|kind| *kind != Nemesis::time_jumps().kind()) {
         println!("  {:<16} {}", kind.name(), kind.about());
     }
     println!("\nTopologies (--topology), for broadcast: {}", Topology::NAMES.map(|(name, _)| name).join(" "));

@@ -24,6 +24,7 @@ fn each_mode_refuses_an_ordinary_node_in_one_sentence() {
         "test --simulate --shrink",
         "test --simulate --nemesis kill,clock=2",
         "test --seeds 0..2 --nemesis clock",
+        "test --simulate --nemesis time-jump",
         "test --find 10",
         "test --every-order",
         "test --in-order steps.txt",
@@ -46,6 +47,8 @@ fn each_mode_refuses_an_ordinary_node_in_one_sentence() {
           --nemesis clock needs a program built on `maelstrom::run`, which ./node is not: use `--nemesis pause` without --simulate to test it with processes in real time
         test --seeds 0..2 --nemesis clock (254)
           --nemesis: `clock` needs --simulate and a program built on `maelstrom::run`: for other programs, use `pause`
+        test --simulate --nemesis time-jump (254)
+          --nemesis: `time-jump` does not work on programs: use `pause`, or test the node in a `Simulation`
         test --find 10 (255)
           --find needs a program built on `maelstrom::run`, which ./node is not: use `--seeds 0..20` instead to try many runs in real time
         test --every-order (255)

@@ -8,7 +8,7 @@ use std::{
 use maelstrom::{Context, testing::TestNode};
 use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_tokio::Remote;
-use maelstrom_workbench::{Bounds, Simulation, workload::Echo};
+use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload::Echo};
 
 use crate::job::Worker;
 
@@ -16,6 +16,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
     test_support::trials![
         a_simulation_needs_interception_for_any_of_its_types,
         the_model_checker_and_test_nodes_refuse,
+        time_does_not_jump,
         a_remote_needs_the_option,
         a_closure_that_waits_for_a_task_ends_the_test,
         the_compiler_asks_for_the_flag,
@@ -53,6 +54,13 @@ impl Waiting {
 pub(crate) fn panic_of<T>(work: impl FnOnce() -> T) -> String {
     let Err(panic) = catch_unwind(AssertUnwindSafe(work)) else { panic!("it was not refused") };
     *panic.downcast().unwrap()
+}
+
+fn time_does_not_jump() {
+    let test = Simulation::<Worker>::new(Echo).intercept(ClocksAndEntropy).nemesis(Nemesis::time_jumps());
+    let refusal = panic_of(|| test.run());
+
+    assert!(refusal.contains("`time-jump` does not work on a node that runs"), "{refusal}");
 }
 
 fn a_simulation_needs_interception_for_any_of_its_types() {

@@ -15,7 +15,7 @@
 //! | `partition`, `one-way`, `hold` | drops or holds a message |
 //! | `kill`, `disk-loss` | hits a node after an operation has succeeded, or after nodes have exchanged messages |
 //! | `pause` | hits a node that is up |
-//! | `clock` | changes the clock of a member |
+//! | `clock`, `time-jump` | changes the clock of a member |
 //! | `loss`, `reorder`, `duplicate`, `slow` | hits a message |
 //! | other changes of nodes | is possible, and is due before the time limit |
 //!

@@ -155,6 +155,7 @@ fn bounds_used_by(fault: &Fault, facts: &Facts) -> Option<Vec<&'static str>> {
         (Some(Fate::Drop), _) => Some(vec!["loss"]),
         (Some(Fate::Copy(_)), _) => Some(vec!["duplicate"]),
         (_, Fault::Kill { nodes }) => Some(vec!["kill"; nodes.len()]),
+        _ if fault.name() == "time-jump" => None,
         (_, Fault::End(_)) => Some(Vec::new()),
         _ if facts.detects_failures => None,
         // A delay is only another order.

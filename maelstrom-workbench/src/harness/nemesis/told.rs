@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use maelstrom_check::__private::{CompactSort, format};
 
-use super::{Effect, FaultKind, FaultLog, FaultStep, MessageEvent};
+use super::{Effect, FaultKind, FaultLog, FaultStep, MessageEvent, TimeJump};
 use crate::base::history::{History, Process};
 
 /// The beginning or the end of a fault, a change of a node, a jump of time, or the fate of a message.
@@ -28,8 +28,8 @@ pub(crate) enum FaultSubject<'l> {
 struct Positions<'h>(BTreeMap<(u64, &'h str), VecDeque<usize>>);
 
 impl FaultLog {
-    /// Returns all that has happened, in order. `history` and `nodes` are the run's.
-    pub(crate) fn told(&self, history: &History, nodes: &[String]) -> Vec<ToldFault<'_>> {
+    /// Returns all that has happened, in order. `history` and `nodes` are the run's, and `failed_at` is in ns by the history's clock.
+    pub(crate) fn told(&self, history: &History, nodes: &[String], failed_at: u64) -> Vec<ToldFault<'_>> {
         let mut positions = Positions::of(history);
         let mut told = self.lasting_told(&mut positions, nodes);
 
@@ -45,15 +45,28 @@ impl FaultLog {
             text: event.what(),
             subject: FaultSubject::Message(event),
         }));
-        told.extend(self.jumps.iter().map(|jump| ToldFault {
-            time: jump.time,
-            position: positions.take(jump.time, FaultKind::TimeJump.name()),
-            text: jump.what(),
-            subject: FaultSubject::Cluster,
-        }));
+        told.extend(self.jumps_told(&mut positions, failed_at));
 
         told.compact_sort_by_key(|fault| (fault.time, fault.position));
         told
+    }
+
+    /// Jumps in a row are one step, unless the failure comes between them.
+    fn jumps_told(&self, positions: &mut Positions<'_>, failed_at: u64) -> Vec<ToldFault<'_>> {
+        let name = FaultKind::TimeJump.name();
+        let jumps: Vec<_> = self.jumps.iter().map(|jump| (positions.take(jump.time, name), *jump)).collect();
+        let rows = jumps.chunk_by(|(position, jump), (next_position, next)| {
+            position + 2 == *next_position && !(jump.time..next.time).contains(&failed_at)
+        });
+
+        let tell = |row: &[(usize, TimeJump)]| {
+            let (position, TimeJump { time, .. }) = row[0];
+            let what = TimeJump { time, length: row.iter().map(|(_, jump)| jump.length).sum() }.what();
+            let text = if row.len() == 1 { what } else { format!("{what} in {} jumps", row.len()) };
+
+            ToldFault { time, position, text, subject: FaultSubject::Cluster }
+        };
+        rows.map(tell).collect()
     }
 
     fn lasting_told(&self, positions: &mut Positions<'_>, nodes: &[String]) -> Vec<ToldFault<'_>> {

@@ -126,7 +126,7 @@ impl RunRecord {
     }
 
     /// Returns when the first problem occurred, or else when the history showed the failure.
-    fn time_of_failure(&self) -> u64 {
+    pub(crate) fn time_of_failure(&self) -> u64 {
         match self.problems.first() {
             Some(problem) => nanos(problem.time.saturating_sub(self.history_start)),
             None => *suspicion(self).0.end(),
@@ -158,7 +158,7 @@ impl RunRecord {
 
     /// Returns the last steps of faults, and the number of the others. Those of single messages are left out first.
     fn fault_steps(&self, until: u64, max: usize) -> (Vec<ToldStep>, usize) {
-        let mut faults = self.faults.told(&self.history, &self.schedule.nodes);
+        let mut faults = self.faults.told(&self.history, &self.schedule.nodes, self.time_of_failure());
         faults.retain(|fault| fault.time <= until);
         faults.compact_sort_by_key(|fault| !matches!(fault.subject, FaultSubject::Message(_)));
 

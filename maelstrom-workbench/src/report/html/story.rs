@@ -92,7 +92,8 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
 
 /// Completes the steps of a shrunk run. The failure needs all faults that it has kept.
 fn with_all_faults(run: &RunRecord, data: &ReportData, others: Vec<StoryStep>) -> Vec<StoryStep> {
-    let faults = run.faults.told(&run.history, &run.schedule.nodes).into_iter().map(|fault| {
+    let told = run.faults.told(&run.history, &run.schedule.nodes, run.time_of_failure());
+    let faults = told.into_iter().map(|fault| {
         let target = match fault.subject {
             FaultSubject::Cluster => StoryTarget::Run,
             FaultSubject::Node(node) => StoryTarget::Node(node),

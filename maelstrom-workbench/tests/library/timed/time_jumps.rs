@@ -113,6 +113,15 @@ fn a_stale_timer_shrinks_to_its_delay() {
     }
 }
 
+#[test]
+fn a_failure_of_liveness_keeps_the_final_year_as_one_step() {
+    let test = holds().eventually("ids are forgotten", |nodes| nodes.iter().all(|node| node.seen.is_empty()));
+    let shrunk = test.shrink(0).expect("the run fails");
+
+    assert_eq!(shrunk.reduction.left.operations, 1, "{shrunk}");
+    assert!(shrunk.to_string().contains("  1 year passed in 8 jumps\n"), "{shrunk}");
+}
+
 /// The ways to run an event for each second, also for those that were missed.
 #[derive(Clone, Copy, Debug)]
 enum Renewal {

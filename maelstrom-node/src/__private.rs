@@ -47,6 +47,7 @@ pub use crate::{
         },
     },
     storage::durable_texts::DurableTexts,
+    wire::RAW_VALUE,
 };
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{
@@ -100,6 +101,10 @@ pub mod own_time {
 
 pub mod declared {
     pub use crate::description::declared::*;
+}
+
+pub mod parameters {
+    pub use crate::description::parameters::*;
 }
 
 pub mod protocol {

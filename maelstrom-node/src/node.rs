@@ -2,9 +2,12 @@
 
 use std::{fmt, hash::Hasher, pin::Pin};
 
+use serde::Deserializer;
+
 use crate::{
     client::{PeerHandle, Recipients},
     context::{Context, Every},
+    description::parameters::Parameter,
     error::Result,
     part::{BoundPart, Messages, NodeState},
     wire::RawMessage,
@@ -45,6 +48,12 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     fn parts(&self) -> Vec<BoundPart<Self>> {
         Vec::new()
+    }
+
+    /// Lets the type of a parameter read from the deserializer of a derived load.
+    #[doc(hidden)]
+    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_>, _: D) -> Result<(), D::Error> {
+        Ok(())
     }
 
     /// Handles `init`, which is then answered with `init_ok`. Until a [`MaybeFuture::Future`] has completed, messages

@@ -28,7 +28,7 @@ mod wire;
 use std::{cell::Ref, fmt, marker::PhantomData, ops::Deref, rc::Rc};
 
 use maelstrom::{
-    __private::{Messages, UnstartedNode, wrapper},
+    __private::{Deserializer, Messages, UnstartedNode, parameters::Parameter, wrapper},
     Context, Error, MaybeFuture, Node, PeerHandle, RawMessage, Recipients, Result,
     storage::Snapshot,
 };
@@ -72,6 +72,10 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
     type Client<'c, To: Recipients> = Client<'c, S, To>;
 
     const MESSAGES: &'static Messages = &S::MESSAGES.replicated();
+
+    fn __read_parameter<'m, D: Deserializer<'m>>(parameter: Parameter<'_>, input: D) -> Result<(), D::Error> {
+        S::__read_parameter(parameter, input)
+    }
 
     fn init(ctx: &Context<Self>, config: S::Config) -> MaybeFuture<Self> {
         let Some(node) = wrapper::outer(ctx) else {

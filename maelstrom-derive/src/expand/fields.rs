@@ -81,7 +81,7 @@ pub(super) fn deserialize(field: &Field, message: &Message, names: &Names, krate
     }
 }
 
-fn decoded_type(field: &Field) -> TokenStream {
+pub(super) fn decoded_type(field: &Field) -> TokenStream {
     match &field.passing {
         Passing::Reference { owned } | Passing::OptionalReference { owned } => owned.clone(),
         Passing::Str => quote!(::std::string::String),

@@ -32,6 +32,13 @@ pub(super) fn has_fields(model: &Model) -> bool {
     fields(model).next().is_some()
 }
 
+/// Whether the part of this name is a field that is always durable. Any other expression is known only at run time.
+pub(super) fn is_durable(model: &Model, name: &Ident) -> bool {
+    let mut options =
+        fields(model).filter(|(part, _)| part.name() == name).flat_map(|(_, gossip)| &gossip.options);
+    options.any(|(option, value)| option == "durable" && value.to_string() == "true")
+}
+
 /// Generates the part of a field of `self`.
 pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
     let (module, field) = (module(part, model), &part.field);

@@ -14,6 +14,7 @@ mod hooks;
 mod implementation;
 mod invariants;
 mod node;
+mod parameters;
 mod parts;
 mod payload;
 mod protocol_trait;

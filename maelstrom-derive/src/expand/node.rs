@@ -5,8 +5,8 @@ use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 
 use super::{
-    Names, allow_lints, clone_state, coverage, declared, doc, events, hooks, located, parts, payload,
-    protocols, reply, state_ty, tried,
+    Names, allow_lints, clone_state, coverage, declared, doc, events, hooks, located, parameters, parts,
+    payload, protocols, reply, state_ty, tried,
 };
 use crate::{
     model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model, Passing},
@@ -41,6 +41,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     });
     let (accessors, check) = (parts::accessors(model, names), parts::check(model));
     let (messages, parts) = (declared::messages(model, names), parts::methods(model, names));
+    let reader = parameters::reader(model, names);
     let listed = protocols::listed(model);
     let (timers, receive) = (timers(model, names), receive(model, names));
     let handle_event = handle_event(model, names);
@@ -61,6 +62,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
 
             const MESSAGES: &'static #krate::__private::Messages = #messages;
 
+            #reader
             #parts
             #init
             #debug

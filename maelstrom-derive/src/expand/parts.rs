@@ -52,7 +52,7 @@ fn written(model: &Model) -> impl Iterator<Item = &Part> {
 }
 
 /// Generates a path of an item of the part's `Node` impl, or of the block's `Handlers` impl.
-fn item(part: &Part, model: &Model, names: &Names, item: &str) -> TokenStream {
+pub(super) fn item(part: &Part, model: &Model, names: &Names, item: &str) -> TokenStream {
     let (Model { krate, self_ty, .. }, ty) = (model, &part.ty);
     let item = Ident::new(item, ty.span());
     match part.kind {

@@ -10,7 +10,7 @@ use proc_macro2::{Ident, Literal, TokenStream};
 use quote::quote;
 use syn::{ItemTrait, ext::IdentExt, parse_quote};
 
-use super::{Names, allow_lints, declared, fallible, payload, relaxed_lints, reply};
+use super::{Names, allow_lints, declared, fallible, parameters, payload, relaxed_lints, reply};
 use crate::{
     model::{Callee, Field, Handler, Message, Model},
     types,
@@ -148,6 +148,7 @@ fn protocol_impl(model: &Model, names: &Names) -> TokenStream {
     let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
     let (allow_lints, messages) = (allow_lints(model), declared::messages(model, names));
     let arguments = types::parameters(&model.generics);
+    let reader = parameters::reader(model, names);
 
     quote! {
         #[automatically_derived]
@@ -162,6 +163,8 @@ fn protocol_impl(model: &Model, names: &Names) -> TokenStream {
             type Receiver = #self_ty;
 
             const DECLARED: &'static #krate::__private::Messages = #messages;
+
+            #reader
         }
     }
 }

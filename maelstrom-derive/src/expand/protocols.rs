@@ -79,7 +79,11 @@ pub(super) fn client_impls(model: &Model, names: &Names, generics: &Generics) ->
     impls.collect()
 }
 
-fn declares(ListedProtocol { path, .. }: &ListedProtocol, model: &Model, item: &TokenStream) -> TokenStream {
+pub(super) fn declares(
+    ListedProtocol { path, .. }: &ListedProtocol,
+    model: &Model,
+    item: &TokenStream,
+) -> TokenStream {
     let krate = &model.krate;
     quote!(<dyn #path as #krate::__private::protocol::Declares>::#item)
 }

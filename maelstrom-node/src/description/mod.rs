@@ -2,6 +2,7 @@
 
 pub(crate) mod declared;
 mod for_clients;
+pub(crate) mod parameters;
 #[cfg(feature = "schemars")]
 mod schema;
 mod text;

@@ -1,9 +1,12 @@
 //! Handlers of a node that are in other blocks than that of `#[maelstrom::node]`.
 
+use serde::Deserializer;
+
 use super::{Messages, NodeState};
 use crate::{
     client::{PeerHandle, Recipients},
     context::{Context, Every},
+    description::parameters::Parameter,
     error::Result,
     node::Node,
     wire::RawMessage,
@@ -17,6 +20,10 @@ pub trait Handlers<B>: Node {
     type Event: 'static;
     type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
     const MESSAGES: &'static Messages;
+
+    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_>, _: D) -> Result<(), D::Error> {
+        Ok(())
+    }
 
     fn timers(&self) -> Vec<Every<<Self as Handlers<B>>::Event>> {
         Vec::new()

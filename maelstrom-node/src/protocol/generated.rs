@@ -16,6 +16,7 @@ pub use super::{
 use crate::{
     client::Recipients,
     context::{Context, Later},
+    description::parameters::Parameter,
     error::{Error, Result},
     node::Node,
     part::Messages,
@@ -28,6 +29,10 @@ pub trait Declares {
     type Receiver;
 
     const DECLARED: &'static Messages;
+
+    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_>, _: D) -> Result<(), D::Error> {
+        Ok(())
+    }
 }
 
 /// The client of a node that lists the protocol `P`. Its name is all that rustc lets us say about a call through a bound or a `dyn`.

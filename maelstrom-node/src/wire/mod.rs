@@ -44,6 +44,7 @@ pub use self::{
     node_id::NodeId,
     pairs_wrapper::Pairs,
     raw_payload::RawPayload,
+    text::RAW_VALUE,
 };
 pub(crate) use self::{
     encode::WithoutIds,

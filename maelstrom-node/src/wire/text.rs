@@ -10,7 +10,7 @@ use serde::{
 use serde_json::value::RawValue;
 
 /// The name by which `serde_json` knows a raw value.
-pub(super) const RAW_VALUE: &str = "$serde_json::private::RawValue";
+pub const RAW_VALUE: &str = "$serde_json::private::RawValue";
 
 /// Returns the number of leading bytes that stand for themselves in a JSON string: those before the first quotation mark,
 /// backslash or control character.

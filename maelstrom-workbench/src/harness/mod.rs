@@ -7,6 +7,7 @@
 //! | module | rule |
 //! | --- | --- |
 //! | [`workload`], [`checker`] | what clients do, how replies are read, and which checker decides |
+//! | [`derived`] | the load that follows from a node's handlers |
 //! | [`service`], [`services`] | Maelstrom's services, and which one answers a request |
 //! | [`nemesis`], [`network`] | the faults, and the messages in flight that they act on |
 //! | [`schedule`] | the operations and faults of a run as data |
@@ -31,6 +32,7 @@
 
 pub(crate) mod attempts;
 pub mod checker;
+pub(crate) mod derived;
 pub(crate) mod handler_coverage;
 pub(crate) mod handshake;
 pub(crate) mod nemesis;

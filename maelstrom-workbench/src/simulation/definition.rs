@@ -13,6 +13,7 @@ use maelstrom::__private::{CheckedRules, PanicSites};
 use maelstrom_check::WORKLOAD_CHECKERS;
 
 use super::{
+    derived::Derivation,
     load::Draw,
     names::Lookups,
     node_states::DeclaredProperty,
@@ -43,6 +44,7 @@ pub(super) struct TestDefinition {
     pub(super) scripts: Vec<Scenario>,
     /// The loads in the node's types.
     pub(super) loads: Vec<Draw>,
+    pub(super) derivation: Derivation,
     pub(super) properties: Vec<DeclaredProperty>,
     /// Creates the model for the model checker.
     pub(super) specification: Option<fn() -> Specification>,
@@ -93,6 +95,7 @@ impl TestDefinition {
             operations,
             scripts: Vec::new(),
             loads: Vec::new(),
+            derivation: Derivation::default(),
             properties: Vec::new(),
             specification: None,
             fingerprint: None,
@@ -141,6 +144,7 @@ impl TestDefinition {
     /// Whether only scenarios have operations.
     pub(super) fn has_no_load(&self) -> bool {
         matches!(&self.operations, Operations::Typed(typed) if typed.load.is_none())
+            && !self.has_derived_load()
     }
 
     /// Whether there are scenarios beside a workload, whose checker would not know their calls.

@@ -21,7 +21,7 @@ use super::{
 use crate::{
     base::options::Mode,
     diagnosis::repeat::{Divergence, FirstRun},
-    harness::node::StartNode,
+    harness::{node::StartNode, workload::Typed},
     model_check::{
         self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec,
         debugger::{self, ByHand, last_good_time, replay_or_debug},
@@ -71,7 +71,8 @@ Simulation::<Register>::model::<Model>()
     #[doc = include_str!("../../docs/every_order.md")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations, or if the bounds name a role that no node has.
+    /// If there is neither a scenario nor a load with operations, if the load is [derived](Self::derived_load), or if the bounds
+    /// name a role that no node has.
     #[track_caller]
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> released::Exploration {
@@ -171,6 +172,11 @@ impl TestDefinition {
     #[track_caller]
     fn every_order(&self, bounds: Bounds) -> Exploration {
         self.check_nodes_are_supported();
+        assert!(
+            !self.has_derived_load(),
+            "a derived load can't be model checked, since it chooses its calls by earlier replies: use `find`, or begin with \
+             `Simulation::without_model` and add a `load` or scenarios; `every_order` then checks each `#[invariant]`"
+        );
 
         let spec = self.test_spec();
         if let Err(mistake) = spec.check_role(bounds) {
@@ -342,7 +348,10 @@ impl TestDefinition {
     pub(super) fn test_spec(&self) -> TestSpec {
         let workload = match &self.operations {
             Operations::Workload(workload) => Arc::clone(workload),
-            Operations::Typed(typed) => Arc::new(typed.clone()),
+            Operations::Typed(typed) => Arc::new(Typed {
+                load: typed.load.clone().or_else(|| self.derived_generator()),
+                ..typed.clone()
+            }),
         };
         let config = RunConfig { layout: self.layout(), ..self.config.clone() };
 

@@ -6,6 +6,7 @@ use maelstrom::Node;
 
 use super::{
     Operations, Simulation, TestDefinition,
+    derived::reader_of,
     node_states::{DeclaredRule, Sight},
     roles::{NodeType, Role, short_type_name},
 };
@@ -91,6 +92,7 @@ impl<N: Node> Simulation<N> {
     pub fn upgrade<Old: Node, New: Node>(mut self) -> Self {
         let new = NodeType::without_config::<New>("upgrade_with");
         self.test.set("upgrade").add_version(TypeId::of::<Old>(), short_type_name::<Old>(), &new);
+        self.test.add_reader(reader_of::<New>());
         self
     }
 
@@ -107,6 +109,7 @@ impl<N: Node> Simulation<N> {
             short_type_name::<Old>(),
             &NodeType::new::<New>(config),
         );
+        self.test.add_reader(reader_of::<New>());
         self
     }
 
@@ -239,6 +242,7 @@ impl TestDefinition {
     /// The names of the nodes follow from their roles.
     fn rename_nodes(&mut self) {
         self.config.nodes = self.roles.node_names();
+        self.derive_again();
     }
 
     #[track_caller]

@@ -6,6 +6,7 @@
 //! | [`definition`], [`roles`], [`layout`] | what a test is; the one place that creates simulated nodes; roles and versions |
 //! | [`unused_options`] | the options that a test sets in vain |
 //! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
+//! | [`derived`] | the load and the preset that follow from a node's declaration |
 //! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`], [`names`] | properties, what they see, and names that match nothing |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
 //! | [`ready_properties`], [`interception`] | convergence and silence; the system's clocks and entropy |
@@ -19,6 +20,7 @@ mod acknowledged;
 mod cluster_view;
 mod definition;
 mod deprecated;
+mod derived;
 mod diagnosis;
 mod every_order;
 
@@ -289,6 +291,7 @@ assert!(report.first_failure().is_some());
     #[must_use]
     pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
         self.test.set("nemesis").config.nemeses.push(nemesis);
+        self.test.derive_again();
         self
     }
 

@@ -55,6 +55,8 @@ pub struct Report {
     visible_warnings: BTreeMap<String, u64>,
     /// The properties that have to hold in one of the runs.
     sometimes: Vec<String>,
+    /// A text for each handler that has succeeded in no run of a derived load.
+    untested: Vec<String>,
     searched: Option<Searched>,
     /// Its runs share no state that a panic could leave inconsistent.
     test: Arc<AssertUnwindSafe<TestDefinition>>,
@@ -103,9 +105,14 @@ impl Report {
             bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
+            untested: Vec::new(),
             searched,
             test: Arc::new(AssertUnwindSafe(test)),
         }
+    }
+
+    pub(super) fn with_untested(self, untested: Vec<String>) -> Self {
+        Self { untested, ..self }
     }
 
     /// The runs, by seed.
@@ -126,9 +133,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     }
 
     /// The verdict over all seeds. A property that is [unreached](Self::unreached) makes it unknown: the runs lack evidence,
-    /// but show no wrong behaviour.
+    /// but show no wrong behaviour. So does a handler that a [derived load](crate::Simulation::derived_load) never called with success.
     pub fn verdict(&self) -> Verdict {
-        let reached = if self.unreached().is_none() { Verdict::Valid } else { Verdict::Unknown };
+        let has_evidence = self.unreached().is_none() && self.untested.is_empty();
+        let reached = if has_evidence { Verdict::Valid } else { Verdict::Unknown };
         self.runs.iter().map(Run::verdict).fold(reached, Verdict::max)
     }
 
@@ -219,6 +227,12 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             coverage.excused().for_each(|warning| warn_of_seed(self.test.seeds.start, &warning));
             println!("{}\n  {}", coverage.summary(), coverage.to_string().replace('\n', "\n  "));
         }
+        assert!(
+            self.untested.is_empty(),
+            "the {} test is unknown: it found no failure, but has not tested every handler\n  {}",
+            self.workload(),
+            harmless(&self.untested.join("\n")).replace('\n', "\n  ")
+        );
         if let Some(name) = self.unreached() {
             let runs = self.searched.as_ref().map_or(self.runs.len() as u64, |searched| searched.runs);
             let errors = harmless(&self.logged_errors()).into_owned();
@@ -323,6 +337,9 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             None if self.searched.is_some() => (EFFORT_AFTER_SEARCH, SHRINKING_AFTER_SEARCH),
             None => (Effort::BRIEF, Effort::BRIEF),
         };
+        // A derived test fails at a call, which its shrunk run shows. Other futures would only draw other calls.
+        let turning_point =
+            if self.test.has_derived_load() { Effort { runs: 0, ..turning_point } } else { turning_point };
 
         let deadline =
             Some(self.test.diagnosis_time.map_or_else(default_diagnosis_deadline, Deadline::set_by_user));

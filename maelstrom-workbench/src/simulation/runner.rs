@@ -25,6 +25,7 @@ use crate::{
     diagnosis::repeat::{Divergence, FirstRun, Simulator},
     harness::{
         checker::{Options, Verdict},
+        derived::Outcomes,
         nemesis::{FaultKind, check_fitness},
         node::{NodeStart, SimulatedNode, node_seed},
         panics::{once_at_each, without_messages},
@@ -147,7 +148,14 @@ impl TestDefinition {
         let EndedRuns { mut runs, first_failure } =
             ended.into_inner().unwrap_or_else(PoisonError::into_inner);
         runs.compact_sort_by_key(|run| run.seed);
-        self.report(runs, first_failure.map(|(_, transcript)| transcript).unwrap_or_default(), None)
+
+        let mut outcomes = Outcomes::default();
+        for run in runs.iter().filter(|_| self.has_derived_load()) {
+            outcomes.add(&run.history);
+        }
+
+        let transcript = first_failure.map(|(_, transcript)| transcript).unwrap_or_default();
+        self.report(runs, transcript, None).with_untested(self.untested_handlers(&outcomes))
     }
 
     #[track_caller]
@@ -159,8 +167,13 @@ impl TestDefinition {
             panic!("{mistake}");
         }
 
+        let outcomes = Mutex::new(Outcomes::default());
         let found = search::find(&search, &config, &|config| {
-            Ok(self.run_transcribed(config, Transcriber::for_search()))
+            let (run, transcript) = self.run_transcribed(config, Transcriber::for_search());
+            if self.has_derived_load() {
+                outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run.history);
+            }
+            Ok((run, transcript))
         });
         let Found { mut run, transcript, runs, mut coverage, strategy, config, .. } =
             found.expect("no run returns an error");
@@ -170,7 +183,8 @@ impl TestDefinition {
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());
-        simulation.report(vec![run], transcript, Some(Searched { runs, coverage }))
+        let untested = self.untested_handlers(&outcomes.into_inner().unwrap_or_else(PoisonError::into_inner));
+        simulation.report(vec![run], transcript, Some(Searched { runs, coverage })).with_untested(untested)
     }
 
     #[track_caller]
@@ -241,6 +255,7 @@ impl TestDefinition {
         self.roles.check_interception();
         self.check_node_can_be_copied();
         self.check_properties_see_all_versions();
+        self.derived_load();
         assert!(
             !self.config.has_no_time_for_silence(),
             "`falls_silent` would check nothing: `recovery_time` has to be longer than its time"
@@ -265,12 +280,15 @@ impl TestDefinition {
                 || self.config.silent_within.is_some()
                 || self.roles.have_invariants()
                 || self.checks_restarts;
-            let has_checks = typed.model.is_some() || !self.scripts.is_empty() || has_properties;
+            let has_checks = self.has_derived_load()
+                || typed.model.is_some()
+                || !self.scripts.is_empty()
+                || has_properties;
             assert!(
                 has_checks,
                 "the test checks nothing: add a model, a scenario or a property, or give the node an `#[invariant]`"
             );
-            let has_operations = typed.load.is_some() || !self.scripts.is_empty();
+            let has_operations = !self.has_no_load() || !self.scripts.is_empty();
             assert!(
                 has_operations || typed.model.is_none(),
                 "the model has nothing to check: add a load or a scenario"
@@ -314,7 +332,7 @@ impl TestDefinition {
         run.warnings.extend(self.unused_declarations(&run));
         run.warnings.extend(self.unused_options());
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
-        if self.checks().may_fail && run.verdict() == Verdict::Valid {
+        if self.checks().may_fail && !self.has_derived_load() && run.verdict() == Verdict::Valid {
             run.warn_of_unserved_operations(self.specification.is_some());
         }
 
@@ -328,6 +346,8 @@ impl TestDefinition {
             .availability(self.availability)
             .consistency_models(self.consistency_models);
         checks.may_fail = !self.scripts.is_empty() && !self.has_administration() || self.has_no_load();
+        // Its evidence is counted over all runs.
+        checks.may_fail |= self.has_derived_load();
         checks
     }
 
@@ -402,6 +422,9 @@ impl TestDefinition {
         host.stopwatch = Some(stopwatch.clone());
         if self.checks_restarts {
             host.keep_lives(self.engines_of_copies(&host.cluster.config));
+        }
+        if let Some(load) = self.derived_load() {
+            host.cluster.derive_calls(load);
         }
         if let Some(clients) = host.cluster.connect_scenarios(self.scripts.len()) {
             host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
@@ -491,7 +514,10 @@ impl TestDefinition {
             self.config.max_delay.is_some() || declared.any(|fault| fault.kind == FaultKind::Hold);
         let has_holds = run.schedule.faults().any(|(_, step)| step.kind() == FaultKind::Hold);
 
-        self.strategy != PLAIN && !has_bound && (has_holds || run.schedule.latency.is_some())
+        // The clients of a derived load expect nothing of time, so only delays between nodes can matter.
+        let may_matter = !self.has_derived_load() || run.servers.sent > 0;
+
+        self.strategy != PLAIN && may_matter && !has_bound && (has_holds || run.schedule.latency.is_some())
     }
 
     /// Prepares one of its runs for reruns.

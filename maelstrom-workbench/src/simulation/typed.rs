@@ -141,13 +141,14 @@ impl TestDefinition {
     #[track_caller]
     fn add_load(&mut self, draw: Draw) {
         self.loads.push(draw);
+        self.derive_again();
 
         let draw = load::mixed(&self.loads).expect("one was just added");
         self.typed_mut().load = Some(Arc::new(move || load::generator(Arc::clone(&draw))));
     }
 
     #[track_caller]
-    fn typed_mut(&mut self) -> &mut Typed {
+    pub(super) fn typed_mut(&mut self) -> &mut Typed {
         match &mut self.operations {
             Operations::Typed(typed) => typed,
             Operations::Workload(workload) => panic!(

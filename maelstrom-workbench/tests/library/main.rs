@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod derived;
 mod diagnosis;
 mod model_check;
 mod modes;

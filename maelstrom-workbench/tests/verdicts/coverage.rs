@@ -25,6 +25,10 @@ const NOT_GENERATED: &[(&str, &str)] = &[
         "Simulation::check_restarts",
         "the model checker refuses it; `library/modes/restarts.rs` has its right and wrong nodes",
     ),
+    ("Simulation::derived", "`derived_tests` generates it"),
+    ("Simulation::derived_load", "`derived_tests` generates it"),
+    ("Simulation::values", "`derived_tests` generates it"),
+    ("Simulation::skip", "`derived_tests` generates it"),
     ("Simulation::diagnosis_time", "only a failing `assert_valid` uses it, and no verdict depends on it"),
     (
         "Simulation::intercept",

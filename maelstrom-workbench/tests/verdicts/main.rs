@@ -12,6 +12,7 @@
 //! | what has to hold | `case` has the `rule`s, and asks `declared` about schedules, and `evidence` about single runs |
 //! | laws that need no known answer | `added_properties`, `ignored_options`, and `runs` for models, clients, endings and names |
 //! | fixed cases, whose mistake each mode has to find | `atomic_nodes` |
+//! | generated cases with a derived load | `derived_tests` |
 //! | the test's own evidence | `coverage` lists what has to occur |
 //!
 //! `declared` shares no code with the workbench's `Tolerance`, so that a mistake in one shows as a difference from the other.
@@ -21,6 +22,7 @@ mod atomic_nodes;
 mod case;
 mod coverage;
 mod declared;
+mod derived_tests;
 mod draw;
 mod evidence;
 mod ignored_options;

@@ -33,7 +33,8 @@ impl RunRecord {
         unmet: &[PropertyViolation],
     ) -> Self {
         let is_interrupted = cluster.is_interrupted();
-        let was_undisturbed = cluster.was_undisturbed();
+        // Like a fault, a drawn argument can explain any error or wait, such as a poll of a queue that nobody fills.
+        let was_undisturbed = cluster.was_undisturbed() && cluster.main_phase.derived.is_none();
         let Cluster {
             config,
             workload,

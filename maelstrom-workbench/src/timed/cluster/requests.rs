@@ -12,6 +12,7 @@ use super::{
 use crate::{
     Value,
     harness::{
+        derived::{DerivedCalls, DerivedLoad},
         handshake::{HandshakeError, INIT_MSG_ID, Stage, init_request_of},
         network::{Address, InFlight},
         operation::Completion,
@@ -165,6 +166,8 @@ impl Cluster<'_> {
     }
 
     pub(super) fn invoke(&mut self, worker: usize, mut op: Op) {
+        self.clients.replies.resolve(worker, &mut op);
+
         match Sending::detach(&mut op) {
             None => self.attempt(worker, op, None),
             Some(Sending::OneWay) => self.send_one_way(worker, &op),
@@ -227,6 +230,15 @@ impl Cluster<'_> {
     }
 
     fn complete_operation(&mut self, worker: usize, completion: Completion) {
+        if let Completion::Ok(reply) = &completion {
+            // A link that was just drawn has its value with it.
+            if self.config.schedule.is_some() {
+                self.clients.replies.add(worker, reply);
+            } else if let Some(derived) = &mut self.main_phase.derived {
+                derived.succeeded(worker, reply);
+            }
+        }
+
         let client = &mut self.clients.workers[worker];
         client.complete(completion, &self.config, &mut self.transport, &mut self.recording);
 
@@ -237,6 +249,11 @@ impl Cluster<'_> {
         let operation = self.recording.run.history.last().expect("it was recorded");
         self.main_phase.completed(operation);
         self.phases.completed(worker, operation, self.now());
+    }
+
+    /// Lets the workers make the calls of a derived load.
+    pub(crate) fn derive_calls(&mut self, load: Arc<DerivedLoad>) {
+        self.main_phase.derived = Some(Box::new(DerivedCalls::new(load)));
     }
 
     /// Gives each of so many scenarios a client. Returns their names, if the run has scenarios.

@@ -11,9 +11,11 @@ use super::{
 };
 use crate::{
     harness::{
+        derived::Caller,
         handshake::SetUp,
         nemesis::FaultStep,
         network::Address,
+        node::SIMULATED_EPOCH,
         record::{Limit, ProblemKind},
         recovery::{FinalOperation, has_final_operations},
         schedule::Scheduled,
@@ -134,9 +136,12 @@ impl Cluster<'_> {
         }
 
         let roster = &self.nodes.roster;
-        let due = self
-            .main_phase
-            .take_op(time, |worker| self.clients.generator_context(worker, &self.config, roster));
+        let unix_time = SIMULATED_EPOCH + self.now() + self.jumped();
+        let due = self.main_phase.take_op(
+            time,
+            |worker| self.clients.generator_context(worker, &self.config, roster),
+            |worker| Caller { worker, version: roster.version(worker % roster.len()), unix_time },
+        );
         if let Some((worker, op)) = due {
             match self.admission(worker, &op) {
                 Admission::Now => self.schedule_and_invoke(worker, op),

@@ -32,6 +32,7 @@ use crate::{
     Value,
     base::layout::Roster,
     harness::{
+        derived::Replies,
         handshake::Stage,
         network::{Address, InFlight, Network},
         operation::Completion,
@@ -49,6 +50,8 @@ pub(crate) struct Clients<'w> {
     pub(super) requests: PendingRequests,
     /// The workers that pause before a retry, by the end of the pause.
     retries: BTreeSet<(Duration, usize)>,
+    /// What the links of a schedule name.
+    pub(super) replies: Replies,
     pub(super) scenario: Option<ScenarioClients>,
     /// Only a live cluster has them.
     pub(super) callers: Option<Callers>,
@@ -81,6 +84,7 @@ impl<'w> Clients<'w> {
             workers: (0..config.concurrency as u64).map(|process| Worker::new(process, workload)).collect(),
             requests: PendingRequests::default(),
             retries: BTreeSet::new(),
+            replies: Replies::default(),
             scenario: config.scenario.then(|| ScenarioClients::new(transport.network.open_client())),
             callers: None,
         }

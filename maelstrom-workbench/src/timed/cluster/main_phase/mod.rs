@@ -22,6 +22,7 @@ use crate::{
         random::{Stream, Streams},
     },
     harness::{
+        derived::{Caller, DerivedCalls},
         nemesis::{Fate, Fault, FaultGenerator, FaultKind, FaultStep, MessageFault},
         network::Inboxes,
         schedule::{Schedule, Scheduled, Step},
@@ -43,6 +44,8 @@ pub(crate) struct MainPhase {
     /// The strategy of a search that causes faults, if one does.
     reactor: Option<Box<Reactor>>,
     ops: Ops,
+    /// It draws the operations, and lets the workload's generator have its share.
+    pub(super) derived: Option<Box<DerivedCalls>>,
     /// Faults are drawn, or given by a schedule.
     generators: Vec<FaultGenerator>,
     faults: VecDeque<(Duration, FaultStep)>,
@@ -128,6 +131,7 @@ impl MainPhase {
             workers: FreeWorkers::new(config.concurrency - scenario_workers, roster),
             reactor: reactor.map(Box::new),
             ops,
+            derived: None,
             generators,
             faults,
             first_fault: None,
@@ -269,6 +273,7 @@ impl MainPhase {
         &mut self,
         elapsed: Duration,
         context: impl FnOnce(usize) -> GeneratorContext,
+        caller: impl FnOnce(usize) -> Caller,
     ) -> Option<(usize, Op)> {
         if !self.has_ops(elapsed) {
             return None;
@@ -289,9 +294,12 @@ impl MainPhase {
                 ops.latest = ops.next_due.saturating_add(twice_the_mean);
                 ops.next_due += ops.due.uniform(twice_the_mean);
 
-                let put_off = ops.put_off.remove(&worker);
-                let op = put_off
-                    .unwrap_or_else(|| ops.generator.next(&mut ops.content, &context(worker), elapsed));
+                let generate = |random: &mut Stream| ops.generator.next(random, &context(worker), elapsed);
+                let op = match (ops.put_off.remove(&worker), &mut self.derived) {
+                    (Some(op), _) => op,
+                    (None, Some(derived)) => derived.next(caller(worker), &mut ops.content, generate),
+                    (None, None) => generate(&mut ops.content),
+                };
 
                 // The last ones all begin at once.
                 if ops.next_due >= self.time_limit && !ops.put_off.is_empty() {

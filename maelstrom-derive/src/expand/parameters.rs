@@ -1,0 +1,68 @@
+//! The function through which a derived load learns the types of parameters.
+
+use proc_macro2::{Literal, TokenStream};
+use quote::quote;
+
+use super::{Names, fields, parts, protocols};
+use crate::model::{Field, Model};
+
+/// Generates `__read_parameter`, for the impl of `Node`, `Handlers` or `Declares`.
+pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
+    let krate = &model.krate;
+    let Names { format, incoming, request, .. } = names;
+    let module = quote!(#krate::__private::parameters);
+
+    let mut arms = Vec::new();
+    for handler in &model.handlers {
+        let (cfg, kind) = (&handler.callee.cfg, handler.message.wire.value());
+
+        for (index, field) in handler.message.fields.iter().enumerate() {
+            let index = Literal::usize_unsuffixed(index);
+            let read = read(field, &module, names);
+            arms.push(quote!(#cfg ([], #kind, #index) => #read,));
+        }
+    }
+    for (index, reader) in readers_of_parts(model, names) {
+        let index = Literal::usize_unsuffixed(index);
+        arms.push(quote!(([#index, ..], ..) => #reader(#request.in_part(), #incoming),));
+    }
+
+    (!arms.is_empty()).then(|| {
+        quote! {
+            fn __read_parameter<'m, #format: #krate::__private::Deserializer<'m>>(
+                #request: #module::Parameter<'_>,
+                #incoming: #format,
+            ) -> ::core::result::Result<(), #format::Error> {
+                #[allow(unused_imports)]
+                use #module::{Unreadable as _, WithText as _};
+
+                match (#request.parts, #request.kind, #request.index) {
+                    #(#arms)*
+                    _ => ::core::result::Result::Ok(()),
+                }
+            }
+        }
+    })
+}
+
+fn read(field: &Field, module: &TokenStream, names: &Names) -> TokenStream {
+    let (ty, incoming) = (fields::decoded_type(field), &names.incoming);
+
+    if let Some(function) = &field.options.deserialize_with {
+        quote!(#module::With(#function, #incoming, ::core::marker::PhantomData::<#ty>).read_parameter())
+    } else {
+        quote!(#module::Plain::<#ty>::read_parameter(#incoming))
+    }
+}
+
+/// Returns the same function of each part that clients can call, with the part's index in `MESSAGES`.
+fn readers_of_parts(model: &Model, names: &Names) -> impl Iterator<Item = (usize, TokenStream)> {
+    let written = model.parts.iter().enumerate().filter(|(_, part)| part.gossip.is_none());
+    let of_parts = written.map(|(index, part)| (index, parts::item(part, model, names, "__read_parameter")));
+    let of_protocols = model
+        .protocols
+        .iter()
+        .map(|protocol| protocols::declares(protocol, model, &quote!(__read_parameter)));
+
+    of_parts.chain((model.parts.len()..).zip(of_protocols))
+}

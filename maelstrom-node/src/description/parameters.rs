@@ -1,0 +1,122 @@
+//! What a derived load learns of a node: the messages of clients, and the types of their parameters.
+//!
+//! A type shows itself by reading from a deserializer of the workbench. The generated function that lets it do so is generic over
+//! that deserializer, so it is compiled only where a test names it.
+
+#![allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code and the workbench use it")]
+
+use std::marker::PhantomData;
+
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+
+use super::declared::Handled;
+use crate::part::{Messages, PartKind};
+
+/// A parameter of a handler.
+#[derive(Clone, Copy, Debug)]
+pub struct Parameter<'p> {
+    /// The indices of the parts that lead to the handler.
+    pub parts: &'p [usize],
+    /// The type of the message, without the prefixes of those parts.
+    pub kind: &'p str,
+    pub index: usize,
+}
+
+/// A type of message that clients may send.
+#[derive(Clone, Debug)]
+pub struct ClientMessage {
+    pub parts: Vec<usize>,
+    /// The prefixes of those parts.
+    pub prefix: String,
+    pub handled: &'static Handled,
+    pub is_read: bool,
+}
+
+impl Parameter<'_> {
+    /// Returns the same parameter, as the first of its parts sees it.
+    #[must_use]
+    pub fn in_part(self) -> Self {
+        Self { parts: &self.parts[1..], ..self }
+    }
+}
+
+impl Messages {
+    /// Returns the messages of the node and its parts, except those that only peers send.
+    pub fn of_clients(&self) -> Vec<ClientMessage> {
+        let mut kinds = self.kinds_after("");
+        kinds.sort_unstable();
+        kinds.dedup();
+
+        kinds.iter().filter_map(|kind| self.client_message(kind)).collect()
+    }
+
+    /// Returns whether the node itself or one of its parts has a field that gossips.
+    pub fn has_gossip_anywhere(&self) -> bool {
+        self.parts.iter().any(|part| part.kind == PartKind::Gossip || part.messages.has_gossip_anywhere())
+    }
+
+    /// Returns whether its annotations declare any data that survives a restart.
+    pub fn declares_stored_data(&self) -> bool {
+        self.has_durable_anywhere()
+            || self.parts.iter().any(|part| part.is_durable_gossip || part.messages.declares_stored_data())
+    }
+
+    fn client_message(&self, kind: &str) -> Option<ClientMessage> {
+        let mut parts = Vec::new();
+        let mut prefix = String::new();
+        let mut messages = self;
+
+        while let Some(index) = messages.part_for(&kind[prefix.len()..]) {
+            let part = &messages.parts[index];
+            if part.kind == PartKind::Gossip {
+                return None;
+            }
+
+            parts.push(index);
+            prefix.push_str(part.prefix);
+            messages = part.messages;
+        }
+
+        let handled = messages.own(&kind[prefix.len()..])?;
+        let is_of_peers = handled.is_reliable || self.refuses_clients(kind);
+        (!is_of_peers).then(|| ClientMessage { parts, prefix, handled, is_read: self.is_read(kind) })
+    }
+}
+
+/// Reads a `T`. For a type that can't be read rustc takes [`Unreadable`], so the node's decoding alone reports that mistake.
+#[expect(missing_debug_implementations, reason = "it has no values")]
+pub struct Plain<T: ?Sized>(PhantomData<T>);
+
+impl<'m, T: Deserialize<'m>> Plain<T> {
+    pub fn read_parameter<D: Deserializer<'m>>(input: D) -> Result<(), D::Error> {
+        T::deserialize(input).map(drop)
+    }
+}
+
+pub trait Unreadable {
+    fn read_parameter<'m, D: Deserializer<'m>>(_: D) -> Result<(), D::Error> {
+        Ok(())
+    }
+}
+
+impl<T: ?Sized> Unreadable for Plain<T> {}
+
+/// Reads a `T` from `D`, with the function of `deserialize_with`.
+#[expect(missing_debug_implementations, reason = "it lasts for one expression")]
+pub struct With<T, F, D>(pub F, pub D, pub PhantomData<T>);
+
+impl<'m, T, F: FnOnce(D) -> Result<T, D::Error>, D: Deserializer<'m>> With<T, F, D> {
+    pub fn read_parameter(self) -> Result<(), D::Error> {
+        self.0(self.1).map(drop)
+    }
+}
+
+/// A node also accepts a function that reads only JSON text. Such a parameter seems to take any value.
+pub trait WithText<'m, E>: Sized {
+    fn read_parameter(self) -> Result<(), E> {
+        Ok(())
+    }
+}
+
+impl<'m, T, R, F: FnOnce(&'m RawValue) -> R, D: Deserializer<'m>> WithText<'m, D::Error> for With<T, F, D> {}

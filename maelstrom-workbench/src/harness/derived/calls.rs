@@ -1,0 +1,137 @@
+//! The calls of a derived load in one run.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use maelstrom::__private::Patience;
+
+use super::{
+    DerivedLoad,
+    arguments::Arguments,
+    links,
+    memory::{Memory, OpenCall},
+    name::Words,
+    style::{Style, weighted},
+};
+use crate::{
+    Value,
+    base::random::Stream,
+    harness::workload::{Op, Sending},
+};
+
+const RETRIES: u32 = 2;
+/// The number of calls without a success after which a handler also gets unusual values.
+const MAX_USUAL_CALLS: usize = 3;
+
+/// The client and the moment for which a call is drawn.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Caller {
+    pub(crate) worker: usize,
+    /// The version of its node.
+    pub(crate) version: usize,
+    pub(crate) unix_time: Duration,
+}
+
+#[derive(Debug)]
+pub(crate) struct DerivedCalls {
+    load: Arc<DerivedLoad>,
+    /// It is drawn with the first call.
+    style: Option<Style>,
+    memory: Memory,
+    count: u64,
+    /// The last call of each worker.
+    open: BTreeMap<usize, OpenCall>,
+    /// The number of calls of each handler, or `None` once one has succeeded.
+    without_success: BTreeMap<Words, Option<usize>>,
+}
+
+impl DerivedCalls {
+    pub(crate) fn new(load: Arc<DerivedLoad>) -> Self {
+        Self {
+            load,
+            style: None,
+            memory: Memory::default(),
+            count: 0,
+            open: BTreeMap::new(),
+            without_success: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the next call, with its number and its links. The test's other loads have their share through `written`.
+    pub(crate) fn next(
+        &mut self,
+        caller: Caller,
+        random: &mut Stream,
+        written: impl FnOnce(&mut Stream) -> Op,
+    ) -> Op {
+        self.count += 1;
+
+        let op = if random.index(self.load.written_loads + 1) == 0 {
+            self.draw(caller, random)
+        } else {
+            self.observe(caller, written(random))
+        };
+        links::numbered(op, self.count)
+    }
+
+    /// Learns from the successful reply to a worker's last call.
+    pub(crate) fn succeeded(&mut self, worker: usize, reply: &Value) {
+        if let Some(call) = self.open.remove(&worker) {
+            self.without_success.insert(call.handler, None);
+            self.memory.add(call, reply);
+        }
+    }
+
+    /// Returns a call without a number. It has links only after a reply.
+    pub(crate) fn draw(&mut self, caller: Caller, random: &mut Stream) -> Op {
+        let handlers = &self.load.versions[caller.version];
+        let weights = handlers.iter().map(|handler| if handler.message.is_read { 0.5 } else { 1.0 });
+        let handler = &handlers[weighted(random, weights)];
+
+        let failures = self.without_success.entry(handler.words).or_insert(Some(0));
+        *failures = failures.map(|count| count + 1);
+
+        let mut arguments = Arguments {
+            style: self.style.get_or_insert_with(|| Style::draw(random, &self.load.suggested_formats())),
+            memory: &self.memory,
+            unix_time: caller.unix_time,
+            is_refused: *failures > Some(MAX_USUAL_CALLS) && random.coin(),
+            source: None,
+            drawn: Vec::new(),
+            random,
+        };
+        let (fields, are_readable) = arguments.fields(handler);
+        let op = Op { f: handler.kind.clone().into(), value: Value::Object(fields), is_final: false };
+
+        let is_read = handler.message.is_read;
+        let call =
+            OpenCall { number: self.count, handler: handler.words, is_read, arguments: arguments.drawn };
+        self.open.insert(caller.worker, call);
+
+        // A one-way message that the node can't read is sent as a request, so that its error shows.
+        if handler.message.handled.reply.is_none() && are_readable {
+            self.succeeded(caller.worker, &Value::Null);
+            return Sending::OneWay.attach(op);
+        }
+
+        let mut patience = Patience::default();
+        patience.retries = RETRIES;
+        patience.has_key = true;
+        Sending::Call(patience).attach(op)
+    }
+
+    /// Notes the call of another load, whose values and reply later calls may use too.
+    fn observe(&mut self, caller: Caller, mut op: Op) -> Op {
+        let sending = Sending::detach(&mut op);
+
+        let handler = Words::of(&op.f);
+        let arguments = self.memory.leaves(&op.value, handler).into_iter().map(|(_, known)| known).collect();
+        self.open.insert(caller.worker, OpenCall { number: self.count, handler, is_read: false, arguments });
+
+        if sending == Some(Sending::OneWay) {
+            self.succeeded(caller.worker, &Value::Null);
+        }
+
+        op.value = links::escaped(op.value);
+        if let Some(sending) = sending { sending.attach(op) } else { op }
+    }
+}

@@ -1,0 +1,117 @@
+//! Links from a request to the reply of an earlier call.
+//!
+//! A node gives out other ids when shrinking has removed calls. So a schedule numbers its calls in the field `@call`, and has
+//! `"@44/job/id|7"` in place of such an id: `job.id` of the reply to call 44, or else 7. Any other text that
+//! begins with `@` gets a second one. Requests and histories have plain values.
+
+use std::collections::BTreeMap;
+
+use super::shape::key_of;
+use crate::{Value, harness::workload::Op};
+
+/// No field of a request has such a name.
+const NUMBER: &str = "@call";
+
+/// The replies of a run that links can name.
+#[derive(Debug, Default)]
+pub(crate) struct Replies {
+    /// The number of each worker's current call.
+    open: BTreeMap<usize, i64>,
+    by_call: BTreeMap<i64, Value>,
+}
+
+impl Replies {
+    /// Makes a worker's operation ready to be sent, if it is a numbered call.
+    pub(crate) fn resolve(&mut self, worker: usize, op: &mut Op) {
+        self.open.remove(&worker);
+
+        let Value::Object(fields) = &mut op.value else { return };
+        let Some(call) = fields.get(NUMBER).and_then(Value::as_i64) else { return };
+        fields.remove(NUMBER);
+        if fields.is_empty() {
+            op.value = Value::Null;
+        }
+
+        self.open.insert(worker, call);
+        self.follow_links(&mut op.value);
+    }
+
+    pub(crate) fn add(&mut self, worker: usize, reply: &Value) {
+        if let Some(call) = self.open.remove(&worker) {
+            self.by_call.insert(call, reply.clone());
+        }
+    }
+
+    pub(super) fn follow_links(&self, value: &mut Value) {
+        replace_texts(value, &|text| self.target(text));
+    }
+
+    /// Returns the value of a text that is a link, or is escaped.
+    fn target(&self, text: &str) -> Option<Value> {
+        let text = text.strip_prefix('@')?;
+        if text.starts_with('@') {
+            return Some(text.into());
+        }
+
+        let (path, fallback) = text.split_once('|')?;
+        let mut steps = path.split('/');
+        let reply = self.by_call.get(&steps.next()?.parse().ok()?);
+
+        let replied = reply.and_then(|reply| steps.try_fold(reply, child));
+        replied.filter(|value| !value.is_null()).cloned().or_else(|| fallback.parse().ok())
+    }
+}
+
+/// Returns a plain value as a numbered call has it.
+pub(super) fn escaped(mut value: Value) -> Value {
+    replace_texts(&mut value, &|text| text.starts_with('@').then(|| format!("@{text}").into()));
+    value
+}
+
+/// Also replaces keys.
+fn replace_texts(value: &mut Value, replacement: &dyn Fn(&str) -> Option<Value>) {
+    match value {
+        Value::String(text) => {
+            if let Some(other) = replacement(text) {
+                *value = other;
+            }
+        }
+        Value::List(elements) => {
+            for element in elements {
+                replace_texts(element, replacement);
+            }
+        }
+        Value::Object(fields) => {
+            if fields.keys().any(|key| replacement(key).is_some()) {
+                let entries = std::mem::take(fields).into_iter();
+                fields.extend(entries.map(|(key, value)| (replacement(&key).map_or(key, key_of), value)));
+            }
+            for field in fields.values_mut() {
+                replace_texts(field, replacement);
+            }
+        }
+        _ => {}
+    }
+}
+
+fn child<'v>(value: &'v Value, step: &str) -> Option<&'v Value> {
+    value.get(step).or_else(|| value.as_list()?.get(step.parse::<usize>().ok()?))
+}
+
+/// Gives an operation the number by which links name its reply.
+pub(super) fn numbered(op: Op, call: u64) -> Op {
+    let mut fields = if let Value::Object(fields) = op.value { fields } else { BTreeMap::new() };
+    fields.insert(NUMBER.to_owned(), call.into());
+
+    Op { value: Value::Object(fields), ..op }
+}
+
+/// Whether a link can lead through a field.
+pub(super) fn is_step(field: &str) -> bool {
+    !field.contains(['/', '|'])
+}
+
+/// Returns the link to a value. Each step of the path begins with a slash.
+pub(super) fn link(call: u64, path: &str, value: &Value) -> String {
+    format!("@{call}{path}|{value}")
+}

@@ -1,0 +1,128 @@
+//! The numbers and texts of earlier calls, which later calls use again.
+
+use std::{fmt::Write, rc::Rc};
+
+use super::{links, name::Words};
+use crate::Value;
+
+/// The number of calls that are remembered.
+const MAX_CALLS: usize = 48;
+/// The number of values that are taken from one reply, and the length of a text among them.
+const MAX_VALUES: usize = 24;
+const MAX_TEXT_BYTES: usize = 1_024;
+
+/// A number or a text of a call.
+#[derive(Clone, Debug)]
+pub(super) struct Known {
+    pub(super) name: Words,
+    /// For a value that is called `id` or has no name, the words of its handler and of the fields around it.
+    pub(super) owner: Words,
+    pub(super) value: Value,
+    /// The link to its reply, if the node has made it.
+    pub(super) link: Option<Rc<str>>,
+}
+
+impl Known {
+    /// Whether a field may mean it, as `order` may mean the `id` of `create_order`, or `attempt` the `attempts` of a job.
+    pub(super) fn suits(&self, field: Words) -> bool {
+        field.are_within(self.name.and(self.owner)) || self.name.are_within(field)
+    }
+}
+
+/// A call that has no reply yet.
+#[derive(Debug)]
+pub(super) struct OpenCall {
+    pub(super) number: u64,
+    pub(super) handler: Words,
+    pub(super) is_read: bool,
+    pub(super) arguments: Vec<Known>,
+}
+
+/// The values of successful calls. Those of one call belong together, as a lock and its token do.
+#[derive(Debug, Default)]
+pub(super) struct Memory {
+    pub(super) calls: Vec<Vec<Known>>,
+    /// The number of calls so far. It varies what is kept, without a draw from the seed.
+    count: usize,
+}
+
+impl Memory {
+    pub(super) fn add(&mut self, call: OpenCall, reply: &Value) {
+        let OpenCall { number, handler, is_read, arguments: mut values } = call;
+        let asked = values.len();
+
+        for (path, mut known) in self.leaves(reply, handler) {
+            // A read and a text may repeat an older value. An equal number in the reply to a write may be a new id.
+            let older = self.calls.iter().flatten().filter(|_| is_read || known.value.as_str().is_some());
+            let source =
+                values.iter().chain(older).find(|it| it.suits(known.name) && it.value == known.value);
+
+            known.link = match source {
+                Some(source) => source.link.clone(),
+                None => Some(links::link(number, &path, &known.value).into()),
+            };
+            values.push(known);
+        }
+
+        self.count += 1;
+        if values.len() > if is_read { asked } else { 0 } {
+            self.calls.push(values);
+        }
+        // Some of the first calls stay, since later ones build on what they have created.
+        if self.calls.len() > MAX_CALLS {
+            self.calls.remove(self.count % (MAX_CALLS / 2));
+        }
+    }
+
+    /// Returns the numbers and texts within a value, with their paths. Of a list, it takes one element, or all of a short one.
+    pub(super) fn leaves(&self, value: &Value, handler: Words) -> Vec<(String, Known)> {
+        let mut search = Leaves { found: Vec::new(), path: String::new(), turn: self.count };
+        search.visit(value, "", handler);
+        search.found
+    }
+}
+
+struct Leaves {
+    found: Vec<(String, Known)>,
+    path: String,
+    turn: usize,
+}
+
+impl Leaves {
+    fn visit(&mut self, value: &Value, name: &str, owner: Words) {
+        let length = self.path.len();
+
+        match value {
+            _ if self.found.len() == MAX_VALUES => {}
+            Value::Object(fields) => {
+                let owner = owner.and(Words::of(name));
+
+                for (field, value) in fields.iter().filter(|(field, _)| links::is_step(field)) {
+                    self.path.extend(["/", field]);
+                    self.visit(value, field, owner);
+                    self.path.truncate(length);
+                }
+            }
+            Value::List(elements) => {
+                let (first, count) =
+                    if elements.len() <= 3 { (0, 3) } else { (self.turn % elements.len(), 1) };
+
+                for (index, element) in elements.iter().enumerate().skip(first).take(count) {
+                    _ = write!(self.path, "/{index}");
+                    self.visit(element, name, owner);
+                    self.path.truncate(length);
+                }
+            }
+            Value::String(text) if text.len() > MAX_TEXT_BYTES => {}
+            Value::Integer(_) | Value::String(_) => {
+                // A reply without `reply(…)` has its value in `$value`.
+                let is_id = matches!(name, "id" | "ids" | "$value");
+                let (name, owner) = if is_id { ("id", owner) } else { (name, Words::default()) };
+
+                let known = Known { name: Words::of(name), owner, value: value.clone(), link: None };
+                self.found.push((self.path.clone(), known));
+            }
+            _ => {}
+        }
+    }
+}

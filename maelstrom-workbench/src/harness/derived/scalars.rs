@@ -1,0 +1,44 @@
+//! The numbers, texts and booleans that a type reads, found by trying samples.
+
+use super::{
+    formats::Format,
+    shape::{Integers, Shape},
+};
+use crate::Value;
+
+const INTEGERS: [i128; 9] = [1, 2, 0, -1, 10, 100, 1_000, 2_024, 1_704_067_200];
+const FLOATS: [f64; 8] = [0.0, 0.1, 0.2, 0.5, 1.0, 2.5, 100.0, -1.0];
+
+/// Returns a shape for each kind of scalar of which a type accepts any.
+pub(super) fn scalars(accepts: &dyn Fn(&Value) -> bool) -> Vec<Shape> {
+    let formats: Vec<Format> = Format::all().filter(|format| accepts(&format.sample().into())).collect();
+    let texts = (!formats.is_empty()).then_some(Shape::Text(formats));
+
+    let integers = integers(&|number| accepts(&number.into())).map(Shape::Integer);
+    let floats = Shape::listing(FLOATS.map(Value::Float).into_iter().filter(accepts));
+    let booleans = Shape::listing([false, true].map(Value::Bool).into_iter().filter(accepts));
+
+    [texts, integers, floats, booleans].into_iter().flatten().collect()
+}
+
+/// Also finds the limits of a type that checks a range, such as a percentage.
+fn integers(accepts: &dyn Fn(i128) -> bool) -> Option<Integers> {
+    let sample = INTEGERS.into_iter().find(|sample| accepts(*sample))?;
+
+    let limit_before = |mut refused: i128| {
+        let mut accepted = sample;
+        while accepted.abs_diff(refused) > 1 {
+            let middle = accepted.midpoint(refused);
+            if accepts(middle) {
+                accepted = middle;
+            } else {
+                refused = middle;
+            }
+        }
+        accepted
+    };
+    Some(Integers {
+        min: limit_before(i128::from(i64::MIN) - 1),
+        max: limit_before(i128::from(u64::MAX) + 1),
+    })
+}

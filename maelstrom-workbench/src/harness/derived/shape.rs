@@ -1,0 +1,125 @@
+//! The values that a parameter's type reads.
+
+use super::{formats::Format, name::Name};
+use crate::Value;
+
+/// A set of JSON values. A type may still refuse some of them, as a range does whose end is before its start.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Shape {
+    /// The type has read none of the samples. Only a reply can tell a value.
+    Unknown,
+    Exactly(Value),
+    /// The values that the test lists. Other fields may use them again.
+    Given(Vec<Value>),
+    Integer(Integers),
+    /// It has at least one format.
+    Text(Vec<Format>),
+    List(Box<Shape>),
+    Tuple(Vec<Shape>),
+    /// Its keys and its values.
+    Map(Box<[Shape; 2]>),
+    Struct(Vec<Field>),
+    OneOf(Vec<Shape>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Integers {
+    pub(super) min: i128,
+    pub(super) max: i128,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Field {
+    pub(super) name: Name,
+    pub(super) shape: Shape,
+}
+
+impl Shape {
+    /// Returns the union of shapes, unless there are none.
+    pub(super) fn one_of(mut shapes: Vec<Self>) -> Option<Self> {
+        if shapes.len() > 1 { Some(Self::OneOf(shapes)) } else { shapes.pop() }
+    }
+
+    pub(super) fn listing(values: impl IntoIterator<Item = Value>) -> Option<Self> {
+        Self::one_of(values.into_iter().map(Self::Exactly).collect())
+    }
+
+    /// Returns its alternatives, if they are fixed texts.
+    pub(super) fn variants(&self) -> Option<Vec<Self>> {
+        let text = |shape: &Self| matches!(shape, Self::Exactly(Value::String(_))).then(|| shape.clone());
+
+        match self {
+            Self::OneOf(shapes) => shapes.iter().map(text).collect(),
+            Self::Given(values) => {
+                values.iter().map(|it| it.as_str().map(|_| Self::Given(vec![it.clone()]))).collect()
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns one of its values, if any is known.
+    pub(super) fn example(&self) -> Option<Value> {
+        self.example_near(1)
+    }
+
+    /// The numbers in a struct rise, since its type may want a start before an end.
+    fn example_near(&self, number: i128) -> Option<Value> {
+        Some(match self {
+            Self::Unknown => return None,
+            Self::Exactly(value) => value.clone(),
+            Self::Given(values) => values[0].clone(),
+            Self::Integer(integers) => integers.nearest(number).into(),
+            Self::Text(formats) => formats[0].sample().into(),
+            Self::List(element) => element.example().into_iter().collect(),
+            Self::Tuple(elements) => elements.iter().map(Self::example).collect::<Option<_>>()?,
+            Self::Map(entry) => Value::object(entry[0].example().map(key_of).zip(entry[1].example())),
+            Self::Struct(fields) => {
+                let examples = fields
+                    .iter()
+                    .zip(number..)
+                    .map(|(field, number)| Some((field.name.text, field.shape.example_near(number)?)));
+                Value::object(examples.collect::<Option<Vec<_>>>()?)
+            }
+            Self::OneOf(shapes) => shapes.iter().find_map(Self::example)?,
+        })
+    }
+
+    /// Replaces the free texts outside of structs by these values.
+    pub(super) fn limit_texts(&mut self, values: &[Value]) {
+        let inner = match self {
+            Self::Text(formats) if formats[0] == Format::LETTER => {
+                return *self = Self::Given(values.to_vec());
+            }
+            Self::List(element) => std::slice::from_mut(&mut **element),
+            Self::Map(entry) => &mut entry[..],
+            Self::Tuple(shapes) | Self::OneOf(shapes) => shapes,
+            _ => return,
+        };
+
+        for shape in inner {
+            shape.limit_texts(values);
+        }
+    }
+
+    /// Whether a number or a text of an earlier call may be one of its values.
+    pub(super) fn may_have(&self, value: &Value) -> bool {
+        match (self, value) {
+            (Self::Integer(integers), Value::Integer(number)) => {
+                number.as_i128().is_some_and(|number| integers.nearest(number) == number)
+            }
+            (Self::Text(_), Value::String(_)) | (Self::Unknown, _) => true,
+            _ => false,
+        }
+    }
+}
+
+impl Integers {
+    pub(super) fn nearest(self, number: i128) -> i128 {
+        number.clamp(self.min, self.max)
+    }
+}
+
+/// Returns a value as the key of an object.
+pub(super) fn key_of(value: Value) -> String {
+    if let Value::String(text) = value { text } else { value.to_string() }
+}

@@ -1,0 +1,36 @@
+//! Tests that are derived from a node's declaration. `verdicts` has generated ones, with planted mistakes.
+
+mod hints;
+mod presets;
+mod types;
+
+use std::{
+    collections::BTreeSet,
+    panic::{AssertUnwindSafe, catch_unwind},
+};
+
+use maelstrom_workbench::{Report, Value, history::Kind};
+
+/// Returns the values of all requests of a type.
+fn requests(report: &Report, f: &str) -> Vec<Value> {
+    let entries = report.runs().iter().flat_map(|run| run.history.operations());
+    entries
+        .filter(|entry| entry.kind == Kind::Invoke && entry.f == f)
+        .map(|entry| entry.value.clone())
+        .collect()
+}
+
+/// Returns the different values of a field, as JSON.
+fn sent(report: &Report, f: &str, field: &str) -> String {
+    let values: BTreeSet<_> =
+        requests(report, f).iter().map(|it| it.get(field).unwrap().to_string()).collect();
+    Vec::from_iter(values).join(" ")
+}
+
+fn panic_of<T>(work: impl FnOnce() -> T) -> String {
+    let panic = catch_unwind(AssertUnwindSafe(work)).err().expect("it panics");
+    panic
+        .downcast_ref::<String>()
+        .cloned()
+        .unwrap_or_else(|| (*panic.downcast_ref::<&str>().unwrap()).to_owned())
+}

@@ -1,0 +1,207 @@
+//! Which handlers a derived test calls, and under which faults.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use maelstrom::{Context, Durable, DurableTimers, Gossip, Handle, Node, Part};
+use maelstrom_workbench::{
+    Simulation,
+    checker::Verdict,
+    history::{Kind, Process},
+    nemesis::Nemesis,
+};
+
+#[maelstrom::protocol]
+trait Greeter {
+    #[rpc]
+    fn greet(&self, is_loud: bool);
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Cell(u8);
+
+#[maelstrom::node]
+impl Cell {
+    #[rpc(reply(old))]
+    fn swap(&mut self, value: u8) -> u8 {
+        std::mem::replace(&mut self.0, value)
+    }
+}
+
+#[derive(Default)]
+struct Whole {
+    seen: Gossip<BTreeSet<u8>>,
+    left: Part<Cell>,
+    right: Part<Cell>,
+}
+
+#[maelstrom::node(gossip(seen(durable)), parts(left: Cell as "left.", right: Cell), handlers(more), protocols(Greeter))]
+impl Whole {
+    #[rpc(overrides = right, reply(old))]
+    fn swap(&mut self, value: u8) -> u8 {
+        self.seen.insert(value);
+        value
+    }
+
+    #[rpc(peers_only)]
+    fn internal(&mut self) {}
+
+    #[message(reliable)]
+    fn transfer(&mut self) {}
+}
+
+#[maelstrom::handlers]
+impl Greeter for Whole {
+    fn greet(&self, is_loud: bool) {
+        _ = is_loud;
+    }
+}
+
+mod more {
+    use super::Whole;
+
+    #[maelstrom::handlers]
+    impl Whole {
+        #[rpc]
+        fn add(&mut self, element: u8) {
+            self.seen.insert(element);
+        }
+    }
+}
+
+/// Correct, although it differs after a restart, takes any duration, and may never answer.
+#[derive(Default)]
+struct Alarms {
+    starts: Durable<u64>,
+    rung: Durable<u64>,
+    timers: DurableTimers<u8>,
+    calls: u64,
+}
+
+#[maelstrom::node(atomic, durable(starts, rung, timers(on_due = ring)), volatile(calls))]
+impl Alarms {
+    #[loaded]
+    fn count_start(&mut self) {
+        *self.starts += 1;
+    }
+
+    #[rpc(reply(starts, calls))]
+    fn set(&mut self, ctx: &Context<Self>, alarm: u8, seconds: u64, at: u64) -> (u64, u64) {
+        self.timers.after(ctx, alarm, Duration::from_secs(seconds));
+        self.timers.at(alarm / 2, Duration::from_secs(at));
+        ctx.after(Duration::from_secs(seconds), AlarmsEvent::Ring { alarm });
+
+        self.calls += 1;
+        (*self.starts, self.calls)
+    }
+
+    #[rpc]
+    async fn wait(node: &Handle<Self>, count: u64, seconds: u64) {
+        node.until(Duration::from_secs(seconds), move |alarms| *alarms.rung >= count).await;
+    }
+
+    #[event]
+    fn ring(&mut self, alarm: u8) {
+        *self.rung += u64::from(alarm);
+    }
+}
+
+#[derive(Default)]
+struct Euros {
+    total: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, durable(total))]
+impl Euros {
+    #[rpc]
+    fn pay(&mut self, euros: u8) {
+        *self.total += u64::from(euros);
+    }
+}
+
+#[derive(Default)]
+struct Cents<const FACTOR: u64> {
+    total: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, version = 1, durable(total))]
+impl<const FACTOR: u64> Cents<FACTOR> {
+    #[loaded]
+    fn convert(&mut self, ctx: &Context<Self>) {
+        if ctx.stored_version() < 1 {
+            *self.total *= FACTOR;
+        }
+    }
+
+    #[rpc]
+    fn pay_coins(&mut self, coins: Vec<bool>) {
+        *self.total += 100 * coins.len() as u64;
+    }
+
+    #[invariant]
+    fn has_whole_euros(&self) -> bool {
+        self.total.is_multiple_of(100)
+    }
+}
+
+/// Returns the number of nodes, the calls and the faults of a valid test.
+fn summary<N: Node>(test: Simulation<N>) -> String {
+    let report = test.seeds(0..2).run();
+    report.assert_valid();
+
+    let entries = report.runs().iter().flat_map(|run| run.history.operations());
+    let steps = entries.filter(|entry| entry.kind == Kind::Invoke || entry.process == Process::Nemesis);
+    let names: BTreeSet<&str> = steps.map(|entry| &*entry.f).collect();
+
+    format!("{}: {}", report.runs()[0].schedule.nodes.len(), Vec::from_iter(names).join(" "))
+}
+
+#[test]
+fn the_calls_and_the_faults_follow_from_the_declaration() {
+    let summaries = [
+        summary(Simulation::<Cell>::derived()),
+        summary(Simulation::<Cell>::derived().nodes(2)),
+        summary(Simulation::<Euros>::derived()),
+        summary(Simulation::<Euros>::without_model().derived_load()),
+        summary(Simulation::<Euros>::derived().upgrade::<Euros, Cents<100>>()),
+        summary(Simulation::<Whole>::derived().converges(|node| node.seen.clone())),
+    ];
+    expect_test::expect![[r#"
+        1: swap time-jump
+        2: swap
+        1: kill pay start time-jump
+        5: pay
+        1: kill pay pay_coins start time-jump upgrade
+        3: add greet kill left.swap start start-partition stop-partition swap"#]].assert_eq(&summaries.join("\n"));
+}
+
+#[test]
+fn a_fault_of_the_test_replaces_that_of_the_preset() {
+    let kills = |test: Simulation<Euros>| test.run_seed(0).schedule.to_string().matches("\"kill\"").count();
+
+    assert!(kills(Simulation::derived()) > 2);
+    assert_eq!(kills(Simulation::derived().nemesis(Nemesis::kills().interval(Duration::from_secs(600)))), 1);
+}
+
+#[test]
+fn statistics_long_polls_and_extreme_durations_are_no_failures() {
+    Simulation::<Alarms>::derived().find(30).assert_valid();
+}
+
+#[test]
+fn a_wrong_conversion_shrinks_to_a_call_and_the_upgrade() {
+    let shrunk = Simulation::<Euros>::derived().upgrade::<Euros, Cents<10>>().find(20).shrink().unwrap();
+
+    assert_eq!(shrunk.run.schedule.steps.len(), 2, "{shrunk}");
+    assert!(shrunk.to_string().contains("has_whole_euros"), "{shrunk}");
+}
+
+#[test]
+fn a_model_judges_the_replies_to_a_derived_load() {
+    let verdict = |nodes| Simulation::<Cell>::model::<Cell>().derived_load().nodes(nodes).run().verdict();
+    assert_eq!([1, 2].map(verdict), [Verdict::Valid, Verdict::Invalid]);
+}
+
+#[test]
+fn a_written_trace_replays_with_a_derived_test() {
+    Simulation::<Cell>::derived().in_order(r#"1. c0 → n0: swap {"value":7}"#).assert_valid();
+}

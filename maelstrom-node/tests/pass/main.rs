@@ -34,6 +34,7 @@ mod few_handlers;
 pub mod functions_as_values;
 pub mod generic_node;
 pub mod handlers_in_modules;
+pub mod invariant_hygiene;
 pub mod made_by_macro_rules;
 pub mod no_implicit_prelude;
 pub mod parameters_named_like_locals;

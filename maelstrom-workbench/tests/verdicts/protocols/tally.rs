@@ -18,9 +18,11 @@ pub(super) const PLANTED: &[Planted] =
 /// Long enough for the requests of a light load to overlap.
 const DELAY: Duration = Duration::from_millis(400);
 
-#[derive(Debug, Hash)]
+#[derive(Clone, Debug, Hash)]
 struct Tally {
     is_wrong: bool,
+    /// Whether its own invariant checks it, in place of a property.
+    checks_itself: bool,
     counted: u64,
     served: u64,
 }
@@ -28,8 +30,14 @@ struct Tally {
 #[maelstrom::node]
 impl Tally {
     #[init]
-    fn new(is_wrong: bool) -> Self {
-        Self { is_wrong, counted: 0, served: 0 }
+    fn new((is_wrong, checks_itself): (bool, bool)) -> Self {
+        Self { is_wrong, checks_itself, counted: 0, served: 0 }
+    }
+
+    #[invariant]
+    fn counts_what_it_serves(&self, before: &Self) -> bool {
+        let has_counted = self.counted + before.served == before.counted + self.served;
+        !self.checks_itself || with_values(has_counted, (before, self))
     }
 
     #[rpc]
@@ -56,14 +64,15 @@ fn protocol(draw: &mut Draw) -> Protocol {
         ..Facts::new(Role::new("n", draw.one_of(&[1, 2])), Clients::Load)
     };
 
+    let checks_itself = draw.one_of(&[false, true]);
+
     Protocol::new(facts, |is_wrong| {
         using!(
             Simulation::<Tally>::without_model()
-                .config(move |_| is_wrong)
+                .config(move |_| (is_wrong, checks_itself))
                 .load(|node, _| node.count().into())
-                .always("no count is lost", |nodes| nodes
-                    .iter()
-                    .all(|node| with_values(node.counted == node.served, (node.counted, node.served))))
+                .always("no count is lost", |nodes| nodes.iter().all(|node| node.checks_itself
+                    || with_values(node.counted == node.served, (node.counted, node.served))))
         )
     })
 }

@@ -80,6 +80,10 @@ pub mod first_panic {
     pub use crate::first_panic::*;
 }
 
+pub mod notice {
+    pub use crate::{durable::unversioned::unversioned_conversion, runtime::observed::notice::*};
+}
+
 pub mod once {
     pub use crate::{
         once::{KEYED, REFUSALS, RETRY_TIME, check_key},

@@ -16,6 +16,7 @@ use crate::{
     part::Messages,
     participant::Participant,
     reliable,
+    runtime::observed::notice::Notice,
     storage::Snapshot,
     wire::{Body, NodeId, RawMessage},
 };
@@ -62,7 +63,12 @@ pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
 pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
     let outer = Rc::clone(ctx.runtime());
 
-    EngineOptions::new(seed)
+    let mut options = EngineOptions::new(seed);
+    if outer.observed.has_notices {
+        options = options.notices(outer.observed.is_upgraded);
+    }
+
+    options
         .checked_rules(outer.observed.rules)
         .has_time_jumped(outer.time_jumps.of_inner.get().is_some())
         .unrun_handlers(outer.observed.unrun_handlers.clone())
@@ -145,6 +151,18 @@ pub fn warn(ctx: &Outer, text: std::fmt::Arguments<'_>) {
 /// Passes on a failure, which fails a test, without logging it.
 pub fn pass_on(ctx: &Outer, failure: Failure) {
     ctx.runtime().add_failure(failure);
+}
+
+/// Passes on a notice of an inner engine. The wrapper itself makes the trials of a conversion.
+pub fn notify(ctx: &Outer, notice: Notice) {
+    if notice != Notice::MayHaveConverted {
+        ctx.runtime().notify(notice);
+    }
+}
+
+/// Whether the node runs in a test that has an earlier version of it.
+pub fn is_upgraded(ctx: &Outer) -> bool {
+    ctx.runtime().observed.is_upgraded
 }
 
 /// Stops the node after the present round of its tasks. Only a task may call this.

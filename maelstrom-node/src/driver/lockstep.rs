@@ -28,6 +28,7 @@
 //! failure TEXT              a bug that the engine caught, as a JSON string
 //! gap NAME                  a difference from tokio that the node has met, such as `full-pool`, or `invariants` if it has
 //!                           some, which a program does not check; unknown ones are ignored
+//! notice WORDS              a fact about durable timers or stored data, as a JSON array of strings; unknown ones are ignored
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
 //! fingerprint HASHES        both, as a JSON array, or `null`
@@ -56,6 +57,7 @@
 //!
 //! It answers `jitter` only if `MAELSTROM_LOCKSTEP_JITTER` is set: then with each `uses`.
 //! It answers `gap` only if `MAELSTROM_LOCKSTEP_GAPS` is set.
+//! It answers `notice` only if `MAELSTROM_LOCKSTEP_NOTICES` is set: to the number of earlier versions that the test has of this node.
 //! It answers `unrun` only if `MAELSTROM_LOCKSTEP_HANDLERS` is set: to `start`, and whenever the list has changed.
 //! It answers `status` only if `MAELSTROM_LOCKSTEP_STATUS` is set: with `changes` whenever the status has changed, and with
 //! `with-state` to the command `state`.
@@ -95,6 +97,8 @@ const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
 const JITTER_VARIABLE: &str = "MAELSTROM_LOCKSTEP_JITTER";
 /// The environment variable that asks for the answer `gap`.
 const GAPS_VARIABLE: &str = "MAELSTROM_LOCKSTEP_GAPS";
+/// The environment variable that asks for the answer `notice`.
+const NOTICES_VARIABLE: &str = "MAELSTROM_LOCKSTEP_NOTICES";
 
 /// The environment variable by which a simulation offers to send `idle`.
 const IDLE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_IDLE";
@@ -192,7 +196,7 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
                     None => options.starts_with_cluster().after_handler(stopwatch.observer()),
                 };
                 let mut make = || node.take().expect("there is no engine yet");
-                engine = Some(AnyEngine::configured_by(&mut make, options));
+                engine = Some(AnyEngine::configured_by(&mut make, with_notices(options)));
 
                 if env::var_os(IDLE_VARIABLE).is_some() {
                     writeln!(responses, "idles")?;
@@ -256,6 +260,13 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
         if is_cut {
             input.skip_until(b'\n')?;
         }
+    }
+}
+
+fn with_notices(options: EngineOptions) -> EngineOptions {
+    match env::var_os(NOTICES_VARIABLE) {
+        Some(earlier_versions) => options.notices(earlier_versions != "0"),
+        None => options,
     }
 }
 
@@ -347,6 +358,9 @@ fn respond(
     for log in &output.logs {
         writeln!(responses, "log {}", serde_json::to_string(&log.text)?)?;
     }
+    for notice in &output.notices {
+        writeln!(responses, "notice {}", serde_json::to_string(&notice.words())?)?;
+    }
     for failure in &output.failures {
         writeln!(responses, "failure {}", serde_json::to_string(&failure.to_string())?)?;
     }
@@ -391,7 +405,13 @@ fn parse_number(text: &str) -> Result<u64> {
 }
 
 fn parse_time(nanos: &str) -> Result<Duration> {
-    parse_number(nanos).map(Duration::from_nanos)
+    // After timers of centuries, the nanoseconds of a wall clock no longer fit into 64 bits.
+    match nanos.split_at_checked(nanos.len().saturating_sub(9)) {
+        Some(("", _)) | None => parse_number(nanos).map(Duration::from_nanos),
+        Some((secs, rest)) => {
+            Ok(Duration::from_secs(parse_number(secs)?) + Duration::from_nanos(parse_number(rest)?))
+        }
+    }
 }
 
 fn invalid_command(command: &str) -> Error {

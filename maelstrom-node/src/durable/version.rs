@@ -7,12 +7,16 @@
 
 use std::collections::BTreeMap;
 
-use super::catalog::{CATALOGS, Catalog, NEEDS_VERSION, version_in};
+use super::{
+    catalog::{CATALOGS, Catalog, NEEDS_VERSION, version_in},
+    unversioned::pretended_version,
+};
 use crate::{
     context::Context,
     error::{Error, Result},
     node::Node,
     part::{Location, Messages},
+    runtime::{Runtime, observed::notice::Notice},
     storage::{Snapshot, Storage, Store},
 };
 
@@ -25,10 +29,7 @@ pub(crate) struct Conversion(Versions);
 impl<N: Node> Context<N> {
     #[doc = include_str!("../../docs/version.md")]
     pub fn stored_version(&self) -> u32 {
-        let store = &self.runtime().store;
-
-        store.make_hold_firm();
-        version_in(Storage::new(store).part(CATALOGS), self.any.storage_name())
+        stored_version(self.runtime(), self.any.storage_name())
     }
 }
 
@@ -64,9 +65,13 @@ impl Conversion {
         Ok(Self(raised))
     }
 
-    pub(crate) fn finish(self, store: &Store) -> Result<()> {
-        write_versions(store, &self.0)?;
-        store.release_writes();
+    pub(crate) fn finish(self, runtime: &Runtime) -> Result<()> {
+        if runtime.observed.version_readers.take().iter().any(|part| !self.0.contains_key(part)) {
+            runtime.notify(Notice::MayHaveConverted);
+        }
+
+        write_versions(&runtime.store, &self.0)?;
+        runtime.store.release_writes();
         Ok(())
     }
 }
@@ -97,6 +102,17 @@ pub fn stored_versions(stored: &Snapshot) -> Versions {
 
     let versions = catalogs.keys().map(|part| (part.to_owned(), version_in(Storage::new(&store), part)));
     versions.filter(|(_, version)| *version > 0).collect()
+}
+
+fn stored_version(runtime: &Runtime, part: &str) -> u32 {
+    runtime.store.make_hold_firm();
+    let version = version_in(runtime.storage().part(CATALOGS), part);
+    if !runtime.observed.has_notices {
+        return version;
+    }
+
+    runtime.observed.version_readers.borrow_mut().insert(part.to_owned());
+    pretended_version(runtime.storage(), part).unwrap_or(version)
 }
 
 fn has_data(store: &Store, part: &str) -> bool {

@@ -29,7 +29,7 @@ impl AnyEngine {
                 runtime.mix(hasher.finish());
             }
 
-            self.run_event_handler(event, Some(&timer));
+            self.run_event_handler(event, Some(timer));
             self.follow_handler();
             self.have_timers_filled_step = self.runtime().is_step_full();
         }

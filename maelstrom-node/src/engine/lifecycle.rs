@@ -51,7 +51,7 @@ impl AnyEngine {
         let state = self.run_hook("init", "handling `init`", |_| {
             let (messages, runtime) = (node.messages, Rc::clone(ctx.runtime()));
             let found = FoundData::watch(&runtime.store);
-            let found_fields = FoundFields::read(&runtime.store);
+            let found_fields = FoundFields::read(&runtime);
 
             let state = part::init(&ctx, node);
             Box::pin(async move {
@@ -60,10 +60,10 @@ impl AnyEngine {
                     whole.durable.add(fields, None);
                 }
 
-                found_fields?.mark_former(&whole.durable, &runtime)?;
+                found_fields?.mark_former(messages, &whole.durable, &runtime)?;
                 found.warn_of_ownerless(messages, &runtime);
                 whole.timers.start(state.timers())?;
-                conversion.finish(&runtime.store)?;
+                conversion.finish(&runtime)?;
                 Ok(state)
             })
         });

@@ -105,6 +105,15 @@ impl EngineOptions {
         self
     }
 
+    /// Adds the notices for a test to the output. The node `is_upgraded` if that test has an earlier version of it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn notices(mut self, is_upgraded: bool) -> Self {
+        self.runtime.observed.has_notices = true;
+        self.runtime.observed.is_upgraded = is_upgraded;
+        self
+    }
+
     /// Sets a function that is called with a handler's name when the handler has returned or is pending. A host can use
     /// it to find blocking handlers: see [`Stopwatch`](super::Stopwatch).
     #[must_use]

@@ -3,7 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::{Location, Messages, PartKind};
-use crate::{runtime::Runtime, storage::Store};
+use crate::{
+    durable::version::program_versions,
+    runtime::{
+        Runtime,
+        observed::notice::{DataName, Notice, Ownership},
+    },
+    storage::Store,
+};
 
 /// The names under which a node has found data, before its `#[init]`.
 pub(crate) struct FoundData(BTreeSet<String>);
@@ -20,12 +27,13 @@ impl FoundData {
     /// Logs what nobody has claimed, once all parts have started. An `#[init]` claims data by reading or removing it.
     pub(crate) fn warn_of_ownerless(&self, messages: &Messages, runtime: &Runtime) {
         let unread = runtime.store.take_unread_parts();
-        if unread.is_empty() {
+        if unread.is_empty() && !runtime.observed.has_notices {
             return;
         }
 
         let mut unclaimed = &unread & &stored_names(&runtime.store);
         self.claim(&Location::of_node(messages), messages, &mut unclaimed, runtime);
+        self.notify_of_owners(messages, &unclaimed, runtime);
 
         for name in unclaimed {
             runtime.log(format_args!(
@@ -34,6 +42,21 @@ impl FoundData {
                  `ctx.storage().part({name:?})` in `#[init]`",
                 messages.name
             ));
+        }
+    }
+
+    fn notify_of_owners(&self, messages: &Messages, unclaimed: &BTreeSet<String>, runtime: &Runtime) {
+        let declared: BTreeSet<String> = program_versions(messages).into_keys().collect();
+
+        for part in declared.union(&self.0).filter(|part| !part.is_empty()) {
+            let ownership = if declared.contains(part) {
+                Ownership::Declared
+            } else if unclaimed.contains(part) {
+                Ownership::Unclaimed
+            } else {
+                Ownership::Claimed
+            };
+            runtime.notify(Notice::Data(DataName::new(part, None), ownership));
         }
     }
 

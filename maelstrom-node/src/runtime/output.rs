@@ -5,7 +5,7 @@
 
 use std::{any::Any, fmt, ops::Range, time::Duration};
 
-use super::{observed::rules::Rule, tokio_limitation::TokioLimitation};
+use super::{observed::notice::Notice, observed::rules::Rule, tokio_limitation::TokioLimitation};
 use crate::{
     storage::Batch,
     wire::{NodeId, write_json, write_string},
@@ -30,6 +30,7 @@ pub struct Output {
     pub failures: Vec<Failure>,
     /// The differences from tokio that a simulated node has met for the first time.
     pub(crate) limitations: Vec<TokioLimitation>,
+    pub(crate) notices: Vec<Notice>,
 }
 
 /// One line of an [`Output`].
@@ -104,6 +105,7 @@ impl Output {
         self.logs.clear();
         self.failures.clear();
         self.limitations.clear();
+        self.notices.clear();
     }
 
     /// Returns the messages with their receivers, without newlines.

@@ -20,7 +20,7 @@ use std::{
 
 use futures_util::FutureExt;
 
-use super::{Runtime, Sleep, backlog::Backlog};
+use super::{Runtime, Sleep, backlog::Backlog, observed::notice::Notice};
 
 /// Up to this many waiters, a test is so cheap that it is never delayed.
 const FEW_WAITERS: usize = 16;
@@ -79,11 +79,13 @@ impl Runtime {
     pub(crate) fn note_access(&self) {
         let waiters = &self.waiters;
         let is_change_likely = waiters.has_volatile_fields.get() && !waiters.has_timed_out.get();
-
-        // Fingerprints do not cover a delayed test.
-        let may_delay = self.transactions.is_open.get() && self.fingerprints().is_none();
+        let may_delay = self.transactions.is_open.get();
 
         if waiters.of_node.borrow().len() <= FEW_WAITERS || is_change_likely || !may_delay {
+            waiters.note_change();
+        } else if self.fingerprints().is_some() {
+            // Fingerprints do not cover a delayed test.
+            self.notify(Notice::UndelayedTest);
             waiters.note_change();
         } else if waiters.deadline().is_none() {
             waiters.delayed_test.set(Some(self.now().saturating_add(TEST_DELAY)));

@@ -98,8 +98,9 @@ use self::map_index::Indexes;
 pub(crate) use self::{
     directory::{Directory, SystemDirectory},
     field_records::{FieldHome, FieldRecords},
+    map_index::name_in_place,
     owner::Owner,
-    store::Store,
+    store::{FieldData, Store},
     write_ahead_log::{WriteAheadLog, WriteTimes},
 };
 pub use self::{
@@ -155,6 +156,8 @@ impl<'c> Storage<'c> {
     /// # Errors
     /// If the value cannot be deserialized as a `V`.
     pub fn get<V: DeserializeOwned>(&self, key: &str) -> Result<Option<V>> {
+        self.store.note_field_read(self.part, key, false);
+
         // Cloned, because `V::deserialize` may use this storage.
         let value = self.snapshot().get(key).cloned();
         value.map(|value| self.read(&value, format_args!("{key:?} from the storage"))).transpose()
@@ -182,6 +185,7 @@ impl<'c> Storage<'c> {
     /// Returns the typed map of this name, which starts empty. It shares no keys with other maps or with [`put`](Self::put), and each
     /// part has its own.
     pub fn map<K: Key, V>(&self, name: &str) -> Map<'c, K, V> {
+        self.store.note_field_read(self.part, name, true);
         Map::new(*self, name)
     }
 

@@ -11,6 +11,7 @@ use std::{
 use maelstrom::{
     __private::{
         AnyEngine,
+        notice::Notice,
         wrapper::{self, Outer},
     },
     Body, Error, Message, NodeId, RawMessage, Result,
@@ -18,7 +19,7 @@ use maelstrom::{
 };
 use serde_json::value::RawValue;
 
-use super::{NAME, Service, copies::SeenPackets};
+use super::{NAME, Service, copies::SeenPackets, pass_on_notices};
 use crate::{
     format::{InstanceId, MemberId, Raw, to_raw},
     limits::Limits,
@@ -84,6 +85,8 @@ impl Instance {
         wrapper::wake_at_jumps(node, Arc::clone(&signal).into());
 
         let mut data = replica.data();
+        service.check_conversion(node, &data, replica.limits);
+
         let mut queue = VecDeque::new();
         if let Some(writes) = service.first_of_two_starts(node, &data, replica.limits) {
             data.apply(&writes);
@@ -274,6 +277,7 @@ impl Instance {
 
         self.output.logs.iter().for_each(|line| self.node.log(&line.text));
         self.output.failures.drain(..).for_each(|failure| wrapper::pass_on(&self.node, failure));
+        pass_on_notices(&self.node, &mut self.output);
         self.end = self.engine.outcome().cloned().and_then(Result::err);
         if self.has_failed_to_start() || self.output.writes.is_empty() && self.output.lines.is_empty() {
             return;
@@ -346,6 +350,12 @@ impl Instance {
         let doing = "replicating the output of the service".to_owned();
         wrapper::pass_on(&self.node, Failure { doing, text: error.text().to_owned(), panic: None });
         self.end = Some(error);
+    }
+}
+
+impl Drop for Instance {
+    fn drop(&mut self) {
+        wrapper::notify(&self.node, Notice::TimersEnded);
     }
 }
 

@@ -9,12 +9,13 @@ use std::{sync::Arc, time::Duration};
 use maelstrom::{
     __private::{
         AnyEngine, Messages, UnstartedNode,
+        notice::Notice,
         wrapper::{self, Names, Outer, Versions},
     },
     NodeId, Result,
     engine::Output,
     rand::Rng,
-    storage::{Batch, Snapshot},
+    storage::Snapshot,
 };
 use maelstrom_admin::Program;
 use serde_json::json;
@@ -59,13 +60,25 @@ impl Service {
             engine.advance(Duration::ZERO);
         }
 
-        writes_of_start(&mut engine, replica.limits)?;
+        output_of_start(&mut engine, replica.limits)?;
         Ok(wrapper::moved_fields(&engine))
     }
 
     /// Returns an engine that has received `init`.
     fn start(&self, node: &Outer, data: Snapshot, limits: Limits, signal: Arc<Signal>) -> AnyEngine {
-        let options = wrapper::inner_options(node, node.rng().next_u64());
+        let seed = node.rng().next_u64();
+        self.start_with_seed(node, seed, data, limits, signal)
+    }
+
+    fn start_with_seed(
+        &self,
+        node: &Outer,
+        seed: u64,
+        data: Snapshot,
+        limits: Limits,
+        signal: Arc<Signal>,
+    ) -> AnyEngine {
+        let options = wrapper::inner_options(node, seed);
         let options =
             options.stored(data).unix_epoch(wrapper::inner_unix_time(node)).waker(move || signal.raise());
 
@@ -90,12 +103,16 @@ fn has_next_slice(engine: &AnyEngine) -> bool {
 }
 
 /// Fails if the start has failed, or has written more than a batch can hold.
-fn writes_of_start(engine: &mut AnyEngine, limits: Limits) -> Result<Batch> {
+fn output_of_start(engine: &mut AnyEngine, limits: Limits) -> Result<Output> {
     engine.outcome().cloned().transpose()?;
 
     let mut output = Output::default();
     engine.take_output(&mut output);
 
     limits.check_batch(output.writes.to_string().len())?;
-    Ok(output.writes)
+    Ok(output)
+}
+
+fn pass_on_notices(node: &Outer, output: &mut Output) {
+    Notice::in_output(output).drain(..).for_each(|notice| wrapper::notify(node, notice));
 }

@@ -4,13 +4,17 @@ use std::{sync::Arc, time::Duration};
 
 use maelstrom::{
     __private::{
+        AnyEngine,
+        notice::unversioned_conversion,
         stored_versions,
         wrapper::{self, Outer},
     },
+    engine::Output,
+    logging::silenced,
     storage::{Batch, Snapshot},
 };
 
-use super::{Service, has_next_slice, writes_of_start};
+use super::{Service, has_next_slice, output_of_start, pass_on_notices};
 use crate::limits::Limits;
 
 impl Service {
@@ -28,24 +32,43 @@ impl Service {
             return None;
         }
 
-        let (writes, converted) = self.start_at_once(node, data, limits)?;
-        let is_settled =
-            self.start_at_once(node, &converted, limits).is_some_and(|(_, data)| data == converted);
-
-        (!is_settled).then_some(writes)
-    }
-
-    /// Returns the writes of a start and the data after it, unless that start fails or waits.
-    fn start_at_once(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<(Batch, Snapshot)> {
-        let mut engine = self.start(node, data.clone(), limits, Arc::default());
-        while has_next_slice(&engine) {
-            engine.advance(Duration::ZERO);
+        let (mut first, converted) = self.start_at_once(node, data, limits)?;
+        if self.start_at_once(node, &converted, limits).is_some_and(|(_, data)| data == converted) {
+            return None;
         }
 
-        let writes = writes_of_start(&mut engine, limits).ok()?;
-        let mut data = data.clone();
-        data.apply(&writes);
-
-        (engine.node().is_some() && engine.outcome().is_none()).then_some((writes, data))
+        pass_on_notices(node, &mut first);
+        Some(first.writes)
     }
+
+    /// Fails the test of an upgrade if the service would convert this data without raising its version.
+    pub(super) fn check_conversion(&self, node: &Outer, data: &Snapshot, limits: Limits) {
+        if !wrapper::is_upgraded(node) || data.is_empty() {
+            return;
+        }
+
+        let mut trial =
+            |data| finish_start(self.start_with_seed(node, 0, data, limits, Arc::default()), limits);
+        if let Some(failure) = silenced(|| unversioned_conversion(data, &mut trial)) {
+            wrapper::pass_on(node, failure);
+        }
+    }
+
+    /// Returns the output of a start and the data after it, unless that start fails or waits.
+    fn start_at_once(&self, node: &Outer, data: &Snapshot, limits: Limits) -> Option<(Output, Snapshot)> {
+        let output = finish_start(self.start(node, data.clone(), limits, Arc::default()), limits)?;
+
+        let mut data = data.clone();
+        data.apply(&output.writes);
+        Some((output, data))
+    }
+}
+
+fn finish_start(mut engine: AnyEngine, limits: Limits) -> Option<Output> {
+    while has_next_slice(&engine) {
+        engine.advance(Duration::ZERO);
+    }
+
+    let output = output_of_start(&mut engine, limits).ok()?;
+    (engine.node().is_some() && engine.outcome().is_none()).then_some(output)
 }

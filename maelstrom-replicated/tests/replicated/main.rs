@@ -19,6 +19,7 @@ mod old_disks;
 mod operators;
 mod rig;
 mod rollbacks;
+mod silence;
 mod slowness;
 mod time_jumps;
 mod upgrades;

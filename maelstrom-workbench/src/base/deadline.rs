@@ -22,7 +22,10 @@ pub struct Deadline {
 impl Deadline {
     /// Returns the end of a limit that the user has set.
     pub fn set_by_user(limit: Duration) -> Self {
-        Self { real_time: AwakeInstant::now() + limit, work: None }
+        // A clock can't add every duration.
+        const CENTURY: Duration = Duration::from_secs(100 * 365 * 86_400);
+
+        Self { real_time: AwakeInstant::now() + limit.min(CENTURY), work: None }
     }
 
     /// Returns the end of a default budget: the work that an optimised build does in this CPU time.

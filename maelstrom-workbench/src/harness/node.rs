@@ -14,6 +14,9 @@ use crate::base::{journal::message_type, random::Streams};
 /// The Unix time at which every simulated run begins: 2024-01-01.
 pub(crate) const SIMULATED_EPOCH: Duration = Duration::from_secs(1_704_067_200);
 
+/// A deadline that is 584 years after a node's start, or later, never comes. Schedulers count nanoseconds in 64 bits.
+pub(crate) const NEVER: Duration = Duration::from_nanos(u64::MAX);
+
 /// Starts a node, at first or after a kill.
 pub(crate) type StartNode = Rc<dyn Fn(NodeStart) -> io::Result<Box<dyn SimulatedNode>>>;
 
@@ -34,7 +37,7 @@ pub(crate) trait SimulatedNode {
     /// The size of the messages in its output, in bytes.
     fn output_len(&self) -> usize;
 
-    /// The time at which it has to run next.
+    /// The time at which it has to run next, which is before [`NEVER`].
     fn deadline(&self) -> Option<Duration>;
 
     /// See [`AnyEngine::work_deadline`]. A program does not tell.
@@ -143,11 +146,11 @@ impl SimulatedNode for AnyEngine {
     }
 
     fn deadline(&self) -> Option<Duration> {
-        Some(Self::deadline(self)?.saturating_sub(self.jumped()))
+        Some(Self::deadline(self).filter(|deadline| *deadline < NEVER)?.saturating_sub(self.jumped()))
     }
 
     fn work_deadline(&self) -> Option<Duration> {
-        Some(Self::work_deadline(self)?.saturating_sub(self.jumped()))
+        Some(Self::work_deadline(self).filter(|deadline| *deadline < NEVER)?.saturating_sub(self.jumped()))
     }
 
     fn state(&self) -> Option<&dyn Any> {

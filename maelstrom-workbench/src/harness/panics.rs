@@ -5,6 +5,7 @@ use std::{
     cell::{Cell, RefCell},
     panic::{self, AssertUnwindSafe},
     sync::Once,
+    thread,
 };
 
 use maelstrom::__private::PanicSites;
@@ -15,9 +16,15 @@ thread_local! {
 }
 
 /// Suppresses the messages of panics, and `tracing` events, in this thread. They were printed in the first
-/// run, and shrinking repeats that run many times.
+/// run, and shrinking repeats that run many times. A panic that ends `work` itself is printed all the same.
 pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
-    maelstrom::logging::silenced(|| without_panic_messages(work))
+    maelstrom::logging::silenced(|| catch_quietly(work)).unwrap_or_else(|panic| {
+        // Otherwise an outer call reports it.
+        if !IS_QUIET.get() {
+            eprintln!("panicked at {}:\n{}", LAST_LOCATION.take(), message(&*panic));
+        }
+        panic::resume_unwind(panic)
+    })
 }
 
 /// Prints only the first panic at each place. A handler can panic in each request of each seed, and the run counts those.
@@ -44,19 +51,18 @@ fn install_hook() {
     });
 }
 
-fn without_panic_messages<T>(work: impl FnOnce() -> T) -> T {
+fn catch_quietly<T>(work: impl FnOnce() -> T) -> thread::Result<T> {
     install_hook();
 
     let was_quiet = IS_QUIET.replace(true);
-    let result = work();
+    let result = panic::catch_unwind(AssertUnwindSafe(work));
     IS_QUIET.set(was_quiet);
     result
 }
 
 /// Returns a panic of `work` as its location and its message, in one line.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, (String, String)> {
-    without_panic_messages(|| panic::catch_unwind(AssertUnwindSafe(work)))
-        .map_err(|panic| (LAST_LOCATION.take(), message(&*panic)))
+    catch_quietly(work).map_err(|panic| (LAST_LOCATION.take(), message(&*panic)))
 }
 
 fn message(panic: &(dyn Any + Send)) -> String {

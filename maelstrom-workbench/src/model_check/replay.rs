@@ -114,6 +114,7 @@ impl Replay {
 
         result.warnings = space.servers.take_warnings(false);
         if result.failure.is_none() {
+            result.warnings.extend(space.servers.noticed_warnings(false));
             result.warnings.extend(space.verdicts.unanswered.warnings());
             result.warnings.extend(space.properties.hollow_warnings(&space.messages));
             result.warnings.extend(space.clients.histories.uncompared_errors());

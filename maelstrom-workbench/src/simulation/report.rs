@@ -25,6 +25,7 @@ use crate::{
     harness::{
         checker::Verdict,
         record::{MessageBytes, RunRecord, Telling, UnusedFaults, WarningKind, is_lack_of_operations},
+        timers::TimerFindings,
         unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},
@@ -426,6 +427,15 @@ fn visible_warnings(runs: &[RunRecord], unused_faults: &UnusedFaults) -> BTreeMa
         }
     }
 
+    // A failure names the errors of timers itself.
+    if runs.iter().all(|run| run.verdict() != Verdict::Invalid) {
+        let mut timers = TimerFindings::default();
+        for run in runs {
+            timers.add(&run.timers);
+        }
+        visible.extend(timers.texts());
+    }
+
     // The texts of stalls differ from run to run.
     let first_stall =
         runs.iter().find_map(|run| Some((run.warning(WarningKind::Stall)?.to_string(), run.seed)));
@@ -437,9 +447,11 @@ fn visible_warnings(runs: &[RunRecord], unused_faults: &UnusedFaults) -> BTreeMa
 /// failure names.
 fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operations: bool) -> Vec<String> {
     let others = run.warnings.iter().filter(|warning| match warning.kind {
-        WarningKind::DoesNotRepeat | WarningKind::Gap | WarningKind::UnusedChange | WarningKind::Stall => {
-            false
-        }
+        WarningKind::DoesNotRepeat
+        | WarningKind::Gap
+        | WarningKind::UnusedChange
+        | WarningKind::Stall
+        | WarningKind::Timer => false,
         WarningKind::UnseenError => run.verdict() == Verdict::Valid,
         _ => unused_faults.confirm(warning),
     });

@@ -67,6 +67,45 @@ impl CarelessList {
     }
 }
 
+/// A successor of [`List`] without a version. It also has a durable timer that fails, and a plain one that never fires.
+#[derive(Debug, Default)]
+pub(crate) struct Unversioned<const CONVERTS: bool> {
+    messages: Durable<Vec<u64>>,
+    audits: DurableTimers<u64>,
+}
+
+#[maelstrom::node(atomic, durable(messages, audits(on_due = audit)))]
+impl<const CONVERTS: bool> Unversioned<CONVERTS> {
+    #[loaded]
+    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+        if CONVERTS && ctx.stored_version() < 1 {
+            *self.messages = ctx.storage().get("list")?.unwrap_or_default();
+        }
+
+        ctx.after(Duration::MAX, UnversionedEvent::Audit { message: 0 });
+        Ok(())
+    }
+
+    #[rpc]
+    fn topology() {}
+
+    #[rpc]
+    fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
+        self.messages.push(message);
+        self.audits.after(ctx, message, DELAY);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &Vec<u64> {
+        &self.messages
+    }
+
+    #[event]
+    fn audit(message: u64) -> Result<()> {
+        Err(Error::abort(format_args!("nobody audits {message}")))
+    }
+}
+
 /// Shows each message after a delay. Only the senders of odd messages wait for that.
 #[derive(Debug, Default)]
 pub(crate) struct Board<const IS_DURABLE: bool> {
@@ -166,4 +205,26 @@ pub(crate) fn a_model_check_of_programs_finds_a_timer_that_is_not_durable() {
         let checked = test.every_order(Bounds::default().operations(1).kills(1)).unwrap();
         assert_eq!(checked.verdict(), verdict, "{checked}");
     }
+}
+
+pub(crate) fn programs_report_their_upgrades_and_timers() {
+    let with = |nemeses| ClusterOptions { nodes: vec!["n0".to_owned()], nemeses, ..options(0) };
+
+    for (new, reason) in
+        [("renamed_list", "data of the field `list`"), ("unversioned_list", "raise the `version`")]
+    {
+        let programs = Programs::new("n", program("list")).upgrade("n", program(new));
+        let run = run_programs(&programs, with(vec![Nemesis::upgrades().interval(Duration::from_secs(1))]))
+            .unwrap();
+        assert!(run.explanations().concat().contains(reason), "{:?}", run.explanations());
+
+        let test =
+            Program::of(programs, ClusterOptions::new(["n0"]), Arc::new(Broadcast), Options::default())
+                .unwrap();
+        let checked = test.every_order(Bounds::default().operations(1).upgrades(1)).unwrap();
+        assert!(checked.to_string().contains(reason), "{checked}");
+    }
+
+    let run = run_programs(&Programs::new("n", program("renamed_list")), with(Vec::new())).unwrap();
+    assert!(run.all_warnings().concat().contains("::audit` still fails"), "{:?}", run.all_warnings());
 }

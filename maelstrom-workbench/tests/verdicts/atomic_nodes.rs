@@ -121,6 +121,7 @@ impl Successor {
         }
 
         self.has_converted = ctx.stored_version() < 1;
+        ctx.storage().remove("sales");
         ctx.storage().remove("total");
         Ok(())
     }

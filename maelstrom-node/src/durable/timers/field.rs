@@ -27,6 +27,8 @@ pub trait TimerField {
     /// Returns when a timer fires and how often its event has failed, if it is pending.
     fn next_attempt(&self, key: &dyn Any) -> Option<Retry>;
 
+    fn first_key(&self) -> Option<Box<dyn TimerKey>>;
+
     fn remove(&mut self, key: &dyn Any);
 
     /// Lets a timer fire later than its stored deadline, if it is pending.
@@ -193,6 +195,10 @@ impl<K: Key> TimerField for DurableTimers<K> {
         let first = Retry { deadline: *self.deadlines.get(key)?, failures: 0 };
 
         Some(self.queues.retries.get(key).copied().unwrap_or(first))
+    }
+
+    fn first_key(&self) -> Option<Box<dyn TimerKey>> {
+        self.deadlines.keys().next().map(TimerKey::duplicate)
     }
 
     fn remove(&mut self, key: &dyn Any) {

@@ -7,21 +7,24 @@ mod deadline;
 mod field;
 mod running_time;
 mod schedule;
+mod text;
 
 use std::{
     borrow::Borrow,
     collections::BTreeMap,
-    fmt,
     hash::{Hash, Hasher},
     time::Duration,
 };
 
-pub(crate) use self::schedule::{DueTimer, UPKEEP_INTERVAL};
 use self::{
     deadline::{Clock, Deadline},
     field::Queues,
 };
 pub(super) use self::{field::TimerField, running_time::CLOCK, schedule::Schedule};
+pub(crate) use self::{
+    schedule::{DueTimer, FieldId, UPKEEP_INTERVAL},
+    text::without_running_times,
+};
 use super::{DurableMap, map_records::Changes, tag::Tag};
 use crate::{context::Context, node::Node};
 
@@ -157,12 +160,6 @@ impl<K: Ord + Clone> DurableTimers<K> {
 impl<K> Default for DurableTimers<K> {
     fn default() -> Self {
         Self::new()
-    }
-}
-
-impl<K: fmt::Debug> fmt::Debug for DurableTimers<K> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_map().entries(self.shown()).finish()
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::{
     any::Any,
-    cell::{Cell, RefCell},
+    cell::{Cell, Ref, RefCell},
     collections::VecDeque,
     hash::{Hash, Hasher},
     time::Duration,
@@ -43,13 +43,13 @@ pub(crate) struct Schedule {
     listed: RefCell<Vec<(Deadline, Option<Retry>)>>,
 }
 
-type FieldId = (usize, usize);
+pub(crate) type FieldId = (usize, usize);
 type Round = VecDeque<(FieldId, Box<dyn TimerKey>)>;
 
 /// A timer whose event is about to run.
 pub(crate) struct DueTimer {
-    field: FieldId,
-    key: Box<dyn Any>,
+    pub(crate) field: FieldId,
+    key: Box<dyn TimerKey>,
     failures: u32,
 }
 
@@ -63,6 +63,10 @@ impl Schedule {
 
     pub(in crate::durable) fn add_field(&self, field: FieldId) {
         self.fields.borrow_mut().push(field);
+    }
+
+    pub(crate) fn fields(&self) -> Ref<'_, Vec<FieldId>> {
+        self.fields.borrow()
     }
 
     #[inline]
@@ -252,7 +256,21 @@ impl Registry {
         due.into_iter().map(|(_, field, key)| (field, key)).collect()
     }
 
-    fn has_written_timers(&self, runtime: &Runtime, first_record: u64) -> bool {
+    /// Whether a field has a timer that will ever be due.
+    pub(crate) fn has_pending_timer(&self, field: FieldId, node: &mut dyn Any) -> bool {
+        let first = self.with_timers(field, node, |timers| {
+            Clock::BOTH.into_iter().find_map(|clock| timers.first_deadline(clock))
+        });
+        first.flatten().is_some()
+    }
+
+    /// Returns the event of one of a field's timers.
+    pub(crate) fn any_event(&self, field: FieldId, node: &mut dyn Any) -> Option<AnyEvent> {
+        let key = self.with_timers(field, node, |timers| timers.first_key())??;
+        Some(self.groups.borrow()[field.0].due_event(field.1, key))
+    }
+
+    pub(crate) fn has_written_timers(&self, runtime: &Runtime, first_record: u64) -> bool {
         let (groups, records) = (self.groups.borrow(), runtime.store.records_from(first_record));
         let slot_of = |(part, key)| groups.iter().find_map(|group| group.slot_of(part, key));
 
@@ -272,6 +290,16 @@ impl Registry {
 }
 
 impl DueTimer {
+    pub(crate) fn key_text(&self) -> String {
+        self.key.json().map(|json| json.as_str().to_owned()).unwrap_or_default()
+    }
+
+    /// Whether it has failed, and was neither cancelled nor replaced since.
+    pub(crate) fn is_retried(&self, registry: &Registry, node: &mut dyn Any) -> bool {
+        let attempt = registry.with_timers(self.field, node, |timers| timers.next_attempt(&*self.key));
+        attempt.flatten().is_some_and(|attempt| attempt.failures > 0)
+    }
+
     pub(crate) fn remove(&self, registry: &Registry, node: &mut dyn Any) {
         registry.with_timers(self.field, node, |timers| timers.remove(&*self.key));
     }

@@ -7,6 +7,7 @@
 //! - [`coverage`] lists the handlers that have not run yet.
 //! - [`idle`] lets a host in virtual time leave out the steps of a long wait.
 //! - [`status`] asks a node for its status, which reports show.
+//! - [`timer_notices`] says which durable timers are pending, and which fail.
 //! - [`stopwatch`] finds handlers that block their thread. Programs use it too, to log a warning.
 //! - [`time_jumps`] moves the clocks of a node ahead of the simulation's.
 
@@ -19,3 +20,4 @@ pub(crate) mod restart;
 pub(super) mod status;
 pub(super) mod stopwatch;
 mod time_jumps;
+pub(super) mod timer_notices;

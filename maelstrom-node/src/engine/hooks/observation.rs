@@ -9,6 +9,7 @@ use std::{
 use rand::{SeedableRng, rngs::ChaCha8Rng};
 
 use crate::{
+    durable::without_running_times,
     engine::{Engine, any_engine::AnyEngine},
     node::Node,
     runtime::observed::{
@@ -114,7 +115,8 @@ impl AnyEngine {
         // A `Hash` that was written for another purpose may omit what `Debug` shows. The flag `-` asks the
         // handles of this crate for what they refer to.
         let mut text = String::new();
-        let is_shown = state.debug().is_some_and(|state| write!(text, "{state:-?}").is_ok());
+        let is_shown =
+            state.debug().is_some_and(|state| without_running_times(|| write!(text, "{state:-?}")).is_ok());
         hash_text(&text, &mut hasher);
 
         let is_shown = is_shown && !has_omission(&text);

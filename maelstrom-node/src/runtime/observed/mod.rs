@@ -5,11 +5,13 @@
 //! - [`event_fields`] hashes the fields of pending events.
 //! - [`debug_text`] hashes a `Debug` text, and notices when that omits something.
 //! - [`rules`] names what a test checks after each handler.
+//! - [`notice`] tells a test of failing timers and abandoned data.
 //! - [`stable_hasher`] computes these hashes, and derived seeds, in the same way in every release.
 
 pub(crate) mod debug_text;
 pub(crate) mod event_fields;
 pub(crate) mod fingerprint;
+pub(crate) mod notice;
 pub(crate) mod observation;
 pub(crate) mod rules;
 pub(crate) mod stable_hasher;
@@ -17,6 +19,7 @@ pub(crate) mod stable_hasher;
 use std::{
     borrow::Cow,
     cell::{Cell, OnceCell, RefCell},
+    collections::BTreeSet,
     hash::Hash,
     rc::Rc,
     time::Duration,
@@ -40,6 +43,12 @@ pub(crate) struct Observed {
     pub(crate) skips_backoffs: Cell<bool>,
     pub(crate) is_time_frozen: Cell<bool>,
     pub(crate) is_state_shown: Cell<bool>,
+    /// Whether the output has [notices](notice).
+    pub(crate) has_notices: bool,
+    /// Whether the test has an earlier version of this node.
+    pub(crate) is_upgraded: bool,
+    /// The parts that have asked for their stored version, if there are notices.
+    pub(crate) version_readers: RefCell<BTreeSet<String>>,
     /// Only engines that look for equal states have them.
     pub(crate) fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.

@@ -33,7 +33,7 @@ pub use self::{
     story::Telling,
     verdict::judge,
 };
-use super::possible_cause::PossibleCause;
+use super::{possible_cause::PossibleCause, timers::TimerFindings};
 use crate::{
     Difference,
     base::{
@@ -71,6 +71,8 @@ pub struct RunRecord {
     pub maelstrom_would: Vec<Difference>,
     /// Warnings of the cluster, which do not change the verdict.
     pub warnings: Vec<Warning>,
+    /// The facts behind its warnings of durable timers, which other runs may refute.
+    pub(crate) timers: TimerFindings,
     /// The number of messages with a client at one end.
     pub clients: Traffic,
     /// The number of messages between nodes.

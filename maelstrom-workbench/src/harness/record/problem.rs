@@ -130,6 +130,8 @@ pub enum WarningKind {
     HollowProperty,
     /// A run without faults has ended with nothing but timeouts. One such run among many is worth showing.
     Stall,
+    /// A durable timer fails, or its event never ran. Of several runs, their joint findings are shown instead.
+    Timer,
     /// It is only shown.
     Remark,
 }

@@ -7,6 +7,7 @@
 //! merge more states, but would be wrong for a node that stores a deadline or sends a timestamp.
 
 mod input;
+mod notices;
 mod pool;
 mod probes;
 mod requests;
@@ -18,6 +19,7 @@ use maelstrom::engine::Output;
 
 pub(super) use self::{
     input::{Cause, Input},
+    notices::Noticed,
     probes::Probes,
     views::Verified,
 };
@@ -69,6 +71,7 @@ pub(super) struct LocalSteps {
     pub(super) findings: BTreeMap<String, Finding>,
     /// The errors of a node in steps without findings.
     pub(super) unseen: UnseenErrors,
+    pub(super) noticed: Noticed,
 }
 
 /// What the table has learnt about its participant.
@@ -184,6 +187,7 @@ impl LocalSteps {
             observed: Observed::default(),
             findings: BTreeMap::new(),
             unseen: UnseenErrors::default(),
+            noticed: Noticed::default(),
         }
     }
 
@@ -369,6 +373,7 @@ impl LocalSteps {
         if failure.is_none() && participant.findings().is_empty() {
             self.unseen.examine(&self.output);
         }
+        self.noticed.add_step(&mut self.output, participant.warnings());
 
         let identity = fingerprint.map(|Fingerprint { identity, clock, .. }| match merging {
             Merging::WithClocks => Digest::of((identity, clock)),

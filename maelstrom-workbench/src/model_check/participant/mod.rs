@@ -54,6 +54,11 @@ pub(super) trait Participant {
         &[]
     }
 
+    /// Returns what the last step has left unchecked.
+    fn warnings(&self) -> &[String] {
+        &[]
+    }
+
     /// Returns `None` if its state can't be seen. Then its past inputs identify the state.
     fn fingerprint(&mut self) -> Option<Fingerprint> {
         None

@@ -13,10 +13,11 @@ use super::{
 use crate::{
     base::layout::NodeChange,
     harness::{
+        abandoned_data::DataOwners,
         handshake::Stage,
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
         properties::Condition,
-        second_start::{converted_data, replace_output, replaces_first},
+        second_start::{check_conversion, converted_data, replace_output, replaces_first},
         unreadable::{Finding, Weight},
     },
     model_check::{
@@ -52,6 +53,9 @@ pub(crate) struct RunningNode {
     findings: Vec<Finding>,
     /// The handlers that timers have run in its last step.
     fired: Vec<String>,
+    data_owners: DataOwners,
+    /// Those of its last step.
+    warnings: Vec<String>,
 }
 
 /// How a step begins.
@@ -70,6 +74,8 @@ impl RunningNode {
             unreadable: Unreadable::new(&plan),
             findings: Vec::new(),
             fired: Vec::new(),
+            data_owners: DataOwners::default(),
+            warnings: Vec::new(),
             plan,
             next_start,
             node: None,
@@ -95,9 +101,15 @@ impl RunningNode {
         self.finish_step(beginning, event)?;
         self.take_output(output);
 
+        if let (StepInput::Change(NodeChange::Upgrade), Some(init)) = (event, &self.init) {
+            let init = NodeInput::Message(Arc::clone(init));
+            check_conversion(&self.next_start, &init, &mut &*self.plan.setup.start_node, output)?;
+        }
         if self.next_start.version > 0 && matches!(event, StepInput::Start | StepInput::Change(_)) {
             self.start_again_if_converted(beginning, output)?;
         }
+
+        self.warnings = self.data_owners.check(self.next_start.version, output);
         Ok(())
     }
 
@@ -253,6 +265,7 @@ impl RunningNode {
         for (now, input) in &past.inputs {
             node.give(*now, input)?;
             node.take_output(&mut output);
+            self.data_owners.check(past.start.version, &mut output);
             self.next_start.stored.apply(&output.writes);
 
             match input {
@@ -337,6 +350,10 @@ impl Participant for RunningNode {
 
     fn findings(&self) -> &[Finding] {
         &self.findings
+    }
+
+    fn warnings(&self) -> &[String] {
+        &self.warnings
     }
 
     fn fingerprint(&mut self) -> Option<Fingerprint> {

@@ -65,6 +65,7 @@ impl<'p> Pass<'p> {
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
         result.warnings.extend(space.servers.take_warnings(is_unknown));
+        result.warnings.extend(space.servers.noticed_warnings(result.is_complete));
         result.warnings.extend(space.verdicts.unanswered.warnings());
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(&space.setup);

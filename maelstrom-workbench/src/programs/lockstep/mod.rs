@@ -17,11 +17,12 @@ use std::{
     io,
     process::{Command, Stdio},
     rc::Rc,
+    str::FromStr,
     time::Duration,
 };
 
 use maelstrom::{
-    __private::{RuntimeHashes, StateHash, StepUses, TokioLimitation},
+    __private::{RuntimeHashes, StateHash, StepUses, TokioLimitation, notice::Notice},
     NodeId,
     engine::{BlockingHandler, Failure, LogLine, Output, OutputLine},
     storage::Batch,
@@ -41,7 +42,7 @@ use crate::{
     harness::{
         checker::Options,
         nemesis::TimeJump,
-        node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
+        node::{NEVER, NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
         record::{RunRecord, Warning, WarningKind},
         workload::Workload,
     },
@@ -269,6 +270,7 @@ impl LockstepProcess {
             }
         };
         program.env("MAELSTROM_LOCKSTEP", Format::Lockstep.version().to_string());
+        program.env("MAELSTROM_LOCKSTEP_NOTICES", start.version.to_string());
         program.env("MAELSTROM_LOCKSTEP_STARTED", start.started_at.as_nanos().to_string());
 
         if let Some(core) = &run.core {
@@ -397,6 +399,10 @@ impl LockstepProcess {
             "version" => Format::Lockstep.check(rest.trim())?,
             "gap" if rest.trim() == "invariants" => self.run.has_invariants.set(true),
             "gap" => TokioLimitation::in_output(&mut self.output).extend(TokioLimitation::named(rest.trim())),
+            "notice" => {
+                let words: Vec<String> = serde_json::from_str(rest)?;
+                Notice::in_output(&mut self.output).extend(Notice::from_words(&words));
+            }
             "idles" => self.can_idle = true,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
             "write" => self.output.writes = parse_batch(rest)?.ok_or_else(unknown)?,
@@ -440,8 +446,9 @@ impl LockstepProcess {
                 self.output.failures.push(Failure { doing: "being simulated".to_owned(), text, panic: None });
             }
             "ready" => {
-                let deadline = number_or_dash(rest).ok().ok_or_else(unknown)?;
-                self.deadline = deadline.map(Duration::from_nanos);
+                let nanos: Option<u128> = number_or_dash(rest).ok().ok_or_else(unknown)?;
+                let deadline = nanos.and_then(|nanos| nanos.try_into().ok()).map(Duration::from_nanos);
+                self.deadline = deadline.filter(|deadline| *deadline < NEVER);
                 return Ok(true);
             }
             _ => return Err(unknown()),
@@ -545,7 +552,7 @@ fn parse_hashes(json: &str) -> serde_json::Result<Option<NodeHashes>> {
     Ok(Some(NodeHashes { state, runtime: RuntimeHashes { storage, pending } }))
 }
 
-fn number_or_dash(text: &str) -> Result<Option<u64>, std::num::ParseIntError> {
+fn number_or_dash<N: FromStr>(text: &str) -> Result<Option<N>, N::Err> {
     match text.trim_end() {
         "-" => Ok(None),
         number => number.parse().map(Some),

@@ -5,6 +5,7 @@ mod disk;
 mod gaps;
 mod idle;
 mod node;
+mod notices;
 mod prefix;
 mod properties;
 mod recent;
@@ -16,10 +17,10 @@ mod statuses;
 mod time_jumps;
 mod transcribing;
 
-use std::{io, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, io, rc::Rc, time::Duration};
 
 use maelstrom::{
-    __private::TokioLimitation,
+    __private::{TokioLimitation, notice::Notice},
     engine::{LogLine, Output, OutputLine, Stopwatch},
 };
 use maelstrom_check::__private::shortened_with_size;
@@ -41,6 +42,7 @@ use crate::{
         random::Streams,
     },
     harness::{
+        abandoned_data::DataOwners,
         checker::Options,
         nemesis::FaultStep,
         node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
@@ -48,6 +50,7 @@ use crate::{
         record::{Gist, Limit, NodeState, ProblemKind, RunRecord},
         recorder::NumberedLine,
         restarted_copy::RestartedCopies,
+        timers::TimerWatch,
         workload::Workload,
     },
     timed::{
@@ -90,6 +93,9 @@ pub(crate) struct Host<'h> {
     logs: Recent<LogLine>,
     failures: usize,
     holds: StartupHolds,
+    timers: TimerWatch,
+    /// By role.
+    data_owners: BTreeMap<String, DataOwners>,
     redraw: Option<(Duration, u64)>,
     /// The other seed, once the run draws from it.
     other_seed: Option<u64>,
@@ -114,6 +120,8 @@ impl<'h> Host<'h> {
             until: Duration::MAX,
             states: Recent::new(MAX_STATES, |state| &mut state.text),
             statuses: config.is_for_report().then(|| Statuses::new(&names)),
+            timers: TimerWatch::new(config.seed),
+            data_owners: BTreeMap::new(),
             cluster: Cluster::new(config, workload),
             deadlines: Deadlines::new(names.len()),
             names,
@@ -140,7 +148,7 @@ impl<'h> Host<'h> {
 
     /// Runs to the end, and checks the run, unless the transcriber stops it before.
     pub(crate) fn run(self, checks: &Options, transcriber: &mut Transcriber) -> RunRecord {
-        let Self { mut cluster, now, logs, states, statuses, properties, holds, .. } =
+        let Self { mut cluster, now, logs, states, statuses, properties, holds, timers, .. } =
             self.run_to_end(transcriber);
         if transcriber.is_stopped() {
             return cluster.recording.run;
@@ -162,6 +170,8 @@ impl<'h> Host<'h> {
         }
         if run.problems.is_empty() {
             run.warnings.extend(properties.iter().flat_map(PropertyChecks::hollow_warnings));
+            run.timers = timers.into_findings();
+            run.warnings.extend(run.timers.warnings());
         }
         run.warnings.extend(holds.warning(&run));
         run
@@ -365,6 +375,7 @@ impl<'h> Host<'h> {
 
     fn kill(&mut self, node: usize) {
         self.holds.observe(node, self.now, false);
+        self.timers.forget(node);
 
         let hosted = &mut self.nodes[node];
         (hosted.node, hosted.is_paused, hosted.sync_end) = (None, false, None);
@@ -388,6 +399,7 @@ impl<'h> Host<'h> {
             hosted.disk.erase();
         }
 
+        hosted.is_newly_upgraded |= version > hosted.version;
         hosted.version = version;
         hosted.restarts += 1;
         hosted.received.clear();
@@ -518,6 +530,9 @@ impl<'h> Host<'h> {
         }
         if !self.output.logs.is_empty() {
             self.keep_logs(node);
+        }
+        if !Notice::in_output(&mut self.output).is_empty() {
+            self.take_notices(node);
         }
         if !self.output.failures.is_empty() {
             self.report_failures(node);

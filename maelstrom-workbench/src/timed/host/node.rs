@@ -19,6 +19,8 @@ pub(super) struct HostedNode {
     /// `None` while it is killed.
     pub(super) node: Option<Box<dyn SimulatedNode>>,
     pub(super) version: usize,
+    /// Whether it has handled no `init` since an upgrade.
+    pub(super) is_newly_upgraded: bool,
     pub(super) restarts: u32,
     pub(super) started_at: Duration,
     /// The jumps of time that came before it was up. They are part of its epoch, while the node itself adds the later ones.
@@ -48,6 +50,7 @@ impl HostedNode {
         Self {
             node: None,
             version: 0,
+            is_newly_upgraded: false,
             restarts: 0,
             started_at: Duration::ZERO,
             missed_jumps: Duration::ZERO,

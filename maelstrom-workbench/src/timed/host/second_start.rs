@@ -1,13 +1,13 @@
 //! The [second start](crate::harness::second_start) of an upgraded node in a timed run.
 
-use std::{io, time::Duration};
+use std::{io, mem, time::Duration};
 
 use maelstrom::engine::Output;
 
 use super::Host;
 use crate::harness::{
     node::{NodeInput, NodePast, NodeStart},
-    second_start::{converted_data, replace_output, replaces_first},
+    second_start::{check_conversion, converted_data, replace_output, replaces_first},
 };
 
 impl Host<'_> {
@@ -19,6 +19,10 @@ impl Host<'_> {
         input: &NodeInput,
     ) -> io::Result<()> {
         let hosted = &mut self.nodes[node];
+        if mem::take(&mut hosted.is_newly_upgraded) {
+            check_conversion(&hosted.start(node), input, &mut self.start, &mut self.output)?;
+        }
+
         let Some(stored) = converted_data(hosted.disk.stored(), &self.output) else { return Ok(()) };
 
         let start = NodeStart { restarts: hosted.restarts + 1, stored, ..hosted.start(node) };

@@ -29,6 +29,7 @@ use crate::{
         nemesis::Nemesis,
         panics::without_messages,
         record::{RunRecord, UnusedFaults, Warning, WarningKind},
+        timers::TimerFindings,
     },
     timed::{
         config::RunConfig,
@@ -87,6 +88,7 @@ struct Findings {
     unused_faults: UnusedFaults,
     /// The gaps of all runs, since each may have hidden a failure.
     gaps: BTreeSet<Warning>,
+    timers: TimerFindings,
     /// The run to return.
     best: Option<RankedRun>,
 }
@@ -155,6 +157,7 @@ impl Findings {
             Ok(_) if is_excused => Rank::Unknown,
             Ok((run, transcript)) if !is_wrong(run) => {
                 self.coverage.add(strategy.name, run, transcript);
+                self.timers.add(&run.timers);
                 self.has_success = self.has_success || !run.tally().total().lacks_success();
 
                 match run.verdict() {
@@ -198,7 +201,7 @@ impl Findings {
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
-        let Self { mut runs, coverage, unknown, unused_faults, gaps, best, .. } = self;
+        let Self { mut runs, coverage, unknown, unused_faults, gaps, timers, best, .. } = self;
         let RankedRun { rank, number, run, config } = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
@@ -215,8 +218,10 @@ impl Findings {
         }
         if rank != Rank::Failure {
             run.warnings.extend(coverage.excused().map(Warning::remark));
-            run.warnings.retain(|warning| !gaps.contains(warning));
+            run.warnings.retain(|warning| !gaps.contains(warning) && warning.kind != WarningKind::Timer);
             run.warnings.extend(gaps);
+            run.warnings.extend(timers.warnings());
+            run.timers = timers;
             run.reached = coverage.reached();
         }
         if matches!(rank, Rank::Failure | Rank::Doubtful | Rank::Unknown) {
@@ -261,6 +266,7 @@ pub fn find(
     let rounds = search.rounds(config).map_err(io::Error::other)?;
     let findings = Mutex::new(Findings {
         gaps: BTreeSet::new(),
+        timers: TimerFindings::default(),
         runs: 0,
         coverage: Coverage::new(&rounds),
         progress: ProgressLines::new(start),

@@ -171,7 +171,8 @@ fn the_calls_and_the_faults_follow_from_the_declaration() {
         1: kill pay start time-jump
         5: pay
         1: kill pay pay_coins start time-jump upgrade
-        3: add greet kill left.swap start start-partition stop-partition swap"#]].assert_eq(&summaries.join("\n"));
+        3: add greet kill left.swap start start-partition stop-partition swap"#]]
+    .assert_eq(&summaries.join("\n"));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use crate::{
     model_check::{
         hashing::Digest,
         ids::{Address, LocalStateId, MessageId, NodeIndex},
-        local_steps::{Cause, Input, LocalState, LocalStep, LocalSteps, Merging, Observed},
+        local_steps::{Cause, Input, LocalState, LocalStep, LocalSteps, Merging, Noticed, Observed},
         messages::Messages,
         participant::{NodePlan, RunningNode, RunningServices, Shown, init_of},
         setup::{MAX_RUNNING, Setup},
@@ -268,6 +268,11 @@ impl Servers {
             warnings.extend(unseen.warnings().map(|warning| warning.text));
         }
         warnings
+    }
+
+    /// See [`Noticed::warnings`].
+    pub(crate) fn noticed_warnings(&self, is_complete: bool) -> Vec<String> {
+        Noticed::warnings(self.nodes.iter().map(|table| &table.noticed), is_complete)
     }
 
     /// Repeats the inputs of each node's newest state, to see whether it diverges.

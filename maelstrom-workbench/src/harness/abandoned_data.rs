@@ -1,0 +1,79 @@
+//! Stored data that an upgrade leaves without an owner.
+//!
+//! A version *abandons* the data of a field or a part that an earlier version declares, if it does not declare it, and its start neither
+//! reads nor removes it. So a rollback abandons nothing, and neither does a node that only uses `ctx.storage()`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maelstrom::{
+    __private::notice::{DataName, Notice, Ownership},
+    engine::{Failure, Output},
+};
+
+const CLAIM: &str = "remove or read that data through `ctx.storage()`, in `#[init]` or `#[loaded]`";
+
+/// What the versions of one role have said about their data.
+#[derive(Default)]
+pub(crate) struct DataOwners {
+    /// The first version that declares each.
+    declared: BTreeMap<DataName, usize>,
+    /// A conversion reads the data only once, so its claim lasts.
+    claimed: BTreeSet<DataName>,
+}
+
+impl DataOwners {
+    /// Adds a failure to the output of this version for the data that it abandons. Returns warnings of what it may abandon.
+    pub(crate) fn check(&mut self, version: usize, output: &mut Output) -> Vec<String> {
+        let (mut failures, mut warnings) = (Vec::new(), Vec::new());
+
+        for notice in Notice::in_output(output).iter() {
+            let Notice::Data(name, ownership) = notice else { continue };
+
+            match ownership {
+                Ownership::Declared => {
+                    let first = self.declared.entry(name.clone()).or_insert(version);
+                    *first = version.min(*first);
+                }
+                _ if !self.is_inherited(name, version) => {}
+                Ownership::Claimed => _ = self.claimed.insert(name.clone()),
+                Ownership::Unclaimed => failures.push(failure(name)),
+                Ownership::Unknown => warnings.push(format!(
+                    "an upgrade may abandon the stored data of {}: the new version has no durable fields. If that is meant, {CLAIM}",
+                    describe(name)
+                )),
+            }
+        }
+
+        output.failures.append(&mut failures);
+        warnings
+    }
+
+    /// Whether an earlier version has left the data, and none has claimed it.
+    fn is_inherited(&self, name: &DataName, version: usize) -> bool {
+        // A program of an earlier release does not say what it declares, but the storage lists its fields.
+        let first = self.declared.get(name).copied().or(name.field.as_ref().map(|_| 0));
+
+        first.is_some_and(|first| first < version) && !self.claimed.contains(name)
+    }
+}
+
+fn failure(name: &DataName) -> Failure {
+    let rename = match &name.field {
+        Some(field) => format!("write `durable(new_name(rename = {field:?}))`"),
+        None => "give it its former name (a gossiped field has the option `rename`)".to_owned(),
+    };
+    let text = format!(
+        "the new version abandons the stored data of {}. If you have renamed it, {rename}. Otherwise {CLAIM}",
+        describe(name)
+    );
+
+    Failure { doing: "starting after an upgrade".to_owned(), text, panic: None }
+}
+
+fn describe(DataName { part, field }: &DataName) -> String {
+    match field {
+        None => format!("the part `{part}`"),
+        Some(field) if part.is_empty() => format!("the field `{field}`"),
+        Some(field) => format!("the field `{field}` in the part `{part}`"),
+    }
+}

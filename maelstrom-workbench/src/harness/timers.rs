@@ -1,0 +1,158 @@
+//! Durable timers that keep failing, or whose event never ran. No client learns of either.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maelstrom::__private::notice::TimerChange;
+use maelstrom_check::__private::shortened_with_size;
+
+use super::record::{Warning, WarningKind};
+
+const MAX_KEY_CHARS: usize = 100;
+
+/// What one or more runs have shown of the events of durable timers. The order of the runs makes no difference.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TimerFindings {
+    succeeded: BTreeSet<String>,
+    /// The most serious finding of each event.
+    by_event: BTreeMap<String, Finding>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Finding {
+    kind: Kind,
+    seed: u64,
+    text: String,
+}
+
+/// The most serious comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    /// It counts even if the event has succeeded for other timers.
+    Failing,
+    NeverSucceeded,
+    NeverRan,
+}
+
+/// The timers of the nodes in a timed run.
+#[derive(Default)]
+pub(crate) struct TimerWatch {
+    seed: u64,
+    findings: TimerFindings,
+    /// The nodes and events that have a pending timer.
+    pending: BTreeSet<(usize, String)>,
+    /// The timers that wait for a retry, by their nodes, events and keys.
+    failing: BTreeMap<(usize, String, String), Failures>,
+}
+
+/// The failures in a row of one timer.
+struct Failures {
+    last_error: String,
+}
+
+impl TimerFindings {
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.succeeded.extend(other.succeeded.iter().cloned());
+
+        for (event, finding) in &other.by_event {
+            self.note(event, finding.clone());
+        }
+    }
+
+    /// Notes a change in any step of the model checker, whose table of steps does not know where a trace ends.
+    pub(crate) fn note_step(&mut self, event: &str, change: &TimerChange) {
+        match change {
+            TimerChange::Succeeded => _ = self.succeeded.insert(event.to_owned()),
+            TimerChange::SomePending => {
+                let text = never_ran(event, "raise the bound `timers`");
+                self.note(event, Finding { kind: Kind::NeverRan, seed: 0, text });
+            }
+            TimerChange::Failed { key, error } => {
+                let text = format!(
+                    "{} fails in some order, and whether it succeeds later is not checked: {error}",
+                    timer_name(event, key)
+                );
+                self.note(event, Finding { kind: Kind::Failing, seed: 0, text });
+            }
+            TimerChange::NonePending | TimerChange::RetriesEnded(_) => {}
+        }
+    }
+
+    /// Forgets the events that never ran, for steps that were not meant to cover all.
+    pub(crate) fn keep_only_failures(&mut self) {
+        self.by_event.retain(|_, finding| finding.kind != Kind::NeverRan);
+    }
+
+    /// Returns at most one warning for each event, with the first seed that shows it.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = (String, u64)> {
+        let standing = self
+            .by_event
+            .iter()
+            .filter(|(event, finding)| finding.kind == Kind::Failing || !self.succeeded.contains(*event));
+        standing.map(|(_, finding)| (finding.text.clone(), finding.seed))
+    }
+
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = Warning> {
+        self.texts().map(|(text, _)| Warning { text, kind: WarningKind::Timer })
+    }
+
+    fn note(&mut self, event: &str, finding: Finding) {
+        if self.by_event.get(event).is_none_or(|known| finding < *known) {
+            self.by_event.insert(event.to_owned(), finding);
+        }
+    }
+}
+
+impl TimerWatch {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self { seed, ..Self::default() }
+    }
+
+    pub(crate) fn observe(&mut self, node: usize, event: String, change: TimerChange) {
+        match change {
+            TimerChange::SomePending => _ = self.pending.insert((node, event)),
+            TimerChange::NonePending => _ = self.pending.remove(&(node, event)),
+            TimerChange::Succeeded => _ = self.findings.succeeded.insert(event),
+            TimerChange::RetriesEnded(key) => _ = self.failing.remove(&(node, event, key)),
+            TimerChange::Failed { key, error } => {
+                // Only an atomic node tries again, so in any other no timer is left to show this.
+                let text = format!("`{event}` has failed for every durable timer that fired: {error}");
+                self.findings.note(&event, Finding { kind: Kind::NeverSucceeded, seed: self.seed, text });
+
+                self.failing.insert((node, event, key), Failures { last_error: error });
+            }
+        }
+    }
+
+    /// Forgets the timers of a node whose life has ended. Its next life reports them anew.
+    pub(crate) fn forget(&mut self, node: usize) {
+        self.pending.retain(|(owner, _)| *owner != node);
+        self.failing.retain(|(owner, ..), _| *owner != node);
+    }
+
+    /// Returns what a whole run has shown.
+    pub(crate) fn into_findings(self) -> TimerFindings {
+        let Self { seed, mut findings, pending, failing } = self;
+
+        for (_, event) in pending {
+            let text =
+                never_ran(&event, "let more time pass, in a `Simulation` with `Nemesis::time_jumps()`");
+            findings.note(&event, Finding { kind: Kind::NeverRan, seed, text });
+        }
+        for ((_, event, key), Failures { last_error, .. }) in failing {
+            let text =
+                format!("{} still fails at the end of the run: {last_error}", timer_name(&event, &key));
+            findings.note(&event, Finding { kind: Kind::Failing, seed, text });
+        }
+        findings
+    }
+}
+
+fn never_ran(event: &str, remedy: &str) -> String {
+    format!(
+        "a durable timer of `{event}` is pending, but none ever fired, so that event is untested: {remedy}"
+    )
+}
+
+fn timer_name(event: &str, key: &str) -> String {
+    format!("the durable timer {} of `{event}`", shortened_with_size(key, MAX_KEY_CHARS))
+}

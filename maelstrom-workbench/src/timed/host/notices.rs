@@ -1,0 +1,26 @@
+//! What the nodes of a run say about their durable timers and their stored data.
+
+use maelstrom::__private::notice::Notice;
+
+use super::Host;
+use crate::{base::layout::role_of, harness::record::WarningKind};
+
+impl Host<'_> {
+    /// Takes the notices from a node's output, to which that may add failures.
+    #[cold]
+    pub(super) fn take_notices(&mut self, node: usize) {
+        // The members of a replicated service share their data.
+        let owners = self.data_owners.entry(role_of(&self.names[node]).to_string()).or_default();
+        for warning in owners.check(self.nodes[node].version, &mut self.output) {
+            self.cluster.recording.warn(WarningKind::Gap, warning);
+        }
+
+        for notice in Notice::in_output(&mut self.output).drain(..) {
+            match notice {
+                Notice::Timer(event, change) => self.timers.observe(node, event, change),
+                Notice::TimersEnded => self.timers.forget(node),
+                Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest => {}
+            }
+        }
+    }
+}

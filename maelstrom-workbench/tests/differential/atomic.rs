@@ -34,7 +34,7 @@ const KEY: u8 = 0;
 
 /// The option `version` takes only a literal.
 macro_rules! version {
-    ($module:ident, $version:tt) => {
+    ($module:ident, $version:tt $(, $ttl:tt)?) => {
         pub(crate) mod $module {
             use super::*;
 
@@ -45,7 +45,7 @@ macro_rules! version {
                 timers: DurableTimers<(HandlerId, u8)>,
             }
 
-            #[maelstrom::node(atomic, version = $version, durable(stored, timers(on_due = due)), volatile(state))]
+            #[maelstrom::node(atomic, version = $version, $(idempotency_ttl = $ttl,)? durable(stored, timers(on_due = due)), volatile(state))]
             impl Generated {
                 #[init]
                 fn new(config: Config) -> Self {
@@ -210,4 +210,4 @@ macro_rules! version {
 }
 
 version!(old, 1);
-version!(new, 2);
+version!(new, 2, 1h);

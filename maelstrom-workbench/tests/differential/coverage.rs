@@ -39,6 +39,8 @@ features! {
     WaitingRetry,
     CutShortAttempt,
     RepeatedKeyOfNode,
+    RetryOfRetainedKey,
+    RetryWithDefaultTtl,
     DeferredReply,
     Storage,
     DurableField,

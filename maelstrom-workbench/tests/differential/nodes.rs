@@ -75,7 +75,7 @@ macro_rules! node_types {
             }
 
             #[cfg_attr(not(any($gossips, $durable)), maelstrom::node)]
-            #[cfg_attr($durable, maelstrom::node(durable(low, high(rename = "bits")), volatile(state)))]
+            #[cfg_attr($durable, maelstrom::node(idempotency_ttl = 1h, durable(low, high(rename = "bits")), volatile(state)))]
             #[cfg_attr($gossips, maelstrom::node(gossip(spread(
                 interval = duration(GOSSIP_INTERVAL),
                 timeout = duration(GOSSIP_TIMEOUT),

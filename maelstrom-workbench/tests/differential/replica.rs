@@ -191,6 +191,9 @@ impl Replica {
             Some(_) => findings.note(Feature::StoredReply),
             None => findings.note(Feature::WaitingRetry),
         }
+
+        let is_retained = !self.disk.part("$once/retained").is_empty();
+        findings.note(if is_retained { Feature::RetryOfRetainedKey } else { Feature::RetryWithDefaultTtl });
         if NODE_NAMES.contains(&request.src.as_str()) {
             findings.note(Feature::RepeatedKeyOfNode);
         }

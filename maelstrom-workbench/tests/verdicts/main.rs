@@ -25,6 +25,7 @@ mod declared;
 mod derived_tests;
 mod draw;
 mod evidence;
+mod idempotency_ttl;
 mod ignored_options;
 mod limits;
 mod protocol;

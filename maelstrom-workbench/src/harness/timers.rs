@@ -1,13 +1,20 @@
 //! Durable timers that keep failing, or whose event never ran. No client learns of either.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use maelstrom::__private::notice::TimerChange;
 use maelstrom_check::__private::shortened_with_size;
 
-use super::record::{Warning, WarningKind};
+use super::record::{ProblemKind, Warning, WarningKind};
 
 const MAX_KEY_CHARS: usize = 100;
+/// A correct event may fail until another timer has fired. So only a timer that fails through this much of the final jumps, which is three
+/// of the eight, makes a run invalid. No client or fault can be the cause by then.
+const MAX_FAILING_DAYS: u64 = 100;
+const SECONDS_PER_DAY: u64 = 86_400;
 
 /// What one or more runs have shown of the events of durable timers. The order of the runs makes no difference.
 #[derive(Clone, Debug, Default)]
@@ -38,6 +45,8 @@ enum Kind {
 pub(crate) struct TimerWatch {
     seed: u64,
     findings: TimerFindings,
+    /// The sum of the final jumps of time so far.
+    jumped: Duration,
     /// The nodes and events that have a pending timer.
     pending: BTreeSet<(usize, String)>,
     /// The timers that wait for a retry, by their nodes, events and keys.
@@ -47,6 +56,9 @@ pub(crate) struct TimerWatch {
 /// The failures in a row of one timer.
 struct Failures {
     last_error: String,
+    /// The sum of the final jumps before the first, and before the last.
+    first: Duration,
+    last: Duration,
 }
 
 impl TimerFindings {
@@ -118,7 +130,9 @@ impl TimerWatch {
                 let text = format!("`{event}` has failed for every durable timer that fired: {error}");
                 self.findings.note(&event, Finding { kind: Kind::NeverSucceeded, seed: self.seed, text });
 
-                self.failing.insert((node, event, key), Failures { last_error: error });
+                let timer = (node, event, key);
+                let first = self.failing.get(&timer).map_or(self.jumped, |earlier| earlier.first);
+                self.failing.insert(timer, Failures { last_error: error, first, last: self.jumped });
             }
         }
     }
@@ -129,13 +143,38 @@ impl TimerWatch {
         self.failing.retain(|(owner, ..), _| *owner != node);
     }
 
+    pub(crate) fn observe_final_jump(&mut self, length: Duration) {
+        self.jumped += length;
+    }
+
+    /// Returns the problem of a run at whose end a timer has been failing for too long.
+    pub(crate) fn problem(&self, nodes: &[String]) -> Option<(ProblemKind, String)> {
+        self.failing.iter().find_map(|((node, event, key), Failures { last_error, first, last })| {
+            let days = last.saturating_sub(*first).as_secs() / SECONDS_PER_DAY;
+            if days < MAX_FAILING_DAYS {
+                return None;
+            }
+
+            let text = format!(
+                "{} still fails at {} after {days} days: {last_error}",
+                timer_name(event, key),
+                nodes[*node]
+            );
+            Some((ProblemKind::FailingTimer(event.clone()), text))
+        })
+    }
+
     /// Returns what a whole run has shown.
     pub(crate) fn into_findings(self) -> TimerFindings {
-        let Self { seed, mut findings, pending, failing } = self;
+        let Self { seed, mut findings, jumped, pending, failing } = self;
+        let remedy = if jumped.is_zero() {
+            "let more time pass, in a `Simulation` with `Nemesis::time_jumps()`"
+        } else {
+            "it is due only after the last jump of time, so test it with `TestNode::advance`"
+        };
 
         for (_, event) in pending {
-            let text =
-                never_ran(&event, "let more time pass, in a `Simulation` with `Nemesis::time_jumps()`");
+            let text = never_ran(&event, remedy);
             findings.note(&event, Finding { kind: Kind::NeverRan, seed, text });
         }
         for ((_, event, key), Failures { last_error, .. }) in failing {

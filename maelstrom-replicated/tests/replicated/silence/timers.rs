@@ -7,6 +7,8 @@ use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis
 use super::{SECOND, shown_by_cargo};
 
 const BROKEN: u8 = 7;
+/// The timer of this seat repairs the broken one.
+const REPAIRING: u8 = 8;
 const MONTH: u32 = 30 * 86_400;
 const FAILING: &str = "the durable timer 7 of `Hall::seats.expire` still fails";
 const PENDING: &str = "a durable timer of `Hall::seats.expire` is pending, but none ever fired";
@@ -36,6 +38,7 @@ impl Seats {
 
     #[event]
     fn expire(&mut self, seat: u8) -> Result<()> {
+        *self.is_repaired |= seat == REPAIRING;
         if seat == BROKEN && !*self.is_repaired { Err(Error::abort("the seat is stuck")) } else { Ok(()) }
     }
 }
@@ -120,6 +123,39 @@ fn a_run_warns_of_exactly_the_timers_that_fail_or_never_fired() {
             assert!(expected.is_none_or(|text| warnings[0].contains(text)), "{steps:?}: {warnings:?}");
         }
     }
+}
+
+#[test]
+fn only_a_timer_that_fails_to_the_end_of_the_final_year_is_invalid() {
+    use Step::Hold;
+
+    for (steps, verdict) in [
+        (&[Hold(1, 1), Hold(BROKEN, MONTH)][..], Verdict::Invalid),
+        (&[Hold(BROKEN, 1), Hold(REPAIRING, 10 * MONTH)], Verdict::Valid),
+        (&[Hold(BROKEN, 10 * MONTH)], Verdict::Valid),
+    ] {
+        let final_year = || Nemesis::time_jumps().interval(86_400 * SECOND);
+
+        for run in [
+            scripted::<Hall>(1, steps).nemesis(final_year()).run_seed(0),
+            scripted::<Replicated<Hall>>(3, steps).nemesis(final_year()).run_seed(0),
+        ] {
+            assert_eq!(run.verdict(), verdict, "{steps:?}: {:?}", run.explanations());
+            assert_eq!(run.explanations().concat().contains(FAILING), verdict == Verdict::Invalid);
+        }
+    }
+}
+
+#[test]
+fn a_failing_timer_is_found_shrunk_and_replayed() {
+    let faults = || [Nemesis::time_jumps(), Nemesis::kills()];
+    loaded(1, MONTH).nemeses(faults()).find(10).assert_valid();
+
+    let shrunk = loaded(BROKEN, MONTH).nemeses(faults()).find(10).shrink().unwrap();
+    assert_eq!(shrunk.reduction.left.operations, 1, "{shrunk}");
+
+    let reason = loaded(BROKEN, MONTH).schedule(shrunk.run.schedule).run_seed(0).explanations().concat();
+    assert!(reason.contains(FAILING) && reason.contains("the seat is stuck"), "{reason}");
 }
 
 #[test]

@@ -51,6 +51,8 @@ pub(crate) enum ProblemKind {
     BrokenRule(Rule),
     /// A restarted copy of the node differs in this request or field.
     RestartedCopy(String),
+    /// A durable timer of this event has kept failing through the final jumps of time.
+    FailingTimer(String),
     /// A process ended by itself.
     Crash,
     /// The invariant with this name does not hold, or the property panicked.

@@ -207,6 +207,10 @@ impl Cluster<'_> {
         self.network().bytes_in_flight + self.nodes.early_bytes
     }
 
+    pub(crate) fn has_made_final_jump(&self) -> bool {
+        self.phases.final_jumps_made > 0
+    }
+
     /// Returns the sum of all jumps of time so far, by which the wall clocks of nodes are ahead.
     pub(crate) fn jumped(&self) -> Duration {
         self.faults.jumped

@@ -279,6 +279,7 @@ impl<'h> Host<'h> {
 
         if self.cluster.is_done() {
             self.observe_end();
+            self.report_failing_timer();
             self.check_restarted_copies();
         }
         *transcriber = std::mem::take(&mut self.transcriber);

@@ -23,4 +23,13 @@ impl Host<'_> {
             }
         }
     }
+
+    /// Judges the timers at the end of a whole run. An earlier problem may be why one fails.
+    pub(super) fn report_failing_timer(&mut self) {
+        if !self.cluster.recording.has_problems()
+            && let Some((kind, text)) = self.timers.problem(&self.names)
+        {
+            self.cluster.recording.problem(kind, text);
+        }
+    }
 }

@@ -8,6 +8,9 @@ use crate::{base::journal::Cause, harness::node::NodeInput};
 impl Host<'_> {
     pub(super) fn jump(&mut self, length: Duration) {
         self.jumped += length;
+        if self.cluster.has_made_final_jump() {
+            self.timers.observe_final_jump(length);
+        }
 
         for node in 0..self.nodes.len() {
             if self.nodes[node].node.as_ref().is_some_and(|node| node.state().is_some()) {

@@ -60,7 +60,7 @@ pub(crate) struct Phases {
     pub(super) late_ends: LateEnds,
     /// The watch of the recovery, from its beginning, if nodes have to fall silent.
     traffic_watch: Option<TrafficWatch>,
-    final_jumps_made: usize,
+    pub(super) final_jumps_made: usize,
 }
 
 impl Phases {

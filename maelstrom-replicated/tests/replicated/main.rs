@@ -4,6 +4,7 @@
 
 mod atomic;
 mod bad_days;
+mod definite_errors;
 mod failover;
 mod generated;
 mod invariants;

@@ -129,12 +129,19 @@ pub mod gossip {
 
 /// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
 pub mod steps {
+    use super::notice::{DataName, Notice, Ownership};
     pub use crate::context::in_next_step;
     use crate::{context::Context, node::Node};
 
     /// Notes that the running handler has had an effect.
     pub fn note_effect<N: Node>(ctx: &Context<N>) {
         ctx.runtime().note_effect();
+    }
+
+    /// Tells a test that a later version may leave the data of this part behind.
+    pub fn mark_data_disposable<N: Node>(ctx: &Context<N>) {
+        let name = DataName::new(ctx.any.storage_name(), None);
+        ctx.runtime().notify(Notice::Data(name, Ownership::Claimed));
     }
 }
 

@@ -34,8 +34,8 @@ impl DataOwners {
                     let first = self.declared.entry(name.clone()).or_insert(version);
                     *first = version.min(*first);
                 }
-                _ if !self.is_inherited(name, version) => {}
                 Ownership::Claimed => _ = self.claimed.insert(name.clone()),
+                _ if !self.is_inherited(name, version) => {}
                 Ownership::Unclaimed => failures.push(failure(name)),
                 Ownership::Unknown => warnings.push(format!(
                     "an upgrade may abandon the stored data of {}: the new version has no durable fields. If that is meant, {CLAIM}",

@@ -12,7 +12,7 @@ use std::{
     rc::Rc,
 };
 
-use maelstrom::{Context, Result};
+use maelstrom::{__private::steps, Context, Result};
 
 use self::{
     disk::Disk,
@@ -85,6 +85,8 @@ impl State {
             },
         };
         if !options.durable {
+            // The field stores only the names of peers.
+            steps::mark_data_disposable(ctx);
             return Ok(state);
         }
 

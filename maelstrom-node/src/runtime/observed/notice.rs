@@ -51,7 +51,7 @@ pub struct DataName {
 pub enum Ownership {
     /// It declares this field or part.
     Declared,
-    /// It does not, but its start has read or removed the data.
+    /// The data needs no owner, usually because a start has read or removed it.
     Claimed,
     /// It has left the data alone.
     Unclaimed,

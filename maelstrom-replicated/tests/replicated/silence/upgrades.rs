@@ -1,6 +1,9 @@
 //! Upgrades that abandon data or forget their version, and those that only look so.
 
-use maelstrom::{Context, Durable, DurableMap, Node, Part, Result};
+use maelstrom::{
+    Context, Durable, DurableMap, Gossip, Node, Part, Result,
+    gossip::{Counter, Peers},
+};
 use maelstrom_replicated::Replicated;
 use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis};
 
@@ -209,4 +212,26 @@ fn a_rollback_to_a_later_version_than_the_first_abandons_nothing() {
         .scenario(async |cluster| Ok(cluster.client("n0").sell().await?))
         .every_order(Bounds::default().upgrades(3).downgrades(2))
         .assert_valid();
+}
+
+#[derive(Debug, Default)]
+struct Visited<const IS_DURABLE: bool> {
+    visits: Gossip<Counter>,
+}
+
+#[maelstrom::node(gossip(visits(durable = IS_DURABLE, peers = Peers::Topology)))]
+impl<const IS_DURABLE: bool> Visited<IS_DURABLE> {
+    #[rpc]
+    fn sell(&mut self, ctx: &Context<Self>) {
+        self.visits.set_peers(ctx.others().cloned());
+        self.visits.add(1);
+    }
+}
+
+#[test]
+fn only_a_durable_gossiped_field_is_abandoned() {
+    assert_eq!(failure(upgrade::<Visited<false>, New>(Start::Ignores), 1, false), None);
+
+    let reason = failure(upgrade::<Visited<true>, New>(Start::Ignores), 1, false).unwrap();
+    assert!(reason.contains("abandons the stored data of the part `visits`"), "{reason}");
 }

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use super::Runtime;
+use super::{Runtime, observed::notice::Notice};
 
 /// So many timers catch up in each period.
 const MAX_CATCH_UPS: usize = 500;
@@ -27,7 +27,7 @@ pub(crate) struct TimeJumps {
     pub(crate) is_in_timer_step: Cell<bool>,
     period_end: Cell<Duration>,
     catch_ups: Cell<usize>,
-    has_logged_limit: Cell<bool>,
+    has_reached_limit: Cell<bool>,
 }
 
 impl Runtime {
@@ -70,10 +70,8 @@ impl Runtime {
         }
         jumps.catch_ups.update(|count| count + timers);
 
-        if jumps.catch_ups.get() >= MAX_CATCH_UPS && !jumps.has_logged_limit.replace(true) {
-            self.log(format_args!(
-                "timers make up for a jump of time; the simulation runs only {MAX_CATCH_UPS} of them per second"
-            ));
+        if jumps.catch_ups.get() >= MAX_CATCH_UPS && !jumps.has_reached_limit.replace(true) {
+            self.notify(Notice::PacedTimers);
         }
     }
 }

@@ -15,6 +15,8 @@ pub enum Notice {
     MayHaveConverted,
     /// Waiters were tested at once, where an engine without fingerprints would have delayed their test.
     UndelayedTest,
+    /// Timers that make up for a jump of time have been slowed down.
+    PacedTimers,
 }
 
 /// What has happened to the durable timers of one event.
@@ -80,6 +82,7 @@ impl Notice {
             }
             ["may-have-converted"] => Self::MayHaveConverted,
             ["undelayed-test"] => Self::UndelayedTest,
+            ["paced-timers"] => Self::PacedTimers,
             _ => return None,
         })
     }
@@ -93,6 +96,7 @@ impl Notice {
             }
             Self::MayHaveConverted => vec!["may-have-converted"],
             Self::UndelayedTest => vec!["undelayed-test"],
+            Self::PacedTimers => vec!["paced-timers"],
         }
     }
 }
@@ -162,7 +166,8 @@ mod tests {
             TimerChange::RetriesEnded("1".to_owned()),
         ];
 
-        let mut notices = vec![Notice::TimersEnded, Notice::MayHaveConverted, Notice::UndelayedTest];
+        let mut notices =
+            vec![Notice::TimersEnded, Notice::MayHaveConverted, Notice::UndelayedTest, Notice::PacedTimers];
         notices.extend(changes.map(|change| Notice::Timer("A::b".to_owned(), change)));
         for field in [None, Some("stock")] {
             notices.extend(Ownership::ALL.map(|ownership| Notice::Data(DataName::new("", field), ownership)));

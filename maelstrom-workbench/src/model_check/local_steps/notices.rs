@@ -23,7 +23,7 @@ impl Noticed {
             match notice {
                 Notice::Timer(event, change) => self.timers.note_step(event, change),
                 Notice::UndelayedTest => _ = self.warnings.insert(UNDELAYED_TEST.to_owned()),
-                Notice::TimersEnded | Notice::Data(..) | Notice::MayHaveConverted => {}
+                Notice::TimersEnded | Notice::Data(..) | Notice::MayHaveConverted | Notice::PacedTimers => {}
             }
         }
     }

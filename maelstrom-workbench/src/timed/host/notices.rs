@@ -5,6 +5,9 @@ use maelstrom::__private::notice::Notice;
 use super::Host;
 use crate::{base::layout::role_of, harness::record::WarningKind};
 
+const PACED_TIMERS: &str = "timers that make up for each period of a jump of time were slowed down, and may still be behind at the end; \
+                            a longer `.recovery_time(…)` lets more of them run";
+
 impl Host<'_> {
     /// Takes the notices from a node's output, to which that may add failures.
     #[cold]
@@ -19,6 +22,7 @@ impl Host<'_> {
             match notice {
                 Notice::Timer(event, change) => self.timers.observe(node, event, change),
                 Notice::TimersEnded => self.timers.forget(node),
+                Notice::PacedTimers => self.cluster.recording.warn(WarningKind::Gap, PACED_TIMERS.to_owned()),
                 Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest => {}
             }
         }

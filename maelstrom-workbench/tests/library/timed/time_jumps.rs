@@ -183,7 +183,7 @@ fn timers_that_make_up_for_years_take_few_events() {
     let cases = [(Renewal::Durable, Some(kills())), (Renewal::Timer, None), (Renewal::Sleep, None)];
 
     for (renewal, fault) in cases {
-        jumping(Simulation::<Meter>::without_model())
+        let report = jumping(Simulation::<Meter>::without_model())
             .config(move |_| renewal)
             .load(|node, _| node.start().into())
             .always("there are few events", |nodes| nodes.iter().all(|node| *node.events < 30_000))
@@ -191,8 +191,11 @@ fn timers_that_make_up_for_years_take_few_events() {
             .client_timeout(100 * MS)
             .nemeses(fault)
             .seeds(0..2)
-            .run()
-            .assert_valid();
+            .run();
+        report.assert_valid();
+
+        let warnings = report.runs()[0].all_warnings().join("\n");
+        assert!(warnings.contains("may still be behind"), "{renewal:?}: {warnings}");
     }
 }
 

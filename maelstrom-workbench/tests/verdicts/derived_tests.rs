@@ -1,7 +1,7 @@
 //! Derived tests of a service whose mistakes need ids from its replies. The model checker refuses them, so they are no `Case`.
 //!
 //! Each seed draws a mistake, the kind of ids, and the options of a test. The right service has to pass, and the wrong one has to
-//! fail, shrink to a few steps, and fail again from the text of that schedule.
+//! fail, shrink to a few calls, and fail again from the text of that schedule.
 
 use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 
@@ -20,9 +20,11 @@ enum Mistake {
     VolatileTotal,
 }
 
-/// Each with the most steps that its failure may keep.
-const MISTAKES: [(Mistake, usize); 4] =
-    [(Mistake::Overflow, 4), (Mistake::StaleTimer, 5), (Mistake::StaleTotal, 3), (Mistake::VolatileTotal, 4)];
+const MISTAKES: [Mistake; 4] =
+    [Mistake::Overflow, Mistake::StaleTimer, Mistake::StaleTotal, Mistake::VolatileTotal];
+
+/// Two calls of `fill` with five boxes each, which have to be rented.
+const MAX_CALLS: usize = 12;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Options {
@@ -135,7 +137,7 @@ fn draw_test(draw: &mut Draw) -> Simulation<Depot> {
 
 fn check(case: u64, _: &Mutex<()>) {
     let mut draw = Draw::new(case);
-    let (mistake, max_steps) = MISTAKES[usize::try_from(case % 4).expect("it is small")];
+    let mistake = MISTAKES[usize::try_from(case % 4).expect("it is small")];
     let has_random_ids = draw.one_in(2);
     let test = draw_test(&mut draw);
     let [right, wrong] = [None, Some(mistake)]
@@ -150,7 +152,8 @@ fn check(case: u64, _: &Mutex<()>) {
 
     let shrunk = wrong.find(200).shrink().unwrap_or_else(|| panic!("case {case}: {mistake:?} is not found"));
     let schedule = &shrunk.run.schedule;
-    assert!(schedule.steps.len() <= max_steps, "case {case}: {shrunk}");
+    let calls = shrunk.reduction.left.operations;
+    assert!(calls <= if mistake == Mistake::StaleTimer { 2 } else { MAX_CALLS }, "case {case}: {shrunk}");
 
     let verdicts = [right, wrong]
         .map(|test| test.schedule(schedule.to_string().parse().expect("it is a schedule")).run().verdict());

@@ -42,7 +42,7 @@ pub(super) fn infer(read: Reader<'_>, given: Given<'_>) -> Shape {
     Shape::Unknown
 }
 
-/// Its methods return `None` where each value would be too deep.
+/// Its methods return `None` where there is no value, or each would be too deep.
 #[derive(Clone, Copy)]
 struct Inference<'i> {
     given: Given<'i>,
@@ -64,29 +64,36 @@ impl Inference<'_> {
     }
 
     fn without_null(self, read: Reader<'_>) -> Option<Shape> {
-        let empty_object = read(Input::Object(&[]));
-
         match (read(Input::Question), read(Input::Key("?"))) {
             (Err(Refusal::Asked(Asked::Enum(variants))), _) | (_, Err(Refusal::UnknownVariant(variants))) => {
                 Shape::one_of(variants.iter().filter_map(|variant| self.variant(variant, read)).collect())
             }
             (Err(Refusal::Asked(Asked::Struct(names))), _) => self.fields(Vec::new(), Some(names), read),
             (Err(Refusal::Asked(Asked::Tuple(length))), _) => self.tuple(Some(length), read),
-            _ if undeclared_field(&[], read).is_some() => self.fields(Vec::new(), None, read),
-            _ if read(Input::List(&[])) == Err(Refusal::Length(0)) => self.tuple(None, read),
-            _ => {
-                let mut shapes = scalars(&|value| read(Input::Value(value)).is_ok());
-
-                // A type that reads any JSON would have no end.
-                let reads_anything = shapes.len() > 2 && empty_object.is_ok();
-                let inner =
-                    Self { depth: if reads_anything { self.depth.min(1) } else { self.depth }, ..self };
-                shapes.extend(inner.list(read));
-                shapes.extend(inner.map(read));
-
-                Some(Shape::one_of(shapes).unwrap_or(Shape::Unknown))
-            }
+            (Err(Refusal::Asked(Asked::Unit)), _) => None,
+            _ => self.by_samples(read),
         }
+    }
+
+    fn by_samples(self, read: Reader<'_>) -> Option<Shape> {
+        let mut shapes = scalars(&|value| read(Input::Value(value)).is_ok());
+
+        if undeclared_field(&[], read).is_some() {
+            shapes.extend(self.fields(Vec::new(), None, read));
+            return Shape::one_of(shapes);
+        }
+        if read(Input::List(&[])) == Err(Refusal::Length(0)) {
+            shapes.extend(self.tuple(None, read));
+            return Shape::one_of(shapes);
+        }
+
+        // A type that reads any JSON would have no end.
+        let reads_anything = shapes.len() > 2 && read(Input::Object(&[])).is_ok();
+        let inner = Self { depth: if reads_anything { self.depth.min(1) } else { self.depth }, ..self };
+        shapes.extend(inner.list(read));
+        shapes.extend(inner.map(read));
+
+        Some(Shape::one_of(shapes).unwrap_or(Shape::Unknown))
     }
 
     fn variant(self, name: &'static str, read: Reader<'_>) -> Option<Shape> {
@@ -259,7 +266,10 @@ fn read_twice(
     read: Reader<'_>,
 ) -> Result<(), Refusal> {
     let mut entries = entries(earlier);
-    entries.extend([(key, value), (key, NULL)]);
+
+    // A `Deserialize` that is written by hand may read the duplicate too. Copies of copies would double at each level.
+    let duplicate = if matches!(value, Input::Value(_) | Input::Key(_)) { value } else { NULL };
+    entries.extend([(key, value), (key, duplicate)]);
 
     read(Input::Object(&entries))
 }

@@ -48,6 +48,7 @@ pub(crate) enum Asked {
     Struct(Names),
     Enum(Names),
     Tuple(usize),
+    Unit,
     Other,
 }
 
@@ -139,6 +140,14 @@ impl<'de> Deserializer<'de> for Input<'de> {
         visitor.visit_newtype_struct(self)
     }
 
+    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Refusal> {
+        self.read_as(Asked::Unit, visitor)
+    }
+
+    fn deserialize_unit_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value, Refusal> {
+        self.read_as(Asked::Unit, visitor)
+    }
+
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Refusal> {
         self.read_as(Asked::Tuple(length), visitor)
     }
@@ -181,7 +190,7 @@ impl<'de> Deserializer<'de> for Input<'de> {
     }
 
     forward_to_deserialize_any! {
-        bool f32 f64 char str string bytes byte_buf unit unit_struct seq map identifier ignored_any
+        bool f32 f64 char str string bytes byte_buf seq map identifier ignored_any
     }
 }
 

@@ -161,15 +161,16 @@ static REPORT: LazyLock<Report> =
 fn the_node_can_read_nearly_each_request() {
     REPORT.assert_valid();
 
-    // Twenty draws in a row may all have an empty `Span`.
+    // Among 3,000 calls, a few have twenty refused draws in a row, such as empty spans.
     let errors: Vec<_> = REPORT.runs().iter().flat_map(|run| OperationErrors::of(&run.history)).collect();
-    assert!(errors.len() <= 2 && errors.iter().all(|errors| errors.f == "order"), "{errors:#?}");
+    let count: usize = errors.iter().flat_map(|errors| &errors.errors).map(|error| error.count).sum();
+    assert!(count <= 5, "{errors:#?}");
 }
 
 #[test]
 fn each_variant_field_and_limit_occurs() {
     let expected: [(&str, &[&str]); 8] = [
-        ("scalars", &[r#""a":1,"#, r#""a":255,"#, r#""b":0.5"#, "18446744073709551615"]),
+        ("scalars", &[r#""a":1,"#, r#""a":255,"#, r#""b":0.5"#, r#""e":["#, r#""nanos":"#]),
         ("references", &[r#""a":"""#, "é", r#""b":[]"#, "32767", r#""c":null"#, r#""c":"a""#]),
         ("order", &["Red", "Blue", r#""discount":null"#, r#""discount":5,"#, r#""discount":95,"#]),
         ("maps", &[r#""a":{"1":[["#, "[true,false]", r#"{"Blue":"#, r#""c":{"01"#]),

@@ -12,10 +12,10 @@ struct Shop {
 #[maelstrom::node(atomic, durable(stock))]
 impl Shop {
     #[rpc(reply(left))]
-    fn restock(&mut self, item: String, count: u64) -> u64 {
+    fn restock(&mut self, item: String, count: u64) -> Result<u64> {
         let left = self.stock.entry(item).or_default();
-        *left += count;
-        *left
+        *left = left.checked_add(count).ok_or_else(|| Error::precondition_failed("too many"))?;
+        Ok(*left)
     }
 
     #[rpc(reply(left))]
@@ -24,27 +24,26 @@ impl Shop {
         *left = left.checked_sub(1).ok_or_else(|| Error::precondition_failed("sold out"))?;
         Ok(*left)
     }
+
+    /// Tests check this after each handler. It can also do without `before`.
+    #[invariant]
+    fn no_item_is_forgotten(&self, before: &Self) -> bool {
+        before.stock.keys().all(|item| self.stock.contains_key(item))
+    }
 }
 
 fn main() -> Result<()> {
     maelstrom::run::<Replicated<Shop>>()
 }
 
+/// Calls every handler, also those that you add, under kills and jumps of time. It does not judge the replies.
 #[test]
-fn three_members_behave_like_one_shop() {
-    use maelstrom_workbench::{Simulation, nemesis::Nemesis};
+fn the_shop_is_sound() {
+    maelstrom_workbench::Simulation::<Shop>::derived().find(200).assert_valid();
+}
 
-    Simulation::<Replicated<Shop>>::model::<Shop>()
-        .load(|shop, random| {
-            let item = format!("item {}", random.below(5));
-            match random.below(3) {
-                0 => shop.restock(item, 2).into(),
-                _ => shop.buy(item).into(),
-            }
-        })
-        .independent_by("item")
-        .nodes(3)
-        .nemeses([Nemesis::partitions(), Nemesis::kills()])
-        .run()
-        .assert_valid();
+/// The same on three members, under partitions too.
+#[test]
+fn the_shop_survives_failovers() {
+    maelstrom_workbench::Simulation::<Replicated<Shop>>::derived().find(5).assert_valid();
 }

@@ -53,7 +53,8 @@ pub struct Client<'c, S: Node, To: Recipients>(S::Client<'c, To>);
 impl<S: Node> Replicated<S> {
     /// Returns the node for a property of a test, if this member runs it.
     ///
-    /// The node is ahead of the log, so a failover may undo its last changes. For a moment, a deposed leader has one too.
+    /// The node is ahead of the log, so a failover may undo its last changes. For a moment, a deposed leader has one too, and
+    /// during an election no member has. So look for acknowledged writes with `eventually_in_cluster`.
     pub fn node(&self) -> Option<Ref<'_, S>> {
         Ref::filter_map(self.member.engine()?, |engine| engine.node()?.downcast_ref()).ok()
     }

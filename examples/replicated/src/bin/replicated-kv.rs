@@ -37,6 +37,11 @@ fn main() -> Result<()> {
 }
 
 #[test]
+fn the_store_is_sound() {
+    maelstrom_workbench::Simulation::<Store>::derived().find(20).assert_valid();
+}
+
+#[test]
 fn it_is_linearizable_under_partitions_and_kills() {
     use std::time::Duration;
 

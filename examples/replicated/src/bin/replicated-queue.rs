@@ -23,7 +23,7 @@ struct Job {
 #[derive(Debug, Default)]
 struct Queue {
     ready: DurableMap<u64, Job>,
-    /// The delayed and the claimed jobs, each of which has a timer.
+    /// The delayed and the claimed jobs.
     hidden: DurableMap<u64, Job>,
     dead: DurableMap<u64, Job>,
     timers: DurableTimers<u64>,
@@ -83,6 +83,11 @@ impl Queue {
         let jobs = if job.attempts < MAX_ATTEMPTS { &mut self.ready } else { &mut self.dead };
         jobs.insert(id, job);
     }
+
+    #[invariant]
+    fn each_hidden_job_has_a_timer(&self) -> bool {
+        self.hidden.keys().eq(self.timers.keys())
+    }
 }
 
 fn main() -> Result<()> {
@@ -105,6 +110,12 @@ mod tests {
 
     const JOBS: u64 = 8;
     const WORKING_TIME: Duration = Duration::from_secs(50);
+
+    #[test]
+    fn the_queue_is_sound() {
+        Simulation::<Queue>::derived().find(50).assert_valid();
+        Simulation::<Replicated<Queue>>::derived().find(3).assert_valid();
+    }
 
     /// What the workers have seen.
     #[derive(Default)]

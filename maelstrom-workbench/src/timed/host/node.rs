@@ -98,6 +98,6 @@ impl HostedNode {
         if self.is_paused {
             return None;
         }
-        self.sync_end.or_else(|| Some(self.started_at + self.timer?))
+        self.sync_end.or_else(|| self.started_at.checked_add(self.timer?))
     }
 }

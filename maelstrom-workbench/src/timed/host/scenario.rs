@@ -97,7 +97,8 @@ impl ScenarioRun {
         }
 
         let polled = panics::catch(|| Participant::poll(self.work.as_mut()));
-        self.deadline = self.engines.iter().filter_map(Engine::deadline).min().map(|at| started_at + at);
+        self.deadline =
+            self.engines.iter().filter_map(Engine::deadline).min().and_then(|at| started_at.checked_add(at));
 
         match polled {
             Ok(Poll::Pending) => None,

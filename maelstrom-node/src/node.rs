@@ -52,7 +52,7 @@ pub trait Node: Sized + 'static {
 
     /// Lets the type of a parameter read from the deserializer of a derived load.
     #[doc(hidden)]
-    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_>, _: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }
 

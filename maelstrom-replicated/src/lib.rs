@@ -74,7 +74,10 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
 
     const MESSAGES: &'static Messages = &S::MESSAGES.replicated();
 
-    fn __read_parameter<'m, D: Deserializer<'m>>(parameter: Parameter<'_>, input: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Deserializer<'m>>(
+        parameter: Parameter<'_, 'm>,
+        input: D,
+    ) -> Result<(), D::Error> {
         S::__read_parameter(parameter, input)
     }
 

@@ -30,11 +30,11 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
     (!arms.is_empty()).then(|| {
         quote! {
             fn __read_parameter<'m, #format: #krate::__private::Deserializer<'m>>(
-                #request: #module::Parameter<'_>,
+                #request: #module::Parameter<'_, 'm>,
                 #incoming: #format,
             ) -> ::core::result::Result<(), #format::Error> {
                 #[allow(unused_imports)]
-                use #module::{Unreadable as _, WithText as _};
+                use #module::Unreadable as _;
 
                 match (#request.parts, #request.kind, #request.index) {
                     #(#arms)*
@@ -46,12 +46,24 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
 }
 
 fn read(field: &Field, module: &TokenStream, names: &Names) -> TokenStream {
-    let (ty, incoming) = (fields::decoded_type(field), &names.incoming);
+    let Names { incoming, request, .. } = names;
+    let ty = fields::decoded_type(field);
 
-    if let Some(function) = &field.options.deserialize_with {
-        quote!(#module::With(#function, #incoming, ::core::marker::PhantomData::<#ty>).read_parameter())
-    } else {
-        quote!(#module::Plain::<#ty>::read_parameter(#incoming))
+    let plain = quote!(#module::Plain::<#ty>::read_parameter(#incoming));
+    let Some(function) = &field.options.deserialize_with else { return plain };
+
+    // It is known to take any deserializer, and the map's own type would not show its keys.
+    if function.to_string().replace(' ', "").ends_with("maelstrom::pairs::deserialize") {
+        return quote!(#function(#incoming).map(|_: #ty| ()));
+    }
+
+    quote! {
+        match #request.encoded {
+            ::core::option::Option::Some(#incoming) => {
+                #module::decoded(#incoming.field_with::<#ty>("value", #function, || ::core::option::Option::None))
+            }
+            ::core::option::Option::None => #plain,
+        }
     }
 }
 

@@ -7,20 +7,26 @@
 
 use std::marker::PhantomData;
 
-use serde::{Deserialize, Deserializer};
-use serde_json::value::RawValue;
+use serde::{Deserialize, Deserializer, de};
 
 use super::declared::Handled;
-use crate::part::{Messages, PartKind};
+use crate::{
+    error::Error,
+    part::{Messages, PartKind},
+    wire::RawPayload,
+};
 
 /// A parameter of a handler.
 #[derive(Clone, Copy, Debug)]
-pub struct Parameter<'p> {
+pub struct Parameter<'p, 'm> {
     /// The indices of the parts that lead to the handler.
     pub parts: &'p [usize],
     /// The type of the message, without the prefixes of those parts.
     pub kind: &'p str,
     pub index: usize,
+    /// A message with the field `value`. A `deserialize_with` function reads that, since it need not accept another deserializer.
+    /// Without it, the parameter's type reads instead.
+    pub encoded: Option<&'p RawPayload<'m>>,
 }
 
 /// A type of message that clients may send.
@@ -33,7 +39,7 @@ pub struct ClientMessage {
     pub is_read: bool,
 }
 
-impl Parameter<'_> {
+impl Parameter<'_, '_> {
     /// Returns the same parameter, as the first of its parts sees it.
     #[must_use]
     pub fn in_part(self) -> Self {
@@ -102,21 +108,7 @@ pub trait Unreadable {
 
 impl<T: ?Sized> Unreadable for Plain<T> {}
 
-/// Reads a `T` from `D`, with the function of `deserialize_with`.
-#[expect(missing_debug_implementations, reason = "it lasts for one expression")]
-pub struct With<T, F, D>(pub F, pub D, pub PhantomData<T>);
-
-impl<'m, T, F: FnOnce(D) -> Result<T, D::Error>, D: Deserializer<'m>> With<T, F, D> {
-    pub fn read_parameter(self) -> Result<(), D::Error> {
-        self.0(self.1).map(drop)
-    }
+/// Converts the result of a `deserialize_with` function.
+pub fn decoded<T, E: de::Error>(result: Result<T, Error>) -> Result<(), E> {
+    result.map(drop).map_err(|_| E::custom("its `deserialize_with` function refuses that"))
 }
-
-/// A node also accepts a function that reads only JSON text. Such a parameter seems to take any value.
-pub trait WithText<'m, E>: Sized {
-    fn read_parameter(self) -> Result<(), E> {
-        Ok(())
-    }
-}
-
-impl<'m, T, R, F: FnOnce(&'m RawValue) -> R, D: Deserializer<'m>> WithText<'m, D::Error> for With<T, F, D> {}

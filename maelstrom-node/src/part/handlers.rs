@@ -21,7 +21,7 @@ pub trait Handlers<B>: Node {
     type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
     const MESSAGES: &'static Messages;
 
-    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_>, _: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }
 

@@ -30,7 +30,7 @@ pub trait Declares {
 
     const DECLARED: &'static Messages;
 
-    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_>, _: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }
 }

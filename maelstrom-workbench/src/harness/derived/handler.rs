@@ -7,7 +7,7 @@ use maelstrom::{
         declared::Presence,
         parameters::{self, ClientMessage},
     },
-    NodeId,
+    NodeId, RawPayload,
 };
 
 use super::{
@@ -15,12 +15,13 @@ use super::{
     inference::{Reader, infer},
     input::{Input, Refusal},
     name::{Name, Words},
+    scalars::scalars,
     shape::Shape,
 };
 use crate::{Value, harness::panics};
 
 /// Lets the type of one of a node's parameters read an input.
-pub(crate) type ReadParameter = fn(parameters::Parameter<'_>, Input<'_>) -> Result<(), Refusal>;
+pub(crate) type ReadParameter = for<'m> fn(parameters::Parameter<'_, 'm>, Input<'m>) -> Result<(), Refusal>;
 
 #[derive(Debug)]
 pub(super) struct Handler {
@@ -54,19 +55,27 @@ impl Handler {
 
     /// A value at which the type panics is not refused: the run is to show that panic.
     pub(super) fn refuses(&self, parameter: &Parameter, value: &Value) -> bool {
-        panics::catch(|| self.read(parameter.index, Input::Value(value))).is_ok_and(|read| read.is_err())
+        panics::catch(|| self.decode(parameter.index, value)).is_ok_and(|read| read.is_err())
     }
 
     fn parameter(&self, index: usize, hints: &HintsInUse<'_>) -> Parameter {
         let field = &self.message.handled.message.fields[index];
         let given = |name: &'static str, read: Reader<'_>| hints.values(&self.message, name, read);
-        let read = |input: Input<'_>| {
-            panics::catch(|| self.read(index, input)).unwrap_or_else(|(_, text)| Err(Refusal::Other(text)))
+        let read = |input: Input<'_>| without_panic(&|| self.read(index, input, None));
+        let decode = |input: Input<'_>| match input {
+            Input::Value(value) => without_panic(&|| self.decode(index, value)),
+            _ => read(input),
         };
 
-        let listed = given(field.ident, &read).or_else(|| given(field.name, &read));
+        // Most encodings are a text or a number. Any other is taken to check the values of the parameter's type.
+        let encoded = || {
+            let accepts = |value: &Value| field.has_own_encoding && decode(Input::Value(value)).is_ok();
+            Shape::one_of(scalars(&accepts))
+        };
+
+        let listed = given(field.ident, &decode).or_else(|| given(field.name, &decode));
         let is_given = listed.is_some();
-        let mut shape = listed.unwrap_or_else(|| infer(&read, &given));
+        let mut shape = listed.or_else(encoded).unwrap_or_else(|| infer(&read, &given));
 
         // A node may send to such a name, and a message to nobody would fail the test.
         if (field.type_name)().contains(type_name::<NodeId>()) {
@@ -76,10 +85,30 @@ impl Handler {
         Parameter { index, name: Name::new(field.name), is_given, shape, presence: field.presence }
     }
 
-    fn read(&self, index: usize, input: Input<'_>) -> Result<(), Refusal> {
-        let ClientMessage { parts, handled, .. } = &self.message;
-        (self.read)(parameters::Parameter { parts, kind: handled.message.kind, index }, input)
+    /// Reads a value as the node would.
+    fn decode(&self, index: usize, value: &Value) -> Result<(), Refusal> {
+        if !self.message.handled.message.fields[index].has_own_encoding {
+            return self.read(index, Input::Value(value), None);
+        }
+
+        let text = format!(r#"{{"value":{value}}}"#);
+        let encoded = serde_json::from_str(&text).expect("it was written as JSON");
+        self.read(index, Input::Value(value), Some(&encoded))
     }
+
+    fn read<'m>(
+        &self,
+        index: usize,
+        input: Input<'m>,
+        encoded: Option<&RawPayload<'m>>,
+    ) -> Result<(), Refusal> {
+        let ClientMessage { parts, handled, .. } = &self.message;
+        (self.read)(parameters::Parameter { parts, kind: handled.message.kind, index, encoded }, input)
+    }
+}
+
+fn without_panic(read: &dyn Fn() -> Result<(), Refusal>) -> Result<(), Refusal> {
+    panics::catch(read).unwrap_or_else(|(_, text)| Err(Refusal::Other(text)))
 }
 
 pub(super) fn kind_of(message: &ClientMessage) -> String {

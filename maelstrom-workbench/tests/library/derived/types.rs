@@ -99,7 +99,9 @@ struct Borrowed<'m> {
     text: &'m str,
 }
 
-fn not_empty<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<Ends>, D::Error> {
+fn not_empty<'de, D: Deserializer<'de, Error = serde_json::Error> + Copy>(
+    input: D,
+) -> Result<Vec<Ends>, D::Error> {
     Some(Vec::deserialize(input)?).filter(|list| !list.is_empty()).ok_or_else(|| D::Error::custom("empty"))
 }
 

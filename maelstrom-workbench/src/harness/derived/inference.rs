@@ -133,15 +133,14 @@ impl Inference<'_> {
                 continue;
             }
 
-            // The fields after a tag depend on its value. With `content`, the tag is the first of two declared fields.
             let name = Name::new(name);
-            let may_be_tag = declared.is_none_or(|rest| fields.is_empty() && rest.len() == 1);
-            if let Some(tags) = shape.variants().filter(|_| may_be_tag) {
-                let with_tag = |tag: &Shape| {
-                    let tagged = [&fields[..], &[Field { name, shape: tag.clone() }]].concat();
-                    self.fields(tagged, declared, read)
-                };
-                return Shape::one_of(tags.iter().filter_map(with_tag).collect());
+            let with_shape = |shape| [&fields[..], &[Field { name, shape }]].concat();
+            let variants: Vec<Vec<Field>> = shape.variants().into_iter().flatten().map(with_shape).collect();
+
+            if is_tag(&variants, declared, read) {
+                return Shape::one_of(
+                    variants.into_iter().filter_map(|it| self.fields(it, declared, read)).collect(),
+                );
             }
             fields.push(Field { name, shape });
         }
@@ -214,6 +213,21 @@ impl Inference<'_> {
 
         // A collection that must not be empty looks at its item. Any other type refuses both in the same way.
         (read_item(NULL) != of_empty).then(|| with_items(self))?
+    }
+}
+
+/// Whether the rest of a struct may depend on its last field so far. Each variant has those fields, with one value for the last.
+fn is_tag(variants: &[Vec<Field>], declared: Option<Names>, read: Reader<'_>) -> bool {
+    let Some(first) = variants.first() else { return false };
+
+    // A tag comes first, and with `content` it has one declared field after it. Only that of a flattened enum comes later.
+    match declared {
+        Some(rest) => first.len() == 1 && rest.len() == 1,
+        None if first.len() == 1 => true,
+        None => {
+            let next = undeclared_field(first, read);
+            variants.iter().any(|fields| undeclared_field(fields, read) != next)
+        }
     }
 }
 

@@ -68,8 +68,26 @@ enum Expression {
 #[serde(tag = "kind")]
 enum Internal {
     Unit,
-    Nested { list: Vec<Ends>, pair: (bool, Colour), inner: Adjacent, note: Option<Ulid> },
+    Nested {
+        list: Vec<Ends>,
+        pair: (bool, Colour),
+        inner: Adjacent,
+        note: Option<Ulid>,
+    },
     Newtype(Ends),
+    Many {
+        a: Colour,
+        b: Colour,
+        c: Colour,
+        d: Colour,
+        e: Colour,
+        f: Colour,
+        g: Colour,
+        h: Colour,
+        i: Colour,
+        j: Colour,
+        k: Colour,
+    },
 }
 
 #[derive(Serialize, Deserialize)]

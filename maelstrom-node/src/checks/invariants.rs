@@ -60,6 +60,10 @@ impl Invariants {
         });
     }
 
+    pub(super) fn forget_before(&mut self) {
+        self.before = None;
+    }
+
     pub(super) fn accept_changes(&mut self, node: &mut dyn AnyNode) {
         with_state(self.part.as_ref(), node, &mut |state| self.before = copy_for(&self.unbroken, state));
     }

@@ -128,6 +128,11 @@ fn after_poll(root: &Weak<Shared>, task: &str, handling: Option<Handling>) {
     let Some(shared) = root.upgrade() else { return };
     let Some(checks) = &shared.whole.checks else { return };
 
+    // An earlier task of this step still waits for its callbacks, so `before` would span both.
+    if !checks.callbacks.borrow().is_empty() {
+        checks.invariants.borrow_mut().iter_mut().for_each(Invariants::forget_before);
+    }
+
     // There is no node yet while `#[init]` waits.
     shared.place.with_lent(|node| checks.after_handler(&shared, node, &format_args!("`{task}`"), handling));
 }

@@ -151,7 +151,7 @@ impl TimerWatch {
     pub(crate) fn problem(&self, nodes: &[String]) -> Option<(ProblemKind, String)> {
         self.failing.iter().find_map(|((node, event, key), Failures { last_error, first, last })| {
             let days = last.saturating_sub(*first).as_secs() / SECONDS_PER_DAY;
-            if days < MAX_FAILING_DAYS {
+            if days < MAX_FAILING_DAYS || self.has_sound_timer(*node) {
                 return None;
             }
 
@@ -162,6 +162,13 @@ impl TimerWatch {
             );
             Some((ProblemKind::FailingTimer(event.clone()), text))
         })
+    }
+
+    /// Whether a timer is left for which a failing one may wait. A chain of timers makes only one step in each jump.
+    fn has_sound_timer(&self, node: usize) -> bool {
+        let fails =
+            |event: &String| self.failing.keys().any(|(owner, other, _)| *owner == node && other == event);
+        self.pending.iter().any(|(owner, event)| *owner == node && !fails(event))
     }
 
     /// Returns what a whole run has shown.

@@ -10,6 +10,8 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
 };
 
+const DAY: Duration = Duration::from_secs(86_400);
+
 #[maelstrom::protocol]
 trait Greeter {
     #[rpc]
@@ -105,6 +107,61 @@ impl Alarms {
     }
 }
 
+/// Correct, although `close` fails until 30 other timers have fired.
+#[derive(Default)]
+struct Loan {
+    paid: Durable<u8>,
+    instalments: DurableTimers<u8>,
+    end: DurableTimers<u8>,
+}
+
+#[maelstrom::node(atomic, durable(paid, instalments(on_due = pay), end(on_due = close)))]
+impl Loan {
+    #[rpc]
+    fn lend(&mut self, ctx: &Context<Self>) {
+        *self.paid = 0;
+        self.instalments.after(ctx, 1, DAY);
+        self.end.after(ctx, 30, 31 * DAY);
+    }
+
+    #[event]
+    fn pay(&mut self, ctx: &Context<Self>, amount: u8) {
+        *self.paid += amount;
+        if *self.paid < 30 {
+            self.instalments.after(ctx, amount, DAY);
+        }
+    }
+
+    #[event]
+    fn close(&mut self, owed: u8) -> maelstrom::Result<()> {
+        (*self.paid == owed)
+            .then_some(())
+            .ok_or_else(|| maelstrom::Error::precondition_failed("not paid yet"))
+    }
+}
+
+/// Correct, although a jump wakes several of its handlers before any callback runs.
+#[derive(Clone, Default)]
+struct Sleepers(u64);
+
+#[maelstrom::node]
+impl Sleepers {
+    #[rpc]
+    async fn count(node: &Handle<Self>, ctx: &Context<Self>) {
+        ctx.sleep(Duration::from_millis(200)).await;
+        node.with(|sleepers| sleepers.0 += 1);
+        ctx.callback(|()| SleepersEvent::Counted)(());
+    }
+
+    #[event]
+    fn counted(&mut self) {}
+
+    #[invariant]
+    fn counts_one_by_one(&self, before: &Self) -> bool {
+        self.0 <= before.0 + 1
+    }
+}
+
 #[derive(Default)]
 struct Euros {
     total: Durable<u64>,
@@ -186,6 +243,12 @@ fn a_fault_of_the_test_replaces_that_of_the_preset() {
 #[test]
 fn statistics_long_polls_and_extreme_durations_are_no_failures() {
     Simulation::<Alarms>::derived().find(30).assert_valid();
+}
+
+#[test]
+fn what_only_a_jump_brings_together_is_no_failure() {
+    assert_eq!(Simulation::<Loan>::derived().run().verdict(), Verdict::Valid);
+    Simulation::<Sleepers>::derived().seeds(0..4).run().assert_valid();
 }
 
 #[test]

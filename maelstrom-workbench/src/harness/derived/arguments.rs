@@ -26,7 +26,8 @@ pub(super) struct Arguments<'a> {
     pub(super) unix_time: Duration,
     /// Whether the handler has refused all calls so far, or the type the last value.
     pub(super) is_refused: bool,
-    /// The earlier call from which the last value was taken.
+    pub(super) is_follow_up: bool,
+    /// The call that it follows up, or else the one from which the last value was taken.
     pub(super) source: Option<&'a [Known]>,
     /// The numbers and texts so far.
     pub(super) drawn: Vec<Known>,
@@ -127,7 +128,7 @@ impl<'a> Arguments<'a> {
         };
 
         // A small number may be an id by luck. It still has to follow that id when calls are removed.
-        let mut made = self.memory.calls.iter().flatten().filter(|known| known.link.is_some());
+        let mut made = self.memory.values().filter(|known| known.link.is_some());
         let same = made.find(|known| known.suits(name.words) && known.value == value);
         self.note(name, value, same.and_then(|known| known.link.clone()))
     }
@@ -173,6 +174,10 @@ impl<'a> Arguments<'a> {
             return Some(known);
         }
 
+        if let Some(known) = self.by_other_name(name, shape) {
+            return Some(known);
+        }
+
         let mut candidates = self.candidates(name, shape)?;
         if keeps_together && !self.drawn.is_empty() && self.random.fraction() < 0.7 {
             let is_drawn =
@@ -186,8 +191,22 @@ impl<'a> Arguments<'a> {
 
         let recent = *pick(self.random, &[1, 3, 8, usize::MAX]);
         let (known, call) = *pick(self.random, &candidates[candidates.len().saturating_sub(recent)..]);
-        self.source = Some(call);
+        if !self.is_follow_up {
+            self.source = Some(call);
+        }
         Some(known)
+    }
+
+    /// Sometimes returns a value that the node made in the call that is followed up, for a field that no earlier value suits. So the
+    /// `code` of `invite` gets to the `invitation` of `join`.
+    fn by_other_name(&mut self, name: Name, shape: &Shape) -> Option<&'a Known> {
+        let source = self.source.filter(|_| self.is_follow_up && self.random.coin())?;
+        if self.memory.values().any(|known| known.suits(name.words)) {
+            return None;
+        }
+
+        let is_unused = |known: &Known| self.drawn.iter().all(|drawn| drawn.link != known.link);
+        source.iter().rfind(|known| known.link.is_some() && shape.may_have(&known.value) && is_unused(known))
     }
 
     /// Draws a class of earlier values, and returns its members, oldest first.
@@ -196,7 +215,7 @@ impl<'a> Arguments<'a> {
 
         // By whether their names suit, and whether the node has made them. The last class is that of new values.
         let mut classes = [
-            (Some((true, true)), 10.0),
+            (Some((true, true)), if self.is_follow_up { 40.0 } else { 10.0 }),
             (Some((true, false)), 2.0),
             (Some((false, true)), [0.3, 1.0, 5.0][self.style.choice(name.text, 3)]),
             (Some((false, false)), if is_text { 1.5 } else { 0.4 }),
@@ -209,12 +228,12 @@ impl<'a> Arguments<'a> {
 
             let mut members = Vec::new();
             for call in &self.memory.calls {
-                for known in call {
+                for known in &call.values {
                     if known.link.is_some() == is_made
                         && known.suits(name.words) == suits
                         && shape.may_have(&known.value)
                     {
-                        members.push((known, &call[..]));
+                        members.push((known, &call.values[..]));
                     }
                 }
             }

@@ -1,4 +1,7 @@
 //! The calls of a derived load in one run.
+//!
+//! Among many handlers, independent calls seldom get through a series such as `checkout`, `pay`, `ship` and `refund`. So some calls
+//! are *follow-ups*: they take the values of a recent call, preferably of a handler that seldom succeeds, to a handler that suits them.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -7,8 +10,9 @@ use maelstrom::__private::Patience;
 use super::{
     DerivedLoad,
     arguments::Arguments,
+    handler::Handler,
     links,
-    memory::{Memory, OpenCall},
+    memory::{Known, Memory, OpenCall},
     name::Words,
     style::{Style, weighted},
 };
@@ -20,7 +24,7 @@ use crate::{
 
 const RETRIES: u32 = 2;
 /// The number of calls without a success after which a handler also gets unusual values.
-const MAX_USUAL_CALLS: usize = 3;
+const MAX_USUAL_CALLS: u32 = 3;
 
 /// The client and the moment for which a call is drawn.
 #[derive(Clone, Copy, Debug, Default)]
@@ -40,8 +44,14 @@ pub(crate) struct DerivedCalls {
     count: u64,
     /// The last call of each worker.
     open: BTreeMap<usize, OpenCall>,
-    /// The number of calls of each handler, or `None` once one has succeeded.
-    without_success: BTreeMap<Words, Option<usize>>,
+    counts: BTreeMap<Words, Counts>,
+}
+
+/// The calls of one handler so far.
+#[derive(Clone, Copy, Debug, Default)]
+struct Counts {
+    calls: u32,
+    successes: u32,
 }
 
 impl DerivedCalls {
@@ -52,7 +62,7 @@ impl DerivedCalls {
             memory: Memory::default(),
             count: 0,
             open: BTreeMap::new(),
-            without_success: BTreeMap::new(),
+            counts: BTreeMap::new(),
         }
     }
 
@@ -76,26 +86,36 @@ impl DerivedCalls {
     /// Learns from the successful reply to a worker's last call.
     pub(crate) fn succeeded(&mut self, worker: usize, reply: &Value) {
         if let Some(call) = self.open.remove(&worker) {
-            self.without_success.insert(call.handler, None);
-            self.memory.add(call, reply);
+            let counts = self.counts.entry(call.handler).or_default();
+            counts.successes += 1;
+
+            let priority = weight_of_kind(call.is_read) / f64::from(counts.successes);
+            self.memory.add(call, reply, priority);
         }
     }
 
     /// Returns a call without a number. It has links only after a reply.
     pub(crate) fn draw(&mut self, caller: Caller, random: &mut Stream) -> Op {
-        let handlers = &self.load.versions[caller.version];
-        let weights = handlers.iter().map(|handler| if handler.message.is_read { 0.5 } else { 1.0 });
-        let handler = &handlers[weighted(random, weights)];
+        let style = self.style.get_or_insert_with(|| Style::draw(random, &self.load.suggested_formats()));
+        let earlier =
+            (random.fraction() < style.follow_ups).then(|| self.memory.choose_call(random)).flatten();
+        let source = earlier.map(|index| &self.memory.calls[index].values[..]);
 
-        let failures = self.without_success.entry(handler.words).or_insert(Some(0));
-        *failures = failures.map(|count| count + 1);
+        let handlers = &self.load.versions[caller.version];
+        let weights: Vec<f64> =
+            handlers.iter().map(|handler| weight(handler, source, &self.counts)).collect();
+        let handler = &handlers[weighted(random, weights.iter().copied())];
+
+        let counts = self.counts.entry(handler.words).or_default();
+        counts.calls += 1;
 
         let mut arguments = Arguments {
-            style: self.style.get_or_insert_with(|| Style::draw(random, &self.load.suggested_formats())),
+            style,
             memory: &self.memory,
             unix_time: caller.unix_time,
-            is_refused: *failures > Some(MAX_USUAL_CALLS) && random.coin(),
-            source: None,
+            is_refused: counts.successes == 0 && counts.calls > MAX_USUAL_CALLS && random.coin(),
+            is_follow_up: source.is_some(),
+            source,
             drawn: Vec::new(),
             random,
         };
@@ -134,4 +154,20 @@ impl DerivedCalls {
         op.value = links::escaped(op.value);
         if let Some(sending) = sending { sending.attach(op) } else { op }
     }
+}
+
+/// Returns how likely a handler is called next. A follow-up has the values of its `source`.
+fn weight(handler: &Handler, source: Option<&[Known]>, counts: &BTreeMap<Words, Counts>) -> f64 {
+    let usual = weight_of_kind(handler.message.is_read);
+    let Some(source) = source else { return usual };
+
+    let is_suited = handler.parameters.iter().any(|it| source.iter().any(|known| known.suits(it.name.words)));
+    let successes = counts.get(&handler.words).map_or(0, |counts| counts.successes);
+
+    usual * if is_suited { 6.0 } else { 1.0 } / f64::from(1 + successes).sqrt()
+}
+
+/// A read leads to no new state.
+fn weight_of_kind(is_read: bool) -> f64 {
+    if is_read { 0.5 } else { 1.0 }
 }

@@ -2,14 +2,17 @@
 
 use std::{fmt::Write, rc::Rc};
 
-use super::{links, name::Words};
-use crate::Value;
+use super::{links, name::Words, style::weighted};
+use crate::{Value, base::random::Stream};
 
 /// The number of calls that are remembered.
 const MAX_CALLS: usize = 48;
 /// The number of values that are taken from one reply, and the length of a text among them.
 const MAX_VALUES: usize = 24;
 const MAX_TEXT_BYTES: usize = 1_024;
+/// The factors by which a call's priority falls, since its values get stale, and may lead nowhere.
+const PRIORITY_AFTER_NEW_CALL: f64 = 0.85;
+const PRIORITY_AFTER_FOLLOW_UP: f64 = 0.75;
 
 /// A number or a text of a call.
 #[derive(Clone, Debug)]
@@ -25,7 +28,8 @@ pub(super) struct Known {
 impl Known {
     /// Whether a field may mean it, as `order` may mean the `id` of `create_order`, or `attempt` the `attempts` of a job.
     pub(super) fn suits(&self, field: Words) -> bool {
-        field.are_within(self.name.and(self.owner)) || self.name.are_within(field)
+        field.are_within(self.name.and(self.owner))
+            || self.owner == Words::default() && self.name.are_within(field)
     }
 }
 
@@ -38,22 +42,30 @@ pub(super) struct OpenCall {
     pub(super) arguments: Vec<Known>,
 }
 
-/// The values of successful calls. Those of one call belong together, as a lock and its token do.
+/// A successful call.
+#[derive(Debug)]
+pub(super) struct EarlierCall {
+    /// They belong together, as a lock and its token do.
+    pub(super) values: Vec<Known>,
+    /// The weight with which it is chosen for a follow-up.
+    pub(super) priority: f64,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Memory {
-    pub(super) calls: Vec<Vec<Known>>,
+    pub(super) calls: Vec<EarlierCall>,
     /// The number of calls so far. It varies what is kept, without a draw from the seed.
     count: usize,
 }
 
 impl Memory {
-    pub(super) fn add(&mut self, call: OpenCall, reply: &Value) {
+    pub(super) fn add(&mut self, call: OpenCall, reply: &Value, priority: f64) {
         let OpenCall { number, handler, is_read, arguments: mut values } = call;
         let asked = values.len();
 
         for (path, mut known) in self.leaves(reply, handler) {
             // A read and a text may repeat an older value. An equal number in the reply to a write may be a new id.
-            let older = self.calls.iter().flatten().filter(|_| is_read || known.value.as_str().is_some());
+            let older = self.values().filter(|_| is_read || known.value.as_str().is_some());
             let source =
                 values.iter().chain(older).find(|it| it.suits(known.name) && it.value == known.value);
 
@@ -66,12 +78,27 @@ impl Memory {
 
         self.count += 1;
         if values.len() > if is_read { asked } else { 0 } {
-            self.calls.push(values);
+            for earlier in &mut self.calls {
+                earlier.priority *= PRIORITY_AFTER_NEW_CALL;
+            }
+            self.calls.push(EarlierCall { values, priority });
         }
         // Some of the first calls stay, since later ones build on what they have created.
         if self.calls.len() > MAX_CALLS {
             self.calls.remove(self.count % (MAX_CALLS / 2));
         }
+    }
+
+    pub(super) fn values(&self) -> impl Iterator<Item = &Known> {
+        self.calls.iter().flat_map(|call| &call.values)
+    }
+
+    /// Returns the index of the call that the next one is to follow up, if there is any.
+    pub(super) fn choose_call(&mut self, random: &mut Stream) -> Option<usize> {
+        let index = weighted(random, self.calls.iter().map(|call| call.priority));
+
+        self.calls.get_mut(index)?.priority *= PRIORITY_AFTER_FOLLOW_UP;
+        Some(index)
     }
 
     /// Returns the numbers and texts within a value, with their paths. Of a list, it takes one element, or all of a short one.

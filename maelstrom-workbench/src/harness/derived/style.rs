@@ -28,6 +28,8 @@ pub(super) struct Style {
     extremes: f64,
     /// The weight of a new value against those of earlier calls.
     pub(super) novelty: f64,
+    /// The probability that a call follows up an earlier one.
+    pub(super) follow_ups: f64,
     /// The format of texts whose names suggest none. `from` and `to` may be paths, if another field is called `path`.
     common_format: Option<Format>,
 }
@@ -42,6 +44,7 @@ impl Style {
             boundaries: *pick(random, &[0.0, 0.04, 0.2]),
             extremes: *pick(random, &[0.0, 0.0, 0.0, 0.1]),
             novelty: *pick(random, &[1.0, 2.0, 5.0]),
+            follow_ups: *pick(random, &[0.0, 0.5, 0.75]),
             common_format: (!suggested.is_empty() && random.coin()).then(|| *pick(random, suggested)),
         }
     }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom::{Context, Durable, DurableTimers, Gossip, Handle, Node, Part};
+use maelstrom::{Context, Durable, DurableTimers, Gossip, Handle, Node, Part, Ulid};
 use maelstrom_workbench::{
     Simulation,
     checker::Verdict,
@@ -162,6 +162,32 @@ impl Sleepers {
     }
 }
 
+/// Each handler but the first needs an id that has passed all handlers before it.
+#[derive(Default)]
+struct Pipeline(std::collections::BTreeMap<Ulid, u8>);
+
+macro_rules! pipeline {
+    ($($handler:ident $stage:literal)+) => {
+        #[maelstrom::node]
+        impl Pipeline {
+            #[rpc(reply(receipt))]
+            fn begin(&mut self, ctx: &Context<Self>) -> Ulid {
+                let id = ctx.ulid();
+                self.0.insert(id, 0);
+                id
+            }
+
+            $(#[rpc]
+            fn $handler(&mut self, job_id: Ulid) -> maelstrom::Result<()> {
+                let stage = self.0.get_mut(&job_id).filter(|stage| **stage == $stage);
+                *stage.ok_or_else(|| maelstrom::Error::precondition_failed("not its turn"))? += 1;
+                Ok(())
+            })+
+        }
+    };
+}
+pipeline!(plan 0 build 1 check 2 sign 3 pack 4 ship 5 bill 6 file 7);
+
 #[derive(Default)]
 struct Euros {
     total: Durable<u64>,
@@ -249,6 +275,11 @@ fn statistics_long_polls_and_extreme_durations_are_no_failures() {
 fn what_only_a_jump_brings_together_is_no_failure() {
     assert_eq!(Simulation::<Loan>::derived().run().verdict(), Verdict::Valid);
     Simulation::<Sleepers>::derived().seeds(0..4).run().assert_valid();
+}
+
+#[test]
+fn calls_get_through_a_long_series_with_an_id_of_another_name() {
+    Simulation::<Pipeline>::derived().find(10).assert_valid();
 }
 
 #[test]

@@ -28,7 +28,10 @@ fn every_quirk_is_documented() {
 
 #[test]
 fn every_fault_is_documented() {
-    let mut faults: Vec<_> = FaultKind::ALL.iter().map(|fault| format!("`{}`", fault.name())).collect();
+    // The length of `ALL` was released.
+    let jumps = FaultKind::all().find(|fault| fault.name() == "time-jump");
+    let mut faults: Vec<_> =
+        FaultKind::ALL.iter().chain(&jumps).map(|fault| format!("`{}`", fault.name())).collect();
     let mut documented = first_cells("docs/guide/simulation.md");
 
     faults.sort();

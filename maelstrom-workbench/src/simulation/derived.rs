@@ -91,7 +91,6 @@ impl<N: Node> Simulation<N> {
     }
 }
 
-#[expect(clippy::redundant_closure, reason = "only a closure is generic over the lifetime of the input")]
 pub(super) fn reader_of<N: Node>() -> ReadParameter {
     |parameter, input| N::__read_parameter(parameter, input)
 }

@@ -6,7 +6,7 @@ use maelstrom::__private::declared::Presence;
 
 use super::{
     handler::{Handler, Parameter},
-    links::{Replies, escaped},
+    links::{Replies, escaped, path_of},
     memory::{Known, Memory},
     name::{Name, Words},
     shape::{Shape, key_of},
@@ -167,8 +167,9 @@ impl<'a> Arguments<'a> {
         // The items of a list would all be equal.
         let keeps_together = self.drawn.iter().all(|drawn| drawn.name != name.words);
 
-        if let Some(source) = self.source.filter(|_| keeps_together)
-            && let Some(known) = source.iter().rfind(|it| it.suits(name.words) && shape.may_have(&it.value))
+        let source = self.source.filter(|_| keeps_together).unwrap_or_default();
+        let of_source = source.iter().rfind(|it| it.suits(name.words) && shape.may_have(&it.value));
+        if let Some(known) = of_source
             && self.random.fraction() < if known.link.is_some() { 0.85 } else { 0.5 }
         {
             return Some(known);
@@ -179,14 +180,20 @@ impl<'a> Arguments<'a> {
         }
 
         let mut candidates = self.candidates(name, shape)?;
-        if keeps_together && !self.drawn.is_empty() && self.random.fraction() < 0.7 {
+
+        // Then the call differs from its source in this argument, as when another user answers.
+        let differs = |(known, _): &Candidate<'_>| of_source.is_none_or(|same| same.value != known.value);
+        prefer(&mut candidates, &differs);
+
+        // An argument of another name would only repeat one of this call.
+        if keeps_together
+            && !self.drawn.is_empty()
+            && candidates[0].0.suits(name.words)
+            && self.random.fraction() < 0.7
+        {
             let is_drawn =
                 |it: &Known| self.drawn.iter().any(|drawn| drawn.name == it.name && drawn.value == it.value);
-            let is_related = |(_, call): &Candidate<'_>| call.iter().any(is_drawn);
-
-            if candidates.iter().any(is_related) {
-                candidates.retain(is_related);
-            }
+            prefer(&mut candidates, &|(_, call)| call.iter().any(is_drawn));
         }
 
         let recent = *pick(self.random, &[1, 3, 8, usize::MAX]);
@@ -197,16 +204,21 @@ impl<'a> Arguments<'a> {
         Some(known)
     }
 
-    /// Sometimes returns a value that the node made in the call that is followed up, for a field that no earlier value suits. So the
-    /// `code` of `invite` gets to the `invitation` of `join`.
+    /// Sometimes returns a value that the node made in the call that is followed up, whatever its name. So the `code` of `invite`
+    /// gets to the `invitation` of `join`. Once that has succeeded, the field takes no other part of a reply in this way.
     fn by_other_name(&mut self, name: Name, shape: &Shape) -> Option<&'a Known> {
         let source = self.source.filter(|_| self.is_follow_up && self.random.coin())?;
-        if self.memory.values().any(|known| known.suits(name.words)) {
-            return None;
-        }
 
+        let first = self.memory.values().find(|known| known.suits(name.words));
+        let path = |known: &'a Known| known.link.as_deref().map(path_of);
         let is_unused = |known: &Known| self.drawn.iter().all(|drawn| drawn.link != known.link);
-        source.iter().rfind(|known| known.link.is_some() && shape.may_have(&known.value) && is_unused(known))
+
+        let mut made = source.iter().filter(|known| known.link.is_some() && shape.may_have(&known.value));
+        made.rfind(|known| {
+            !known.suits(name.words)
+                && is_unused(known)
+                && first.is_none_or(|first| path(first) == path(known))
+        })
     }
 
     /// Draws a class of earlier values, and returns its members, oldest first.
@@ -242,5 +254,12 @@ impl<'a> Arguments<'a> {
             }
             classes[index].1 = 0.0;
         }
+    }
+}
+
+/// Keeps only the candidates that meet a condition, if any does.
+fn prefer(candidates: &mut Vec<Candidate<'_>>, condition: &dyn Fn(&Candidate<'_>) -> bool) {
+    if candidates.iter().any(condition) {
+        candidates.retain(condition);
     }
 }

@@ -115,3 +115,9 @@ pub(super) fn is_step(field: &str) -> bool {
 pub(super) fn link(call: u64, path: &str, value: &Value) -> String {
     format!("@{call}{path}|{value}")
 }
+
+/// Returns the path within a reply that a link names.
+pub(super) fn path_of(link: &str) -> &str {
+    let target = link.split('|').next().unwrap_or_default();
+    target.split_once('/').map_or("", |(_, path)| path)
+}

@@ -81,7 +81,9 @@ impl Outcomes {
         } else {
             format!("give it values that it accepts with {}", lines.join(" or "))
         };
-        format!("{text}\n  {remedy}, or leave it out with `.skip({kind:?})`")
+        format!(
+            "{text}\n  {remedy}, add runs if it needs many calls before it, or leave it out with `.skip({kind:?})`"
+        )
     }
 
     fn commonest_error(&self, kind: &str) -> Option<(String, &OperationError)> {

@@ -378,6 +378,27 @@ impl ::maelstrom::Node for Counter {
             wrapped: ::core::option::Option::None,
         }
     };
+    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+        request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
+        incoming: S,
+    ) -> ::core::result::Result<(), S::Error> {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::parameters::Unreadable as _;
+        match (request.parts, request.kind, request.index) {
+            ([], "add", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(incoming)
+            }
+            #[cfg(feature = "gossip")]
+            ([], "gossip", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    Vec<u64>,
+                >::read_parameter(incoming)
+            }
+            _ => ::core::result::Result::Ok(()),
+        }
+    }
     type Config = Config;
     fn init(
         ctx: &::maelstrom::Context<Self>,

@@ -372,6 +372,31 @@ impl ::maelstrom::Node for Broadcast {
             wrapped: ::core::option::Option::None,
         }
     };
+    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+        request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
+        incoming: S,
+    ) -> ::core::result::Result<(), S::Error> {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::parameters::Unreadable as _;
+        match (request.parts, request.kind, request.index) {
+            ([], "broadcast", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(incoming)
+            }
+            ([], "topology", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    HashMap<NodeId, Vec<NodeId>>,
+                >::read_parameter(incoming)
+            }
+            ([], "gossip", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    ::std::vec::Vec<u64>,
+                >::read_parameter(incoming)
+            }
+            _ => ::core::result::Result::Ok(()),
+        }
+    }
     type Config = ();
     fn init(_: &::maelstrom::Context<Self>, (): ()) -> ::maelstrom::MaybeFuture<Self> {
         ::maelstrom::MaybeFuture::Ready(

@@ -215,6 +215,21 @@ impl ::maelstrom::Node for Shop {
             wrapped: ::core::option::Option::None,
         }
     };
+    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+        request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
+        incoming: S,
+    ) -> ::core::result::Result<(), S::Error> {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::parameters::Unreadable as _;
+        match (request.parts, request.kind, request.index) {
+            ([], "restock", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    String,
+                >::read_parameter(incoming)
+            }
+            _ => ::core::result::Result::Ok(()),
+        }
+    }
     type Config = ();
     fn init(_: &::maelstrom::Context<Self>, (): ()) -> ::maelstrom::MaybeFuture<Self> {
         ::maelstrom::MaybeFuture::Ready(

@@ -704,6 +704,49 @@ where
             wrapped: ::core::option::Option::None,
         }
     };
+    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+        request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
+        incoming: S,
+    ) -> ::core::result::Result<(), S::Error> {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::parameters::Unreadable as _;
+        match (request.parts, request.kind, request.index) {
+            ([], "status", 0) => {
+                ::maelstrom::__private::parameters::Plain::<u8>::read_parameter(incoming)
+            }
+            ([], "get", 0) => {
+                ::maelstrom::__private::parameters::Plain::<K>::read_parameter(incoming)
+            }
+            ([], "echo", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    &'m RawValue,
+                >::read_parameter(incoming)
+            }
+            ([], "echo", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    Cow<'m, str>,
+                >::read_parameter(incoming)
+            }
+            ([], "echo", 2) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    ::std::string::String,
+                >::read_parameter(incoming)
+            }
+            #[cfg(feature = "merge")]
+            ([], "merge", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    ::std::vec::Vec<(K, u64)>,
+                >::read_parameter(incoming)
+            }
+            #[cfg(feature = "merge")]
+            ([], "merge", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    Clock,
+                >::read_parameter(incoming)
+            }
+            _ => ::core::result::Result::Ok(()),
+        }
+    }
     type Config = Config;
     fn init(
         ctx: &::maelstrom::Context<Self>,

@@ -244,6 +244,7 @@ impl ::maelstrom::Node for Bank {
                     prefix: "raft.",
                     messages: <Raft<Accounts> as ::maelstrom::Node>::MESSAGES,
                     kind: ::maelstrom::__private::PartKind::Node,
+                    is_durable_gossip: false,
                     is_read: |_| false,
                     is_peers_only: false,
                 },
@@ -252,6 +253,7 @@ impl ::maelstrom::Node for Bank {
                     prefix: "",
                     messages: <Detector as ::maelstrom::Node>::MESSAGES,
                     kind: ::maelstrom::__private::PartKind::Node,
+                    is_durable_gossip: false,
                     is_read: |_| false,
                     is_peers_only: false,
                 },
@@ -269,6 +271,42 @@ impl ::maelstrom::Node for Bank {
             wrapped: ::core::option::Option::None,
         }
     };
+    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+        request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
+        incoming: S,
+    ) -> ::core::result::Result<(), S::Error> {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::parameters::Unreadable as _;
+        match (request.parts, request.kind, request.index) {
+            ([], "transfer", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    String,
+                >::read_parameter(incoming)
+            }
+            ([], "transfer", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    String,
+                >::read_parameter(incoming)
+            }
+            ([], "transfer", 2) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(incoming)
+            }
+            ([0, ..], ..) => {
+                <Raft<
+                    Accounts,
+                > as ::maelstrom::Node>::__read_parameter(request.in_part(), incoming)
+            }
+            ([1, ..], ..) => {
+                <Detector as ::maelstrom::Node>::__read_parameter(
+                    request.in_part(),
+                    incoming,
+                )
+            }
+            _ => ::core::result::Result::Ok(()),
+        }
+    }
     fn parts(&self) -> ::std::vec::Vec<::maelstrom::__private::BoundPart<Self>> {
         ::core::convert::From::from([
             ::maelstrom::Part::bind::<Self>(Self::__raft(self), BankEvent::Raft),

@@ -175,6 +175,31 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             wrapped: ::core::option::Option::None,
         }
     };
+    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+        request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
+        incoming: S,
+    ) -> ::core::result::Result<(), S::Error> {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::parameters::Unreadable as _;
+        match (request.parts, request.kind, request.index) {
+            ([], "get", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    String,
+                >::read_parameter(incoming)
+            }
+            ([], "put", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    String,
+                >::read_parameter(incoming)
+            }
+            ([], "put", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(incoming)
+            }
+            _ => ::core::result::Result::Ok(()),
+        }
+    }
 }
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]

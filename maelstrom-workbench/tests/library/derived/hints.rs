@@ -67,12 +67,12 @@ fn a_handler_that_never_succeeds_makes_the_verdict_unknown() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     expect![[r#"
         the Vault test is unknown: it found no failure, but has not tested every handler
-          `close` never succeeded; 35 of its 35 calls ended with error 12 (malformed-request): `close`: the field `token`: not a token
-            give it values that it accepts with `.values("close.token", […])`, or leave it out with `.skip("close")`
-          `open` never succeeded; 38 of its 38 calls ended with error 12 (malformed-request): the wrong word
-            give it values that it accepts with `.values("open.word", […])`, or leave it out with `.skip("open")`
-          `store` never succeeded; 52 of its 52 calls ended with error 12 (malformed-request): `store`: the field `token`: not a token
-            give it values that it accepts with `.values("store.token", […])`, or leave it out with `.skip("store")`"#]].assert_eq(&panic_of(|| report.assert_valid()));
+          `close` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `close`: the field `token`: not a token
+            give it values that it accepts with `.values("close.token", […])`, add runs if it needs many calls before it, or leave it out with `.skip("close")`
+          `open` never succeeded; 41 of its 41 calls ended with error 12 (malformed-request): the wrong word
+            give it values that it accepts with `.values("open.word", […])`, add runs if it needs many calls before it, or leave it out with `.skip("open")`
+          `store` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `store`: the field `token`: not a token
+            give it values that it accepts with `.values("store.token", […])`, add runs if it needs many calls before it, or leave it out with `.skip("store")`"#]].assert_eq(&panic_of(|| report.assert_valid()));
 }
 
 #[test]

@@ -93,8 +93,8 @@ fn has_peers(runtime: &Runtime) -> bool {
 
 fn judge(runtime: &Runtime, handler: &str, error: ErrorCode, changed: &OldValues) {
     let data = runtime.store.snapshot();
-    let mut changes = changed.iter().map(|(address, old)| (address, old.as_ref(), address.value_in(&data)));
-    let Some((address, old, new)) = changes.find(|(_, old, new)| !is_same_data(*old, *new)) else { return };
+    let mut values = changed.iter().map(|(address, old)| (address, old.as_ref(), address.value_in(&data)));
+    let Some((address, old, new)) = values.find(|(_, old, new)| !is_same_data(*old, *new)) else { return };
 
     let text = format!(
         "it has changed the durable field `{}`, but its error {error} says that nothing has happened\n  \

@@ -92,6 +92,7 @@ impl<'w> Cluster<'w> {
     }
 
     /// Advances the run to the time `now`. Actions for nodes are appended to `actions`, to be performed in this order.
+    #[allow(clippy::match_wildcard_for_single_variants, reason = "newer faults need no change here")]
     pub fn advance(&mut self, now: Duration, actions: &mut Vec<Action>) {
         let mut due = Vec::new();
 
@@ -111,11 +112,6 @@ impl<'w> Cluster<'w> {
                 HostAction::Clock { node, ahead_ms } => Action::Clock { node, ahead_ms },
                 HostAction::Completed(_) => continue,
                 // A host that was written for these actions can't cause a newer fault.
-                #[allow(
-                    unreachable_patterns,
-                    clippy::match_wildcard_for_single_variants,
-                    reason = "newer faults need no change here"
-                )]
                 newer => {
                     self.inner
                         .recording

@@ -287,10 +287,10 @@ impl TestDefinition {
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();
-        let rules = Some(self.checked_rules());
+        let checked = Some(self.checked_rules());
         let start_node: StartNode = Rc::new(move |start| {
             Ok(engine(&roles, start, &names, seed, delays_first_messages, |options| {
-                options.checked_rules(rules)
+                options.checked_rules(checked)
             }))
         });
 
@@ -303,14 +303,14 @@ impl TestDefinition {
         let names = self.config.nodes.clone();
         let handlers = Rc::<HandlerNames>::default();
         let of_nodes = Rc::clone(&handlers);
-        let rules = Some(self.checked_rules());
+        let checked = Some(self.checked_rules());
         let start_node: StartNode = Rc::new(move |start| {
             let handlers = Rc::clone(&of_nodes);
             let options = EngineOptions::new(start.untimed_seed()).fingerprints(bounds.has_unique_ids());
             Ok(roles.create(
                 &names,
                 start,
-                options.checked_rules(rules).after_handler(move |name| handlers.add(name)),
+                options.checked_rules(checked).after_handler(move |name| handlers.add(name)),
             ))
         });
 

@@ -65,7 +65,7 @@ struct New {
 #[maelstrom::node(atomic, version = 1, durable(starts, cents, sales), volatile(start))]
 impl New {
     #[init]
-    fn new(start: Start) -> Self {
+    fn start(start: Start) -> Self {
         Self { start, ..Self::default() }
     }
 

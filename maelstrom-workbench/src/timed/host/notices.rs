@@ -13,7 +13,7 @@ impl Host<'_> {
     #[cold]
     pub(super) fn take_notices(&mut self, node: usize) {
         // The members of a replicated service share their data.
-        let owners = self.data_owners.entry(role_of(&self.names[node]).to_string()).or_default();
+        let owners = self.data_owners.entry(role_of(&self.names[node])).or_default();
         for warning in owners.check(self.nodes[node].version, &mut self.output) {
             self.cluster.recording.warn(WarningKind::Gap, warning);
         }

@@ -18,7 +18,7 @@ enum Colour {
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Order {
-    order_id: Ulid,
+    buyer_id: Ulid,
     #[serde(alias = "a", alias = "z")]
     colour: Colour,
     #[serde(alias = "b")]
@@ -132,7 +132,7 @@ fn length_of_json(json: &RawValue) -> serde_json::Result<usize> {
 struct Reader;
 
 #[maelstrom::node]
-#[allow(unused_variables)]
+#[allow(unused_variables, clippy::many_single_char_names, clippy::too_many_arguments)]
 impl Reader {
     #[rpc]
     fn scalars(&mut self, a: NonZeroU8, b: f32, c: char, d: SocketAddr, e: Bytes, f: Duration, g: u128) {}
@@ -148,7 +148,7 @@ impl Reader {
         &mut self,
         a: BTreeMap<u8, ((u8, u8), [bool; 2])>,
         b: BTreeMap<Colour, u8>,
-        c: BTreeMap<Ulid, ()>,
+        c: BTreeMap<Ulid, (u8, ())>,
     ) {
     }
 
@@ -190,7 +190,7 @@ fn the_node_can_read_nearly_each_request() {
 #[test]
 fn each_variant_field_and_limit_occurs() {
     let expected: [(&str, &[&str]); 8] = [
-        ("scalars", &[r#""a":1,"#, r#""a":255,"#, r#""b":0.5"#, r#""e":["#, r#""nanos":"#]),
+        ("scalars", &[r#""a":1,"#, r#""a":255,"#, r#""b":0.5"#, "base64", r#""nanos":"#]),
         ("references", &[r#""a":"""#, "é", r#""b":[]"#, "32767", r#""c":null"#, r#""c":"a""#]),
         ("order", &["Red", "Blue", r#""discount":null"#, r#""discount":5,"#, r#""discount":95,"#]),
         ("maps", &[r#""a":{"1":[["#, "[true,false]", r#"{"Blue":"#, r#""c":{"01"#]),

@@ -30,13 +30,13 @@ fn jumps_in(run: &Run) -> usize {
 /// Holds that expire after a week. `release` forgets to cancel the timer.
 #[derive(Default)]
 struct Holds {
-    holds: DurableMap<u64, Duration>,
+    held: DurableMap<u64, Duration>,
     expiries: DurableTimers<u64>,
     seen: DurableMap<u64, ()>,
     latest: Durable<Duration>,
 }
 
-#[maelstrom::node(atomic, durable(holds, expiries(on_due = expire), seen, latest))]
+#[maelstrom::node(atomic, durable(held, expiries(on_due = expire), seen, latest))]
 impl Holds {
     #[rpc]
     fn hold(&mut self, ctx: &Context<Self>, id: u64) {
@@ -44,18 +44,18 @@ impl Holds {
         assert!(ctx.unix_time() >= *self.latest, "the wall clock went back");
         *self.latest = ctx.unix_time();
 
-        self.holds.insert(id, ctx.unix_time());
+        self.held.insert(id, ctx.unix_time());
         self.expiries.after(ctx, id, 7 * DAY);
     }
 
     #[rpc]
     fn release(&mut self) {
-        self.holds.pop_first();
+        self.held.pop_first();
     }
 
     #[event]
     fn expire(&mut self, ctx: &Context<Self>, id: u64) {
-        let since = self.holds.remove(&id).expect("the hold exists");
+        let since = self.held.remove(&id).expect("the hold exists");
         assert!(ctx.unix_time() >= since + 7 * DAY, "a timer was early");
     }
 }
@@ -66,7 +66,7 @@ fn holds() -> Simulation<Holds> {
         .load(|node, random| {
             node.hold(random.below(1 << 50)).at_most_once().retries(3).timeout(2 * MS).into()
         })
-        .eventually("all holds expire", |nodes| nodes.iter().all(|node| node.holds.is_empty()))
+        .eventually("all holds expire", |nodes| nodes.iter().all(|node| node.held.is_empty()))
 }
 
 #[test]

@@ -15,7 +15,6 @@
 //! | [`node`] | how a node is started and stepped |
 //! | [`second_start`] | when an upgraded node starts twice, and which life goes on |
 //! | [`abandoned_data`] | which stored data an upgrade must not leave behind |
-//! | [`timers`] | which durable timers keep failing, or never fired |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
 //! | [`attempts`] | which requests with an idempotency key are one operation, and which reply ends it |
@@ -55,7 +54,6 @@ pub(crate) mod schedule;
 pub(crate) mod second_start;
 pub mod service;
 pub(crate) mod services;
-pub(crate) mod timers;
 pub(crate) mod tolerance;
 pub(crate) mod unreadable;
 pub(crate) mod unseen_errors;

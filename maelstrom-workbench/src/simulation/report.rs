@@ -24,8 +24,9 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{MessageBytes, RunRecord, Telling, UnusedFaults, WarningKind, is_lack_of_operations},
-        timers::TimerFindings,
+        record::{
+            MessageBytes, RunRecord, Telling, TimerFindings, UnusedFaults, WarningKind, is_lack_of_operations,
+        },
         unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},

@@ -185,7 +185,7 @@ impl<'a> Arguments<'a> {
         let differs = |(known, _): &Candidate<'_>| of_source.is_none_or(|same| same.value != known.value);
         prefer(&mut candidates, &differs);
 
-        // An argument of another name would only repeat one of this call.
+        // Calls that share an argument with this one are preferred, unless that would only repeat it under another name.
         if keeps_together
             && !self.drawn.is_empty()
             && candidates[0].0.suits(name.words)

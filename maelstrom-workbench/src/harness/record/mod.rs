@@ -8,6 +8,7 @@ mod read_back;
 mod reasons;
 mod status;
 mod story;
+mod timers;
 mod unused_faults;
 mod verdict;
 
@@ -22,6 +23,7 @@ pub(crate) use self::{
     problem::{Gist, Limit, ProblemKind, TRAFFIC_STOPS},
     read_back::read_back_differences,
     status::{StatusChange, with_statuses},
+    timers::{TimerFindings, TimerWatch},
     unused_faults::UnusedFaults,
     verdict::{all_warnings, differences, is_lack_of_operations, per_operation, verdict},
 };
@@ -33,7 +35,7 @@ pub use self::{
     story::Telling,
     verdict::judge,
 };
-use super::{possible_cause::PossibleCause, timers::TimerFindings};
+use super::possible_cause::PossibleCause;
 use crate::{
     Difference,
     base::{

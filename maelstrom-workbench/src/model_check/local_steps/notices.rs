@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use maelstrom::{__private::notice::Notice, engine::Output};
 
-use crate::harness::timers::TimerFindings;
+use crate::harness::record::TimerFindings;
 
 const UNDELAYED_TEST: &str = "more than 16 tasks wait in `until`. After a handler that stores nothing, a real node may test their \
     conditions up to a second later, and that delay is not checked: add a timed run, or wait with `until_entry`";

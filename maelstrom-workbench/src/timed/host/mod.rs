@@ -47,10 +47,9 @@ use crate::{
         nemesis::FaultStep,
         node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
         properties::NodeFault,
-        record::{Gist, Limit, NodeState, ProblemKind, RunRecord},
+        record::{Gist, Limit, NodeState, ProblemKind, RunRecord, TimerWatch},
         recorder::NumberedLine,
         restarted_copy::RestartedCopies,
-        timers::TimerWatch,
         workload::Workload,
     },
     timed::{

@@ -28,8 +28,7 @@ use crate::{
         checker::{Verdict, format::count},
         nemesis::Nemesis,
         panics::without_messages,
-        record::{RunRecord, UnusedFaults, Warning, WarningKind},
-        timers::TimerFindings,
+        record::{RunRecord, TimerFindings, UnusedFaults, Warning, WarningKind},
     },
     timed::{
         config::RunConfig,

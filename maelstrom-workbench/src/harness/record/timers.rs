@@ -8,7 +8,7 @@ use std::{
 use maelstrom::__private::notice::TimerChange;
 use maelstrom_check::__private::shortened_with_size;
 
-use super::record::{ProblemKind, Warning, WarningKind};
+use super::{ProblemKind, Warning, WarningKind};
 
 const MAX_KEY_CHARS: usize = 100;
 /// A correct event may fail until another timer has fired. So only a timer that fails through this much of the final jumps, which is three

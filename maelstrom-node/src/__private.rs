@@ -37,6 +37,7 @@ pub use crate::{
             interception::NodeThreads,
             observation::skip_backoffs,
         },
+        options::TestOptions,
     },
     logging::{is_silenced, panic_sites::PanicSites},
     runtime::{

@@ -50,8 +50,11 @@ pub trait Node: Sized + 'static {
         Vec::new()
     }
 
-    /// Lets the type of a parameter read from the deserializer of a derived load.
-    #[doc(hidden)]
+    /// Lets the type of a parameter read from the deserializer of a derived load. The macro implements it. A node
+    /// that is written by hand keeps the default, since `Parameter` is not part of the public interface.
+    ///
+    /// # Errors
+    /// If the type refuses the input.
     fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::{
     client::Request,
     context::Context,
-    engine::{EngineOptions, Failure, any_engine::AnyEngine},
+    engine::{EngineOptions, Failure, any_engine::AnyEngine, options::TestOptions},
     error::{Error, Result},
     node::Node,
     once::{KEYED, KeyedRequest},

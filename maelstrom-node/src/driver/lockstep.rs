@@ -80,7 +80,7 @@ use crate::{
     any_node::UnstartedNode,
     engine::{
         EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch,
-        any_engine::AnyEngine,
+        any_engine::AnyEngine, options::TestOptions,
     },
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},

@@ -105,28 +105,11 @@ impl EngineOptions {
         self
     }
 
-    /// Adds the notices for a test to the output. The node `is_upgraded` if that test has an earlier version of it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn notices(mut self, is_upgraded: bool) -> Self {
-        self.runtime.observed.has_notices = true;
-        self.runtime.observed.is_upgraded = is_upgraded;
-        self
-    }
-
     /// Sets a function that is called with a handler's name when the handler has returned or is pending. A host can use
     /// it to find blocking handlers: see [`Stopwatch`](super::Stopwatch).
     #[must_use]
     pub fn after_handler(mut self, observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
         *self.runtime.log.after_handler.get_mut() = Some(Box::new(observer));
-        self
-    }
-
-    /// Sets what the engine checks after each handler. By default it checks nothing, not even invariants.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn checked_rules(mut self, rules: Option<CheckedRules>) -> Self {
-        self.runtime.observed.rules = rules;
         self
     }
 
@@ -145,5 +128,38 @@ impl fmt::Debug for EngineOptions {
             .field("seed", &self.runtime.seed)
             .field("unix_epoch", &self.runtime.unix_epoch)
             .finish_non_exhaustive()
+    }
+}
+
+/// The options that only this project's hosts of tests set.
+pub trait TestOptions {
+    /// Adds the notices for a test to the output. The node `is_upgraded` if that test has an earlier version of it.
+    #[must_use]
+    fn notices(self, is_upgraded: bool) -> Self;
+
+    /// Sets what the engine checks after each handler. By default it checks nothing, not even invariants.
+    #[must_use]
+    fn checked_rules(self, rules: Option<CheckedRules>) -> Self;
+
+    /// Says whether a simulation has let time jump before this start, so that stored timers may be years behind.
+    #[must_use]
+    fn has_time_jumped(self, has_jumped: bool) -> Self;
+}
+
+impl TestOptions for EngineOptions {
+    fn notices(mut self, is_upgraded: bool) -> Self {
+        self.runtime.observed.has_notices = true;
+        self.runtime.observed.is_upgraded = is_upgraded;
+        self
+    }
+
+    fn checked_rules(mut self, rules: Option<CheckedRules>) -> Self {
+        self.runtime.observed.rules = rules;
+        self
+    }
+
+    fn has_time_jumped(mut self, has_jumped: bool) -> Self {
+        self.has_time_jumped = has_jumped;
+        self
     }
 }

@@ -9,7 +9,7 @@ use super::{Participant, RequestId};
 use crate::{
     any_node::{AnyEvent, UnstartedNode},
     context::Context,
-    engine::{Engine, EngineOptions, Failure, LogLine, Output, any_engine::AnyEngine},
+    engine::{Engine, EngineOptions, Failure, LogLine, Output, any_engine::AnyEngine, options::TestOptions},
     error::Result,
     runtime::observed::rules::{CheckedRules, Rule},
     storage::{Batch, Snapshot},

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::{
-    __private::CheckedRules,
+    __private::{CheckedRules, TestOptions},
     Context, Durable, DurableMap, Error, Handle, Part, Result,
     engine::{Engine, EngineOptions, Output},
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},

@@ -7,7 +7,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, Embedded, Interception, Messages, UnrunHandlers, UnstartedNode},
+    __private::{AnyEngine, Embedded, Interception, Messages, TestOptions, UnrunHandlers, UnstartedNode},
     Node,
     engine::EngineOptions,
 };

@@ -8,6 +8,7 @@ use std::{
 };
 
 use maelstrom::{
+    __private::TestOptions,
     Node,
     engine::{EngineOptions, Stopwatch},
 };

@@ -99,7 +99,6 @@ impl Stopwatch {
     }
 
     /// Like [`resume`](Self::resume), but cheap enough for each step of a simulation.
-    #[doc(hidden)]
     pub fn begin_step(&self) {
         let tick = coarse_clock();
         let last_tick = std::mem::replace(&mut self.measurements.borrow_mut().tick, tick);

@@ -2,17 +2,7 @@
 
 use std::time::Duration;
 
-use crate::engine::{EngineOptions, any_engine::AnyEngine};
-
-impl EngineOptions {
-    /// Says whether a simulation has let time jump before this start, so that stored timers may be years behind.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn has_time_jumped(mut self, has_jumped: bool) -> Self {
-        self.has_time_jumped = has_jumped;
-        self
-    }
-}
+use crate::engine::any_engine::AnyEngine;
 
 impl AnyEngine {
     /// Lets time jump for the node, or for the node within a wrapper. It runs no handler.

@@ -64,8 +64,6 @@ pub(super) struct TestDefinition {
     /// The time for the diagnosis of a failure, if not the default.
     pub(super) diagnosis_time: Option<Duration>,
     pub(super) check_determinism: bool,
-    /// Whether a handler that changes durable data, and gives its client a definite error, fails the run.
-    pub(super) checks_refusals: bool,
     pub(super) checks_restarts: bool,
     pub(super) availability: Option<RequiredAvailability>,
     pub(super) consistency_models: ConsistencyModels,
@@ -109,7 +107,6 @@ impl TestDefinition {
             strategy: PLAIN,
             diagnosis_time: None,
             check_determinism: false,
-            checks_refusals: false,
             checks_restarts: false,
             availability: None,
             consistency_models: ConsistencyModels::default(),
@@ -120,7 +117,7 @@ impl TestDefinition {
     }
 
     pub(super) fn checked_rules(&self) -> CheckedRules {
-        CheckedRules { refusals: self.checks_refusals }
+        CheckedRules { refusals: self.has_derived_load() }
     }
 
     /// What clients do, and how they are checked.

@@ -173,7 +173,6 @@ impl TestDefinition {
         self.typed_mut();
 
         self.derivation.first = Some(reader);
-        self.checks_refusals = true;
     }
 
     #[track_caller]

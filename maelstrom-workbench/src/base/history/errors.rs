@@ -21,6 +21,11 @@ const MAX_LISTED: usize = 3;
 /// The length of an error's text, in characters.
 const MAX_TEXT: usize = 200;
 
+/// Whether an error of this name may be due to a fault, so that a call retries after it.
+pub(crate) fn is_transient(name: &str) -> bool {
+    [NO_REPLY, ErrorCode::Timeout.name(), ErrorCode::TemporarilyUnavailable.name()].contains(&name)
+}
+
 /// The errors of one type of request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperationErrors {

@@ -6,7 +6,7 @@ mod errors;
 pub(crate) mod nanos;
 
 pub use errors::{ErrorCount, OperationError, OperationErrors};
-pub(crate) use errors::{MALFORMED_REPLY, NO_REPLY, without_numbers};
+pub(crate) use errors::{MALFORMED_REPLY, NO_REPLY, is_transient, without_numbers};
 pub use maelstrom_check::history::{History, Kind, Operation, OrderError, Process, ReadError};
 
 use crate::Value;

@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::ErrorCode;
-
 use super::{DerivedLoad, handler::Handler, shape::Shape};
-use crate::base::history::{History, Kind, NO_REPLY, OperationError, without_numbers};
+use crate::base::history::{History, Kind, NO_REPLY, OperationError, is_transient, without_numbers};
 
 /// How the calls of any number of runs have ended. The order of the runs makes no difference.
 #[derive(Debug, Default)]
@@ -91,12 +89,8 @@ impl Outcomes {
         let calls: usize = errors.values().map(|alike| alike.count).sum();
 
         // The errors that faults cause say nothing about the arguments.
-        let is_of_fault = |error: &OperationError| {
-            [NO_REPLY, ErrorCode::Timeout.name(), ErrorCode::TemporarilyUnavailable.name()]
-                .contains(&&*error.name)
-        };
         let Occurrences { count, least } =
-            errors.values().max_by_key(|it| (!is_of_fault(&it.least), it.count))?;
+            errors.values().max_by_key(|it| (!is_transient(&it.least.name), it.count))?;
 
         Some((format!("`{kind}` never succeeded; {count} of its {calls} calls ended with {least}"), least))
     }

@@ -136,11 +136,15 @@ impl Cluster<'_> {
         }
 
         let roster = &self.nodes.roster;
-        let unix_time = SIMULATED_EPOCH + self.now() + self.jumped();
+        let (now, jumped) = (self.now(), self.jumped());
         let due = self.main_phase.take_op(
             time,
             |worker| self.clients.generator_context(worker, &self.config, roster),
-            |worker| Caller { worker, version: roster.version(worker % roster.len()), unix_time },
+            |worker| Caller {
+                worker,
+                version: roster.version(worker % roster.len()),
+                unix_time: SIMULATED_EPOCH + now + jumped,
+            },
         );
         if let Some((worker, op)) = due {
             match self.admission(worker, &op) {

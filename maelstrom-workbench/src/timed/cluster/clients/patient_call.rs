@@ -2,14 +2,11 @@
 
 use std::time::Duration;
 
-use maelstrom::{
-    __private::{Patience, once::RETRY_TIME},
-    ErrorCode,
-};
+use maelstrom::__private::{Patience, once::RETRY_TIME};
 
 use crate::{
     base::{
-        history::{NO_REPLY, nanos::nanos},
+        history::{is_transient, nanos::nanos},
         random::Streams,
     },
     harness::{attempts::Ending, operation::Completion, workload::Op},
@@ -73,8 +70,8 @@ impl PatientCall {
         config: &RunConfig,
         recording: &Recording,
     ) -> AttemptEnd {
-        let pause =
-            is_transient(&completion).then(|| self.pause_before_retry(elapsed, config, recording)).flatten();
+        let may_retry = completion.error_name().is_some_and(is_transient);
+        let pause = may_retry.then(|| self.pause_before_retry(elapsed, config, recording)).flatten();
 
         match Ending::of(&completion) {
             Ending::Unknown if self.has_key() => self.doubt = Some(completion),
@@ -110,10 +107,4 @@ impl PatientCall {
         // Faults last until all workers are free, so retries have to end by themselves.
         (elapsed.saturating_add(pause) < config.time_limit).then_some(pause)
     }
-}
-
-/// Whether a call retries after this completion.
-fn is_transient(completion: &Completion) -> bool {
-    let transient = [NO_REPLY, ErrorCode::Timeout.name(), ErrorCode::TemporarilyUnavailable.name()];
-    completion.error_name().is_some_and(|name| transient.contains(&name))
 }

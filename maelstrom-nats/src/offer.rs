@@ -2,12 +2,19 @@
 
 use serde::{Deserialize, Serialize};
 
+/// The type of a request that asks a host whether a client would be served. The reply is `$probe_ok`, or an error with the reason.
+pub(crate) const PROBE: &str = "$probe";
+
 #[derive(Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
 pub(crate) struct Offer {
     pub(crate) host: String,
     pub(crate) takes_requests: bool,
     pub(crate) is_replicated: bool,
     pub(crate) leads: bool,
+    /// Whether it answers [`PROBE`]. An earlier host would pass that on to its node.
+    #[serde(default)]
+    pub(crate) answers_probes: bool,
     /// `None` unless a replicated member has said it. Earlier hosts don't tell.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) has_cluster: Option<bool>,

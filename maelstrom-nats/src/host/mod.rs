@@ -10,6 +10,7 @@ mod log;
 mod mailboxes;
 mod metrics;
 mod node;
+mod probing;
 mod process;
 mod refusals;
 mod requests;

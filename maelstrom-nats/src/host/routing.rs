@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     connection::Outgoing,
-    offer::Offer,
+    offer::{Offer, PROBE},
     pieces::{MAX_LINE_BYTES, SMALL_PIECE_BYTES},
     report::Report,
     subjects::{DISCOVERY, FOREIGN_INBOX, INBOX, check_id, is_client_inbox, is_inbox, is_printable},
@@ -124,6 +124,9 @@ impl Host {
         if kind == DISCOVERY {
             return self.make_offer(inbox);
         }
+        if kind == PROBE {
+            return self.answer_probe(inbox);
+        }
 
         self.requests.begin(inbox, kind, payload);
         let request = match self.admit(kind, is_welcome) {
@@ -183,6 +186,7 @@ impl Host {
             takes_requests: self.mailboxes.takes_requests(),
             is_replicated: self.node.kind() == Kind::Replicated,
             leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
+            answers_probes: true,
             has_cluster: self.node.status().map(|status| status.cluster.is_some()),
             one_way_types: self.node.one_way_types(),
         };

@@ -14,6 +14,7 @@ mod findings;
 mod health;
 mod neighbours;
 mod roll;
+mod serving;
 #[cfg(test)]
 mod tests;
 
@@ -22,4 +23,5 @@ pub(crate) use self::{
     health::{Checks, Health},
     neighbours::{Neighbours, ROLL_CALL_INTERVAL},
     roll::Roll,
+    serving::{check_health, check_readiness},
 };

@@ -17,10 +17,7 @@ use tracing::info;
 
 pub(super) use self::requests::RequestMetrics;
 use self::site::{Health, MetricsSite};
-use crate::{
-    http_server::Server,
-    report::{NodeState, Report},
-};
+use crate::{http_server::Server, report::Report, rules::check_health};
 
 /// Scrapers must not use up the files that the host needs.
 const MAX_CONNECTIONS: usize = 64;
@@ -105,7 +102,7 @@ impl Metrics {
 
     /// Scrapes run on the same thread, so none sees half of an update.
     pub(super) fn update(&mut self, report: &Report) {
-        let health = health_of(report);
+        let health = check_health(report);
         self.health.send_modify(|known| *known = health);
 
         self.healthy.set(health.is_ok().into());
@@ -152,20 +149,6 @@ impl Metrics {
         if member.has_leader && self.led_term.replace(member.term).is_some_and(|term| term != member.term) {
             self.leader_changes.inc();
         }
-    }
-}
-
-fn health_of(report: &Report) -> Health {
-    match &report.member {
-        _ if report.state != NodeState::Running => Err("the node is not running, or does not answer"),
-        _ if report.has_lost_directory => Err("the data directory is gone"),
-        Some(member) if !member.has_leader => Err("the member knows no leader"),
-        Some(member) if !matches!(member.role, Role::Leader | Role::Follower) => {
-            Err("the member has no vote")
-        }
-        Some(member) if member.is_fit == Some(false) => Err("the member can't start the service"),
-        _ if !report.takes_requests => Err("the host takes no requests"),
-        _ => Ok(()),
     }
 }
 

@@ -1,0 +1,29 @@
+//! Whether a client of one host would be served.
+
+use maelstrom_admin::Role;
+
+use crate::report::{NodeState, Report};
+
+/// Fails with the reason if the host knows without a probe that a request would fail.
+pub(crate) fn check_readiness(report: &Report) -> Result<(), &'static str> {
+    match &report.member {
+        _ if report.state != NodeState::Running => Err("the node is not running, or does not answer"),
+        _ if report.has_lost_directory => Err("the data directory is gone"),
+        Some(member) if !member.has_leader => Err("the member knows no leader"),
+        _ if !report.takes_requests => Err("the host takes no requests"),
+        _ => Ok(()),
+    }
+}
+
+/// The verdict of `/healthz` and of the gauge `healthy`.
+pub(crate) fn check_health(report: &Report) -> Result<(), &'static str> {
+    check_readiness(report)?;
+
+    match &report.member {
+        Some(member) if !matches!(member.role, Role::Leader | Role::Follower) => {
+            Err("the member has no vote")
+        }
+        Some(member) if member.is_fit == Some(false) => Err("the member can't start the service"),
+        _ => Ok(()),
+    }
+}

@@ -24,6 +24,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
+        derived::Outcomes,
         record::{
             MessageBytes, RunRecord, Telling, TimerFindings, UnusedFaults, WarningKind, is_lack_of_operations,
         },
@@ -113,8 +114,14 @@ impl Report {
         }
     }
 
-    pub(super) fn with_untested(self, untested: Vec<String>) -> Self {
-        Self { untested, ..self }
+    /// Adds what the calls of a derived load have shown in all runs.
+    pub(super) fn with_outcomes(mut self, outcomes: &Outcomes) -> Self {
+        self.untested = self.test.untested_handlers(outcomes);
+
+        if self.verdict() == Verdict::Valid {
+            self.visible_warnings.extend(outcomes.stall());
+        }
+        self
     }
 
     /// The runs, by seed.

@@ -152,11 +152,11 @@ impl TestDefinition {
 
         let mut outcomes = Outcomes::default();
         for run in runs.iter().filter(|_| self.has_derived_load()) {
-            outcomes.add(&run.history);
+            outcomes.add(run, &self.config_of(run.seed, false).nodes);
         }
 
         let transcript = first_failure.map(|(_, transcript)| transcript).unwrap_or_default();
-        self.report(runs, transcript, None).with_untested(self.untested_handlers(&outcomes))
+        self.report(runs, transcript, None).with_outcomes(&outcomes)
     }
 
     #[track_caller]
@@ -169,10 +169,11 @@ impl TestDefinition {
         }
 
         let outcomes = Mutex::new(Outcomes::default());
+        let nodes = config.nodes.clone();
         let found = search::find(&search, &config, &|config| {
             let (run, transcript) = self.run_transcribed(config, Transcriber::for_search());
             if self.has_derived_load() {
-                outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run.history);
+                outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run, &nodes);
             }
             Ok((run, transcript))
         });
@@ -184,8 +185,8 @@ impl TestDefinition {
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());
-        let untested = self.untested_handlers(&outcomes.into_inner().unwrap_or_else(PoisonError::into_inner));
-        simulation.report(vec![run], transcript, Some(Searched { runs, coverage })).with_untested(untested)
+        let outcomes = outcomes.into_inner().unwrap_or_else(PoisonError::into_inner);
+        simulation.report(vec![run], transcript, Some(Searched { runs, coverage })).with_outcomes(&outcomes)
     }
 
     #[track_caller]

@@ -7,7 +7,7 @@
 //! | in a run | [`calls`], [`arguments`] | the next call, and its arguments |
 //! | in a run | [`style`], [`formats`], [`name`] | new values |
 //! | in a run | [`memory`], [`links`] | the values of earlier calls, and how a schedule names them |
-//! | at the end | [`outcomes`] | the handlers that never succeeded |
+//! | at the end | [`outcomes`], [`stalls`] | the handlers that never succeeded, or stopped answering |
 
 mod arguments;
 mod calls;
@@ -22,6 +22,7 @@ mod name;
 mod outcomes;
 mod scalars;
 mod shape;
+mod stalls;
 mod style;
 
 use maelstrom::__private::Messages;

@@ -2,8 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{DerivedLoad, handler::Handler, shape::Shape};
-use crate::base::history::{History, Kind, NO_REPLY, OperationError, is_transient, without_numbers};
+use super::{DerivedLoad, handler::Handler, shape::Shape, stalls::Stall};
+use crate::{
+    base::history::{History, Kind, NO_REPLY, OperationError, is_transient, without_numbers},
+    harness::record::RunRecord,
+};
 
 /// How the calls of any number of runs have ended. The order of the runs makes no difference.
 #[derive(Debug, Default)]
@@ -11,6 +14,8 @@ pub(crate) struct Outcomes {
     succeeded: BTreeSet<String>,
     /// By the type of the request, and by the error without its numbers.
     errors: BTreeMap<String, BTreeMap<String, Occurrences>>,
+    /// The stall with the lowest seed.
+    stall: Option<(u64, Stall)>,
 }
 
 #[derive(Debug)]
@@ -20,7 +25,19 @@ struct Occurrences {
 }
 
 impl Outcomes {
-    pub(crate) fn add(&mut self, history: &History) {
+    pub(crate) fn add(&mut self, run: &RunRecord, nodes: &[String]) {
+        self.add_completions(&run.history);
+
+        let stall = Stall::find(&run.history, &run.faults, nodes).map(|stall| (run.seed, stall));
+        self.stall = self.stall.take().into_iter().chain(stall).min();
+    }
+
+    /// Returns the warning about handlers that have stopped answering, with its seed.
+    pub(crate) fn stall(&self) -> Option<(String, u64)> {
+        self.stall.as_ref().map(|(seed, stall)| (stall.to_string(), *seed))
+    }
+
+    fn add_completions(&mut self, history: &History) {
         for (_, entry) in history.outline().client_operations() {
             if entry.kind == Kind::Invoke || self.succeeded.contains(&*entry.f) {
                 continue;

@@ -2,6 +2,7 @@
 
 mod hints;
 mod presets;
+mod stalls;
 mod types;
 
 use std::{

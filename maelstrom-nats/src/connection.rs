@@ -156,6 +156,11 @@ impl Connection {
         }
     }
 
+    /// Goes on with the next server.
+    pub(crate) async fn reconnect(&self) {
+        self.keepalive.reconnect().await;
+    }
+
     /// The subscription ends when the connection gives up.
     pub(crate) async fn subscribe(&self, subject: String) -> Result<Subscriber> {
         self.client

@@ -27,6 +27,22 @@ pub(crate) struct Report {
     /// Whether its storage was deleted or moved while it ran.
     #[serde(default)]
     pub(crate) has_lost_directory: bool,
+    /// Why its probe fails, and the next step. It is a text, so that a later release can have further reasons.
+    pub(crate) probe_failure: Option<String>,
+    #[serde(default)]
+    pub(crate) keeps_crashing: bool,
+    /// Only a host that was given several servers surveys them.
+    pub(crate) servers: Option<Servers>,
+}
+
+/// The servers through which a host could be reached.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Servers {
+    pub(crate) given: usize,
+    /// The addresses of those that do not accept it,
+    pub(crate) down: Vec<String>,
+    /// and of those without a route to its own.
+    pub(crate) cut_off: Vec<String>,
 }
 
 /// A host's grounds for serving under its service's name. They last while its node is down.
@@ -51,6 +67,17 @@ pub(crate) enum NodeState {
     Stuck,
     /// It has ended, and waits for its restart.
     Down,
+}
+
+impl Servers {
+    pub(crate) fn usable(&self) -> usize {
+        self.given.saturating_sub(self.down.len() + self.cut_off.len())
+    }
+
+    /// Whether the host can connect to most servers, and so to one of any majority.
+    pub(crate) fn has_choice(&self) -> bool {
+        self.given > 2 && 2 * self.down.len() < self.given
+    }
 }
 
 impl Report {

@@ -45,3 +45,85 @@ tests:
         eval_time: 33m
         exp_samples:
           - { labels: '{alertname="MaelstromLeaderUnstable"}', value: 1 }
+
+  - name: an outage of over a day beside a gateway ends with the removal of its target
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_healthy{job="maelstrom", instance="m1", service="shop"}', values: 1x4 stale }
+      - { series: 'up{job="maelstrom", instance="m1"}', values: 1x4 0x1520 stale }
+      - { series: 'maelstrom_gateway_healthy{job="maelstrom", instance="g1", service="shop"}', values: 1x1600 }
+      - { series: 'up{job="maelstrom", instance="g1"}', values: 1x1600 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples:
+          - { labels: '{alertname="MaelstromHostDown"}', value: 1 }
+          - { labels: '{alertname="MaelstromServiceDown"}', value: 1 }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25h27m
+        exp_samples: []
+
+  - name: a gateway fails, recovers and stops beside a healthy host
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_healthy{job="maelstrom", instance="m1", service="shop"}', values: 1x40 }
+      - { series: 'up{job="maelstrom", instance="m1"}', values: 1x40 }
+      - { series: 'maelstrom_gateway_healthy{job="maelstrom", instance="g1", service="shop"}', values: 0x9 1x9 stale }
+      - { series: 'up{job="maelstrom", instance="g1"}', values: 1x19 0x20 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="MaelstromAllGatewaysDown"}', value: 1 }
+          - { labels: '{alertname="MaelstromGatewayDown"}', value: 1 }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="MaelstromAllGatewaysDown"}', value: 1 }
+          - { labels: '{alertname="MaelstromGatewayDown"}', value: 1 }
+
+  - name: a target that has served a drill does not bring that back
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_healthy{job="maelstrom", instance="m1", service="drill"}', values: 1x4 stale }
+      - { series: 'maelstrom_healthy{job="maelstrom", instance="m1", service="shop"}', values: _x5 1x4 stale }
+      - { series: 'up{job="maelstrom", instance="m1"}', values: 1x9 0x20 }
+      - { series: 'maelstrom_healthy{job="maelstrom", instance="m2", service="shop"}', values: 1x30 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="MaelstromHostDown"}', value: 1 }
+
+  - name: a node crashes twice, later each minute, and is then steady
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_restarts_total{service="shop"}', values: 0x19 1 2x18 3+1x9 12x10 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="MaelstromNodeCrashing"}', value: 1 }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: []
+
+  - name: two servers are down for a while
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_nats_servers{service="shop", state="usable"}', values: 1x9 3x9 }
+      - { series: 'maelstrom_nats_servers{service="shop", state="down"}', values: 2x9 0x9 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="MaelstromNatsServerDown"}', value: 1 }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: []

@@ -38,6 +38,9 @@ pub const REPLICATED: &str = "$replicated";
 /// The field of `init_ok` that tells for each type that clients can send whether it is one-way.
 pub const TYPES: &str = "$types";
 
+/// The field of `init_ok` that allows a host to probe the node with a `$once` that has no key. The engine refuses that as malformed.
+pub const PROBES: &str = "$probes";
+
 /// The receiver of the times of a program's syncs. The name has a blank, so no node or client on a machine can have it.
 pub const METRICS: &str = "the metrics";
 

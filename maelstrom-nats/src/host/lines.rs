@@ -16,8 +16,9 @@ use crate::subjects::is_inbox;
 
 /// The sender of `init`.
 pub(super) const STARTER: &str = "host";
-/// The name under which the host asks for a member's status. Like the next one it has a blank, so no node or client can have it.
+/// The name under which the host asks for a member's status. Like the next ones it has a blank, so no node or client can have it.
 pub(super) const WATCHER: &str = "the host";
+pub(super) const PROBER: &str = "the probe";
 /// An operator's name is this and its inbox.
 pub(super) const OPERATOR: &str = "operator ";
 
@@ -44,6 +45,7 @@ pub(super) enum Receiver<'l> {
     Client,
     Operator { inbox: &'l str },
     Watcher,
+    Prober,
     Metrics,
     Node,
 }
@@ -59,6 +61,7 @@ impl<'l> Line<'l> {
             Some(inbox) if is_inbox(inbox) => Receiver::Operator { inbox },
             _ if is_inbox(&self.dest) => Receiver::Client,
             _ if self.dest == WATCHER => Receiver::Watcher,
+            _ if self.dest == PROBER => Receiver::Prober,
             _ if self.dest == METRICS => Receiver::Metrics,
             _ => Receiver::Node,
         }

@@ -4,12 +4,14 @@
 
 mod client_connection;
 mod conversion;
+mod crash_loop;
 mod directory;
 mod lines;
 mod log;
 mod mailboxes;
 mod metrics;
 mod node;
+mod probe;
 mod probing;
 mod process;
 mod refusals;
@@ -41,11 +43,13 @@ use tracing::{info, warn};
 pub(crate) use self::timing::Timing;
 use self::{
     conversion::{Converted, Converter},
+    crash_loop::CrashLoop,
     directory::Directory,
     log::Rare,
     mailboxes::{Mail, Mailboxes},
     metrics::Metrics,
     node::{Kind, Node},
+    probe::Probe,
     requests::Requests,
 };
 use crate::{
@@ -88,6 +92,10 @@ struct Host {
     started: u64,
     mailboxes: Mailboxes,
     node: Node,
+    crash_loop: CrashLoop,
+    probe: Probe,
+    /// As of the latest tick.
+    probe_failure: Option<String>,
     requests: Requests,
     metrics: Option<Metrics>,
     directory: Directory,
@@ -175,6 +183,9 @@ impl Host {
             id,
             started: unix_millis(),
             node: Node::new(),
+            crash_loop: CrashLoop::default(),
+            probe: Probe::default(),
+            probe_failure: None,
             requests: Requests::new(metrics.as_ref().map(Metrics::of_requests)),
             metrics,
             neighbours: Neighbours::default(),
@@ -245,6 +256,7 @@ impl Host {
     }
 
     async fn reap_node(&mut self) -> Result<()> {
+        self.crash_loop.note_crash(self.node.age());
         self.mailboxes.take_requests(false);
         self.fail_open_requests();
         self.directory.notice_end_of_node(self.report().is_replicated());
@@ -253,13 +265,15 @@ impl Host {
 
     async fn tick(&mut self) -> Result<()> {
         self.update_metrics();
-        self.mailboxes.connect_clients_if_due();
+        self.mailboxes.tend_connections();
         self.call_the_roll_if_due().await;
 
         if self.stopping.is_some() {
             self.mailboxes.take_requests(false);
             return Ok(());
         }
+
+        self.advance_probe();
 
         match self.admission.decide(self.observe(), &self.neighbours, self.listening_time()) {
             Ok(decision) => self.follow(decision),
@@ -346,6 +360,9 @@ impl Host {
             member: self.node.status().cloned(),
             claim: None,
             has_lost_directory: self.directory.is_lost(),
+            probe_failure: self.probe_failure.clone(),
+            keeps_crashing: self.crash_loop.goes_on(self.node.age()),
+            servers: self.mailboxes.servers(),
         }
     }
 

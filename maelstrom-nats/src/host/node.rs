@@ -8,7 +8,7 @@ use std::{
 
 use bytes::Bytes;
 use maelstrom::{
-    __private::wrapper::{REPLICATED, TYPES},
+    __private::wrapper::{PROBES, REPLICATED, TYPES},
     Error, Result,
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
@@ -39,6 +39,7 @@ pub(super) type Types = BTreeMap<String, bool>;
 pub(super) struct Node {
     /// Those of its latest start. A program on another runtime declares none.
     pub(super) types: Types,
+    pub(super) takes_probes: bool,
     life: Option<Life>,
     pub(super) starts: u64,
     /// `None` before the first life.
@@ -66,7 +67,14 @@ pub(super) enum Kind {
 
 impl Node {
     pub(super) fn new() -> Self {
-        Self { types: Types::new(), life: None, starts: 0, restart_at: None, pause: FIRST_PAUSE }
+        Self {
+            types: Types::new(),
+            takes_probes: false,
+            life: None,
+            starts: 0,
+            restart_at: None,
+            pause: FIRST_PAUSE,
+        }
     }
 
     pub(super) fn start(&mut self, hosting: &Hosting) -> Result<()> {
@@ -171,6 +179,7 @@ impl Node {
         // After an error, our runtime says why in the log, and exits.
         if body["type"] == "init_ok" {
             life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
+            self.takes_probes = life.kind == Kind::Replicated || body[PROBES] == true;
             self.types = Types::deserialize(&body[TYPES]).unwrap_or_default();
         }
         body["in_reply_to"] == 1
@@ -207,6 +216,11 @@ impl Node {
     /// Returns how long the host has been waiting for a member's status.
     pub(super) fn silence(&self) -> Duration {
         self.life.as_ref().and_then(|life| life.asked).map_or(Duration::ZERO, |asked| asked.elapsed())
+    }
+
+    /// Returns the length of its present life.
+    pub(super) fn age(&self) -> Duration {
+        self.life.as_ref().map_or(Duration::ZERO, |life| life.began.elapsed())
     }
 
     pub(super) fn slowdown(&self) -> u32 {

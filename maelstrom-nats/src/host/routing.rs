@@ -234,6 +234,7 @@ impl Host {
                 self.send_to_client(&line.dest, line.body()?);
                 Ok(())
             }
+            Receiver::Prober => line.body().map(|body| self.take_probe_reply(body)),
             Receiver::Watcher => self.node.take_status(line.body()?),
             Receiver::Metrics => {
                 self.metrics.as_ref().map_or(Ok(()), |metrics| metrics.add_sync_times(line.body()?))
@@ -271,7 +272,12 @@ impl Host {
                 self.hosting.id
             ));
         }
-        self.answer_client(inbox, body, error_of(body));
+
+        let error = error_of(body);
+        if error.is_none() {
+            self.probe.note_success();
+        }
+        self.answer_client(inbox, body, error);
     }
 
     /// If the reply can't be sent, the log and the client get the reason.

@@ -47,6 +47,8 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 pub(crate) struct Operator {
     connection: Connection,
+    /// The number of servers that it was given.
+    servers: usize,
     subjects: Subjects,
     /// The greatest slowdown that a roll call has shown.
     slowdown: Cell<u32>,
@@ -59,6 +61,7 @@ impl Operator {
 
         Ok(Self {
             subjects: options.subjects()?,
+            servers: options.addresses()?.len(),
             connection: progress
                 .wait("no NATS server has answered yet", Box::pin(open_connection(options)))
                 .await?,
@@ -67,8 +70,27 @@ impl Operator {
         })
     }
 
-    /// Fails if nobody answers.
+    /// Fails if nobody answers at any server. Hosts leave one that has lost its routes.
     async fn call_the_roll(&self) -> Result<Roll> {
+        for _ in 1..self.servers {
+            if let Ok(roll) = self.call_the_roll_here().await {
+                return Ok(roll);
+            }
+            timeout(SERVER_START_TIME, self.change_server()).await.ok();
+        }
+        self.call_the_roll_here().await
+    }
+
+    async fn change_server(&self) {
+        let former = self.connection.session();
+        self.connection.reconnect().await;
+
+        while [None, former].contains(&self.connection.session()) {
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn call_the_roll_here(&self) -> Result<Roll> {
         let inbox = new_reserved_inbox();
         let mut answers = self.connection.subscribe(inbox.clone()).await?;
         self.connection.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(inbox)).await?;
@@ -77,8 +99,7 @@ impl Operator {
         let mut round_trip = None;
         let mut roll = Roll(Vec::new());
         loop {
-            let is_complete = roll.expected().iter().all(|name| roll.of(name).is_some());
-            let wait = if is_complete { STRANGER_TIME } else { ROLL_CALL_TIME };
+            let wait = if roll.is_complete() { STRANGER_TIME } else { ROLL_CALL_TIME };
             let end = round_trip.map_or(FIRST_ANSWER_TIME, |time| time * 2 + wait);
 
             let answer = self.progress.wait("not all hosts have answered yet", answers.next());
@@ -91,7 +112,7 @@ impl Operator {
 
         if roll.0.is_empty() {
             return Err(Error::temporarily_unavailable(format_args!(
-                "no host of the service `{}` answers on `{}`: check `--service`, that a host runs, and that this user is an operator",
+                "no host of the service `{}` answers on `{}`: check `--service`, that a host runs, that this user is an operator, and the routes between the NATS servers",
                 self.subjects.service(),
                 self.subjects.roll_call()
             )));

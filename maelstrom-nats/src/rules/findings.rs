@@ -1,4 +1,6 @@
 //! What `status` can find. The text of each problem ends with the next step, and no step destroys data.
+//!
+//! A silent host may only be cut off, and still serve. So a problem may speak of a restore only if it is found while all hosts answer.
 
 use std::{
     fmt,
@@ -9,7 +11,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::Recovery;
 
 use super::roll::ID_RULE;
-use crate::identity::Lineage;
+use crate::{identity::Lineage, report::Servers};
 
 /// The end of the year 9999.
 const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
@@ -17,6 +19,7 @@ const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
 #[derive(Debug)]
 pub(crate) enum Problem {
     NoCluster,
+    NoClusterInSight,
     /// The reason for which `init` would fail.
     MismatchedFounders(String),
     /// The hosts of each.
@@ -27,6 +30,8 @@ pub(crate) enum Problem {
     },
     Restoring,
     NoLeader,
+    LostMajority,
+    LastServer(MissingServers),
     NoFitMember,
     NoData,
     Node(NodeId, Fault),
@@ -43,6 +48,8 @@ pub(crate) enum Fault {
     LostDirectory { is_replicated: bool },
     Diverged,
     Crashed,
+    KeepsCrashing,
+    FailingProbe(String),
     Stuck,
     Starting,
     Unfit,
@@ -58,10 +65,36 @@ pub(crate) enum Fault {
 pub(crate) enum Note {
     TooFewMembers,
     DifferentNames,
+    MissingServers(MissingServers),
     NoMember(NodeId),
     CheckedOnlyAtStart(NodeId),
     CheckedEarlier { node: NodeId, age_s: u64 },
     Slow { node: NodeId, timeout_ms: u64 },
+}
+
+/// What these hosts have found.
+#[derive(Debug)]
+pub(crate) struct MissingServers {
+    pub(super) hosts: Vec<NodeId>,
+    pub(super) servers: Servers,
+}
+
+impl fmt::Display for MissingServers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { hosts, servers } = self;
+        let down = servers.down.iter().map(|name| format!("start {name}, or check its link and its login"));
+        let cut_off = servers.cut_off.iter().map(|name| format!("check the routes of {name}"));
+        let steps: Vec<String> = down.chain(cut_off).collect();
+
+        write!(
+            f,
+            "{} can use only {} of {} NATS servers: {}",
+            hosts.join(", "),
+            servers.usable(),
+            servers.given,
+            steps.join("; ")
+        )
+    }
 }
 
 impl fmt::Display for Problem {
@@ -76,10 +109,17 @@ impl fmt::Display for Problem {
                 write!(f, "the hosts have the data of different clusters ({}): stop the hosts of all but one", clusters.join("; "))
             }
             Self::Restoring => f.write_str("a restoration is not complete: let `restore` finish, or repeat it"),
-            Self::NoLeader => f.write_str(
-                "no leader runs the service: bring back a majority of the members; if their disks are lost, save a surviving one \
-                 with `backup FILE --member ID`, and `restore` that file",
+            Self::NoClusterInSight => f.write_str(
+                "no host that answers has a cluster: bring back the others; if the service is new, then run `init`",
             ),
+            Self::NoLeader => f.write_str(
+                "no leader runs the service: bring back a majority of the members; if their hosts run, check the network between them",
+            ),
+            Self::LostMajority => f.write_str(
+                "no leader runs the service, since too many members have no data: start them with their directories; if those are \
+                 lost, save a surviving member with `backup FILE --member ID`, and `restore` that file",
+            ),
+            Self::LastServer(missing) => missing.fmt(f),
             Self::NoFitMember => f.write_str(
                 "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
                  stop all hosts, move their directories aside, start them again, and `restore` the right one",
@@ -102,7 +142,7 @@ impl Fault {
     /// Returns a sentence without its subject.
     fn describe(&self, node: &NodeId) -> String {
         let text = match self {
-            Self::Silent => "does not answer: start its host, or see why its log says that it has stopped",
+            Self::Silent => "does not answer: start its host, or see its log; if it runs, check the network",
             Self::SameId => "is the id of two hosts: stop the one that does not belong here",
             Self::OtherCluster => {
                 "has the data of another cluster: stop its host, and check its `--service` and its directory"
@@ -129,6 +169,8 @@ impl Fault {
                  the others lack"
             }
             Self::Crashed => "has crashed, and waits for its restart: see its log",
+            Self::KeepsCrashing => "keeps crashing: see its log",
+            Self::FailingProbe(reason) => &format!("does not serve its clients, because {reason}"),
             Self::Stuck => "does not answer its host: wait, since the host restarts it after 20 s",
             Self::Starting => "is starting: wait, or see its log",
             Self::Unfit => {
@@ -158,10 +200,8 @@ fn step_of_recovery(recovery: &Recovery) -> &'static str {
     match recovery.remaining_ms {
         _ if recovery.awaited.is_empty() => "keep the other members running",
         Some(_) => "start those members, or wait",
-        None if recovery.is_disk_old => "start those members, or restore a backup if they are lost",
-        None => {
-            "start those members; if they are lost, restart its host, or restore a backup if no majority is left"
-        }
+        None if recovery.is_disk_old => "start those members, or check the network",
+        None => "start those members, or check the network; if they are lost, restart its host",
     }
 }
 
@@ -174,6 +214,7 @@ impl fmt::Display for Note {
             Self::DifferentNames => {
                 f.write_str("the programs have different names: check that they are versions of one service")
             }
+            Self::MissingServers(missing) => missing.fmt(f),
             Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
             Self::CheckedOnlyAtStart(node) => {
                 write!(

@@ -8,9 +8,9 @@ use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status};
 use super::{
     Roll,
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
-    findings::{Fault, Note, Problem},
+    findings::{Fault, MissingServers, Note, Problem},
 };
-use crate::report::{NodeState, Report};
+use crate::report::{NodeState, Report, Servers};
 
 /// A member that keeps up lacks only the few entries that are on their way.
 const USUAL_LAG: u64 = 100;
@@ -28,10 +28,9 @@ impl Health {
     /// Returns the members that have to check the data. A check is work for a member, so a service in trouble is spared.
     pub(crate) fn to_check(roll: &Roll) -> Vec<NodeId> {
         let problems = Self::of(roll, &Checks::new()).problems;
-        if !problems
-            .iter()
-            .all(|problem| matches!(problem, Problem::Node(_, Fault::Unfit | Fault::Unchecked)))
-        {
+        if !problems.iter().all(|problem| {
+            matches!(problem, Problem::Node(_, Fault::Unfit | Fault::Unchecked) | Problem::LastServer(_))
+        }) {
             return Vec::new();
         }
 
@@ -61,8 +60,29 @@ impl Health {
                 .filter(|report| needs_check(roll, report) && !checks.contains_key(&report.node));
             problems.extend(unchecked.map(|report| Problem::Node(report.node.clone(), Fault::Unchecked)));
         }
-        Self { problems, notes: notes(roll, checks) }
+
+        let mut notes = notes(roll, checks);
+        for missing in missing_servers(roll) {
+            // As with members, whoever has fewer than three gets only a note.
+            if missing.servers.given >= 3 && missing.servers.usable() <= 1 {
+                problems.push(Problem::LastServer(missing));
+            } else {
+                notes.push(Note::MissingServers(missing));
+            }
+        }
+        Self { problems, notes }
     }
+}
+
+fn missing_servers(roll: &Roll) -> impl Iterator<Item = MissingServers> {
+    let mut findings = BTreeMap::<Servers, Vec<NodeId>>::new();
+
+    for report in &roll.0 {
+        if let Some(servers) = report.servers.clone().filter(|servers| servers.usable() < servers.given) {
+            findings.entry(servers).or_default().push(report.node.clone());
+        }
+    }
+    findings.into_iter().map(|(servers, hosts)| MissingServers { hosts, servers })
 }
 
 /// Hosts and members of earlier releases know no such request.
@@ -85,10 +105,20 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
     let all_members =
         |test: fn(&Status) -> bool| roll.0.iter().all(|report| report.member.as_ref().is_some_and(test));
 
-    if all_members(|member| member.is_fit == Some(false)) {
+    let members = roll.expected();
+    let empty = members
+        .iter()
+        .filter_map(|name| roll.of(name)?.member.as_ref())
+        .filter(|member| member.members.is_empty());
+
+    if !roll.is_complete() {
+        Problem::NoLeader
+    } else if all_members(|member| member.is_fit == Some(false)) {
         Problem::NoFitMember
     } else if all_members(|member| member.members.is_empty()) {
         Problem::NoData
+    } else if 2 * empty.count() >= members.len() {
+        Problem::LostMajority
     } else {
         Problem::NoLeader
     }
@@ -101,8 +131,8 @@ fn problems_of_service(roll: &Roll) -> Vec<Problem> {
 
     if clusters.is_empty() {
         if roll.0.iter().any(Report::is_replicated) {
-            problems
-                .push(roll.mismatch_of_founders().map_or(Problem::NoCluster, Problem::MismatchedFounders));
+            let usual = if roll.is_complete() { Problem::NoCluster } else { Problem::NoClusterInSight };
+            problems.push(roll.mismatch_of_founders().map_or(usual, Problem::MismatchedFounders));
         }
     } else if roll.cluster_id().is_none() {
         let names = |cluster: &Cluster<'_>| cluster.hosts.iter().map(|host| host.node.clone()).collect();
@@ -140,7 +170,10 @@ fn fault_of_host(roll: &Roll, report: &Report, check: Option<&DataCheck>) -> Opt
         NodeState::Running => {
             let fault =
                 report.member.as_ref().and_then(|member| fault_of_member(roll, report, member, check));
-            return fault.or((!report.takes_requests).then_some(Fault::Idle));
+            return fault
+                .or((!report.takes_requests).then_some(Fault::Idle))
+                .or(report.probe_failure.clone().map(Fault::FailingProbe))
+                .or(report.keeps_crashing.then_some(Fault::KeepsCrashing));
         }
     })
 }

@@ -6,6 +6,8 @@
 //! | `clusters.rs` | Which of several clusters under one name is the service? |
 //! | `admission.rs` | May this host run, and take requests? `neighbours.rs` has what it knows of the others. |
 //! | `roll.rs` | Who leads, and may a cluster be created or a node be added? |
+//! | `serving.rs` | Would a client of this host be served? |
+//! | `servers.rs` | Should this host leave its NATS server? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;
@@ -14,6 +16,7 @@ mod findings;
 mod health;
 mod neighbours;
 mod roll;
+mod servers;
 mod serving;
 #[cfg(test)]
 mod tests;
@@ -23,5 +26,6 @@ pub(crate) use self::{
     health::{Checks, Health},
     neighbours::{Neighbours, ROLL_CALL_INTERVAL},
     roll::Roll,
+    servers::{Reach, Survey},
     serving::{check_health, check_readiness},
 };

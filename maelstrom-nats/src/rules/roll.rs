@@ -64,6 +64,10 @@ impl Roll {
         }
     }
 
+    pub(crate) fn is_complete(&self) -> bool {
+        self.expected().iter().all(|name| self.of(name).is_some())
+    }
+
     /// A member that was removed while it was down never learns of that.
     pub(crate) fn role_of(&self, report: &Report) -> Option<Role> {
         let is_outside = self.leader().is_some()

@@ -16,7 +16,7 @@ pub(crate) fn check_readiness(report: &Report) -> Result<(), &'static str> {
 }
 
 /// The verdict of `/healthz` and of the gauge `healthy`.
-pub(crate) fn check_health(report: &Report) -> Result<(), &'static str> {
+pub(crate) fn check_health(report: &Report) -> Result<(), &str> {
     check_readiness(report)?;
 
     match &report.member {
@@ -24,6 +24,6 @@ pub(crate) fn check_health(report: &Report) -> Result<(), &'static str> {
             Err("the member has no vote")
         }
         Some(member) if member.is_fit == Some(false) => Err("the member can't start the service"),
-        _ => Ok(()),
+        _ => report.probe_failure.as_deref().map_or(Ok(()), Err),
     }
 }

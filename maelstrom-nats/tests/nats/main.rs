@@ -17,6 +17,7 @@ mod backups;
 mod clients;
 mod curl;
 mod gateway;
+mod health;
 mod history;
 mod hosts;
 mod last_disk;
@@ -52,6 +53,7 @@ fn main() -> maelstrom::Result<()> {
         backups::trials(),
         clients::trials(),
         gateway::trials(),
+        health::trials(),
         hosts::trials(),
         last_disk::trials(),
         lin_kv::trials(),

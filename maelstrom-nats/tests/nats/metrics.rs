@@ -12,7 +12,7 @@ use crate::{
 trials![members_show_their_roles_requests_and_failovers, a_plain_node_shows_its_types_syncs_and_restarts];
 
 /// Starts a host, and returns the port of its metrics.
-fn start(service: &mut Service, id: &str, node_ids: &str) -> u16 {
+pub(crate) fn start(service: &mut Service, id: &str, node_ids: &str) -> u16 {
     let port = free_port();
     let host = Program::start(service.host(id, node_ids, id).arg(format!("--metrics=127.0.0.1:{port}")));
 
@@ -21,7 +21,7 @@ fn start(service: &mut Service, id: &str, node_ids: &str) -> u16 {
 }
 
 /// Returns the sum of the series of a metric that have this text in their labels.
-async fn sum(port: u16, name: &str, label: &str) -> u64 {
+pub(crate) async fn sum(port: u16, name: &str, label: &str) -> u64 {
     let (_, text) = curl(port, "/metrics", &[]).await;
     let series =
         text.lines().filter(|line| line.starts_with(&format!("maelstrom_{name}{{")) && line.contains(label));
@@ -42,7 +42,7 @@ async fn until_positive(ports: &[u16], name: &str, label: &str) -> u16 {
     .await
 }
 
-async fn until_health(port: u16, status: u16) {
+pub(crate) async fn until_health(port: u16, status: u16) {
     until("its health changes", async || (status_of(port, "/healthz", &[]).await == status).then_some(()))
         .await;
 }

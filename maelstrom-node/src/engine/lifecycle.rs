@@ -117,6 +117,7 @@ impl AnyEngine {
         }
         if deployment.wants.types {
             reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();
+            reply[wrapper::PROBES] = true.into();
         }
         reply
     }

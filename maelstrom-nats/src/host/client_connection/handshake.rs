@@ -25,8 +25,8 @@ use crate::{
     options::{Login, Options},
 };
 
-type Input = Reader<Box<dyn AsyncRead + Send + Unpin>>;
-type Output = Box<dyn AsyncWrite + Send + Unpin>;
+pub(super) type Input = Reader<Box<dyn AsyncRead + Send + Unpin>>;
+pub(super) type Output = Box<dyn AsyncWrite + Send + Unpin>;
 
 #[derive(Clone)]
 pub(in crate::host) struct Handshake {
@@ -38,12 +38,16 @@ pub(in crate::host) struct Handshake {
 }
 
 impl Handshake {
-    pub(super) async fn perform(&self) -> io::Result<(Input, Output)> {
+    pub(super) async fn perform(&self) -> io::Result<(Input, Output, ServerInfo)> {
         let server = self.members.endpoint().await.ok_or(io::ErrorKind::NotConnected)?;
+        self.perform_at(&server).await
+    }
+
+    pub(super) async fn perform_at(&self, server: &Endpoint) -> io::Result<(Input, Output, ServerInfo)> {
         let mut failure = io::Error::other("the server's name has no address");
 
         for address in server.address.socket_addrs().await? {
-            match timeout(CONNECTION_TIMEOUT, self.connect(address, &server)).await {
+            match timeout(CONNECTION_TIMEOUT, self.connect(address, server)).await {
                 Ok(Ok(halves)) => return Ok(halves),
                 Ok(Err(error)) => failure = error,
                 Err(elapsed) => failure = elapsed.into(),
@@ -52,7 +56,11 @@ impl Handshake {
         Err(failure)
     }
 
-    async fn connect(&self, address: SocketAddr, server: &Endpoint) -> io::Result<(Input, Output)> {
+    async fn connect(
+        &self,
+        address: SocketAddr,
+        server: &Endpoint,
+    ) -> io::Result<(Input, Output, ServerInfo)> {
         let mut stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
 
@@ -78,7 +86,7 @@ impl Handshake {
 
         loop {
             match input.next().await? {
-                Operation::Pong => return Ok((input, output)),
+                Operation::Pong => return Ok((input, output, info)),
                 Operation::Error(text) => return Err(io::Error::other(text)),
                 _ => {}
             }
@@ -94,6 +102,8 @@ impl Handshake {
             "name": self.name,
             "lang": "rust",
             "version": env!("CARGO_PKG_VERSION"),
+            // With this, the server announces its lame duck mode.
+            "protocol": 1,
             "verbose": false,
             "pedantic": false,
             "headers": true,

@@ -6,17 +6,18 @@
 
 mod handshake;
 mod protocol;
+mod survey;
 
 use std::{
     io,
     sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        Arc, OnceLock,
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
-use async_nats::Message;
+use async_nats::{Message, ServerInfo};
 use bytes::Bytes;
 use maelstrom::{Error, Result};
 use tokio::{
@@ -29,8 +30,8 @@ use tokio::{
 };
 use tracing::warn;
 
-pub(super) use self::handshake::Handshake;
 use self::protocol::{BUFFER_BYTES, Operation, Reader};
+pub(super) use self::{handshake::Handshake, protocol::Violation, survey::Surveyor};
 use crate::{
     budget::{Budget, Reservation},
     keepalive::PING_INTERVAL,
@@ -45,26 +46,49 @@ pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// It does not reconnect, and ends when it is dropped.
 pub(super) struct ClientConnection {
-    input: mpsc::Receiver<Result<(Message, Reservation)>>,
+    input: mpsc::Receiver<(Incoming, Option<Reservation>)>,
     output: mpsc::UnboundedSender<Command>,
     unsent: Budget,
     state: Arc<State>,
     task: JoinHandle<mpsc::UnboundedReceiver<Command>>,
 }
 
+pub(super) enum Incoming {
+    /// It has no headers.
+    Message(Message),
+    Error(String),
+    /// The server has handled all that was sent before this [mark](ClientConnection::mark).
+    Mark(Mark),
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Mark {
+    Probe,
+    Drain,
+}
+
 #[derive(Default)]
 struct State {
     is_up: AtomicBool,
+    is_lame_duck: AtomicBool,
+    server_id: OnceLock<String>,
+    max_payload: AtomicUsize,
     pinged: Notify,
-    /// The number of the ping that follows [`Command::Drain`], counted from 1.
-    draining_ping: AtomicU64,
-    drained: Notify,
 }
 
 enum Command {
     Write(Bytes),
-    Drain,
+    Ping(Option<Mark>),
     Close,
+}
+
+impl State {
+    fn note(&self, info: &ServerInfo) {
+        if *self.server_id.get_or_init(|| info.server_id.clone()) == info.server_id {
+            self.max_payload.store(info.max_payload, Ordering::Relaxed);
+            self.is_lame_duck.fetch_or(info.lame_duck_mode, Ordering::Relaxed);
+        }
+    }
 }
 
 impl ClientConnection {
@@ -77,16 +101,22 @@ impl ClientConnection {
 
         let task = tokio::spawn(async move {
             let outcome = async {
-                let (reader, writer) = handshake.perform().await?;
-
+                let (reader, writer, info) = handshake.perform().await?;
+                shared.note(&info);
                 shared.is_up.store(true, Ordering::Relaxed);
-                try_join!(read(reader, &messages, &shared), write(writer, &mut commands, &shared))
+
+                // One entry for each ping that the server has yet to answer.
+                let (pings, unanswered) = mpsc::unbounded_channel();
+                try_join!(
+                    read(reader, &messages, unanswered, &shared),
+                    write(writer, &mut commands, pings, &shared)
+                )
             }
             .await;
 
             shared.is_up.store(false, Ordering::Relaxed);
             if let Err(error) = outcome {
-                messages.send(Err(error.into())).await.ok();
+                messages.send((Incoming::Error(error.to_string()), None)).await.ok();
             }
 
             // The unsent replies stay until the owner has seen the end, and can log their loss.
@@ -99,9 +129,30 @@ impl ClientConnection {
         self.state.is_up.load(Ordering::Relaxed)
     }
 
-    /// Returns a message without its headers, or an error for the log. Returns `None` once the connection has ended.
-    pub(super) async fn next(&mut self) -> Option<Result<Message>> {
-        Some(self.input.recv().await?.map(|(message, _)| message))
+    pub(super) fn is_lame_duck(&self) -> bool {
+        self.state.is_lame_duck.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn max_payload(&self) -> Option<usize> {
+        self.is_up().then(|| self.state.max_payload.load(Ordering::Relaxed))
+    }
+
+    /// A reload changes the limit of all connections, but the server tells only new ones.
+    pub(super) fn update_max_payload(&self, handshake: Handshake) {
+        let state = Arc::clone(&self.state);
+
+        tokio::spawn(async move {
+            if let Ok((.., info)) = handshake.perform().await
+                && state.is_up.load(Ordering::Relaxed)
+            {
+                state.note(&info);
+            }
+        });
+    }
+
+    /// Returns `None` once the connection has ended.
+    pub(super) async fn next(&mut self) -> Option<Incoming> {
+        self.input.recv().await.map(|(incoming, _)| incoming)
     }
 
     pub(super) fn subscribe(&self, id: usize, subject: &str, queue_group: Option<&str>) {
@@ -113,23 +164,12 @@ impl ClientConnection {
         self.send(format!("UNSUB {id}\r\n").into());
     }
 
-    /// Ends these subscriptions, and asks the server to confirm that.
-    pub(super) fn drain(&self, ids: impl IntoIterator<Item = usize>) {
-        for id in ids {
-            self.unsubscribe(id);
-        }
-        self.output.send(Command::Drain).ok();
+    pub(super) fn mark(&self, mark: Mark) {
+        self.output.send(Command::Ping(Some(mark))).ok();
     }
 
-    /// Like [`next`](Self::next), but returns `None` after all that the server has sent before it confirmed the [drain](Self::drain).
-    pub(super) async fn next_until_drained(&mut self) -> Option<Result<Message>> {
-        let state = Arc::clone(&self.state);
-
-        select! {
-            biased;
-            message = self.next() => message,
-            () = state.drained.notified() => None,
-        }
+    pub(super) fn publish_empty(&self, subject: &str) {
+        self.send(format!("PUB {subject} 0\r\n\r\n").into());
     }
 
     /// The subject has to be a [client's inbox](crate::subjects::is_client_inbox), and the rest within the server's limit.
@@ -172,27 +212,26 @@ impl Drop for ClientConnection {
 
 async fn read(
     mut reader: Reader<impl AsyncRead + Unpin>,
-    messages: &mpsc::Sender<Result<(Message, Reservation)>>,
+    messages: &mpsc::Sender<(Incoming, Option<Reservation>)>,
+    mut pings: mpsc::UnboundedReceiver<Option<Mark>>,
     state: &State,
 ) -> io::Result<()> {
     let unread = Budget::new(MAX_UNREAD_BYTES);
-    let mut pongs = 0;
 
     loop {
         match reader.next().await? {
             Operation::Message(message) => {
                 let reservation = unread.reserve(message.length).await;
-                messages.send(Ok((message, reservation))).await.ok();
+                messages.send((Incoming::Message(message), Some(reservation))).await.ok();
             }
-            Operation::Error(text) => _ = messages.send(Err(Error::crash(text))).await,
+            Operation::Error(text) => _ = messages.send((Incoming::Error(text), None)).await,
             Operation::Ping => state.pinged.notify_one(),
             Operation::Pong => {
-                pongs += 1;
-                if pongs == state.draining_ping.load(Ordering::Relaxed) {
-                    state.drained.notify_one();
+                if let Ok(Some(mark)) = pings.try_recv() {
+                    messages.send((Incoming::Mark(mark), None)).await.ok();
                 }
             }
-            Operation::Info(_) => {}
+            Operation::Info(info) => state.note(&serde_json::from_slice(&info)?),
         }
     }
 }
@@ -200,28 +239,27 @@ async fn read(
 async fn write(
     writer: impl AsyncWrite + Unpin,
     commands: &mut mpsc::UnboundedReceiver<Command>,
+    pings: mpsc::UnboundedSender<Option<Mark>>,
     state: &State,
 ) -> io::Result<()> {
     let mut writer = BufWriter::with_capacity(BUFFER_BYTES, writer);
-    let mut pings = interval(PING_INTERVAL);
-    pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut sent_pings = 0;
+    let mut ticks = interval(PING_INTERVAL);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
     loop {
-        select! {
-            () = state.pinged.notified() => writer.write_all(b"PONG\r\n").await?,
-            _ = pings.tick() => {
-                sent_pings += 1;
+        let command = select! {
+            () = state.pinged.notified() => Command::Write("PONG\r\n".into()),
+            _ = ticks.tick() => Command::Ping(None),
+            command = commands.recv() => command.unwrap_or(Command::Close),
+        };
+
+        match command {
+            Command::Write(bytes) => writer.write_all(&bytes).await?,
+            Command::Ping(mark) => {
+                pings.send(mark).ok();
                 writer.write_all(b"PING\r\n").await?;
             }
-            command = commands.recv() => match command {
-                Some(Command::Write(bytes)) => writer.write_all(&bytes).await?,
-                Some(Command::Drain) => {
-                    state.draining_ping.store(sent_pings + 1, Ordering::Relaxed);
-                    pings.reset_immediately();
-                }
-                Some(Command::Close) | None => return writer.shutdown().await,
-            },
+            Command::Close => return writer.shutdown().await,
         }
 
         if commands.is_empty() {

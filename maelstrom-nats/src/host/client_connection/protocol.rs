@@ -31,6 +31,26 @@ pub(super) enum Operation {
     Pong,
 }
 
+/// An error after which the server keeps the connection. The protocol has no codes, but fixes these texts.
+pub(in crate::host) enum Violation {
+    Publication(String),
+    Subscription(String),
+    TooManySubscriptions,
+}
+
+impl Violation {
+    pub(in crate::host) fn read(error: &str) -> Option<Self> {
+        let mut parts = error.trim_matches('\'').split('"');
+
+        match (parts.next()?, parts.next().map(str::to_owned)) {
+            ("Permissions Violation for Publish to ", subject) => subject.map(Self::Publication),
+            ("Permissions Violation for Subscription to ", subject) => subject.map(Self::Subscription),
+            ("maximum subscriptions exceeded", _) => Some(Self::TooManySubscriptions),
+            _ => None,
+        }
+    }
+}
+
 impl<R: AsyncRead + Unpin> Reader<R> {
     pub(super) fn new(stream: R) -> Self {
         Self { stream, buffer: BytesMut::new() }

@@ -1,48 +1,118 @@
 //! Attends to the members' connection, also while the host's loop is busy.
 
-use std::sync::Arc;
-
-use async_nats::{Event, Message, Subscriber};
-use futures_util::{StreamExt, stream::SelectAll};
-use tokio::{
-    select,
-    sync::{Notify, mpsc},
+use std::{
+    collections::BTreeMap,
+    mem::take,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
+
+use async_nats::{Event, Message, ServerError, Subscriber};
+use futures_util::{
+    StreamExt,
+    stream::{AbortHandle, Abortable, SelectAll, abortable},
+};
+use maelstrom::Result;
+use tokio::{select, sync::mpsc, time::interval};
 use tracing::{info, warn};
 
 use crate::{
     budget::{Budget, Reservation},
     connection::Connection,
-    host::log::Rare,
+    host::{client_connection::Violation, log::Rare},
 };
 
+/// How often a refused subscription is tried again.
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// Further messages of nodes are dropped, while the host is busy.
 const MAX_UNREAD_BYTES: usize = 128 << 20;
 
-pub(super) fn log_event(event: &Event) {
-    match event {
-        // A failed attempt has no useful text, and a full subscription would get a line for each message.
-        Event::ClientError(_) | Event::SlowConsumer(_) | Event::Closed => {}
-        Event::Connected => info!("NATS: {event}"),
-        _ => warn!("NATS: {event}"),
+/// What the server has said, and nobody has acted on yet.
+#[derive(Clone, Default)]
+pub(super) struct Notices(Arc<Mutex<Pending>>);
+
+#[derive(Default)]
+struct Pending {
+    is_lame_duck: bool,
+    refused_subjects: Vec<String>,
+    errors: Rare,
+}
+
+#[derive(Default)]
+pub(super) struct Subscriptions {
+    streams: SelectAll<Abortable<Subscriber>>,
+    by_subject: BTreeMap<String, AbortHandle>,
+}
+
+impl Notices {
+    pub(super) fn note(&self, event: &Event) {
+        let mut pending = self.lock();
+        pending.is_lame_duck |= *event == Event::LameDuckMode;
+
+        match event {
+            // A failed attempt has no useful text, and a full subscription would get a line for each message.
+            Event::ClientError(_) | Event::SlowConsumer(_) | Event::Closed => {}
+            Event::Connected => info!("NATS: {event}"),
+            Event::ServerError(ServerError::Other(error)) => {
+                if let Some(Violation::Subscription(subject)) = Violation::read(error) {
+                    pending.refused_subjects.push(subject);
+                }
+                pending.errors.log(format_args!("NATS: {event}"));
+            }
+            _ => warn!("NATS: {event}"),
+        }
+    }
+
+    pub(super) fn take_lame_duck(&self) -> bool {
+        take(&mut self.lock().is_lame_duck)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Pending> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Subscriptions {
+    /// It replaces an earlier one to the same subject.
+    pub(super) async fn add(&mut self, connection: &Connection, subject: String) -> Result<()> {
+        let (stream, handle) = abortable(connection.subscribe(subject.clone()).await?);
+        self.streams.push(stream);
+
+        if let Some(earlier) = self.by_subject.insert(subject, handle) {
+            earlier.abort();
+        }
+        Ok(())
+    }
+
+    async fn renew_refused(&mut self, connection: &Connection, notices: &Notices) {
+        let mut subjects = take(&mut notices.lock().refused_subjects);
+        subjects.retain(|subject| self.by_subject.contains_key(subject));
+        subjects.sort();
+        subjects.dedup();
+
+        for subject in subjects {
+            // It fails only if the connection has given up, which ends all streams.
+            self.add(connection, subject).await.ok();
+        }
     }
 }
 
 /// Moves messages from the library's queues, which only count them, into one that is bounded in bytes.
 pub(super) async fn read(
     connection: Connection,
-    mut subscribers: SelectAll<Subscriber>,
-    lame_duck: Arc<Notify>,
+    mut subscriptions: Subscriptions,
+    notices: Notices,
     messages: mpsc::UnboundedSender<(Message, Reservation)>,
 ) {
     let unread = Budget::new(MAX_UNREAD_BYTES);
     let mut losses = Rare::default();
+    let mut retries = interval(RETRY_INTERVAL);
 
     loop {
         select! {
             () = messages.closed() => return,
-            () = lame_duck.notified() => connection.leave_server().await,
-            message = subscribers.next() => {
+            _ = retries.tick() => subscriptions.renew_refused(&connection, &notices).await,
+            message = subscriptions.streams.next() => {
                 let Some(message) = message else { return };
 
                 match unread.try_reserve(message.length) {

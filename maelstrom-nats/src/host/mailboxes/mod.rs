@@ -3,35 +3,29 @@
 //! One carries the messages of members and operators, and the other those of clients. A message's connection and its subject decide what
 //! it is. The subscription on which it arrives does not: a sender can make the library mistake that.
 
+mod access;
+mod clients;
 mod members;
+mod servers;
 
-use std::{
-    future::pending,
-    sync::Arc,
-    time::{Duration, Instant},
-};
-
-use async_nats::{Event, Message};
-use futures_util::stream::SelectAll;
+use async_nats::Message;
 use maelstrom::{Error, Result};
-use tokio::{
-    select,
-    sync::{Notify, mpsc},
-    time::timeout,
-};
+use tokio::{select, sync::mpsc};
+use tracing::warn;
 
-use super::{
-    client_connection::{CLOSE_TIMEOUT, ClientConnection, Handshake},
-    lines::error_body,
-    log::Rare,
-    service_api,
+use self::{
+    clients::Clients,
+    members::{Notices, Subscriptions},
+    servers::ServerWatch,
 };
+use super::client_connection::{Handshake, Surveyor};
 use crate::{
     budget::{Budget, Reservation},
     connection::{Connection, Outgoing},
     options::Options,
     pieces,
-    subjects::{DISCOVERY, Subjects, is_client_inbox, matches, new_reserved_inbox},
+    report::Servers,
+    subjects::{Subjects, matches, new_reserved_inbox},
 };
 
 pub(super) const USER: &str = "node";
@@ -43,8 +37,6 @@ const CAPACITY: usize = 16_384;
 const QUEUE_CAPACITY: usize = 8_192;
 /// Further messages to nodes are dropped. The largest batch fits in once for each of four members.
 const MAX_UNSENT_BYTES: usize = 200 << 20;
-/// The least time between two attempts to open the clients' connection.
-const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy)]
 pub(super) enum Mail {
@@ -80,20 +72,11 @@ pub(super) struct Mailboxes {
     from_members: mpsc::UnboundedReceiver<(Message, Reservation)>,
     unsent: Budget,
     member_subjects: [(MemberMail, String); 5],
-    clients: Option<Clients>,
-    client_subjects: [(ClientMail, String); 4],
-    handshake: Handshake,
-    last_attempt: Option<Instant>,
-    failures: Rare,
+    notices: Notices,
+    pub(super) clients: Clients,
+    watch: ServerWatch,
     subjects: Subjects,
     inbox: String,
-}
-
-struct Clients {
-    connection: ClientConnection,
-    /// The [session](Connection::session) of the members' connection that this one follows.
-    session: u64,
-    takes_requests: bool,
 }
 
 impl Mailboxes {
@@ -107,14 +90,11 @@ impl Mailboxes {
         let login = options.login(USER).map_err(may_pass)?;
         let settings = options.identity(USER).map_err(may_pass)?;
 
-        let lame_duck = Arc::new(Notify::new());
-        let notice = Arc::clone(&lame_duck);
+        let notices = Notices::default();
+        let shared = notices.clone();
         let settings = settings.name(id).client_capacity(QUEUE_CAPACITY).subscription_capacity(CAPACITY);
         let settings = settings.event_callback(move |event| {
-            members::log_event(&event);
-            if event == Event::LameDuckMode {
-                notice.notify_one();
-            }
+            shared.note(&event);
             async {}
         });
 
@@ -128,20 +108,14 @@ impl Mailboxes {
             (MemberMail::Report, inbox.clone()),
             (MemberMail::NoReceiver, format!("{inbox}.>")),
         ];
-        let client_subjects = [
-            (ClientMail::Request, subjects.request(">")),
-            (ClientMail::DirectRequest, subjects.direct(host, ">")),
-            (ClientMail::CallForOffers, subjects.hosts()),
-            (ClientMail::ServiceApi, service_api::SUBJECTS.to_owned()),
-        ];
 
-        let mut subscribers = SelectAll::new();
+        let mut subscriptions = Subscriptions::default();
         for (_, subject) in &member_subjects {
-            subscribers.push(members.subscribe(subject.clone()).await?);
+            subscriptions.add(&members, subject.clone()).await?;
         }
 
         let (messages, from_members) = mpsc::unbounded_channel();
-        tokio::spawn(members::read(members.clone(), subscribers, lame_duck, messages));
+        tokio::spawn(members::read(members.clone(), subscriptions, notices.clone(), messages));
 
         let handshake = Handshake {
             members: members.clone(),
@@ -149,16 +123,21 @@ impl Mailboxes {
             login,
             name: format!("{id} for clients"),
         };
+        let surveyor = Surveyor {
+            handshake: Handshake { name: format!("{id} for a survey"), ..handshake.clone() },
+            addresses: options.addresses()?,
+            roll_call: subjects.roll_call(),
+            node: id.into(),
+        };
+
         Ok(Self {
             members,
             from_members,
             unsent: Budget::new(MAX_UNSENT_BYTES),
             member_subjects,
-            clients: None,
-            client_subjects,
-            handshake,
-            last_attempt: None,
-            failures: Rare::default(),
+            notices,
+            clients: Clients::new(handshake, subjects.clone(), host),
+            watch: ServerWatch::new(surveyor),
             subjects,
             inbox,
         })
@@ -172,9 +151,7 @@ impl Mailboxes {
                     let (message, _) = message?;
                     (classify(&self.member_subjects, &message).map(Mail::Member), message)
                 }
-                message = next_of_clients(&mut self.clients, &mut self.failures), if includes_clients => {
-                    (classify(&self.client_subjects, &message).map(Mail::Client), message)
-                }
+                (mail, message) = self.clients.next(), if includes_clients => (Some(Mail::Client(mail)), message),
             };
 
             if let Some(mail) = mail {
@@ -183,42 +160,33 @@ impl Mailboxes {
         }
     }
 
-    /// Keeps the clients' connection at the server of the members' one, and closed while that is down.
-    pub(super) fn connect_clients_if_due(&mut self) {
-        let session = self.members.session();
-        self.clients.take_if(|clients| Some(clients.session) != session);
+    /// Leaves a server that is stopping or cut off, and lets the clients' connection follow.
+    pub(super) fn tend_connections(&mut self) {
+        let members = self.members.clone();
 
-        let is_due =
-            self.clients.is_none() && self.last_attempt.is_none_or(|time| time.elapsed() >= ATTEMPT_INTERVAL);
-        let Some(session) = session.filter(|_| is_due) else { return };
-
-        let connection = ClientConnection::begin(self.handshake.clone());
-        for (mail, subject) in self.client_subjects.iter().filter(|(mail, _)| *mail != ClientMail::Request) {
-            connection.subscribe(*mail as usize, subject, None);
+        if self.notices.take_lame_duck() || self.clients.has_lame_duck() {
+            self.clients.prepare_to_leave();
+            tokio::spawn(async move { members.leave_server().await });
+        } else if self.watch.advance() {
+            warn!("NATS: leaving a server that has lost its routes to the others");
+            self.clients.prepare_to_leave();
+            tokio::spawn(async move { members.reconnect().await });
         }
 
-        self.clients = Some(Clients { connection, session, takes_requests: false });
-        self.last_attempt = Some(Instant::now());
+        self.clients.connect_if_due();
+    }
+
+    pub(super) fn servers(&self) -> Option<Servers> {
+        self.watch.servers.clone()
     }
 
     pub(super) fn takes_requests(&self) -> bool {
-        self.clients.as_ref().is_some_and(|clients| clients.takes_requests && clients.connection.is_up())
+        self.clients.takes_requests()
     }
 
     /// Joins or leaves the queue group.
     pub(super) fn take_requests(&mut self, is_wanted: bool) {
-        let Some(clients) = self.clients.as_mut().filter(|clients| clients.takes_requests != is_wanted)
-        else {
-            return;
-        };
-
-        let id = ClientMail::Request as usize;
-        if is_wanted {
-            clients.connection.subscribe(id, &self.subjects.request(">"), Some(QUEUE_GROUP));
-        } else {
-            clients.connection.unsubscribe(id);
-        }
-        clients.takes_requests = is_wanted;
+        self.clients.take_requests(is_wanted);
     }
 
     /// Publishes a message of the node to a node or an operator.
@@ -239,26 +207,7 @@ impl Mailboxes {
 
     /// A client may use any library, so it gets no pieces. The errors are indefinite, because the node may have handled the request.
     pub(super) fn reply_to_client(&self, inbox: &str, payload: &[u8], error: Option<&Error>) -> Result<()> {
-        // A node may have taken the name from a payload.
-        if !is_client_inbox(inbox) {
-            return Err(Error::crash("its receiver is no client's inbox"));
-        }
-
-        let (bytes, limit) = (payload.len(), self.members.max_payload());
-        if bytes > limit {
-            return Err(Error::crash(format_args!(
-                "the reply has {bytes} bytes, but the server's max_payload is {limit}"
-            )));
-        }
-
-        // The server would close the connection over headers that it can't take.
-        let headers = error
-            .map(service_api::error_headers)
-            .filter(|headers| bytes + headers.len() <= limit && self.members.supports_headers());
-
-        let clients =
-            self.clients.as_ref().ok_or_else(|| Error::timeout("there is no connection to NATS"))?;
-        clients.connection.publish(inbox, &headers.unwrap_or_default(), payload)
+        self.clients.reply(inbox, payload, error)
     }
 
     pub(super) async fn call_the_roll(&self) -> Result<()> {
@@ -266,49 +215,12 @@ impl Mailboxes {
     }
 
     /// Refuses the requests that are still on their way, and waits a while for the published messages to leave.
-    pub(super) async fn close(mut self) {
+    pub(super) async fn close(self) {
         self.members.flush().await;
-        timeout(CLOSE_TIMEOUT, self.refuse_last_requests()).await.ok();
-
-        if let Some(clients) = self.clients {
-            clients.connection.close().await;
-        }
-    }
-
-    async fn refuse_last_requests(&mut self) {
-        let Some(clients) = &self.clients else { return };
-        clients.connection.drain(self.client_subjects.iter().map(|(mail, _)| *mail as usize));
-
-        let error = Error::temporarily_unavailable("this host is stopping");
-        while let Some(clients) = &mut self.clients
-            && let Some(message) = clients.connection.next_until_drained().await
-        {
-            // A client would take any answer to its discovery for that of a plain node.
-            if let Ok(Message { subject, reply: Some(inbox), .. }) = message
-                && self.subjects.type_of(&subject).is_some_and(|kind| kind != DISCOVERY)
-                && let Err(failure) =
-                    self.reply_to_client(&inbox, error_body(&error).as_bytes(), Some(&error))
-            {
-                self.failures.log(format_args!("a message was dropped: {}", failure.text()));
-            }
-        }
+        self.clients.close().await;
     }
 }
 
 fn classify<M: Copy>(subjects: &[(M, String)], message: &Message) -> Option<M> {
     subjects.iter().find(|(_, pattern)| matches(pattern, &message.subject)).map(|(mail, _)| *mail)
-}
-
-/// Forgets a connection that has ended, and then waits for ever.
-async fn next_of_clients(clients: &mut Option<Clients>, failures: &mut Rare) -> Message {
-    while let Some(Clients { connection, .. }) = clients {
-        match connection.next().await {
-            Some(Ok(message)) => return message,
-            Some(Err(error)) => {
-                failures.log(format_args!("NATS: the connection for clients: {}", error.text()));
-            }
-            None => *clients = None,
-        }
-    }
-    pending().await
 }

@@ -36,6 +36,7 @@ pub(super) struct Metrics {
     healthy: Gauge,
     restarts: IntCounter,
     disk_bytes: Gauge,
+    servers: Gauges,
     syncs: Histogram,
     role: Gauges,
     term: Gauges,
@@ -69,12 +70,13 @@ impl Metrics {
         let syncs = durations("sync_duration_seconds", "Time to write and sync a batch of changes.");
 
         Self {
-            health: watch::Sender::new(Err("the host is starting")),
+            health: watch::Sender::new(Err("the host is starting".to_owned())),
             healthy: gauge("healthy", "Whether a request to this host can succeed."),
             restarts: counter("restarts_total", "Restarts of the node by this host."),
             disk_bytes: gauge("disk_bytes", "Size of the data directory."),
             syncs: register(&registry, Histogram::with_opts(syncs)),
             role: gauges("role", &["role"][..], "1 for the member's present role."),
+            servers: gauges("nats_servers", &["state"], "NATS servers that the host was given, if several."),
             term: gauges("term", NO_LABELS, "Latest term that the member knows."),
             lag: gauges(
                 "lag_entries",
@@ -103,11 +105,23 @@ impl Metrics {
     /// Scrapes run on the same thread, so none sees half of an update.
     pub(super) fn update(&mut self, report: &Report) {
         let health = check_health(report);
-        self.health.send_modify(|known| *known = health);
+        self.health.send_modify(|known| *known = health.map_err(str::to_owned));
 
         self.healthy.set(health.is_ok().into());
         self.restarts.inc_by(report.restarts - self.restarts.get());
         self.disk_bytes.set(report.disk_bytes);
+
+        if let Some(servers) = &report.servers {
+            let counts = [
+                ("usable", servers.usable()),
+                ("down", servers.down.len()),
+                ("cut_off", servers.cut_off.len()),
+            ];
+
+            for (state, count) in counts {
+                self.servers.with_label_values(&[state]).set(count as u64);
+            }
+        }
 
         // A member that is down must not go on looking like the leader.
         for gauges in [&self.role, &self.term, &self.lag, &self.follower_lag, &self.data_bytes] {

@@ -16,6 +16,7 @@ const OTHER: &str = "$other";
 /// A node with a fallback may accept anything.
 const MAX_UNDECLARED_TYPES: usize = 100;
 const MAX_UNDECLARED_TYPE_BYTES: usize = 64;
+const MAX_STANDARD_CODE: i64 = 30;
 
 pub(in crate::host) struct RequestMetrics {
     counts: IntCounterVec,
@@ -53,6 +54,11 @@ impl RequestMetrics {
         let count = self.counts.with_label_values(&[kind]);
         let durations = (!is_one_way).then(|| self.durations.with_label_values(&[kind]));
 
+        // `rate` would miss the first errors of a series that begins with them.
+        for code in (0..=MAX_STANDARD_CODE).map(ErrorCode::from) {
+            self.errors.with_label_values(&[kind, &label_of(code)]);
+        }
+
         self.by_type.insert(kind.into(), Series { count, durations });
     }
 
@@ -89,12 +95,17 @@ impl RequestMetrics {
             durations.observe(time.as_secs_f64());
         }
 
-        match error {
-            None => {}
-            // A handler may take its code from the request.
-            Some(ErrorCode::Other(_)) => self.errors.with_label_values(&[kind, "other"]).inc(),
-            Some(code) => self.errors.with_label_values(&[kind, &code.number().to_string()]).inc(),
+        if let Some(code) = error {
+            self.errors.with_label_values(&[kind, &label_of(code)]).inc();
         }
+    }
+}
+
+fn label_of(code: ErrorCode) -> String {
+    match code {
+        // A handler may take its code from the request.
+        ErrorCode::Other(_) => "other".to_owned(),
+        _ => code.number().to_string(),
     }
 }
 
@@ -140,6 +151,6 @@ mod tests {
         }
 
         let sizes: Vec<_> = registry.gather().iter().map(|family| family.get_metric().len()).collect();
-        assert_eq!(sizes, [MAX_UNDECLARED_TYPES + 2, 1, MAX_UNDECLARED_TYPES + 2]);
+        assert_eq!(sizes, [1, 12, 1].map(|per_type| per_type * (MAX_UNDECLARED_TYPES + 2)));
     }
 }

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 use crate::http_server::{Request, Response, Site, TEXT, response};
 
 /// The error says what is wrong.
-pub(super) type Health = Result<(), &'static str>;
+pub(super) type Health = Result<(), String>;
 
 pub(super) struct MetricsSite {
     pub(super) registry: Registry,
@@ -23,7 +23,7 @@ impl Site for MetricsSite {
                     Err(error) => response(StatusCode::INTERNAL_SERVER_ERROR, TEXT, format!("{error}\n")),
                 }
             }
-            (&Method::GET | &Method::HEAD, "/healthz") => match *self.health.borrow() {
+            (&Method::GET | &Method::HEAD, "/healthz") => match &*self.health.borrow() {
                 Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
                 Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
             },

@@ -223,7 +223,7 @@ fn a_member_that_takes_no_part_is_a_problem_with_advice() {
 
     for (role, recovery, text) in [
         (Role::Recovering, waiting(Some(2_000), false), "n3 for 2 s more: start those members, or wait"),
-        (Role::Recovering, waiting(None, true), "n3: start those members, or restore a backup"),
+        (Role::Recovering, waiting(None, true), "n3: start those members, or check the network"),
         (Role::Follower, waiting(None, true), "n2 has an old disk"),
         (Role::Diverged, None, "move its directory aside"),
         (Role::Other, None, "n2 takes no part"),
@@ -257,4 +257,41 @@ fn a_member_of_an_earlier_release_is_a_note_until_the_data_is_converted() {
     let (problems, notes) = with_version(0);
     assert!(problems.is_empty() && notes.starts_with("n2 has an earlier release"), "{problems} {notes}");
     assert!(with_version(1).0.contains("n2 can't start the service"));
+}
+
+#[test]
+fn a_restore_is_advised_only_if_all_hosts_answer() {
+    let world = &mut World::new(0, false);
+    let units = world.stopped_cluster(SHOP, &ids("n", 3), false, None, true);
+    run(world, &units);
+
+    for seed in 0..2_000 {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let mut roll = world.roll(SHOP);
+        let mut lost_disks = 0;
+        roll.0.retain(|_| rng.u8(..4) > 0);
+
+        for report in &mut roll.0 {
+            let member = report.member.as_mut().unwrap();
+            (member.role, member.has_leader) = (Role::Candidate, false);
+
+            match rng.u8(..5) {
+                0 => (*member, report.claim) = Default::default(),
+                1 => member.members.clear(),
+                2 => member.is_fit = Some(false),
+                3 => {
+                    member.recovery =
+                        Some(Recovery { awaited: ids("n", 1), remaining_ms: None, is_disk_old: rng.bool() })
+                }
+                _ => {}
+            }
+            lost_disks += usize::from(member.members.is_empty());
+        }
+
+        let are_all_unfit = roll.0.iter().all(|report| report.member.as_ref().unwrap().is_fit == Some(false));
+        let problems = Health::of(&roll, &super::Checks::new()).problems;
+        let is_advised = problems.iter().any(|problem| problem.to_string().contains("restore"));
+
+        assert_eq!(is_advised, roll.0.len() == 3 && (lost_disks >= 2 || are_all_unfit), "{problems:?}");
+    }
 }

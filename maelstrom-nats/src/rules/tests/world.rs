@@ -321,6 +321,9 @@ impl World {
             member: is_member.then(|| self.status_of(host)),
             claim: None,
             has_lost_directory: self.disks[host.unit.disk].is_deleted && !self.has_former_rules,
+            probe_failure: None,
+            keeps_crashing: false,
+            servers: None,
         }
     }
 

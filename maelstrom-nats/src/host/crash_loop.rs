@@ -1,0 +1,55 @@
+//! Whether a node keeps crashing, although it runs at the moment.
+
+use std::{collections::VecDeque, time::Duration};
+
+/// This many short lives in a row are a loop.
+const CRASHES: usize = 3;
+const LONG_LIFE: Duration = Duration::from_secs(300);
+/// A loop is over once the node has lived twice as long as it did in the loop, and at least this long.
+const MIN_STEADY_LIFE: Duration = Duration::from_secs(15);
+
+#[derive(Default)]
+pub(super) struct CrashLoop {
+    /// The lengths of the latest short lives.
+    lives: VecDeque<Duration>,
+}
+
+impl CrashLoop {
+    pub(super) fn note_crash(&mut self, life: Duration) {
+        if life >= LONG_LIFE {
+            return self.lives.clear();
+        }
+
+        self.lives.push_front(life);
+        self.lives.truncate(CRASHES);
+    }
+
+    /// `life` is the length of the present one.
+    pub(super) fn goes_on(&self, life: Duration) -> bool {
+        let is_too_short = |earlier: &Duration| life < (*earlier * 2).clamp(MIN_STEADY_LIFE, LONG_LIFE);
+        self.lives.len() == CRASHES && self.lives.iter().any(is_too_short)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loop_of_any_pace_shows_from_its_third_crash_until_the_node_is_steady() {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let mut crashes = CrashLoop::default();
+
+        for pace in 1..150 {
+            for count in 0..10 {
+                let life = Duration::from_secs(rng.u64(pace..2 * pace));
+
+                assert_eq!(crashes.goes_on(life), count >= 3);
+                crashes.note_crash(life);
+            }
+
+            assert!(!crashes.goes_on(Duration::from_secs((4 * pace).clamp(15, 300))));
+            crashes.note_crash(LONG_LIFE);
+        }
+    }
+}

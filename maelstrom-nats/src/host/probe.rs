@@ -1,0 +1,88 @@
+//! When a host sends a probe along its clients' path, and when that path counts as broken.
+
+use std::time::Duration;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// A failover or a busy handler may delay a reply for this long. A slow member gets a multiple, up to the second time.
+const PATIENCE: Duration = Duration::from_secs(5);
+const MAX_PATIENCE: Duration = Duration::from_secs(30);
+
+/// Time is counted in ticks, so that a stall of the host does not count against its node.
+#[derive(Default)]
+pub(super) struct Probe {
+    until_next: Duration,
+    since_success: Duration,
+    last_error: Option<String>,
+}
+
+impl Probe {
+    /// Returns whether a probe is due. While the host is not ready, it has a better reason to report, so that time does not count.
+    pub(super) fn tick(&mut self, length: Duration, is_ready: bool) -> bool {
+        if is_ready {
+            self.since_success += length;
+        }
+
+        self.until_next = self.until_next.saturating_sub(length);
+        let is_due = self.until_next.is_zero();
+        if is_due {
+            self.until_next = INTERVAL;
+        }
+        is_due
+    }
+
+    /// The success of a client's request counts too, since a probe may wait behind many of those.
+    pub(super) fn note_success(&mut self) {
+        self.since_success = Duration::ZERO;
+        self.last_error = None;
+    }
+
+    pub(super) fn note_error(&mut self, text: &str) {
+        self.last_error = Some(text.to_owned());
+    }
+
+    /// Returns why clients are not served, and the next step.
+    pub(super) fn failure(&self, slowdown: u32) -> Option<String> {
+        let is_overdue = self.since_success > INTERVAL + (PATIENCE * slowdown).min(MAX_PATIENCE);
+
+        is_overdue.then(|| match &self.last_error {
+            Some(error) => format!("requests fail ({error}): see the node's log"),
+            None => "requests get no reply: look for a handler that blocks, a stalled disk or a slow link"
+                .to_owned(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_outages_show_until_they_end_and_short_ones_never() {
+        const TICK: Duration = Duration::from_millis(100);
+        let mut rng = fastrand::Rng::with_seed(1);
+        let mut probe = Probe::default();
+
+        for _ in 0..1_000 {
+            let is_ready = rng.bool();
+
+            for tick in 1..rng.u32(1..100) {
+                if probe.tick(TICK, is_ready) && rng.bool() {
+                    probe.note_error("no room");
+                }
+
+                match tick {
+                    51..=60 if is_ready => {}
+                    _ => assert_eq!(probe.failure(1).is_some(), is_ready && tick > 60),
+                }
+                assert_eq!(probe.failure(2), None);
+            }
+
+            for _ in 0..rng.u32(10..30) {
+                if probe.tick(TICK, true) {
+                    probe.note_success();
+                }
+            }
+            assert_eq!(probe.failure(1), None);
+        }
+    }
+}

@@ -110,6 +110,11 @@ impl Server {
         self.program = Some(program);
     }
 
+    pub(crate) fn reload(&self, configuration: &str) {
+        fs::write(self.directory.join(format!("nats-{}.conf", self.port)), configuration).unwrap();
+        self.program.as_ref().unwrap().signal("HUP");
+    }
+
     /// Returns the released command of a host, for one of the nodes `n1`, `n2` and `n3`.
     pub(crate) fn host(&self, id: &str, program: &Path) -> Command {
         self.host_among(id, "n1,n2,n3", program)

@@ -65,3 +65,11 @@ groups:
           severity: warning
         annotations:
           summary: "The leader of {{ $labels.service }} keeps changing. Look at restarts, sync times and the network."
+
+      - alert: MaelstromTimersFailing
+        expr: sum by (service, event) (maelstrom_failing_timers) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Durable timers of {{ $labels.service }} keep failing in `{{ $labels.event }}`. Run `maelstrom-nats status`."

@@ -20,6 +20,10 @@ mod budget;
 #[cfg(feature = "cli")]
 mod cli;
 #[cfg(feature = "cli")]
+mod crashes;
+#[cfg(feature = "cli")]
+mod failing_timers;
+#[cfg(feature = "cli")]
 mod gateway;
 #[cfg(feature = "cli")]
 mod host;

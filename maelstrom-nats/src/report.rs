@@ -6,7 +6,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
 use serde::{Deserialize, Serialize};
 
-use crate::identity::Lineage;
+use crate::{crashes::Work, failing_timers::FailingTimers, identity::Lineage};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Report {
@@ -22,6 +22,11 @@ pub(crate) struct Report {
     pub(crate) takes_requests: bool,
     /// Only a replicated node that answers has one.
     pub(crate) member: Option<Status>,
+    #[serde(default)]
+    pub(crate) failing_timers: Vec<FailingTimers>,
+    /// What its node was running at its recent ends.
+    #[serde(default)]
+    pub(crate) suspects: Vec<Work>,
     /// A host of an earlier release sends none, so use [`claim`](Self::claim()).
     pub(crate) claim: Option<Claim>,
     /// Whether its storage was deleted or moved while it ran.

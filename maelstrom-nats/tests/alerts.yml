@@ -127,3 +127,20 @@ tests:
       - expr: group by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 11m
         exp_samples: []
+
+  - name: timers fail through a failover, and are mended
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_failing_timers{service="shop", node="n1", event="expire"}', values: 2x4 stale }
+      - { series: 'maelstrom_failing_timers{service="shop", node="n2", event="expire"}', values: _x5 2x4 stale }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="MaelstromTimersFailing"}', value: 1 }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []

@@ -50,6 +50,8 @@ pub use crate::{
     storage::durable_texts::DurableTexts,
     wire::RAW_VALUE,
 };
+// For the host of a machine.
+pub use crate::driver::activity_file;
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{
     context::{is_same_node, own_context},

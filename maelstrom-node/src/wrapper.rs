@@ -72,6 +72,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
     }
 
     options
+        .supervisor(outer.supervision.supervisor.clone())
         .checked_rules(outer.observed.rules)
         .has_time_jumped(outer.time_jumps.of_inner.get().is_some())
         .unrun_handlers(outer.observed.unrun_handlers.clone())

@@ -258,12 +258,18 @@ impl Host {
     async fn reap_node(&mut self) -> Result<()> {
         self.crash_loop.note_crash(self.node.age());
         self.mailboxes.take_requests(false);
-        self.fail_open_requests();
         self.directory.notice_end_of_node(self.report().is_replicated());
-        self.node.reap(&self.hosting).await
+
+        let suspects: Vec<_> = self.neighbours.all().flat_map(|report| report.suspects.clone()).collect();
+        if let Some(culprit) = self.node.reap(&self.hosting, &suspects).await? {
+            self.give_up(culprit);
+        }
+        self.fail_open_requests();
+        Ok(())
     }
 
     async fn tick(&mut self) -> Result<()> {
+        self.node.watch_activity(&self.hosting.id);
         self.update_metrics();
         self.mailboxes.tend_connections();
         self.call_the_roll_if_due().await;
@@ -358,6 +364,8 @@ impl Host {
             disk_bytes: self.directory.bytes(),
             takes_requests: self.mailboxes.takes_requests(),
             member: self.node.status().cloned(),
+            failing_timers: self.node.failing_timers(),
+            suspects: self.node.suspects(),
             claim: None,
             has_lost_directory: self.directory.is_lost(),
             probe_failure: self.probe_failure.clone(),

@@ -20,10 +20,14 @@ use tracing::warn;
 use super::{
     Hosting,
     lines::{STARTER, WATCHER, request_line},
-    process::Process,
+    process::{Activity, ActivityFile, Process},
     stamp,
 };
-use crate::report::{NodeState, slowdown};
+use crate::{
+    crashes::{Crashes, Ending, Work, WorkKind},
+    failing_timers::FailingTimers,
+    report::{NodeState, slowdown},
+};
 
 /// The pause before a restart doubles from the first of these to the second.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -45,10 +49,14 @@ pub(super) struct Node {
     /// `None` before the first life.
     restart_at: Option<Instant>,
     pause: Duration,
+    crashes: Crashes,
+    /// The time zero of `crashes`.
+    created: Instant,
 }
 
 struct Life {
     process: Process,
+    activity: Option<ActivityFile>,
     began: Instant,
     is_on_copy: bool,
     kind: Kind,
@@ -74,12 +82,20 @@ impl Node {
             starts: 0,
             restart_at: None,
             pause: FIRST_PAUSE,
+            crashes: Crashes::default(),
+            created: Instant::now(),
         }
     }
 
     pub(super) fn start(&mut self, hosting: &Hosting) -> Result<()> {
         self.starts += 1;
-        let process = Process::start(hosting)?;
+        let activity = ActivityFile::create(&self.crashes.quarantine(self.created.elapsed()))
+            .inspect_err(|error| {
+                warn!("crashes and failing timers will not be named: creating a temporary file: {error}")
+            })
+            .ok();
+
+        let process = Process::start(hosting, activity.as_ref())?;
         let is_on_copy = stamp::is_copy(&hosting.data);
 
         let mut deployment = json!(hosting.timing);
@@ -100,7 +116,15 @@ impl Node {
         process.send(json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into())?;
 
         let began = Instant::now();
-        self.life = Some(Life { process, began, is_on_copy, kind: Kind::Unknown, status: None, asked: None });
+        self.life = Some(Life {
+            process,
+            activity,
+            began,
+            is_on_copy,
+            kind: Kind::Unknown,
+            status: None,
+            asked: None,
+        });
         Ok(())
     }
 
@@ -115,10 +139,20 @@ impl Node {
         }
     }
 
-    /// Waits for the end of a node whose output has ended, and plans its restart.
-    pub(super) async fn reap(&mut self, hosting: &Hosting) -> Result<()> {
-        let Some(Life { process, began, is_on_copy, kind, .. }) = self.life.take() else { return Ok(()) };
+    /// Waits for the end of a node whose output has ended, and plans its restart. Returns what is to blame, if that is known.
+    pub(super) async fn reap(
+        &mut self,
+        hosting: &Hosting,
+        suspects_of_others: &[Work],
+    ) -> Result<Option<Activity>> {
+        let Some(Life { process, activity, began, is_on_copy, kind, .. }) = self.life.take() else {
+            return Ok(None);
+        };
         let status = process.end().await?;
+
+        let last = activity.and_then(|file| file.into_last(status));
+        let culprit =
+            last.filter(|(last, ending)| self.judge(&hosting.id, &last.work, *ending, suspects_of_others));
 
         if is_on_copy && kind == Kind::Unknown {
             warn!(
@@ -126,20 +160,37 @@ impl Node {
                 hosting.id,
                 stamp::path(&hosting.data).display()
             );
-        } else if kind == Kind::Unknown && self.starts == 1 {
+        } else if kind == Kind::Unknown && self.starts == 1 && culprit.is_none() {
             warn!(
                 "{} has not accepted `init`; if it refuses unknown fields, let it ignore `$deployment`",
                 hosting.id
             );
         }
 
-        if began.elapsed() > STEADY_LIFE {
+        // A culprit does not run again, so a longer pause would only let a few requests keep the node down.
+        if began.elapsed() > STEADY_LIFE || culprit.is_some() {
             self.pause = FIRST_PAUSE;
         }
 
         let pause = self.schedule_restart();
         warn!("{} ended ({status}), and is restarted with its storage in {pause:?}", hosting.id);
-        Ok(())
+        Ok(culprit.map(|(activity, _)| activity))
+    }
+
+    /// Reads what the node says of its work, at each tick.
+    pub(super) fn watch_activity(&mut self, id: &str) {
+        if let Some(work) = self.life.as_mut().and_then(|life| life.activity.as_mut()?.tick()) {
+            warn!("{id} is blocked by {work}");
+        }
+    }
+
+    pub(super) fn failing_timers(&self) -> Vec<FailingTimers> {
+        let file = self.life.as_ref().and_then(|life| life.activity.as_ref());
+        file.map(|file| file.failing_timers.clone()).unwrap_or_default()
+    }
+
+    pub(super) fn suspects(&self) -> Vec<Work> {
+        self.crashes.suspects(self.created.elapsed())
     }
 
     pub(super) fn kill(&mut self) {
@@ -245,6 +296,20 @@ impl Node {
 
     pub(super) fn status(&self) -> Option<&Status> {
         self.life.as_ref().filter(|_| self.state() == NodeState::Running)?.status.as_ref()
+    }
+
+    /// Logs and returns whether this work is to blame for the node's end.
+    fn judge(&mut self, id: &str, work: &Work, ending: Ending, suspects_of_others: &[Work]) -> bool {
+        let is_culprit = self.crashes.judge(self.created.elapsed(), work, ending, suspects_of_others);
+
+        match work.kind {
+            _ if !is_culprit => warn!("{id} was killed while it ran {work}"),
+            WorkKind::Request => warn!("{id} has crashed in {work}, which is given up"),
+            WorkKind::Timer => warn!(
+                "{id} has crashed in {work}, which stays stored, but is suspended here: restart the host with a mended program"
+            ),
+        }
+        is_culprit
     }
 
     /// Returns the pause.

@@ -11,6 +11,7 @@ use super::{
     lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line},
     mailboxes::{ClientMail, Mail, MemberMail},
     node::Kind,
+    process::Activity,
     service_api,
 };
 use crate::{
@@ -43,6 +44,17 @@ impl Host {
         {
             self.complaints.log(format_args!("{}: a message was dropped: {}", self.hosting.id, error.text()));
         }
+    }
+
+    /// Answers the request that has ended the node, with an error that no client retries. Another host may have taken that request.
+    pub(super) fn give_up(&mut self, Activity { work, sender }: Activity) {
+        let Some(inbox) = sender.filter(|sender| is_inbox(sender)) else { return };
+        let error = Error::crash(format_args!(
+            "this `{}` has ended the node's process, and may have taken effect",
+            work.name
+        ));
+
+        self.answer_client(&inbox, &error_body(&error), Some(error));
     }
 
     /// Answers the requests of a node that has ended, so that their clients need not wait.

@@ -11,7 +11,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::Recovery;
 
 use super::roll::ID_RULE;
-use crate::{identity::Lineage, report::Servers};
+use crate::{failing_timers::FailingTimers, identity::Lineage, report::Servers};
 
 /// The end of the year 9999.
 const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
@@ -67,6 +67,8 @@ pub(crate) enum Note {
     DifferentNames,
     MissingServers(MissingServers),
     NoMember(NodeId),
+    // No problem, since the upgrade that mends them waits for `status` to succeed.
+    FailingTimers(NodeId, FailingTimers),
     CheckedOnlyAtStart(NodeId),
     CheckedEarlier { node: NodeId, age_s: u64 },
     Slow { node: NodeId, timeout_ms: u64 },
@@ -216,6 +218,12 @@ impl fmt::Display for Note {
             }
             Self::MissingServers(missing) => missing.fmt(f),
             Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
+            Self::FailingTimers(node, timers) => {
+                write!(
+                    f,
+                    "durable timers fail at {node}: {timers}: upgrade to a mended program, or cancel them"
+                )
+            }
             Self::CheckedOnlyAtStart(node) => {
                 write!(
                     f,

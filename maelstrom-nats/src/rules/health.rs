@@ -244,6 +244,10 @@ fn notes(roll: &Roll, checks: &Checks) -> Vec<Note> {
             continue;
         }
 
+        notes.extend(
+            report.failing_timers.iter().map(|timers| Note::FailingTimers(node.clone(), timers.clone())),
+        );
+
         if roll.role_of(report) == Some(Role::Follower) && !needs_check(roll, report) {
             notes.push(Note::CheckedOnlyAtStart(node.clone()));
         }

@@ -40,7 +40,7 @@ impl Neighbours {
         }
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = &Report> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Report> {
         self.0.iter().map(|heard| &heard.report)
     }
 

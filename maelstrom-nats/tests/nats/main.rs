@@ -15,6 +15,7 @@ mod accounts;
 mod any_bytes;
 mod backups;
 mod clients;
+mod crashes;
 mod curl;
 mod gateway;
 mod health;
@@ -52,6 +53,7 @@ fn main() -> maelstrom::Result<()> {
         any_bytes::trials(),
         backups::trials(),
         clients::trials(),
+        crashes::trials(),
         gateway::trials(),
         health::trials(),
         hosts::trials(),

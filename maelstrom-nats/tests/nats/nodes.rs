@@ -17,6 +17,8 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "bare" => maelstrom::run::<Store>(),
         "converted" => maelstrom::run::<Replicated<Converted>>(),
         "bare-converted" => maelstrom::run::<Converted>(),
+        "buggy" => maelstrom::run::<Replicated<crate::crashes::Buggy>>(),
+        "bare-buggy" => maelstrom::run::<crate::crashes::Buggy>(),
         "courier" => maelstrom::run::<Courier>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
         _ => crate::slips::run_node(name),

@@ -123,6 +123,8 @@ impl EventLoop {
     }
 
     pub(crate) fn flush(&mut self) -> Result<()> {
+        self.engine.runtime().supervision.clear();
+
         for blocking in self.stopwatch.take() {
             self.engine.runtime().log(blocking);
         }

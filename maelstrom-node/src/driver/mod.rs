@@ -1,5 +1,6 @@
 //! Runs a node as a program.
 
+pub mod activity_file;
 mod event_loop;
 mod introduction;
 mod lockstep;
@@ -147,6 +148,8 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     let mut input = system::StandardInput::new(io::stdin())?;
     let options =
         EngineOptions::new(random_seed()?).waker(input.waker()).log(system::write_log).starts_with_cluster();
+    #[cfg(unix)]
+    let options = options.supervisor(unix::supervisor());
     let send = move |output: &Output| {
         if let Err(error) = system::write_all(&stdout, &output.bytes) {
             exit_without_stdout(&error);

@@ -21,8 +21,12 @@ impl AnyEngine {
             let Some(node) = self.state.as_mut().filter(|_| !runtime.is_step_full()) else { return };
             let due = self.shared.whole.durable.due_timer(runtime, node.any_state());
             let Some((timer, event)) = due else { return };
+            if !self.begin_timer(&timer, &event) {
+                continue;
+            }
 
             // The state has only the keys, so the step's name does not yet say which timer fires.
+            let runtime = &self.shared.runtime;
             if runtime.fingerprints().is_some() {
                 let mut hasher = StableHasher::default();
                 self.shared.whole.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher);

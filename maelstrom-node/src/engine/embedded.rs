@@ -97,7 +97,10 @@ impl Embedding {
         let start = || (self.kind.start)(self.seed, Arc::clone(&engine.waker));
         let runtime = self.runtime.get_or_insert_with(start);
 
-        let result = runtime.turn(work);
+        let result = runtime.turn(&mut || {
+            work();
+            engine.supervision.clear();
+        });
         if !matches!(result, Ok(0)) {
             engine.handler_returned(format_args!("a task of {}", self.kind.name));
         }

@@ -8,6 +8,7 @@ use crate::{
     runtime::{
         Options,
         observed::{fingerprint::Fingerprints, rules::CheckedRules},
+        supervision::Supervisor,
     },
     storage::{Owner, Snapshot},
 };
@@ -32,6 +33,11 @@ impl EngineOptions {
             Options { seed, unix_epoch, call_timeout: Duration::from_secs(1), ..Options::default() };
 
         Self { runtime, storage_owner: None, interception: None, has_time_jumped: false }
+    }
+
+    pub(crate) fn supervisor(mut self, supervisor: Option<Rc<dyn Supervisor>>) -> Self {
+        self.runtime.supervision.supervisor = supervisor;
+        self
     }
 
     /// Sets the Unix time at the engine's time zero.

@@ -17,6 +17,7 @@ pub(crate) mod payload_check;
 pub(crate) mod pending_calls;
 pub(crate) mod sending;
 mod sleep;
+pub(crate) mod supervision;
 pub(crate) mod tasks;
 mod time_jumps;
 mod tokio_advice;
@@ -35,8 +36,8 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 use self::{
     backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, identity::Identity, keys::Keys,
     links::Links, log::Log, observed::Observed, output::Output, pending_calls::PendingCalls,
-    sending::Sending, sleep::Sleepers, tasks::Tasks, time_jumps::TimeJumps, transactions::Transactions,
-    waiters::Waiters,
+    sending::Sending, sleep::Sleepers, supervision::Supervision, tasks::Tasks, time_jumps::TimeJumps,
+    transactions::Transactions, waiters::Waiters,
 };
 pub use self::{backoff::Backoff, sleep::Sleep};
 use crate::{
@@ -62,6 +63,7 @@ pub(crate) struct Runtime {
     sending: Sending,
     pub(crate) startup: ClusterStartup,
     log: Log,
+    pub(crate) supervision: Supervision,
 
     // The storage, and the protocols that keep their state there.
     pub(crate) store: Store,
@@ -103,6 +105,7 @@ pub(crate) struct Options {
     pub(crate) stored: Option<Snapshot>,
     pub(crate) storage_file: Option<String>,
     pub(crate) log: Log,
+    pub(crate) supervision: Supervision,
     pub(crate) starts_with_cluster: bool,
     pub(crate) call_timeout: Duration,
     pub(crate) observed: Observed,
@@ -121,6 +124,7 @@ impl Runtime {
             sending: Sending::default(),
             startup: ClusterStartup::new(options.starts_with_cluster, options.stored.is_some()),
             log: Log { host_epoch: options.unix_epoch, ..options.log },
+            supervision: options.supervision,
             store: Store::new(options.stored.unwrap_or_default(), options.storage_file),
             transactions: Transactions::default(),
             links: Links::new(options.seed),

@@ -13,7 +13,7 @@ use std::{
 
 use futures_util::FutureExt;
 
-use super::{Runtime, Sleep, embedded::Embedded, observed::rules::Handling};
+use super::{Runtime, Sleep, embedded::Embedded, observed::rules::Handling, supervision::Activity};
 use crate::error::{Error, Result};
 
 /// After this number of polls in one step, no further round of the executor begins. If tasks are still ready then, the next
@@ -114,6 +114,7 @@ pub(crate) struct HandlerTask {
     name: &'static str,
     /// The number of the input line whose handling it belongs to.
     line: Option<u64>,
+    activity: Option<Activity>,
     /// The length of the message that it keeps in the node's backlog.
     message_bytes: Option<usize>,
     future: Option<BoxFuture>,
@@ -122,7 +123,9 @@ pub(crate) struct HandlerTask {
 impl HandlerTask {
     pub(crate) fn new(runtime: &Rc<Runtime>, name: &'static str, future: BoxFuture) -> Self {
         let line = runtime.input.line.get();
-        Self { runtime: Rc::clone(runtime), name, line, message_bytes: None, future: Some(future) }
+        let activity = runtime.supervision.current();
+
+        Self { runtime: Rc::clone(runtime), name, line, activity, message_bytes: None, future: Some(future) }
     }
 
     /// Counts the handler's message, if it has one, as waiting until the task ends.
@@ -147,7 +150,10 @@ impl Future for HandlerTask {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         self.runtime.count_poll();
         let previous = self.runtime.input.line.replace(self.line);
-        let poll = self.future.as_mut().map_or(Poll::Ready(()), |future| future.as_mut().poll(cx));
+        let Self { runtime, activity, future, .. } = &mut *self;
+        let poll = runtime.supervision.resume(activity.as_ref(), || {
+            future.as_mut().map_or(Poll::Ready(()), |future| future.as_mut().poll(cx))
+        });
         self.runtime.handler_returned(format_args!("`{}`", self.name));
         if let Some(observer) = self.runtime.observed.after_poll.get() {
             let handling = self.own_line().map(|line| Handling { line, is_pending: poll.is_pending() });

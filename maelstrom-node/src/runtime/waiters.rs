@@ -20,7 +20,7 @@ use std::{
 
 use futures_util::FutureExt;
 
-use super::{Runtime, Sleep, backlog::Backlog, observed::notice::Notice};
+use super::{Runtime, Sleep, backlog::Backlog, observed::notice::Notice, supervision::Supervisor};
 
 /// Up to this many waiters, a test is so cheap that it is never delayed.
 const FEW_WAITERS: usize = 16;
@@ -90,6 +90,17 @@ impl Runtime {
         } else if waiters.deadline().is_none() {
             waiters.delayed_test.set(Some(self.now().saturating_add(TEST_DELAY)));
         }
+    }
+
+    /// Lets the tests of a condition count as the current activity, but only after a crash, since that costs far more than a test.
+    /// Otherwise they count for the handler that has changed the node.
+    fn attribute(self: &Rc<Self>, condition: Condition) -> Condition {
+        if !self.supervision.supervisor.as_deref().is_some_and(Supervisor::has_quarantined_requests) {
+            return condition;
+        }
+
+        let (runtime, activity) = (Rc::clone(self), self.supervision.current());
+        Rc::new(move || runtime.supervision.resume(activity.as_ref(), &*condition))
     }
 }
 
@@ -191,6 +202,7 @@ impl Until {
         entry: Option<Box<dyn WatchedEntry>>,
         condition: Condition,
     ) -> Self {
+        let condition = runtime.attribute(condition);
         Self { runtime: Rc::clone(runtime), condition, entry, limit: Sleep::new(runtime, limit), id: None }
     }
 

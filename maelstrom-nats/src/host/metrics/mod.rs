@@ -38,6 +38,7 @@ pub(super) struct Metrics {
     disk_bytes: Gauge,
     servers: Gauges,
     syncs: Histogram,
+    failing_timers: Gauges,
     role: Gauges,
     term: Gauges,
     lag: Gauges,
@@ -77,6 +78,11 @@ impl Metrics {
             syncs: register(&registry, Histogram::with_opts(syncs)),
             role: gauges("role", &["role"][..], "1 for the member's present role."),
             servers: gauges("nats_servers", &["state"], "NATS servers that the host was given, if several."),
+            failing_timers: gauges(
+                "failing_timers",
+                &["event"],
+                "Durable timers that wait for a retry, or are suspended.",
+            ),
             term: gauges("term", NO_LABELS, "Latest term that the member knows."),
             lag: gauges(
                 "lag_entries",
@@ -121,6 +127,11 @@ impl Metrics {
             for (state, count) in counts {
                 self.servers.with_label_values(&[state]).set(count as u64);
             }
+        }
+
+        self.failing_timers.reset();
+        for timers in &report.failing_timers {
+            self.failing_timers.with_label_values(&[&timers.event]).add(timers.count);
         }
 
         // A member that is down must not go on looking like the leader.

@@ -1,5 +1,6 @@
 //! One run of the node's program. Tasks serve its pipes, because a node does not read its input while its output is blocked.
 
+mod activity;
 mod pipes;
 mod secrets;
 
@@ -25,6 +26,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
+pub(super) use self::activity::{Activity, ActivityFile};
 use self::pipes::{BYTES_PER_LINE, pass_on_log, read_output, write_input};
 use super::Hosting;
 use crate::budget::Reservation;
@@ -52,7 +54,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn start(hosting: &Hosting) -> Result<Self> {
+    pub(super) fn start(hosting: &Hosting, activity: Option<&ActivityFile>) -> Result<Self> {
         // A node without storage needs no directory, and any other says what is wrong with it.
         secrets::create_private_directory(&hosting.data).ok();
 
@@ -62,6 +64,9 @@ impl Process {
         // Ctrl-C then reaches only the host, which stops the node cleanly.
         command.process_group(0);
         secrets::replace_login(&mut command);
+        if let Some(activity) = activity {
+            activity.pass_to(&mut command);
+        }
 
         let exits = unix::signal(SignalKind::child())?;
         let mut child = command

@@ -320,6 +320,8 @@ impl World {
             takes_requests: host.takes_requests,
             member: is_member.then(|| self.status_of(host)),
             claim: None,
+            failing_timers: Vec::new(),
+            suspects: Vec::new(),
             has_lost_directory: self.disks[host.unit.disk].is_deleted && !self.has_former_rules,
             probe_failure: None,
             keeps_crashing: false,

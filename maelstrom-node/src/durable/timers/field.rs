@@ -34,6 +34,9 @@ pub trait TimerField {
     /// Lets a timer fire later than its stored deadline, if it is pending.
     fn postpone(&mut self, key: &dyn Any, retry: Retry);
 
+    /// Returns the number of timers that wait for a retry, and the keys of the first few.
+    fn retried(&self, max_keys: usize) -> (usize, Vec<Json>);
+
     /// Returns all timers, in the order of their keys.
     fn list(&self) -> Vec<(Deadline, Option<Retry>)>;
 }
@@ -213,6 +216,11 @@ impl<K: Key> TimerField for DurableTimers<K> {
                 timers.queues.retries.insert(key.clone(), retry)
             });
         }
+    }
+
+    fn retried(&self, max_keys: usize) -> (usize, Vec<Json>) {
+        let retries = &self.queues.retries;
+        (retries.len(), retries.keys().take(max_keys).filter_map(TimerKey::json).collect())
     }
 
     fn list(&self) -> Vec<(Deadline, Option<Retry>)> {

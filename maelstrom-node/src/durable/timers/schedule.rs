@@ -264,6 +264,16 @@ impl Registry {
         first.flatten().is_some()
     }
 
+    /// See [`TimerField::retried`].
+    pub(crate) fn retried_timers(
+        &self,
+        field: FieldId,
+        node: &mut dyn Any,
+        max_keys: usize,
+    ) -> (usize, Vec<Json>) {
+        self.with_timers(field, node, |timers| timers.retried(max_keys)).unwrap_or_default()
+    }
+
     /// Returns the event of one of a field's timers.
     pub(crate) fn any_event(&self, field: FieldId, node: &mut dyn Any) -> Option<AnyEvent> {
         let key = self.with_timers(field, node, |timers| timers.first_key())??;

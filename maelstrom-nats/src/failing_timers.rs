@@ -1,0 +1,35 @@
+//! What a node says of its durable timers that wait for a retry.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// Those of one field.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct FailingTimers {
+    pub(crate) event: String,
+    pub(crate) count: u64,
+    /// The first few, as JSON.
+    keys: Vec<String>,
+    last_error: Option<String>,
+    /// Whether any was skipped because of a [crash](crate::crashes).
+    has_quarantined: bool,
+}
+
+impl fmt::Display for FailingTimers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let names: Vec<_> = self.keys.iter().map(|key| format!("`{}({key})`", self.event)).collect();
+        f.write_str(&names.join(", "))?;
+
+        if let more @ 1.. = self.count.saturating_sub(names.len() as u64) {
+            write!(f, " and {more} more")?;
+        }
+        if let Some(error) = &self.last_error {
+            write!(f, "; the last error was {error:?}")?;
+        }
+        if self.has_quarantined {
+            f.write_str("; those that may end the process are suspended until the host restarts")?;
+        }
+        Ok(())
+    }
+}

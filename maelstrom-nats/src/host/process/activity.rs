@@ -1,0 +1,127 @@
+//! The host's side of the file in which a node says what it is running, and which of its timers fail.
+//!
+//! The file has no name, so nothing is left behind. A node on another runtime, or of an earlier release, leaves it empty.
+
+use std::{
+    collections::BTreeSet,
+    fs::File,
+    io,
+    os::{
+        fd::AsRawFd,
+        unix::{fs::FileExt, process::ExitStatusExt},
+    },
+    process::{Command, ExitStatus},
+};
+
+use maelstrom::__private::activity_file::{
+    ACTIVITY, FAILING_TIMERS, QUARANTINE, SIGNATURE, SLOT_BYTES, VARIABLE,
+};
+use rustix::{
+    io::{FdFlags, fcntl_setfd},
+    process::{Resource, Signal, getrlimit},
+};
+use serde::{Deserialize, de::DeserializeOwned};
+
+use crate::{
+    crashes::{Ending, Work},
+    failing_timers::FailingTimers,
+};
+
+/// An activity blocks its node after this many ticks of the host, which take 10 s. A clock would also count a suspension of the machine.
+const TICKS_UNTIL_BLOCKED: u64 = 100;
+/// The signals that a process brings upon itself.
+const FAULTS: [Signal; 7] =
+    [Signal::ABORT, Signal::BUS, Signal::FPE, Signal::ILL, Signal::SEGV, Signal::SYS, Signal::TRAP];
+
+#[derive(PartialEq, Deserialize)]
+pub(in crate::host) struct Activity {
+    pub(in crate::host) work: Work,
+    pub(in crate::host) sender: Option<String>,
+}
+
+pub(in crate::host) struct ActivityFile {
+    file: File,
+    latest: Option<Activity>,
+    /// For how many ticks that has not changed.
+    ticks: u64,
+    pub(in crate::host) failing_timers: Vec<FailingTimers>,
+}
+
+impl ActivityFile {
+    pub(in crate::host) fn create(quarantine: &BTreeSet<&Work>) -> io::Result<Self> {
+        let list: Vec<_> = quarantine.iter().map(|work| (work.kind, &work.name, &work.key)).collect();
+        let text = format!("{SIGNATURE}{}", serde_json::to_string(&list)?);
+
+        // A write beyond `ulimit -f` would end the host.
+        if getrlimit(Resource::Fsize).current.is_some_and(|limit| limit < (QUARANTINE + text.len()) as u64) {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+
+        let file = unnamed_file()?;
+        file.write_all_at(text.as_bytes(), QUARANTINE as u64)?;
+
+        // The host's only child is its node.
+        fcntl_setfd(&file, FdFlags::empty())?;
+        Ok(Self { file, latest: None, ticks: 0, failing_timers: Vec::new() })
+    }
+
+    pub(super) fn pass_to(&self, command: &mut Command) {
+        command.env(VARIABLE, format!("/dev/fd/{}", self.file.as_raw_fd()));
+    }
+
+    /// Reads the file. Returns the work that blocks the node, once.
+    pub(in crate::host) fn tick(&mut self) -> Option<&Work> {
+        // The node may be in the middle of a write.
+        if let Some(timers) = self.read(FAILING_TIMERS) {
+            self.failing_timers = timers;
+        }
+
+        self.read_activity();
+        self.latest.as_ref().filter(|_| self.ticks == TICKS_UNTIL_BLOCKED).map(|activity| &activity.work)
+    }
+
+    /// Returns what the process was running when it ended with this status.
+    pub(in crate::host) fn into_last(mut self, status: ExitStatus) -> Option<(Activity, Ending)> {
+        self.read_activity();
+
+        // A shell around the program reports a signal as 128 plus its number.
+        let signal =
+            status.signal().or(status.code().filter(|code| (129..160).contains(code)).map(|code| code - 128));
+        let ending = if signal.is_none_or(|signal| FAULTS.map(Signal::as_raw).contains(&signal)) {
+            Ending::Own
+        } else if self.ticks >= TICKS_UNTIL_BLOCKED {
+            Ending::KilledWhileBlocked
+        } else {
+            Ending::Killed
+        };
+        Some((self.latest?, ending))
+    }
+
+    fn read_activity(&mut self) {
+        let activity = self.read(ACTIVITY);
+
+        self.ticks = if activity == self.latest { self.ticks + 1 } else { 0 };
+        self.latest = activity;
+    }
+
+    fn read<T: DeserializeOwned>(&self, slot: usize) -> Option<T> {
+        let mut bytes = vec![0; SLOT_BYTES];
+        self.file.read_exact_at(&mut bytes, slot as u64).ok()?;
+
+        let line = bytes.split(|byte| matches!(byte, b'\n' | 0)).next()?;
+        serde_json::from_slice(line).ok()
+    }
+}
+
+/// In memory, so that no handler waits for a disk.
+#[cfg(target_os = "linux")]
+fn unnamed_file() -> io::Result<File> {
+    use rustix::fs::{MemfdFlags, memfd_create};
+
+    Ok(memfd_create("activity", MemfdFlags::CLOEXEC)?.into())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn unnamed_file() -> io::Result<File> {
+    tempfile::tempfile()
+}

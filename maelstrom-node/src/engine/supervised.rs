@@ -1,0 +1,136 @@
+//! What an engine does for a [supervisor](crate::runtime::supervision): it skips what is in quarantine, and names the timers that fail.
+
+use std::{collections::BTreeMap, mem, thread};
+
+use serde_json::{Value, json};
+
+use super::any_engine::{AnyEngine, event_method};
+use crate::{
+    any_node::AnyEvent,
+    durable::{DueTimer, FieldId},
+    error::{Error, Result},
+    limits::shortened,
+    once::Key,
+    runtime::{Runtime, log::panic_text, supervision::Work},
+};
+
+/// The number of keys that are named for each field.
+const NAMED_KEYS: usize = 3;
+
+/// The fields that have timers which wait for a retry.
+#[derive(Default)]
+pub(super) struct FailingTimers {
+    fields: BTreeMap<FieldId, Failing>,
+    has_news: bool,
+}
+
+#[derive(Default)]
+struct Failing {
+    event: String,
+    count: usize,
+    last_error: Option<String>,
+    has_quarantined: bool,
+}
+
+impl FailingTimers {
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.fields.is_empty()
+    }
+
+    /// Takes the outcome of a timer's event, which has this `Debug` text.
+    pub(super) fn note_outcome(
+        &mut self,
+        timer: &DueTimer,
+        event: &str,
+        outcome: &thread::Result<Result<()>>,
+    ) {
+        let error = match outcome {
+            Ok(Ok(())) => return,
+            Ok(Err(error)) => error.to_string(),
+            Err(panic) => format!("a panic: {}", panic_text(&**panic)),
+        };
+        self.add(timer, event_method(event)).last_error = Some(shortened(&error));
+    }
+
+    /// Tells the supervisor that the timers no longer run in this process.
+    pub(super) fn withdraw(&mut self, runtime: &Runtime) {
+        if !mem::take(&mut self.fields).is_empty() {
+            publish(runtime, &json!([]));
+        }
+    }
+
+    fn add(&mut self, timer: &DueTimer, event: String) -> &mut Failing {
+        self.has_news = true;
+        self.fields.entry(timer.field).or_insert_with(|| Failing { event, ..Failing::default() })
+    }
+}
+
+impl AnyEngine {
+    /// Begins the activity of a request, unless that is in quarantine.
+    pub(super) fn begin_keyed_request(&self, kind: &str, key: &Key<'_>, sender: &str) -> Result<()> {
+        let supervision = &self.runtime().supervision;
+        if !supervision.is_on() {
+            return Ok(());
+        }
+
+        let key = key.plain_form();
+        let work = Work::request(kind, Some(&key));
+        if supervision.is_quarantined(work) {
+            return Err(Error::crash(format_args!(
+                "an earlier attempt of this `{kind}` has ended the node's process; it may have taken effect, and does not run again"
+            )));
+        }
+
+        supervision.begin(work, Some(sender));
+        Ok(())
+    }
+
+    /// Begins the activity of a timer, and returns true. A timer in quarantine is postponed instead, as if it had failed.
+    pub(super) fn begin_timer(&mut self, timer: &DueTimer, event: &AnyEvent) -> bool {
+        let runtime = &self.shared.runtime;
+        let Some(node) = self.state.as_mut().filter(|_| runtime.supervision.is_on()) else { return true };
+
+        let (event, key) = (event_method(&format!("{event:?}")), shortened(&timer.key_text()));
+        let work = Work::timer(&event, &key);
+        if !runtime.supervision.is_quarantined(work) {
+            runtime.supervision.begin(work, None);
+            return true;
+        }
+
+        timer.postpone(&self.shared.whole.durable, runtime, node.any_state());
+        self.failing_timers.add(timer, event).has_quarantined = true;
+        false
+    }
+
+    /// Tells the supervisor if a step has changed which timers wait for a retry.
+    #[cold]
+    pub(super) fn report_failing_timers(&mut self) {
+        let Some(node) = self.state.as_mut().map(|node| node.any_state()) else { return };
+        let registry = &self.shared.whole.durable;
+        let FailingTimers { fields, has_news } = &mut self.failing_timers;
+
+        fields.retain(|field, failing| {
+            let (count, _) = registry.retried_timers(*field, node, 0);
+            *has_news |= mem::replace(&mut failing.count, count) != count;
+            count > 0
+        });
+        if !mem::take(has_news) {
+            return;
+        }
+
+        let list = fields.iter().map(|(field, Failing { event, count, last_error, has_quarantined })| {
+            let (_, keys) = registry.retried_timers(*field, node, NAMED_KEYS);
+            let keys: Vec<_> = keys.iter().map(|key| shortened(key.as_str())).collect();
+
+            json!({"event": event, "count": count, "keys": keys, "last_error": last_error, "has_quarantined": has_quarantined})
+        });
+        publish(&self.shared.runtime, &list.collect());
+    }
+}
+
+fn publish(runtime: &Runtime, list: &Value) {
+    if let Some(supervisor) = &runtime.supervision.supervisor {
+        supervisor.note_failing_timers(format!("{list}\n").as_bytes());
+    }
+}

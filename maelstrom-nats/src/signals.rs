@@ -1,32 +1,25 @@
-//! The signals that ask a program to stop.
+//! The signals that ask a program to stop. One that is ignored at the start, as with `nohup`, stays ignored.
 
-use std::io;
+use std::{future::poll_fn, io, task::Poll};
 
-use tokio::{
-    select,
-    signal::unix::{Signal, SignalKind, signal},
-};
+use maelstrom::__private::ignored_signals::is_ignored;
+use tokio::signal::unix::{Signal, SignalKind, signal};
 
-pub(crate) struct Signals {
-    terminations: Signal,
-    interrupts: Signal,
-    hangups: Signal,
-}
+pub(crate) struct Signals(Vec<Signal>);
 
 impl Signals {
     pub(crate) fn catch() -> io::Result<Self> {
-        Ok(Self {
-            terminations: signal(SignalKind::terminate())?,
-            interrupts: signal(SignalKind::interrupt())?,
-            hangups: signal(SignalKind::hangup())?,
-        })
+        let kinds = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup()];
+        let heeded = kinds.into_iter().filter(|kind| !is_ignored(kind.as_raw_value()));
+
+        heeded.map(signal).collect::<io::Result<_>>().map(Self)
     }
 
     pub(crate) async fn next(&mut self) {
-        select! {
-            _ = self.terminations.recv() => {}
-            _ = self.interrupts.recv() => {}
-            _ = self.hangups.recv() => {}
-        }
+        poll_fn(|cx| {
+            let has_come = self.0.iter_mut().any(|signal| signal.poll_recv(cx).is_ready());
+            if has_come { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
     }
 }

@@ -102,6 +102,11 @@ pub mod wrapper {
     pub use crate::wrapper::*;
 }
 
+#[cfg(unix)]
+pub mod ignored_signals {
+    pub use crate::ignored_signals::*;
+}
+
 pub mod own_time {
     pub use crate::own_time::*;
 }

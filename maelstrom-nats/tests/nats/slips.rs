@@ -116,6 +116,9 @@ async fn until_adopted(service: &Service, id: &str) {
 }
 
 async fn a_directory_refuses_another_service_and_id_until_it_is_renamed() {
+    // Under `nohup`, the host would otherwise inherit that the signal is ignored.
+    let _hangups = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).unwrap();
+
     let server = Server::start("slip-identity");
     let mut service = sole_member(&server).await;
 

@@ -17,6 +17,7 @@ use std::{
     time::Duration,
 };
 
+use maelstrom::__private::ignored_signals::is_ignored;
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     io::Errno,
@@ -28,7 +29,7 @@ use signal_hook::{
     flag, low_level,
 };
 
-use super::{Exit, ignored_signals::is_ignored};
+use super::Exit;
 use crate::{
     base::signals::{FLAGS, Flags},
     harness::record::{RunRecord, Warning},

@@ -5,7 +5,7 @@
 //! | [`host`] | the event loop, which also kills, restarts and upgrades nodes |
 //! | [`programs`], [`launch`], [`node`], [`data`] | the program of each role and version, its start, its process, and its directory |
 //! | [`live`] | a cluster that runs until it is stopped, for requests from outside |
-//! | [`interrupt`], [`ignored_signals`] | signals |
+//! | [`interrupt`] | signals |
 //! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
 //! | [`crash`], [`unresponsive`], [`lag`] | a dead node, a silent one, and an overloaded machine |
 //! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
@@ -16,7 +16,6 @@ mod crash;
 mod data;
 mod envelope;
 mod host;
-mod ignored_signals;
 mod input;
 mod interrupt;
 mod lag;

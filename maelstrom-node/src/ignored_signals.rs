@@ -5,7 +5,8 @@ use std::{
     process::{Command, Stdio},
 };
 
-pub(super) fn is_ignored(signal: i32) -> bool {
+/// A program must not catch such a signal, or `nohup` would not protect it.
+pub fn is_ignored(signal: i32) -> bool {
     match ignored_by_proc() {
         Some(mask) => mask >> (signal - 1) & 1 == 1,
         None => is_survived_by_a_child(signal),
@@ -30,13 +31,12 @@ fn is_survived_by_a_child(signal: i32) -> bool {
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
-    use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
-
     use super::*;
 
     #[test]
     fn a_child_tells_the_same_as_linux() {
-        for signal in [SIGHUP, SIGINT, SIGQUIT, SIGTERM] {
+        // SIGHUP, SIGINT, SIGQUIT and SIGTERM.
+        for signal in [1, 2, 3, 15] {
             assert_eq!(is_survived_by_a_child(signal), is_ignored(signal), "{signal}");
         }
     }

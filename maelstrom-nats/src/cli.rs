@@ -10,19 +10,16 @@ use std::{
 };
 
 use clap::{Arg, Args, Parser, Subcommand};
-use maelstrom::{Error, ErrorCode, NodeId, Result};
+use maelstrom::{Error, NodeId, Result};
 use tracing::error;
 
 use crate::{
-    gateway,
+    exit_status, gateway,
     host::{self, Hosting, Timing},
     logging,
     operator::{OperatorCommand, operate},
     options::{Options, variable, warn_of_ignored_variables},
 };
-
-/// The status of a host or a gateway whose failure may pass, as in `sysexits.h`. After 1, its supervisor should not start it again.
-const EX_TEMPFAIL: u8 = 75;
 
 /// Runs Maelstrom nodes as a service on several machines, over NATS, and looks after that service.
 #[derive(Parser)]
@@ -123,7 +120,9 @@ pub fn main() -> ExitCode {
             },
             options,
         ),
-        Command::Gateway { listen } => exit_code(block_on(gateway::run(listen, options))),
+        Command::Gateway { listen } => {
+            exit_status::of(options.check(), || block_on(gateway::run(listen, options)))
+        }
         Command::Operator(command) => block_on(operate(command, &options)).unwrap_or_else(|error| {
             writeln!(io::stderr(), "error: {}", error.text()).ok();
             ExitCode::FAILURE
@@ -185,17 +184,8 @@ fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
 }
 
 fn run_host(hosting: Hosting, options: Options) -> ExitCode {
-    exit_code(block_on(host::run(hosting, options)))
-}
-
-fn exit_code(outcome: Result<()>) -> ExitCode {
-    let Err(error) = outcome else { return ExitCode::SUCCESS };
-    error!("{}", error.text());
-
-    match error.code() {
-        ErrorCode::PreconditionFailed | ErrorCode::MalformedRequest => ExitCode::FAILURE,
-        _ => ExitCode::from(EX_TEMPFAIL),
-    }
+    let settings = hosting.check().and_then(|()| options.check());
+    exit_status::of(settings, || block_on(host::run(hosting, options)))
 }
 
 fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {

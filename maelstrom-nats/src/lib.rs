@@ -22,6 +22,8 @@ mod cli;
 #[cfg(feature = "cli")]
 mod crashes;
 #[cfg(feature = "cli")]
+mod exit_status;
+#[cfg(feature = "cli")]
 mod failing_timers;
 #[cfg(feature = "cli")]
 mod gateway;

@@ -133,6 +133,13 @@ impl Options {
         }
     }
 
+    /// Fails if the options are wrong, whatever their files contain.
+    pub(crate) fn check(&self) -> Result<()> {
+        self.subjects()?;
+        self.addresses()?;
+        self.certificate_and_key().map(drop)
+    }
+
     pub(crate) fn subjects(&self) -> Result<Subjects> {
         Subjects::of(self.service.as_deref())
     }
@@ -201,13 +208,17 @@ impl Options {
         if let Some(file) = &self.ca {
             options = options.add_root_certificates(file.clone()).require_tls(true);
         }
-        match (self.certificate.clone(), self.key.clone()) {
-            (Some(certificate), Some(key)) => {
-                Ok(options.add_client_certificate(certificate, key).require_tls(true))
-            }
-            (None, None) => Ok(options),
-            _ => Err(invalid("a client certificate needs both its file and the file of its key")),
+        if let Some((certificate, key)) = self.certificate_and_key()? {
+            options = options.add_client_certificate(certificate, key).require_tls(true);
         }
+        Ok(options)
+    }
+
+    fn certificate_and_key(&self) -> Result<Option<(PathBuf, PathBuf)>> {
+        if self.certificate.is_some() != self.key.is_some() {
+            return Err(invalid("a client certificate needs both its file and the file of its key"));
+        }
+        Ok(self.certificate.clone().zip(self.key.clone()))
     }
 }
 

@@ -129,8 +129,6 @@ enum Event {
 
 /// Runs until SIGTERM, SIGINT or SIGHUP. It fails if the program can't be started at all, or this host must not run.
 pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
-    hosting.check()?;
-
     let mut signals = Signals::catch()?;
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -150,7 +148,7 @@ pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
 }
 
 impl Hosting {
-    fn check(&self) -> Result<()> {
+    pub(crate) fn check(&self) -> Result<()> {
         self.node_ids.iter().try_for_each(|id| check_id(id))?;
 
         if !self.node_ids.contains(&self.id) {

@@ -17,6 +17,7 @@ mod backups;
 mod clients;
 mod crashes;
 mod curl;
+mod exits;
 mod gateway;
 mod health;
 mod history;
@@ -54,6 +55,7 @@ fn main() -> maelstrom::Result<()> {
         backups::trials(),
         clients::trials(),
         crashes::trials(),
+        exits::trials(),
         gateway::trials(),
         health::trials(),
         hosts::trials(),

@@ -27,7 +27,6 @@ trials![
     a_message_that_reaches_no_client_is_logged,
     a_node_gets_only_a_login_that_is_meant_for_it,
     only_a_new_directory_is_made_private,
-    only_a_lasting_refusal_exits_with_1,
     variables_may_have_blanks_and_carriage_returns,
     the_help_names_variables_without_their_values,
 ];
@@ -207,25 +206,6 @@ async fn only_a_new_directory_is_made_private() {
         until_logged(&service.log(id), "Z running").await;
 
         assert_eq!(fs::metadata(server.directory.join(id)).unwrap().permissions().mode() & 0o777, mode);
-    }
-}
-
-async fn only_a_lasting_refusal_exits_with_1() {
-    let server = Server::start("statuses");
-    let mut service = Service::new(&server.url, &server.directory);
-    service.node_program = "/none".into();
-
-    for (ids, variable, status) in [
-        ("n2", None, 1),
-        ("n1", Some(("MAELSTROM_SERVICE", "a.b")), 1),
-        ("n1", Some(("NATS_URL", "[")), 1),
-        ("n1", Some(("MAELSTROM_STARTUP_WAIT", "soon")), 2),
-        ("n1", Some(("NATS_CREDS", "/none")), 75),
-        ("n1", Some(("NATS_CA", "/none")), 75),
-        ("n1", None, 75),
-    ] {
-        let mut host = Program::start(service.host("n1", ids, "n1").envs(variable));
-        assert_eq!(host.exit().await.code(), Some(status), "{ids}, {variable:?}");
     }
 }
 

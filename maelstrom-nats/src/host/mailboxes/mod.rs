@@ -83,12 +83,8 @@ impl Mailboxes {
     /// Returns at once, and connects in the background.
     pub(super) async fn open(options: &Options, id: &str, host: &str) -> Result<Self> {
         let subjects = options.subjects()?;
-        options.addresses()?;
-
-        // Unlike a wrong name or URL, a file may be unreadable only for a moment, while it is renewed.
-        let may_pass = |error: Error| Error::temporarily_unavailable(error.text());
-        let login = options.login(USER).map_err(may_pass)?;
-        let settings = options.identity(USER).map_err(may_pass)?;
+        let login = options.login(USER)?;
+        let settings = options.identity(USER)?;
 
         let notices = Notices::default();
         let shared = notices.clone();

@@ -156,11 +156,12 @@ impl Hosting {
             return Err(Error::malformed_request(format_args!("the node {id:?} is not among {node_ids:?}")));
         }
 
+        // The node gets the list as it is, since its data may depend on the positions.
         let mut seen = BTreeSet::new();
-        match self.node_ids.iter().find(|id| !seen.insert(*id)) {
-            Some(id) => Err(Error::malformed_request(format_args!("the id {id} is listed twice"))),
-            None => Ok(()),
+        if let Some(id) = self.node_ids.iter().find(|id| !seen.insert(*id)) {
+            warn!("the id {id} is listed twice: check whether another is missing");
         }
+        Ok(())
     }
 }
 

@@ -19,6 +19,7 @@ trials![
     a_node_with_dots_in_its_id_gets_its_messages,
     the_messages_that_wait_for_a_busy_node_are_bounded,
     an_id_that_fits_no_subject_is_refused,
+    a_repeated_id_gets_only_a_warning,
     a_missing_program_ends_the_host,
     a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log,
     a_client_hears_at_once_that_its_node_has_crashed,
@@ -81,6 +82,18 @@ async fn an_id_that_fits_no_subject_is_refused() {
         assert!(error("n1", &format!("n1,{id},n2")).contains("can't be the id of a node"), "{id}");
     }
     assert!(error("n3", "n1,n2").contains("is not among"));
+}
+
+async fn a_repeated_id_gets_only_a_warning() {
+    let server = Server::start("repeated-id");
+    let mut service = Service::new(&server.url, &server.directory);
+    for id in THREE {
+        service.start(id, &format!("{id},n1,n2,n3"));
+    }
+
+    service.init().await;
+    assert_eq!(increment(&service.client().await).await, 1);
+    until_logged(&service.log("n1"), "n1 is listed twice").await;
 }
 
 async fn a_missing_program_ends_the_host() {

@@ -126,7 +126,6 @@ async fn a_directory_refuses_another_service_and_id_until_it_is_renamed() {
     assert!(service.hosts.remove("n1").unwrap().exit().await.success());
 
     assert_refused(&service, "n2", "n2", "n1", "belongs to n1").await;
-    assert_refused(&service, "n1", "n1,n2,n1", "n1", "n1 is listed twice").await;
     service.variables.insert("MAELSTROM_SERVICE", "shop".to_owned());
     assert_refused(&service, "n1", "n1", "n1", "belongs to the service without a name").await;
 

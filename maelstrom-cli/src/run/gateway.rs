@@ -65,16 +65,10 @@ impl Gateway {
                 let text = format!("{node} ended before it replied; the request may have taken effect");
                 Answer::error(ErrorCode::Crash, text).with_status("502 Bad Gateway")
             }
-            CallOutcome::TimedOut { mistake: Some(mistake), .. } => {
+            CallOutcome::TimedOut { mistake: Some(mistake) } => {
                 Answer::error(ErrorCode::Timeout, format!("{mistake}; the request may have taken effect"))
             }
-            CallOutcome::TimedOut { limit, .. } if limit < self.timeout => Answer::error(
-                ErrorCode::Timeout,
-                format!(
-                    "{node} has not replied, and too many requests wait; the request may still take effect"
-                ),
-            ),
-            CallOutcome::TimedOut { .. } => {
+            CallOutcome::TimedOut { mistake: None } => {
                 let seconds = self.timeout.as_secs_f64();
                 let text =
                     format!("{node} did not reply within {seconds} s; the request may still take effect");

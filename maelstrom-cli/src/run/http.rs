@@ -14,8 +14,8 @@ use maelstrom_workbench::__private::{
 use super::{gateway::Gateway, status};
 use crate::arguments::command_line::quoted;
 
-/// Connections that are served at the same time, and so requests that wait for replies.
-const MAX_CONNECTIONS: usize = 1024;
+/// Connections that are served at the same time, and so requests that wait for replies. Long polls have to leave one for their write.
+const MAX_CONNECTIONS: usize = 8_192;
 /// How long a connection may be idle, and how long a request may take to arrive.
 const TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -3,8 +3,8 @@
 use std::{
     io::{self, Write},
     net::TcpStream,
-    sync::mpsc,
     thread,
+    time::Duration,
 };
 
 use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
@@ -266,21 +266,18 @@ fn requests_that_wait_do_not_keep_out_another() {
 
     let sandbox = sandbox_with("puppet");
     let live = start(&sandbox, "");
-    let (responses, received) = mpsc::channel();
 
-    // More than there are connections.
-    for _ in 0..1_100 {
+    let poll = |_| {
         let mut stream = TcpStream::connect(("127.0.0.1", live.port)).unwrap();
         stream
             .write_all(b"POST /n0/ignore HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n")
             .unwrap();
-
-        let responses = responses.clone();
-        thread::spawn(move || responses.send(io::read_to_string(stream)).ok());
-    }
+        stream
+    };
+    let polls: Vec<_> = (0..1_100).map(poll).collect();
     assert_eq!(live.post("/n0/mirror", r#"{"value":1}"#), mirrored("1"));
 
-    let oldest = received.recv().unwrap().unwrap();
-    assert_has(&oldest, "too many requests wait");
-    assert_has(&oldest, "Connection: close");
+    // The oldest still waits.
+    polls[0].set_read_timeout(Some(Duration::from_millis(1_500))).unwrap();
+    assert_eq!(polls[0].peek(&mut [0]).unwrap_err().kind(), io::ErrorKind::WouldBlock);
 }

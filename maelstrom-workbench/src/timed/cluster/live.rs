@@ -57,7 +57,7 @@ impl Cluster<'_> {
             let mistake = in_reply.or_else(|| examine(header.node));
 
             let sentence = mistake.as_ref().map(|mistake| mistake.sentence(&self.config.nodes));
-            let outcome = CallOutcome::TimedOut { limit: self.callers().timeout(), mistake: sentence };
+            let outcome = CallOutcome::TimedOut { mistake: sentence };
             self.clients.callers_mut().give_up(&mut self.recording, header.msg_id, outcome);
 
             if let Some(mistake) = mistake {

@@ -1,7 +1,5 @@
 //! A request from outside, and its outcome. Values pass as text, so that no number is rounded.
 
-use std::time::Duration;
-
 use maelstrom::__private::{
     http::{Answer, BadCall, Fields, check_key_of, field, request_members},
     once::KEYED,
@@ -38,8 +36,6 @@ pub enum CallOutcome {
     NodeEnded,
     /// No reply came in time.
     TimedOut {
-        /// The timeout, which is shorter while very many calls wait.
-        limit: Duration,
         /// The mistake of a node that explains this, as a sentence.
         mistake: Option<String>,
     },

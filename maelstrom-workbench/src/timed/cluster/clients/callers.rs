@@ -33,11 +33,6 @@ use crate::{
 const MAX_OPERATIONS: u64 = 10_000;
 const MAX_BYTES: usize = 4 << 20;
 
-/// Long polls could take all connections, and keep out the write that would end them. So while more requests than this are pending,
-const MAX_PENDING: usize = 900;
-/// the oldest times out after this time.
-const CROWDED_TIMEOUT: Duration = Duration::from_secs(1);
-
 /// Where the host sends the outcome of a call.
 pub(crate) type Waiter = SyncSender<CallOutcome>;
 
@@ -105,12 +100,7 @@ impl Callers {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.pending.values().next().map(|pending| pending.sent_at + self.timeout())
-    }
-
-    /// Returns how long the oldest request may wait.
-    pub(crate) fn timeout(&self) -> Duration {
-        if self.pending.len() > MAX_PENDING { self.timeout.min(CROWDED_TIMEOUT) } else { self.timeout }
+        self.pending.values().next().map(|pending| pending.sent_at + self.timeout)
     }
 
     pub(super) fn last_msg_id(&self, client: Address) -> Option<u64> {
@@ -200,7 +190,7 @@ impl Callers {
         let (&msg_id, first) = self.pending.first_key_value()?;
         let header = RequestHeader { client: first.caller.address, node: first.node, msg_id };
 
-        (first.sent_at + self.timeout() <= now).then_some((header, first.sent_at))
+        (first.sent_at + self.timeout <= now).then_some((header, first.sent_at))
     }
 
     /// Ends a request without a reply.

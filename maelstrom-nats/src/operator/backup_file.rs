@@ -25,6 +25,8 @@ use crate::pieces::MAX_LINE_BYTES;
 
 const FORMAT: &str = "maelstrom backup";
 const VERSION: u64 = 1;
+/// No more of a foreign file is parsed, since a `Value` takes many times the memory of its text.
+const MAX_HEADER_BYTES: usize = 64 << 10;
 /// A record has to fit in one entry of the log, between brackets.
 pub(super) const MAX_RECORD_BYTES: usize = MAX_BATCH_BYTES - "[]".len();
 
@@ -168,7 +170,7 @@ impl<R: BufRead> Reader<R> {
     pub(super) fn open(name: impl fmt::Display, file: R) -> Result<(Header, Self)> {
         let mut reader = Self { name: name.to_string(), file, checksum: Hasher::new(), lines: 0 };
 
-        let bytes = reader.next_line()?.unwrap_or_default();
+        let bytes = reader.next_line(MAX_HEADER_BYTES)?.unwrap_or_default();
         let line = String::from_utf8_lossy(&bytes);
         let line = line.trim_start_matches('\u{feff}');
         let header: Value = line.parse().unwrap_or_default();
@@ -190,7 +192,7 @@ impl<R: BufRead> Reader<R> {
     pub(super) fn read(mut self, mut take: impl FnMut(&str, &Record) -> Result<()>) -> Result<Summary> {
         loop {
             let line = self
-                .next_line()?
+                .next_line(MAX_LINE_BYTES)?
                 .ok_or_else(|| self.refusal("is cut off: its last line, the summary, is missing"))?;
             let line = String::from_utf8(line).map_err(|_| self.damage("it is not UTF-8"))?;
             if line.starts_with('{') {
@@ -213,7 +215,7 @@ impl<R: BufRead> Reader<R> {
                 self.refusal("is damaged: its lines do not have the count and the checksum of its summary")
             );
         }
-        while let Some(line) = self.next_line()? {
+        while let Some(line) = self.next_line(MAX_LINE_BYTES)? {
             if !line.is_empty() {
                 return Err(self.damage("it follows the summary"));
             }
@@ -221,9 +223,9 @@ impl<R: BufRead> Reader<R> {
         Ok(stated)
     }
 
-    fn next_line(&mut self) -> Result<Option<Vec<u8>>> {
+    fn next_line(&mut self, max_bytes: usize) -> Result<Option<Vec<u8>>> {
         let mut line = Vec::new();
-        let length = (&mut self.file).take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut line);
+        let length = (&mut self.file).take(max_bytes as u64).read_until(b'\n', &mut line);
         if length.map_err(|error| failure("reading", &self.name, error))? == 0 {
             return Ok(None);
         }
@@ -330,6 +332,15 @@ mod tests {
 
             assert!([dropped, doubled, swapped].iter().all(|lines| read(&lines.concat()).is_err()));
         }
+    }
+
+    #[test]
+    fn a_foreign_file_is_refused_by_its_beginning() {
+        let mut file = io::Cursor::new(format!("[{}0]", "0,".repeat(MAX_HEADER_BYTES)));
+        let error = Reader::open("file", &mut file).err().unwrap();
+
+        assert!(error.text().contains("is no backup"));
+        assert_eq!(file.position(), MAX_HEADER_BYTES as u64);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! The HTTP/1.1 server of the gateway and of a host's metrics. It bounds connections, heads and idle times.
 
+mod socket;
+
 use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -21,13 +23,17 @@ use tokio::{
     time::{sleep, timeout},
 };
 
+use self::socket::Socket;
+
 pub(crate) const TEXT: &str = "text/plain; charset=utf-8";
 pub(crate) const JSON: &str = "application/json";
 /// The connections beyond the limit that stay open until they have read their refusal.
 pub(crate) const MAX_REFUSALS: usize = 32;
 
-/// The time in which a client has to read a response and send the head of its next request.
+/// The time in which a client has to read more of a response, or to send the head of its next request.
 const IDLE_TIME: Duration = Duration::from_secs(30);
+/// A client's reading shows only when a part of this buffer is free. The system would let it grow to megabytes.
+const SEND_BUFFER_BYTES: u32 = 256 << 10;
 const MAX_HEAD_BYTES: usize = 16 << 10;
 const LINGER_TIME: Duration = Duration::from_secs(1);
 /// The pause when no connection can be accepted, as when too many files are open.
@@ -91,7 +97,7 @@ impl Server {
         self.stop.closed().await;
     }
 
-    fn spawn_connection(&self, mut stream: TcpStream, site: Arc<impl Site>) {
+    fn spawn_connection(&self, stream: TcpStream, site: Arc<impl Site>) {
         // The last eighth is for new clients, which idle ones would otherwise keep out.
         let max_reused = self.max_connections - self.max_connections / 8;
         let connections = self.stop.clone();
@@ -99,11 +105,10 @@ impl Server {
         let idle_time = self.idle_time;
 
         tokio::spawn(async move {
-            let is_busy = watch::Sender::new(false);
+            let socket = Socket::new(&stream);
             let service = service_fn(|request| async {
-                is_busy.send_replace(true);
-                let mut response = site.respond(request).await;
-                is_busy.send_replace(false);
+                let mut response =
+                    socket.while_connected(site.respond(request)).await.unwrap_or_else(given_up);
 
                 if connections.receiver_count() > max_reused {
                     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
@@ -112,11 +117,9 @@ impl Server {
             });
 
             let exchange = async {
-                stream.set_nodelay(true).ok();
-
                 let mut settings = http1::Builder::new();
-                settings.max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None);
-                let mut connection = pin!(settings.serve_connection(TokioIo::new(&mut stream), service));
+                settings.max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None).half_close(true);
+                let mut connection = pin!(settings.serve_connection(TokioIo::new(&socket), service));
 
                 select! {
                     _ = &mut connection => return,
@@ -127,7 +130,7 @@ impl Server {
 
             select! {
                 () = exchange => linger(stream).await,
-                () = until_idle(&is_busy, idle_time) => {}
+                () = socket.until_idle(idle_time) => {}
             }
         });
     }
@@ -144,6 +147,7 @@ fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
 
     socket.set_reuseaddr(true)?;
+    socket.set_send_buffer_size(SEND_BUFFER_BYTES)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
 }
@@ -159,10 +163,9 @@ fn refusal() -> String {
     )
 }
 
-/// The library's own timeout does not cover a client that stops reading.
-async fn until_idle(is_busy: &watch::Sender<bool>, time: Duration) {
-    let mut changes = is_busy.subscribe();
-    while timeout(time, changes.changed()).await.is_ok() || *is_busy.borrow() {}
+fn given_up() -> Response {
+    let text = "the client has closed its side of the connection; the request may still take effect";
+    response(StatusCode::GATEWAY_TIMEOUT, JSON, Answer::error(ErrorCode::Timeout, text).json)
 }
 
 /// Closing a socket with unread input resets the connection, and the client would lose its response.
@@ -173,6 +176,8 @@ async fn linger(mut stream: TcpStream) {
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::AsyncReadExt;
+
     use super::*;
 
     /// Its responses are longer than what fits between it and a client that does not read.
@@ -182,6 +187,53 @@ mod tests {
         async fn respond(&self, _: Request) -> Response {
             response(StatusCode::OK, TEXT, vec![0; 64 << 20])
         }
+    }
+
+    /// Responds after this time.
+    struct Slow(Duration);
+
+    impl Site for Slow {
+        async fn respond(&self, _: Request) -> Response {
+            sleep(self.0).await;
+            response(StatusCode::OK, TEXT, "")
+        }
+    }
+
+    /// Returns a client that has sent a request, and closed its sending side.
+    async fn ask(server: &Server, site: impl Site) -> Result<TcpStream> {
+        let mut client = TcpStream::connect(server.address).await?;
+        client.write_all(b"GET / HTTP/1.1\r\n\r\n").await?;
+        client.shutdown().await?;
+
+        server.spawn_connection(server.listener.accept().await?.0, Arc::new(site));
+        Ok(client)
+    }
+
+    #[tokio::test]
+    async fn a_half_closed_client_gets_a_response_but_no_long_wait() -> Result<()> {
+        let server = Server::bind(([127, 0, 0, 1], 0).into(), 8)?;
+
+        for (millis, status) in [(50, "HTTP/1.1 200"), (120_000, "HTTP/1.1 504")] {
+            let mut response = String::new();
+            ask(&server, Slow(Duration::from_millis(millis))).await?.read_to_string(&mut response).await?;
+
+            assert!(response.starts_with(status), "{response}");
+        }
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn a_client_that_reads_slowly_is_not_idle() -> Result<()> {
+        let server =
+            Server { idle_time: Duration::from_secs(5), ..Server::bind(([127, 0, 0, 1], 0).into(), 8)? };
+        let mut client = ask(&server, Large).await?;
+        let mut piece = vec![0; 1 << 20];
+
+        for _ in 0..64 {
+            client.read_exact(&mut piece).await?;
+            sleep(server.idle_time / 50).await;
+        }
+        Ok(())
     }
 
     #[tokio::test]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http_body_util::BodyExt;
 use hyper::{
-    Method,
+    Method, Version,
     body::{Body, Incoming},
     http::uri::PathAndQuery,
 };
@@ -25,6 +25,7 @@ const BODY_TIME: Duration = Duration::from_secs(10);
 const MAX_TYPE_BYTES: usize = 255;
 
 pub(super) async fn read(request: Request, room: &Room) -> Result<(RawRequest, Share), Answer> {
+    check_host(&request)?;
     check_source(&request)?;
     let kind = type_of(&request)?;
 
@@ -40,6 +41,15 @@ pub(super) async fn read(request: Request, room: &Room) -> Result<(RawRequest, S
 
     let payload = format!("{{{}}}", request_members(&kind, &body)?);
     Ok((RawRequest { payload, key }, share))
+}
+
+/// RFC 9112, 3.2, which the library leaves to its user.
+fn check_host<B>(request: &hyper::Request<B>) -> Result<(), Answer> {
+    match request.headers().get_all("host").iter().count() {
+        0 if request.version() == Version::HTTP_10 => Ok(()),
+        1 => Ok(()),
+        _ => Err(malformed("a request needs exactly one `Host` header")),
+    }
 }
 
 fn check_source(request: &Request) -> Result<(), Answer> {
@@ -93,4 +103,20 @@ async fn read_body(mut body: Incoming, share: &mut Share) -> Result<Vec<u8>, Ans
 
 fn malformed(text: &str) -> Answer {
     Answer::error(ErrorCode::MalformedRequest, text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_http_1_0_may_omit_the_host_and_none_may_repeat_it() {
+        let passes = |version, hosts| {
+            let head = (0..hosts).fold(hyper::Request::builder(), |head, _| head.header("Host", "localhost"));
+            check_host(&head.version(version).body(()).expect("it is valid")).is_ok()
+        };
+
+        assert_eq!([0, 1, 2].map(|hosts| passes(Version::HTTP_10, hosts)), [true, true, false]);
+        assert_eq!([0, 1, 2].map(|hosts| passes(Version::HTTP_11, hosts)), [false, true, false]);
+    }
 }

@@ -6,7 +6,7 @@
 //! Batches are committed in order, and the messages of a batch leave only after its commit. A batch without writes waits until
 //! a majority has confirmed the leader, or a deposed leader could answer with stale data.
 
-use std::{convert::Infallible, future::pending, pin::pin, rc::Rc, sync::Arc, time::Duration};
+use std::{convert::Infallible, future::pending, mem, pin::pin, rc::Rc, sync::Arc, time::Duration};
 
 use futures_util::future::join3;
 use maelstrom::{
@@ -64,6 +64,7 @@ impl Member {
             self.node.sleep(POLL_INTERVAL).await;
         }
 
+        let mut has_stopped = false;
         loop {
             self.pause.end().await;
             self.await_conversion().await;
@@ -82,9 +83,10 @@ impl Member {
             let instance = Instance::start(begun.index, &self.service, &self.clock, &self.replica);
             self.instance.replace(Some(instance));
 
-            let ended =
-                select(pin!(self.run_instance(begun.index)), pin!(self.isolation())).await.factor_first().0;
+            let running = self.run_instance(begun.index, has_stopped);
+            let ended = select(pin!(running), pin!(self.isolation())).await.factor_first().0;
             let Err(error) = ended;
+            has_stopped = true;
 
             if self.instance.take().is_some_and(|instance| instance.has_failed_to_start()) {
                 self.resign(&error).await;
@@ -125,7 +127,7 @@ impl Member {
     }
 
     /// One batch is on its way at a time, and all that happens meanwhile goes into the next.
-    async fn run_instance(self: &Rc<Self>, id: InstanceId) -> Result<Infallible> {
+    async fn run_instance(self: &Rc<Self>, id: InstanceId, mut is_resuming: bool) -> Result<Infallible> {
         let signal = self.with_instance(|instance| Arc::clone(&instance.signal));
         let mut in_flight: Option<LocalBoxFuture<'_, Result<Held>>> = None;
 
@@ -151,6 +153,10 @@ impl Member {
             let timer = self.with_instance(Instance::advance).map(|time| self.node.sleep(time));
             if self.with_instance(|instance| instance.has_started) {
                 self.fitness.has_failed.set(false);
+
+                if mem::take(&mut is_resuming) {
+                    self.node.log("the service runs again at this member");
+                }
             }
 
             let woken = select(select(signal.wait(), self.pause.ended.wait()), if_any(timer));

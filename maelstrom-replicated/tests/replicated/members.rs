@@ -217,6 +217,23 @@ fn each_member_logs_each_change_of_the_leader_and_the_members_once() {
 }
 
 #[test]
+fn a_leader_logs_that_its_service_runs_again() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, first, second] = rig.roles::<3>();
+
+    // Frozen followers begin no election, so the term stays.
+    rig.isolate(leader);
+    rig.while_frozen(first, |rig| rig.while_frozen(second, |rig| rig.run(6_000)));
+    assert!(rig.logs.contains(&format!("{leader} the service has stopped")));
+    assert!(!rig.logs.contains("runs again"));
+
+    rig.heal();
+    rig.run(2_000);
+    assert_eq!(rig.pay(leader, 1), 1);
+    assert_eq!(rig.logs.matches(&format!("{leader} the service runs again")).count(), 1);
+}
+
+#[test]
 fn a_host_keeps_a_silent_extra_member() {
     let mut rig = Rig::new::<Bank>(&[]);
     rig.deployment = json!({"is_embedded": true});

@@ -12,7 +12,7 @@ use maelstrom::{
         notice::Notice,
         wrapper::{self, Names, Outer, Versions},
     },
-    NodeId, Result,
+    Error, NodeId, Result,
     engine::Output,
     rand::Rng,
     storage::Snapshot,
@@ -109,7 +109,12 @@ fn output_of_start(engine: &mut AnyEngine, limits: Limits) -> Result<Output> {
     let mut output = Output::default();
     engine.take_output(&mut output);
 
-    limits.check_batch(output.writes.to_string().len())?;
+    limits.check_batch(output.writes.to_string().len()).map_err(|error| {
+        Error::crash(format_args!(
+            "{}: to convert that much, keep the old field, and let a timer move its entries in portions",
+            error.text()
+        ))
+    })?;
     Ok(output)
 }
 

@@ -1,11 +1,13 @@
 //! The `async` code of an atomic node. Each *stretch*, from one `.await` that waits to the next, is a transaction.
 //!
 //! Once a stretch has had an effect, an `Err` undoes nothing, since the last changes may be the refund for the first. The caller then
-//! gets an indefinite error. A read-only call is no effect.
+//! gets an indefinite error. A read-only call is no effect, and neither is a request that the host could not deliver.
 
 use std::{
+    cell::Cell,
     future::poll_fn,
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
+    rc::Rc,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     task::{Context, Poll, Wake, Waker},
 };
@@ -27,7 +29,10 @@ pub(crate) struct Stretches<'w> {
     ctx: &'w AnyContext,
     /// `None` once it has ended.
     work: Option<Work<'w>>,
-    has_effect: bool,
+    /// The committed requests that may write, and how many of them have reached no node.
+    sent_writes: usize,
+    undelivered_writes: Rc<Cell<usize>>,
+    has_other_effect: bool,
     /// The length of the handler's message. Events and tasks have none.
     message_bytes: Option<usize>,
     /// Whether the message counts as one that waits for a condition.
@@ -49,8 +54,16 @@ impl<'w> Stretches<'w> {
         message_bytes: Option<usize>,
         work: Work<'w>,
     ) -> Outcome {
-        let mut this =
-            Self { ctx, work: Some(work), has_effect: false, message_bytes, is_waiter: false, waker: None };
+        let mut this = Self {
+            ctx,
+            work: Some(work),
+            sent_writes: 0,
+            undelivered_writes: Rc::default(),
+            has_other_effect: false,
+            message_bytes,
+            is_waiter: false,
+            waker: None,
+        };
 
         if origin.is_some_and(|origin| origin.is_undone()) {
             let error = Error::crash("the handler that has started it was undone");
@@ -76,14 +89,13 @@ impl<'w> Stretches<'w> {
         };
 
         let mut polled = Poll::Pending;
+        runtime.transactions.undelivered_writes.replace(Some(Rc::clone(&self.undelivered_writes)));
         let outcome = transact(self.ctx, &mut || self.run_stretch(&waker).map(|poll| polled = poll));
+        runtime.transactions.undelivered_writes.take();
 
         match outcome.expect("tasks are polled while the node is lent") {
-            Ok(Ok(Committed { has_effect })) => {
-                if has_effect {
-                    self.has_effect = true;
-                    self.ctx.set_repeatable(false);
-                }
+            Ok(Ok(committed)) => {
+                self.count(&committed);
                 polled.map(Ok)
             }
             failed => {
@@ -93,6 +105,19 @@ impl<'w> Stretches<'w> {
         }
     }
 
+    fn count(&mut self, committed: &Committed) {
+        self.sent_writes += committed.sent_writes;
+        self.has_other_effect |= committed.has_other_effect;
+
+        if committed.has_other_effect || committed.sent_writes > 0 {
+            self.ctx.set_repeatable(false);
+        }
+    }
+
+    fn has_effect(&self) -> bool {
+        self.has_other_effect || self.sent_writes > self.undelivered_writes.get()
+    }
+
     /// Fails if the stretch is to be undone.
     fn run_stretch(&mut self, waker: &Waker) -> Result<Poll<Result<()>>> {
         let waiters = &self.ctx.runtime().waiters;
@@ -100,7 +125,7 @@ impl<'w> Stretches<'w> {
         let mut work = self.work.take().expect("it is not polled after its end");
 
         match work.as_mut().poll(&mut Context::from_waker(waker)) {
-            Poll::Ready(Err(error)) if !self.has_effect => Err(error),
+            Poll::Ready(Err(error)) if !self.has_effect() => Err(error),
             Poll::Ready(result) => Ok(Poll::Ready(result)),
             Poll::Pending => {
                 let begins_to_wait = !self.is_waiter && waiters.next_id() > next_waiter;
@@ -136,7 +161,7 @@ impl<'w> Stretches<'w> {
     }
 
     fn error_for_caller(&self, error: Error) -> Error {
-        if self.has_effect && self.message_bytes.is_some() && error.is_definite() {
+        if self.has_effect() && self.message_bytes.is_some() && error.is_definite() {
             return Error::crash(format_args!(
                 "the handler has stored or sent something before an `.await`, and then failed with {error}"
             ));
@@ -157,7 +182,7 @@ impl<'w> Stretches<'w> {
         });
 
         match outcome {
-            Some(Ok(Ok(Committed { has_effect: true }))) => self.ctx.set_repeatable(false),
+            Some(Ok(Ok(committed))) => self.count(&committed),
             Some(Err(panic)) => drop(runtime.report_panic("dropping a pending handler or task", panic)),
             Some(Ok(_)) | None => {}
         }

@@ -45,7 +45,9 @@ pub(super) struct Transaction<'e> {
 }
 
 pub(super) struct Committed {
-    pub(super) has_effect: bool,
+    /// The number of its requests that may write.
+    pub(super) sent_writes: usize,
+    pub(super) has_other_effect: bool,
 }
 
 /// How much a node has done.
@@ -93,6 +95,7 @@ impl<'e> Transaction<'e> {
         runtime.transactions.is_open.set(true);
         runtime.transactions.failure.take();
         runtime.transactions.sent_reads.set(0);
+        runtime.transactions.sent_writes.set(0);
         runtime.waiters.has_timed_out.set(false);
         runtime.store.begin();
         whole.timers.begin();
@@ -120,7 +123,9 @@ impl<'e> Transaction<'e> {
             None => self.commit(),
             Some(error) => self.undo(node, error),
         }
-        let has_changed = failure.is_none() && self.has_effect();
+        let sent_writes = runtime.transactions.sent_writes.get();
+        let has_other_effect = self.has_done_more_than_call();
+        let has_changed = failure.is_none() && (has_other_effect || sent_writes > 0);
         let has_stored = runtime.store.next_record() > self.before.next_record;
         runtime.transactions.is_open.set(false);
         drop(self.issuer);
@@ -138,7 +143,8 @@ impl<'e> Transaction<'e> {
             runtime.waiters.note_change();
         }
 
-        outcome.map(|result| result.map(|()| Committed { has_effect }))
+        let committed = Committed { sent_writes, has_other_effect: has_other_effect || has_replied };
+        outcome.map(|result| result.map(|()| committed))
     }
 
     fn run_callbacks(&self, node: &mut dyn AnyNode) -> Result<()> {
@@ -207,12 +213,12 @@ impl<'e> Transaction<'e> {
         runtime.transactions.failure.take().map_or(Ok(()), Err)
     }
 
-    /// Whether it has done more than read, here or at other nodes.
-    fn has_effect(&self) -> bool {
+    fn has_done_more_than_call(&self) -> bool {
         let runtime = &self.shared.runtime;
         let (before, now) = (self.before, Mark::of(runtime));
+        let requests = runtime.transactions.sent_reads.get() + runtime.transactions.sent_writes.get();
 
-        now.messages() != before.messages() + runtime.transactions.sent_reads.get()
+        now.messages() != before.messages() + requests
             || Mark { lines: before.lines, delayed_lines: before.delayed_lines, ..now } != before
     }
 

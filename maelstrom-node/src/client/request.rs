@@ -19,7 +19,9 @@ use crate::{
     error::{Error, ErrorCode, Result},
     once::{self, REFUSALS, RETRY_TIME, Session},
     part::Messages,
-    runtime::{Backoff, Runtime, Sleep, pending_calls::ReplyReceiver, tasks::BoxFuture},
+    runtime::{
+        Backoff, Runtime, Sleep, pending_calls::ReplyReceiver, tasks::BoxFuture, undelivered::is_undelivered,
+    },
     wire::NodeId,
 };
 
@@ -243,7 +245,17 @@ impl Request {
 
     async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
         let reply = self.send_attempt(to)?.receive();
-        timeout(&self.runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await
+        let undelivered_writes = self.runtime.transactions.undelivered_writes.borrow().clone();
+        let outcome =
+            timeout(&self.runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await;
+
+        if let (Err(error), Some(count)) = (&outcome, undelivered_writes)
+            && !self.is_read_only
+            && is_undelivered(error, to)
+        {
+            count.update(|count| count + 1);
+        }
+        outcome
     }
 
     /// Returns the next reply to any attempt. One that is still open has timed out before, so the call already counts as indefinite.
@@ -282,8 +294,10 @@ impl Request {
         let reply = ReplyReceiver::new(runtime, to, msg_id);
         runtime.send_request(to, msg_id, &self.prefix, payload);
 
-        if self.is_read_only && runtime.transactions.is_open.get() {
-            runtime.transactions.sent_reads.update(|count| count + 1);
+        let transactions = &runtime.transactions;
+        if transactions.is_open.get() {
+            let sent = if self.is_read_only { &transactions.sent_reads } else { &transactions.sent_writes };
+            sent.update(|count| count + 1);
         }
         Ok(reply)
     }

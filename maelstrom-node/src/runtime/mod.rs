@@ -23,6 +23,7 @@ mod time_jumps;
 mod tokio_advice;
 pub(crate) mod tokio_limitation;
 mod transactions;
+pub(crate) mod undelivered;
 pub(crate) mod waiters;
 
 use std::{

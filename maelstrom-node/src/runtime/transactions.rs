@@ -3,7 +3,10 @@
 //! A host that commits the records of a step together limits their size, and a transaction that would exceed the limit fails. Many
 //! small ones must not add up to that, so a step that is *full* leaves its further timers, tasks and waiters to the next step.
 
-use std::cell::{Cell, RefCell};
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+};
 
 use super::{Runtime, keys::HeldReply};
 use crate::{
@@ -25,6 +28,11 @@ pub(crate) struct Transactions {
     pub(crate) failure: Cell<Option<Error>>,
     /// The number of read-only requests that the open transaction has sent. Unlike its other messages, they are no effect.
     pub(crate) sent_reads: Cell<usize>,
+    /// The number of its other requests.
+    pub(crate) sent_writes: Cell<usize>,
+    /// While a handler or a task is polled, the count of its writes that have reached no node. A call keeps the count of its sender,
+    /// since another handler may await its end.
+    pub(crate) undelivered_writes: RefCell<Option<Rc<Cell<usize>>>>,
     pub(crate) held_replies: RefCell<Vec<HeldReply>>,
     pub(crate) actions: RefCell<Vec<Action>>,
     pub(crate) step_size: StepSize,

@@ -9,4 +9,5 @@ mod parts;
 mod support;
 mod timers;
 mod twin;
+mod undelivered;
 mod waiters;

@@ -11,6 +11,7 @@ mod log;
 mod mailboxes;
 mod metrics;
 mod node;
+mod outsiders;
 mod probe;
 mod probing;
 mod process;
@@ -49,6 +50,7 @@ use self::{
     mailboxes::{Mail, Mailboxes},
     metrics::Metrics,
     node::{Kind, Node},
+    outsiders::Outsiders,
     probe::Probe,
     requests::Requests,
 };
@@ -101,6 +103,7 @@ struct Host {
     directory: Directory,
     admission: Admission,
     neighbours: Neighbours,
+    outsiders: Outsiders,
     converter: Converter,
     joiner: Joiner,
     /// When the first and the latest roll call have left.
@@ -188,6 +191,7 @@ impl Host {
             requests: Requests::new(metrics.as_ref().map(Metrics::of_requests)),
             metrics,
             neighbours: Neighbours::default(),
+            outsiders: Outsiders::default(),
             converter: Converter::default(),
             joiner: Joiner::default(),
             roll_calls: None,
@@ -257,6 +261,7 @@ impl Host {
     async fn reap_node(&mut self) -> Result<()> {
         self.crash_loop.note_crash(self.node.age());
         self.mailboxes.take_requests(false);
+        self.outsiders.forget_calls();
         self.directory.notice_end_of_node(self.report().is_replicated());
 
         let suspects: Vec<_> = self.neighbours.all().flat_map(|report| report.suspects.clone()).collect();

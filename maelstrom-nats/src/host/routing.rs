@@ -1,6 +1,6 @@
 //! Carries messages between NATS and the node. Who has sent one follows from its [subject](crate::subjects).
 
-use async_nats::Message;
+use async_nats::{Message, StatusCode};
 use bytes::Bytes;
 use maelstrom::{Error, Result};
 use maelstrom_admin::{Operation, PREFIX, Role};
@@ -72,17 +72,13 @@ impl Host {
             MemberMail::FromPeer => self.receive_from_peer(message),
             MemberMail::Operation => self.receive_operation(message).await,
             MemberMail::RollCall => self.answer(message, serde_json::to_vec(&self.report())?).await,
-            MemberMail::NoReceiver => {
-                let receiver = message.subject.trim_start_matches(&self.mailboxes.notice_subject(""));
-                Err(Error::crash(format_args!(
-                    "a message was dropped: its receiver `{receiver}` is neither a running node nor a client's inbox"
-                )))
-            }
+            MemberMail::NoReceiver => self.receive_notice(message),
             MemberMail::Report => {
                 // The server answers too, if nobody else does.
                 if let Ok(report) = serde_json::from_slice::<Report>(&message.payload)
                     && report.host != self.id
                 {
+                    self.outsiders.add_insiders(&report.node_ids);
                     self.neighbours.add(report, self.listening_time());
                 }
                 Ok(())
@@ -263,17 +259,40 @@ impl Host {
         }
     }
 
-    async fn send_to_node(&self, id: &str, line: Bytes) -> Result<()> {
+    async fn send_to_node(&mut self, id: &str, line: Bytes) -> Result<()> {
         let mut message = Outgoing::new(self.subjects.node(id), line);
 
         // Only the server can tell a node that has joined from a name such as `c1`, which reaches nobody here.
         if self.hosting.node_ids.iter().all(|listed| listed.as_str() != id) {
-            check_id(id)?;
-            message = message.reply_to(self.mailboxes.notice_subject(id));
+            self.outsiders.add_insiders(self.node.status().into_iter().flat_map(|it| it.members.keys()));
+            let number = self.outsiders.note_sent(id, &message.payload);
+
+            if let Err(error) = check_id(id) {
+                self.refuse_call(number)?;
+                return Err(error);
+            }
+            message = message.reply_to(self.mailboxes.notice_subject(&format!("{number}.{id}")));
         }
 
         let piece_bytes = if self.node.kind() == Kind::Replicated { SMALL_PIECE_BYTES } else { usize::MAX };
         self.mailboxes.publish(message, piece_bytes).await
+    }
+
+    /// Takes the server's notice that a line, or a piece of it, has reached nobody.
+    fn receive_notice(&mut self, notice: &Message) -> Result<()> {
+        let name = notice.subject.trim_start_matches(&self.mailboxes.notice_subject(""));
+        let (number, receiver) = name.split_once('.').unwrap_or_default();
+
+        if let (Ok(number), Some(StatusCode::NO_RESPONDERS)) = (number.parse(), notice.status) {
+            self.refuse_call(number)?;
+        }
+        Err(Error::crash(format_args!(
+            "a message was dropped: its receiver `{receiver}` is neither a running node of this service nor a client's inbox"
+        )))
+    }
+
+    fn refuse_call(&mut self, number: u64) -> Result<()> {
+        self.outsiders.refuse(number).map_or(Ok(()), |reply| self.node.send(reply))
     }
 
     fn send_to_client(&mut self, inbox: &str, body: &str) {

@@ -28,6 +28,7 @@ mod machines;
 mod metrics;
 mod nodes;
 mod operators;
+mod outsiders;
 mod payloads;
 mod permissions;
 mod raw_client;
@@ -64,6 +65,7 @@ fn main() -> maelstrom::Result<()> {
         machines::trials(),
         metrics::trials(),
         operators::trials(),
+        outsiders::trials(),
         payloads::trials(),
         permissions::trials(),
         released::trials(),

@@ -6,11 +6,16 @@ import sys
 
 from build import ALL_FEATURES, NATS, NO_FEATURES, REPOSITORY, TOKIO, document
 from crate import Crate
+from new_names import UNRELEASED, new_names, unlisted
 from program import programs
 from releases import Releases
 from rules import Flaw, Refusal, public_paths, refusals
 
 RELEASES = REPOSITORY / "tests/compatibility/tests/released_api"
+UPGRADING = "docs/upgrading.md"
+
+# The list of new names on that page begins after these.
+UNLISTED_RELEASES = {"a8dd321f", "895d0435", "a4f57fb6"}
 
 # That of Rust 1.95.
 FORMAT_VERSION = 57
@@ -29,7 +34,7 @@ KNOWN_FLAWS = {
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("check", help="refuse new public types that can't grow, and new hidden items")
+    commands.add_parser("check", help="refuse new public types that can't grow, new hidden items, and unlisted names")
     commands.add_parser("freeze", help="write what no release has yet").add_argument("commit")
     arguments = parser.parse_args()
 
@@ -47,10 +52,11 @@ def check() -> None:
     crates += document(TOKIO, dependencies=crates)
     crates += document(NATS, dependencies=crates)
     crates_without_features = document(NO_FEATURES)
-    released = Releases(RELEASES).paths
+    releases = Releases(RELEASES)
+    released = releases.paths
 
     refused = refusals(crates, released) | refusals(crates_without_features, released)
-    problems = sorted(map(str, refused)) + blind_spots(crates, released)
+    problems = sorted(map(str, refused)) + blind_spots(crates, released) + unlisted_names(crates, releases)
     if problems:
         sys.exit("\n".join([*problems, "See tests/compatibility/README.md."]))
 
@@ -68,6 +74,18 @@ def blind_spots(crates: list[Crate], released: set[str]) -> list[str]:
         [f"`{path}` was released, and is not in rustdoc's JSON" for path in missed_paths]
         + [f"The script does not see this in rustdoc's JSON: {flaw}" for flaw in missed_flaws]
     )
+
+
+def unlisted_names(crates: list[Crate], releases: Releases) -> list[str]:
+    page = (REPOSITORY / UPGRADING).read_text()
+    additions = releases.additions | {UNRELEASED: public_paths(crates) - releases.paths}
+
+    problems = []
+    for release in sorted(additions.keys() - UNLISTED_RELEASES):
+        # Later releases count as earlier too, which does no harm: nothing is older than its module or type.
+        names = new_names(crates, additions[release], earlier=releases.paths - additions[release])
+        problems += [f"{UPGRADING} lacks `{name}` in the row `{release}`" for name in unlisted(page, release, names)]
+    return problems
 
 
 def freeze(commit: str) -> None:

@@ -17,9 +17,12 @@ class Releases:
     """What the releases in the subfolders of a folder have frozen."""
 
     def __init__(self, folder: Path) -> None:
-        self.paths: set[str] = set()
-        for file in folder.glob(f"*/{PATHS_FILE}"):
-            self.paths.update(file.read_text().splitlines())
+        # The paths that each release has added, by its commit.
+        self.additions = {
+            file.parent.name.removeprefix("r"): set(file.read_text().splitlines())
+            for file in folder.glob(f"*/{PATHS_FILE}")
+        }
+        self.paths = {path for paths in self.additions.values() for path in paths}
 
         self.checks: set[str] = set()
         for file in folder.glob("*/*_api.rs"):

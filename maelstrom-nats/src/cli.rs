@@ -57,6 +57,9 @@ enum Command {
         /// The address to listen on. Whoever reaches it can call the service
         #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", value_parser = resolve)]
         listen: SocketAddr,
+        /// Serve /metrics for Prometheus, and /healthz, on an address such as 0.0.0.0:9401
+        #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
+        metrics: Option<SocketAddr>,
     },
     #[command(flatten)]
     Operator(OperatorCommand),
@@ -120,8 +123,8 @@ pub fn main() -> ExitCode {
             },
             options,
         ),
-        Command::Gateway { listen } => {
-            exit_status::of(options.check(), || block_on(gateway::run(listen, options)))
+        Command::Gateway { listen, metrics } => {
+            exit_status::of(options.check(), || block_on(gateway::run(listen, metrics, options)))
         }
         Command::Operator(command) => block_on(operate(command, &options)).unwrap_or_else(|error| {
             writeln!(io::stderr(), "error: {}", error.text()).ok();

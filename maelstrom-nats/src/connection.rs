@@ -156,9 +156,23 @@ impl Connection {
         }
     }
 
+    /// Whether it was given another server, or has heard of one.
+    pub(crate) async fn knows_other_server(&self) -> bool {
+        matches!(timeout(RECONNECT_PAUSE, self.client.server_pool()).await, Ok(Ok(servers)) if servers.len() > 1)
+    }
+
     /// Goes on with the next server.
     pub(crate) async fn reconnect(&self) {
         self.keepalive.reconnect().await;
+    }
+
+    pub(crate) fn received_bytes(&self) -> u64 {
+        self.client.statistics().in_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Whether a long message, or the first one, may still be on its way to the server.
+    pub(crate) fn is_sending(&self) -> bool {
+        self.is_up() && self.keepalive.has_grace()
     }
 
     /// The subscription ends when the connection gives up.

@@ -51,6 +51,11 @@ impl Keepalive {
         self.grace.fetch_max(bytes / BYTES_PER_INTERVAL, Relaxed);
     }
 
+    /// Whether the server is not expected to answer yet.
+    pub(crate) fn has_grace(&self) -> bool {
+        self.grace.load(Relaxed) > 0
+    }
+
     /// Queues a ping behind all that was published, unless the queue stays full.
     pub(crate) async fn ping(&self) {
         timeout(PING_INTERVAL, async { self.drained.lock().await.drain().await }).await.ok();

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The type of a request that asks a host whether a client would be served. The reply is `$probe_ok`, or an error with the reason.
 pub(crate) const PROBE: &str = "$probe";
 
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
 pub(crate) struct Offer {
     pub(crate) host: String,
@@ -21,4 +21,18 @@ pub(crate) struct Offer {
     /// The types to which its node never replies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) one_way_types: Vec<String>,
+    /// Whether its member knows a leader. Earlier hosts tell neither this nor the rest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) has_leader: Option<bool>,
+    /// Names its connection for clients. With a new one, the replies to earlier requests may be lost.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) session: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) single_node: Option<SingleNode>,
+}
+
+/// A node that is not replicated, has no peers, and knows idempotency keys.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct SingleNode {
+    pub(crate) is_atomic: bool,
 }

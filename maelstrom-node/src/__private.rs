@@ -89,8 +89,8 @@ pub mod notice {
 
 pub mod once {
     pub use crate::{
-        once::{KEYED, REFUSALS, RETRY_TIME, check_key},
-        participant::retry_with_keys,
+        once::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, RETRY_TIME, Session, Sessions, check_key},
+        participant::set_call_defaults,
     };
 }
 

@@ -8,6 +8,7 @@ use std::{
         atomic::{AtomicBool, Ordering},
     },
     task::{self, Poll, Wake},
+    time::Duration,
 };
 
 use crate::{
@@ -57,9 +58,18 @@ impl Participant {
     }
 }
 
-/// Gives each later call of this engine a numbered idempotency key, and adaptive retries. `retries` is for a call that sets only its timeout.
-pub fn retry_with_keys(ctx: &Context<Participant>, retries: u32, backoff: Backoff) {
-    ctx.runtime().calls.keyed_retries.set(Some((retries, backoff)));
+/// Sets the defaults of this engine's later calls. With `keyed_retries`, each gets a numbered idempotency key and adaptive retries.
+/// Their number is for a call that sets only its timeout.
+pub fn set_call_defaults(
+    ctx: &Context<Participant>,
+    keyed_retries: Option<(u32, Backoff)>,
+    timeout: Duration,
+) {
+    let calls = &ctx.runtime().calls;
+
+    calls.keyed_retries.set(keyed_retries);
+    calls.timeout.set(timeout);
+    calls.follows_up.set(true);
 }
 
 /// Whether a future was woken.

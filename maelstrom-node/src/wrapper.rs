@@ -10,7 +10,7 @@ use crate::{
     client::Request,
     context::Context,
     engine::{EngineOptions, Failure, any_engine::AnyEngine, options::TestOptions},
-    error::{Error, Result},
+    error::{Error, ErrorCode, Result},
     node::Node,
     once::{KEYED, KeyedRequest},
     part::Messages,
@@ -18,7 +18,7 @@ use crate::{
     reliable,
     runtime::observed::notice::Notice,
     storage::Snapshot,
-    wire::{Body, NodeId, RawMessage},
+    wire::{Body, NodeId, RawMessage, RawPayload},
 };
 pub use crate::{
     durable::{
@@ -41,11 +41,34 @@ pub const TYPES: &str = "$types";
 /// The field of `init_ok` that allows a host to probe the node with a `$once` that has no key. The engine refuses that as malformed.
 pub const PROBES: &str = "$probes";
 
+/// The field of `init_ok` that an atomic node has beside [`TYPES`].
+pub const ATOMIC: &str = "$atomic";
+
+/// The field that tells a handler's error 0 or 11 from one of the service around it.
+pub const FROM_HANDLER: &str = "$from_handler";
+
 /// The receiver of the times of a program's syncs. The name has a blank, so no node or client on a machine can have it.
 pub const METRICS: &str = "the metrics";
 
 /// A wrapper's context without its type, so that the wrapper's code is compiled once.
 pub type Outer = Context<Participant>;
+
+/// Returns the body of a handler's reply with [`FROM_HANDLER`], if it is an error that a client would retry.
+pub fn mark_handler_error(body: &str) -> Option<String> {
+    // Most replies need no parsing.
+    if !body.contains(r#""error""#) {
+        return None;
+    }
+
+    let reply: RawPayload<'_> = serde_json::from_str(body).ok()?;
+    let code = ErrorCode::from(reply.field::<i64>("code").ok()?);
+    let is_transient =
+        reply.kind() == "error" && matches!(code, ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable);
+    let fields = body.trim_end().strip_suffix('}')?;
+
+    (is_transient && reply.get(FROM_HANDLER).is_none())
+        .then(|| format!(r#"{fields},"{FROM_HANDLER}":true}}"#))
+}
 
 /// Returns `None` unless the node runs on a real machine.
 pub fn deployment(ctx: &Outer) -> Option<Deployment> {

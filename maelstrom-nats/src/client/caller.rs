@@ -1,12 +1,12 @@
 //! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
-//! attempt becomes one request of NATS.
+//! attempt becomes one request of a [`Carrier`].
 
 use std::{cell::RefCell, rc::Rc, sync::Arc, thread, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
-    __private::once::{KEYED, retry_with_keys},
-    Backoff, Body, Context, Error, Message, RawMessage, RawPayload, Result,
+    __private::once::{KEYED, Sessions, set_call_defaults},
+    Backoff, Body, Context, Error, ErrorCode, Message, RawMessage, RawPayload, Result,
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
 };
@@ -15,16 +15,16 @@ use tokio::{
     select,
     sync::{Notify, mpsc, oneshot},
     task::yield_now,
-    time::sleep,
+    time::{sleep, timeout},
 };
 
 use super::{
+    attempts::Attempts,
+    carrier::{Carrier, Event},
     clock::Clock,
-    raw::Verbatim,
-    transport::{Reply, Transport},
-    watchdog::Watchdog,
+    hosts::{Hosts, ROUND, SILENT_ROUNDS, Service},
+    raw::{Unmarked, Verbatim},
 };
-use crate::options::Options;
 
 /// The engine's name for whichever node gets a request.
 pub(super) const SERVICE: &str = "the service";
@@ -39,24 +39,43 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
 /// An attempt that has waited for this long in the client is not sent, since it could outlast its key.
 const MAX_SEND_DELAY: Duration = Duration::from_secs(20);
+const DISCOVERY_TIME: Duration = Duration::from_secs(10);
+/// How long a client that changes its connection waits for the replies on the old one, and then for a host on the new one.
+const MOVE_TIME: Duration = Duration::from_secs(1);
 
 /// Starts the task of a call. Only the function is `Send`, since generated clients are not.
-pub(super) type Job = Box<dyn FnOnce(&Caller, Finished) + Send>;
+pub(super) type Job = Box<dyn FnOnce(&Scope<'_>, Finished) + Send>;
 /// The deliveries of results. They wait until the messages of their calls have left, since the program may end with its last call.
 pub(super) type Finished = Rc<RefCell<Vec<Box<dyn FnOnce()>>>>;
 
-/// The kind of client that a caller serves.
-pub(super) enum Mode {
-    Typed,
-    Raw(Watchdog),
+/// What a [`Job`] can use.
+pub(super) struct Scope<'c> {
+    pub(super) ctx: &'c Rc<Context<Participant>>,
+    pub(super) sessions: &'c Rc<Sessions>,
+    pub(super) hosts: &'c Hosts,
+    pub(super) now: Duration,
+    pub(super) why_silent: &'c dyn Fn() -> Error,
 }
 
-pub(super) struct Caller {
+/// The kind of client that a caller serves.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Mode {
+    Typed,
+    /// It has its own retries, and watches the hosts also while it is idle.
+    Raw,
+}
+
+pub(super) struct Caller<C> {
     mode: Mode,
-    pub(super) is_replicated: bool,
-    pub(super) transport: Transport,
+    carrier: C,
+    attempts: Attempts,
+    next_round: Duration,
+    /// The rounds since a host was ready, or since the client has moved on for that reason.
+    unserved_rounds: u32,
+    must_move: bool,
     engine: Engine<Participant>,
-    pub(super) ctx: Context<Participant>,
+    ctx: Rc<Context<Participant>>,
+    sessions: Rc<Sessions>,
     clock: Clock,
     woken: Arc<Notify>,
     finished: Finished,
@@ -65,16 +84,21 @@ pub(super) struct Caller {
     output_since: Option<Duration>,
 }
 
-impl Caller {
+impl<C: Carrier> Caller<C> {
     /// Starts the thread, and returns its queue once it has found the service.
-    pub(super) async fn start(options: Options, mode: Mode) -> Result<mpsc::UnboundedSender<Job>> {
+    pub(super) async fn start<F: Future<Output = Result<C>>>(
+        mode: Mode,
+        connect: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<mpsc::UnboundedSender<Job>> {
         let (jobs, queue) = mpsc::unbounded_channel();
         let (outcome, connected) = oneshot::channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
 
-        thread::Builder::new().name("maelstrom-nats".to_owned()).spawn(move || {
+        thread::Builder::new().name("maelstrom-client".to_owned()).spawn(move || {
             runtime.block_on(async {
-                match Self::connect(options, mode).await {
+                let found = async { Self::new(mode, connect().await?).discover().await };
+
+                match found.await {
                     Ok(caller) => {
                         outcome.send(Ok(())).ok();
                         caller.run(queue).await;
@@ -88,40 +112,54 @@ impl Caller {
         Ok(jobs)
     }
 
-    async fn connect(options: Options, mode: Mode) -> Result<Self> {
-        let mut transport = Transport::connect(options).await?;
-        let is_replicated = transport.discover().await?;
-
-        // Otherwise each request to a gateway would retry for a minute before it tells the cause.
-        if let Mode::Raw(_) = mode {
-            transport.require_cluster().await?;
-        }
-
+    fn new(mode: Mode, carrier: C) -> Self {
         let woken = Arc::new(Notify::new());
         let waker = Arc::clone(&woken);
-        let attempt_time = if is_replicated { ATTEMPT_TIME } else { ONLY_ATTEMPT_TIME };
-        let settings =
-            EngineOptions::new(rand::random()).call_timeout(attempt_time).waker(move || waker.notify_one());
+        let settings = EngineOptions::new(rand::random()).waker(move || waker.notify_one());
 
         // Keys follow from the seed and the name, so both are random.
         let name = format!("c{}", rand::random::<u64>());
         let (engine, ctx) = Participant::start(&name.into(), &[SERVICE.into()], settings);
-        if is_replicated {
-            retry_with_keys(&ctx, RETRIES, Backoff::exponential(FIRST_PAUSE, LONGEST_PAUSE));
-        }
 
-        Ok(Self {
+        Self {
             mode,
-            is_replicated,
-            transport,
+            carrier,
+            attempts: Attempts::default(),
+            next_round: Duration::ZERO,
+            unserved_rounds: 0,
+            must_move: false,
             engine,
-            ctx,
+            ctx: Rc::new(ctx),
+            sessions: Rc::default(),
             clock: Clock::start(),
             woken,
             finished: Rc::default(),
             output: Output::default(),
             output_since: None,
-        })
+        }
+    }
+
+    async fn discover(mut self) -> Result<Self> {
+        let is_found = |caller: &Self| caller.attempts.hosts.service.is_some();
+
+        while !self.receive_until(ROUND, is_found).await {
+            let error = self.carrier.why_silent();
+
+            if self.clock.now() >= DISCOVERY_TIME || error.code() != ErrorCode::TemporarilyUnavailable {
+                // Members that are slow or starting take no requests yet, but calls wait for them.
+                let member = self.attempts.hosts.offers().find(|offer| offer.is_replicated).ok_or(error)?;
+                self.attempts.hosts.service = Some(Service::from(member));
+            }
+            self.move_if_due().await;
+        }
+
+        // Otherwise each request to a gateway would be retried before it tells the cause. A member that has lost its disk may just
+        // be the first to answer.
+        if self.mode == Mode::Raw {
+            self.receive_until(ROUND, |caller| caller.attempts.hosts.require_cluster().is_ok()).await;
+            self.attempts.hosts.require_cluster()?;
+        }
+        Ok(self)
     }
 
     /// Runs until all clients are dropped.
@@ -129,54 +167,29 @@ impl Caller {
         let mut jobs = Vec::new();
 
         loop {
-            // Only a call has a deadline, so an idle client sends nothing.
-            let mut pause = Duration::MAX;
-            if let Some(due) = self.engine.deadline() {
-                pause = due.saturating_sub(self.clock.now()).min(self.transport.look_for_hosts().await);
-            }
+            // Only a call has a deadline, so an idle typed client sends nothing.
+            let is_watching = self.mode == Mode::Raw || self.engine.deadline().is_some();
+            let due = self.engine.deadline().unwrap_or(Duration::MAX).min(self.next_round);
 
             select! {
                 count = queue.recv_many(&mut jobs, usize::MAX) => if count == 0 { return },
-                reply = self.transport.next_reply() => match reply {
-                    Some(reply) => self.receive_replies(reply),
-                    None if self.transport.reconnect().await.is_ok() => {}
-                    // A file with credentials may be missing for a moment.
-                    None => sleep(LONGEST_PAUSE).await,
-                },
+                event = self.carrier.next() => self.receive(event),
                 () = self.woken.notified() => {}
-                () = sleep(pause) => {}
-            }
-
-            if !jobs.is_empty() && self.engine.deadline().is_none() {
-                self.transport.renew_offers().await;
+                () = sleep(due.saturating_sub(self.clock.now())), if is_watching => {}
             }
 
             // Sending may have taken a while, and a call whose reply has come must not time out.
-            if let Some(reply) = self.transport.next_reply().now_or_never().flatten() {
-                self.receive_replies(reply);
+            while let Some(event) = self.carrier.next().now_or_never() {
+                self.receive(event);
             }
 
-            for msg_id in self.transport.take_lost_attempts() {
-                self.answer(
-                    msg_id,
-                    &Error::timeout("the host has fallen silent, and the request may have taken effect"),
-                );
+            if is_watching {
+                self.watch_hosts().await;
+            } else if !jobs.is_empty() {
+                self.await_host().await;
             }
-
-            if let Mode::Raw(watchdog) = &mut self.mode {
-                for msg_id in
-                    watchdog.overdue(self.clock.now(), |msg_id| self.transport.is_host_silent(msg_id))
-                {
-                    self.answer(
-                        msg_id,
-                        &Error::timeout("no host has replied, and the request may have taken effect"),
-                    );
-                }
-            }
-
-            for job in jobs.drain(..) {
-                job(&self, Rc::clone(&self.finished));
-            }
+            self.move_if_due().await;
+            self.start_jobs(&mut jobs);
 
             let now = self.begin_step();
             self.engine.advance(now);
@@ -184,27 +197,139 @@ impl Caller {
         }
     }
 
-    /// Takes a reply, and those that have come with it.
-    fn receive_replies(&mut self, first: Reply) {
-        let mut next = Some(first);
+    fn start_jobs(&mut self, jobs: &mut Vec<Job>) {
+        let hosts = &self.attempts.hosts;
 
-        while let Some(reply) = next {
-            match reply.payload() {
-                Ok(payload) => self.receive_reply(reply.msg_id, &payload),
-                Err(error) => self.answer(reply.msg_id, &error),
-            }
-            next = self.transport.next_reply().now_or_never().flatten();
+        if self.mode == Mode::Typed && hosts.service.as_ref().is_some_and(|service| service.is_replicated) {
+            let backoff = Backoff::exponential(FIRST_PAUSE, LONGEST_PAUSE);
+            set_call_defaults(&self.ctx, Some((RETRIES, backoff)), ATTEMPT_TIME);
+        } else {
+            set_call_defaults(&self.ctx, None, ONLY_ATTEMPT_TIME);
+        }
+
+        let why_silent = &|| self.carrier.why_silent();
+        let scope =
+            Scope { ctx: &self.ctx, sessions: &self.sessions, hosts, now: self.clock.now(), why_silent };
+
+        for job in jobs.drain(..) {
+            job(&scope, Rc::clone(&self.finished));
         }
     }
 
-    fn receive_reply(&mut self, msg_id: u64, payload: &RawPayload<'_>) {
-        if let Mode::Raw(watchdog) = &mut self.mode {
-            if payload.kind() == "error" {
-                return self.answer(msg_id, &Verbatim(payload));
-            }
-            watchdog.forget(msg_id);
+    /// Begins a round, if one is due.
+    async fn watch_hosts(&mut self) {
+        let now = self.follow_session();
+        if now < self.next_round {
+            return;
         }
-        self.answer(msg_id, payload);
+        self.next_round = now + ROUND;
+
+        if !self.carrier.is_congested() {
+            for (msg_id, error) in self.attempts.begin_round(now) {
+                self.answer(msg_id, &error);
+            }
+
+            self.unserved_rounds += 1;
+            self.must_move |= self.unserved_rounds > SILENT_ROUNDS;
+        }
+        self.carrier.ask_for_offers().await;
+    }
+
+    /// Returns the time.
+    fn follow_session(&mut self) -> Duration {
+        let now = self.clock.now();
+
+        if self.attempts.note_session(now, self.carrier.session()) {
+            self.next_round = now;
+            self.unserved_rounds = 0;
+        }
+        now
+    }
+
+    /// Leaves a connection that is closing, or on which no host is ready. New attempts wait meanwhile.
+    async fn move_if_due(&mut self) {
+        if !self.must_move {
+            return;
+        }
+
+        if self.carrier.has_other_way().await {
+            // An older attempt is a long poll.
+            let recently = self.clock.now().saturating_sub(MOVE_TIME);
+            self.receive_until(MOVE_TIME, |caller| caller.attempts.latest() < Some(recently)).await;
+
+            let former = self.carrier.session();
+            self.carrier.reconnect().await;
+            self.receive_until(MOVE_TIME, |caller| {
+                caller.carrier.session().is_some_and(|new| Some(new) != former)
+            })
+            .await;
+            self.await_host().await;
+        }
+
+        self.must_move = false;
+        self.unserved_rounds = 0;
+    }
+
+    /// Waits briefly for an offer, if all have expired.
+    async fn await_host(&mut self) {
+        let now = self.clock.now();
+
+        if self.attempts.hosts.has_had_offers {
+            self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
+        }
+    }
+
+    /// Takes events without sending attempts. Returns whether the condition has come to hold in time.
+    async fn receive_until(&mut self, limit: Duration, condition: impl Fn(&Self) -> bool) -> bool {
+        let end = self.clock.now() + limit;
+
+        loop {
+            self.watch_hosts().await;
+            if condition(self) || self.clock.now() >= end {
+                return condition(self);
+            }
+
+            // A new session is no event.
+            if let Ok(event) = timeout(FIRST_PAUSE, self.carrier.next()).await {
+                self.receive(event);
+            }
+        }
+    }
+
+    fn receive(&mut self, event: Event) {
+        if let Event::Offer(offer) | Event::OfferOfAny(offer) = &event
+            && self.attempts.hosts.is_ready(offer)
+        {
+            self.unserved_rounds = 0;
+        }
+
+        match event {
+            Event::Reply { msg_id, body } => {
+                self.attempts.note_reply(msg_id);
+
+                if let Err(error) = body.and_then(|body| self.receive_reply(msg_id, &body)) {
+                    self.answer(msg_id, &error);
+                }
+            }
+            Event::Offer(offer) => self.attempts.note_offer(self.clock.now(), offer),
+            Event::OfferOfAny(offer) => self.attempts.hosts.add_any(self.clock.now(), offer),
+            Event::Closing => self.must_move = true,
+        }
+    }
+
+    fn receive_reply(&mut self, msg_id: u64, body: &[u8]) -> Result<()> {
+        let payload: RawPayload<'_> = serde_json::from_slice(body)
+            .map_err(|error| Error::crash(format_args!("the reply is unreadable: {error}")))?;
+
+        match (payload.kind(), self.mode) {
+            ("error", Mode::Raw) => self.answer(msg_id, &Verbatim(&payload)),
+            ("error", Mode::Typed) => self.answer(msg_id, &Unmarked(&payload)),
+            _ => {
+                self.unserved_rounds = 0;
+                self.answer(msg_id, &payload);
+            }
+        }
+        Ok(())
     }
 
     async fn send_output(&mut self) {
@@ -218,18 +343,7 @@ impl Caller {
                 let Ok(RawMessage { body, .. }) = RawMessage::from_line(line) else { continue };
                 has_one_way |= body.msg_id.is_none();
 
-                if let (Mode::Raw(watchdog), Some(msg_id)) = (&mut self.mode, body.msg_id) {
-                    let key = body.payload.get("key").filter(|_| body.payload.kind() == KEYED);
-                    watchdog.begin(since, msg_id, key.map(|key| key.get().into()));
-                }
-
-                let outcome = if body.payload.kind() == KEYED && self.clock.now() > since + MAX_SEND_DELAY {
-                    Err(Error::temporarily_unavailable("the client has stalled"))
-                } else {
-                    self.transport.send(body.msg_id, &body.payload).await
-                };
-
-                if let (Err(error), Some(msg_id)) = (outcome, body.msg_id) {
+                if let (Err(error), Some(msg_id)) = (self.send(since, &body).await, body.msg_id) {
                     self.answer(msg_id, &error.context("the request was not sent"));
 
                     // The connection has its task on this thread. Thousands of retries would leave it no time to reconnect.
@@ -240,11 +354,35 @@ impl Caller {
         self.output = output;
 
         if has_one_way {
-            self.transport.flush().await;
+            self.carrier.flush().await;
         }
         for deliver in self.finished.take() {
             deliver();
         }
+    }
+
+    /// Sends what the engine has put out at the time `since`.
+    async fn send(
+        &mut self,
+        since: Duration,
+        Body { msg_id, payload, .. }: &Body<RawPayload<'_>>,
+    ) -> Result<()> {
+        let now = self.follow_session();
+        let has_key = payload.kind() == KEYED;
+        if has_key && now > since + MAX_SEND_DELAY {
+            return Err(Error::temporarily_unavailable("the client has stalled"));
+        }
+
+        let hosts = &mut self.attempts.hosts;
+        let is_repeatable = hosts.service.as_ref().is_some_and(|service| service.allows_retry(has_key));
+        let host = hosts.best(now).map(|offer| offer.host.clone());
+        hosts.take_turn();
+
+        let is_direct = self.carrier.send(host.as_deref(), *msg_id, payload).await?;
+        if let Some(msg_id) = *msg_id {
+            self.attempts.begin(now, msg_id, host.filter(|_| is_direct), is_repeatable);
+        }
+        Ok(())
     }
 
     fn answer(&mut self, msg_id: u64, payload: &impl Serialize) {
@@ -254,10 +392,6 @@ impl Caller {
         let line = serde_json::to_string(&reply).expect("it is an error, or was read from JSON");
         let now = self.begin_step();
         self.engine.receive_str(now, &line);
-
-        if let Mode::Raw(watchdog) = &mut self.mode {
-            watchdog.expect_retry(now, msg_id);
-        }
     }
 
     /// Returns the time for a step of the engine.

@@ -1,11 +1,19 @@
 //! [`Client`], with which an ordinary async program calls a service.
+//!
+//! Only `transport.rs` and `permissions.rs` know NATS. The rules in `hosts.rs`, `attempts.rs` and `retries.rs` have no I/O and no clock.
 
+mod attempts;
 mod caller;
+mod carrier;
 mod clock;
+mod hosts;
+mod keyed_call;
 mod permissions;
 pub(crate) mod raw;
+mod retries;
+#[cfg(test)]
+mod tests;
 mod transport;
-mod watchdog;
 
 use std::{
     any::TypeId,
@@ -18,7 +26,11 @@ use std::{
 use maelstrom::{Error, NodeId, Protocol, Result};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use self::caller::{Caller, Job, Mode, SERVICE};
+use self::{
+    caller::{Caller, Job, Mode, SERVICE},
+    raw::RawClient,
+    transport::Transport,
+};
 use crate::options::Options;
 
 /// Further calls of the same function wait for one of these to end.
@@ -35,13 +47,13 @@ pub struct Client<P: ?Sized> {
 }
 
 impl<P: Protocol + ?Sized + 'static> Client<P> {
-    /// Connects to NATS, and asks the service whether it is replicated. From then on, it reconnects by itself.
+    /// Connects to NATS, and finds the service. From then on, it reconnects by itself, and notices if the service becomes replicated.
     ///
     /// # Errors
     /// Code 11 if no server can be reached, or no host of the service answers within 10 s. Code 14 if the credentials are refused,
     /// 10 if the user may not ask for the hosts, and 12 if an option is wrong.
     pub async fn connect(options: Options) -> Result<Self> {
-        let jobs = Caller::start(options, Mode::Typed).await?;
+        let jobs = Caller::start(Mode::Typed, || Transport::connect(options)).await?;
         Ok(Self { jobs, room: Arc::default(), protocol: PhantomData })
     }
 
@@ -57,8 +69,13 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     ///
     /// A call to a replicated service that sets its timeout or its retries has fixed attempts instead: by default, 25 of 1 s each.
     ///
-    /// Give a long poll a [`timeout`](maelstrom::Call::timeout) that exceeds its wait. The attempt still ends early if its host falls
-    /// silent and another leads. A client runs each closure in your code up to 4,096 times at once, and further calls of that closure
+    /// Give a long poll a [`timeout`](maelstrom::Call::timeout) that exceeds its wait. The attempt still ends early, with error 0, if its host
+    /// falls silent or either side reconnects. At a single node, add `.at_most_once().retries(20)` to get the reply even then.
+    ///
+    /// Like any call with retries, it also repeats a request whose handler has returned `temporarily-unavailable (11)`. Use
+    /// `.retries(0)` or another code for a refusal that the caller should see at once.
+    ///
+    /// A client runs each closure in your code up to 4,096 times at once, and further calls of that closure
     /// wait. So long polls leave room for the writes of another closure.
     ///
     /// No request runs twice unless you ask for that. If an error [is definite](Error::is_definite), the request has had no
@@ -76,8 +93,8 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         let permit = self.room_for(TypeId::of::<F>()).acquire_owned().await.expect("it is never closed");
         let (outcome, result) = oneshot::channel();
 
-        let job: Job = Box::new(|caller, finished| {
-            caller.ctx.spawn(async move |_, ctx| {
+        let job: Job = Box::new(|scope, finished| {
+            scope.ctx.spawn(async move |_, ctx| {
                 let result = function(ctx.peer_as::<P>(SERVICE)).await;
 
                 drop(permit);
@@ -93,6 +110,12 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     fn room_for(&self, function: TypeId) -> Arc<Semaphore> {
         let mut room = self.room.lock().unwrap_or_else(PoisonError::into_inner);
         Arc::clone(room.entry(function).or_insert_with(|| Arc::new(Semaphore::new(MAX_CALLS))))
+    }
+}
+
+impl RawClient {
+    pub(crate) async fn connect(options: Options) -> Result<Self> {
+        Caller::start(Mode::Raw, || Transport::connect(options)).await.map(Self::new)
     }
 }
 

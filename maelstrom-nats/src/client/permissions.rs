@@ -6,7 +6,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use async_nats::{ConnectOptions, Event, ServerError};
 use tokio::sync::watch;
 
 use crate::subjects::Subjects;
@@ -46,18 +45,6 @@ impl Permissions {
         Self { subjects, known: Arc::default() }
     }
 
-    /// Lets a connection report its server's refusals here.
-    pub(super) fn observe(&self, settings: ConnectOptions) -> ConnectOptions {
-        let permissions = self.clone();
-
-        settings.event_callback(move |event| {
-            if let Event::ServerError(ServerError::Other(error)) = event {
-                permissions.note_error(&error);
-            }
-            async {}
-        })
-    }
-
     pub(super) fn of(&self, subject: &str) -> Permission {
         match self.known.borrow().used.get(&self.subjects.for_any_host(subject)) {
             Some(None) => Permission::Assumed,
@@ -82,7 +69,8 @@ impl Permissions {
         }
     }
 
-    fn note_error(&self, error: &str) {
+    /// Takes an error of the server.
+    pub(super) fn note_error(&self, error: &str) {
         if error.starts_with(SUBSCRIPTION_VIOLATION) {
             self.known.send_modify(|known| known.is_inbox_refused = true);
         } else if let Some(Ok(subject)) =

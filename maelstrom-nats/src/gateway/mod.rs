@@ -1,5 +1,7 @@
 //! `POST /TYPE` calls the service. The gateway is an ordinary client of it, and stores nothing.
 
+mod health;
+mod monitor;
 mod request;
 mod room;
 
@@ -10,7 +12,10 @@ use hyper::{
     Method, StatusCode,
     header::{ALLOW, HeaderValue},
 };
-use maelstrom::{__private::http::Answer, Error, ErrorCode, Result};
+use maelstrom::{
+    __private::{http::Answer, once::REFUSALS},
+    Error, ErrorCode, Result,
+};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::{
     select,
@@ -19,10 +24,10 @@ use tokio::{
 };
 use tracing::{info, warn};
 
-use self::{request::USAGE, room::Room};
+use self::{monitor::Monitor, request::USAGE, room::Room};
 use crate::{
     budget::Budget,
-    client::raw::RawClient,
+    client::raw::{Finding, RawClient},
     http_server::{JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, response},
     options::Options,
     signals::Signals,
@@ -31,6 +36,8 @@ use crate::{
 const MAX_CONNECTIONS: usize = 8_192;
 /// The files that are open besides those connections.
 const OTHER_FILES: usize = MAX_REFUSALS + 32;
+/// Scrapers must not use up those.
+const MAX_METRICS_CONNECTIONS: usize = 8;
 /// The bodies of all open requests.
 const MAX_REQUEST_BYTES: usize = 64 << 20;
 /// The large responses that their clients have not read yet.
@@ -46,13 +53,14 @@ const STOP_TIME: Duration = Duration::from_secs(3);
 struct Gateway {
     /// The client, or why there is none yet.
     client: watch::Sender<Result<RawClient>>,
+    monitor: Arc<Monitor>,
     requests: Room,
     responses: Budget,
     has_stopped: SetOnce<()>,
 }
 
 /// Runs until SIGTERM, SIGINT or SIGHUP. It fails if it can't listen, or its options or credentials are wrong.
-pub(crate) async fn run(address: SocketAddr, options: Options) -> Result<()> {
+pub(crate) async fn run(address: SocketAddr, metrics: Option<SocketAddr>, options: Options) -> Result<()> {
     let mut signals = Signals::catch()?;
     let max_connections = raise_limit_of_files();
     let server = Server::bind(address, max_connections)?;
@@ -62,7 +70,16 @@ pub(crate) async fn run(address: SocketAddr, options: Options) -> Result<()> {
         warn!("whoever reaches this address can call the service, so let only your proxy reach it");
     }
 
+    let monitor = Arc::new(Monitor::new(options.subjects()?.service()));
+    if let Some(address) = metrics {
+        let (server, site) = (Server::bind(address, MAX_METRICS_CONNECTIONS)?, Arc::clone(&monitor));
+
+        info!("the metrics are at http://{}/metrics", server.address);
+        tokio::spawn(async move { server.serve(site).await });
+    }
+
     let gateway = Arc::new(Gateway {
+        monitor,
         client: watch::Sender::new(Err(Error::temporarily_unavailable(
             "the gateway has not found its service yet",
         ))),
@@ -88,26 +105,20 @@ pub(crate) async fn run(address: SocketAddr, options: Options) -> Result<()> {
 }
 
 impl Gateway {
-    /// Waits for NATS and the service, since machines start in any order. Afterwards the client reconnects by itself.
+    /// Waits for NATS and the service, since machines start in any order. Then it watches the client, which reconnects by itself.
     async fn connect(&self, options: Options) -> Result<()> {
-        let mut logged = String::new();
-
         loop {
             let error = match RawClient::connect(options.clone()).await {
                 Ok(client) => {
-                    self.client.send_modify(|state| *state = Ok(client));
+                    self.client.send_modify(|state| *state = Ok(client.clone()));
                     info!("found the service `{}`", options.subjects()?.service());
-                    return Ok(());
+                    match self.monitor.watch(&client).await {}
                 }
                 Err(error) if error.code() == ErrorCode::TemporarilyUnavailable => error,
                 Err(error) => return Err(error),
             };
 
-            if error.text() != logged {
-                error.text().clone_into(&mut logged);
-                warn!("{logged}; the gateway keeps trying");
-            }
-
+            self.monitor.note_finding(Finding::NoHostReady(error.clone()));
             self.client.send_modify(|state| *state = Err(error));
             sleep(CONNECT_PAUSE).await;
         }
@@ -118,8 +129,13 @@ impl Gateway {
 
         timeout(CONNECT_WAIT, self.client.subscribe().wait_for(Result::is_ok)).await.ok();
         let client = self.client.borrow().clone()?;
+        self.monitor.admit().await?;
 
-        Ok(client.call(request, share).await)
+        let answer = client.call(request, share).await;
+        if is_from_node(&answer) {
+            self.monitor.note_served();
+        }
+        Ok(answer)
     }
 
     fn response_of(&self, Answer { status, json, .. }: Answer) -> Response {
@@ -142,8 +158,12 @@ impl Gateway {
 
 impl Site for Gateway {
     async fn respond(&self, request: Request) -> Response {
-        if request.uri().path() == "/" && matches!(*request.method(), Method::GET | Method::HEAD) {
-            return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
+        match (request.method(), request.uri().path()) {
+            (&Method::GET | &Method::HEAD, "/") => {
+                return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
+            }
+            (&Method::GET | &Method::HEAD, "/healthz") => return self.monitor.healthz(),
+            _ => {}
         }
 
         let answer = select! {
@@ -153,6 +173,14 @@ impl Site for Gateway {
             }
         };
         self.response_of(answer)
+    }
+}
+
+/// Whether only a node can have given this answer.
+fn is_from_node(answer: &Answer) -> bool {
+    match answer.code {
+        None => answer.status != Answer::sent().status,
+        Some(code) => !matches!(code, ErrorCode::Timeout | ErrorCode::Crash) && !REFUSALS.contains(&code),
     }
 }
 

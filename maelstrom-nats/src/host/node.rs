@@ -8,7 +8,7 @@ use std::{
 
 use bytes::Bytes;
 use maelstrom::{
-    __private::wrapper::{PROBES, REPLICATED, TYPES},
+    __private::wrapper::{ATOMIC, PROBES, REPLICATED, TYPES},
     Error, Result,
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
@@ -44,6 +44,7 @@ pub(super) struct Node {
     /// Those of its latest start. A program on another runtime declares none.
     pub(super) types: Types,
     pub(super) takes_probes: bool,
+    pub(super) is_atomic: bool,
     life: Option<Life>,
     pub(super) starts: u64,
     /// `None` before the first life.
@@ -78,6 +79,7 @@ impl Node {
         Self {
             types: Types::new(),
             takes_probes: false,
+            is_atomic: false,
             life: None,
             starts: 0,
             restart_at: None,
@@ -232,6 +234,7 @@ impl Node {
             life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
             self.takes_probes = life.kind == Kind::Replicated || body[PROBES] == true;
             self.types = Types::deserialize(&body[TYPES]).unwrap_or_default();
+            self.is_atomic = body[ATOMIC] == true;
         }
         body["in_reply_to"] == 1
     }

@@ -2,7 +2,7 @@
 
 use async_nats::{Message, StatusCode};
 use bytes::Bytes;
-use maelstrom::{Error, Result};
+use maelstrom::{__private::wrapper::mark_handler_error, Error, Result};
 use maelstrom_admin::{Operation, PREFIX, Role};
 
 use super::{
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     connection::Outgoing,
-    offer::{Offer, PROBE},
+    offer::{Offer, PROBE, SingleNode},
     pieces::{MAX_LINE_BYTES, SMALL_PIECE_BYTES},
     report::Report,
     subjects::{DISCOVERY, FOREIGN_INBOX, INBOX, check_id, is_client_inbox, is_inbox, is_printable},
@@ -197,8 +197,17 @@ impl Host {
             answers_probes: true,
             has_cluster: self.node.status().map(|status| status.cluster.is_some()),
             one_way_types: self.node.one_way_types(),
+            has_leader: self.node.status().map(|status| status.has_leader),
+            session: self.mailboxes.clients.session(),
+            single_node: self.single_node(),
         };
         self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)
+    }
+
+    /// Only a program on our runtime declares its types, and is sure to know keys.
+    fn single_node(&self) -> Option<SingleNode> {
+        let is_single = self.node.kind() == Kind::Plain && self.hosting.node_ids.len() == 1;
+        (is_single && !self.node.types.is_empty()).then_some(SingleNode { is_atomic: self.node.is_atomic })
     }
 
     async fn receive_operation(&mut self, request: &Message) -> Result<()> {
@@ -308,7 +317,10 @@ impl Host {
         if error.is_none() {
             self.probe.note_success();
         }
-        self.answer_client(inbox, body, error);
+
+        // A member marks these errors itself, and requests to other nodes are not retried.
+        let marked = self.single_node().and_then(|_| mark_handler_error(body));
+        self.answer_client(inbox, marked.as_deref().unwrap_or(body), error);
     }
 
     /// If the reply can't be sent, the log and the client get the reason.

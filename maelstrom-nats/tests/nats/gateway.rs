@@ -27,6 +27,7 @@ use crate::{
 
 trials![
     increments_count_once_while_leaders_are_killed,
+    increments_count_once_while_a_single_node_is_killed,
     bodies_statuses_and_keys_are_those_of_run,
     an_error_keeps_its_numbers,
     only_types_and_own_pages_pass,
@@ -42,48 +43,49 @@ trials![
 const CONNECTIONS: usize = 32;
 const LONG_POLL: &str = r#"{"wait":{"secs":3600,"nanos":0}}"#;
 
-struct Gateway {
-    port: u16,
+pub(crate) struct Gateway {
+    pub(crate) port: u16,
+    pub(crate) metrics_port: u16,
     program: Program,
 }
 
 impl Gateway {
     fn spawn(service: &Service, password: &str) -> Self {
-        let port = free_port();
+        let (port, metrics_port) = (free_port(), free_port());
         let mut shell = command("sh");
 
-        shell.args(["-c", &format!("ulimit -n 96; exec \"$0\" gateway --listen 127.0.0.1:{port}"), PROGRAM]);
+        shell.args(["-c", &format!("ulimit -n 96; exec \"$0\" gateway --listen 127.0.0.1:{port} --metrics 127.0.0.1:{metrics_port}"), PROGRAM]);
         shell
             .env("NATS_PASSWORD", password)
             .envs(&service.variables)
             .stderr(append_to(&service.log(&port.to_string())));
-        Self { port, program: Program::start(&mut shell) }
+        Self { port, metrics_port, program: Program::start(&mut shell) }
     }
 
-    async fn start(service: &Service) -> Self {
+    pub(crate) async fn start(service: &Service) -> Self {
         let gateway = Self::spawn(service, CLIENT_PASSWORD);
 
         gateway.until_logged(service, "found the service").await;
         gateway
     }
 
-    async fn until_logged(&self, service: &Service, text: &str) {
+    pub(crate) async fn until_logged(&self, service: &Service, text: &str) {
         until_logged(&service.log(&self.port.to_string()), text).await;
     }
 
-    async fn post(&self, path: &str, body: &str) -> (u16, String) {
+    pub(crate) async fn post(&self, path: &str, body: &str) -> (u16, String) {
         curl(self.port, path, &["--data", body]).await
     }
 
     /// Returns a field of a successful reply.
-    async fn field(&self, path: &str, body: &str, name: &str) -> Value {
+    pub(crate) async fn field(&self, path: &str, body: &str, name: &str) -> Value {
         let (status, reply) = self.post(path, body).await;
 
         assert_eq!(status, 200, "{reply}");
         reply.parse::<Value>().unwrap()[name].take()
     }
 
-    async fn until_total(&self, total: u64) {
+    pub(crate) async fn until_total(&self, total: u64) {
         until("the increment arrives", async || {
             (self.field("/total", "", "total").await == total).then_some(())
         })
@@ -91,18 +93,18 @@ impl Gateway {
     }
 }
 
-fn service_of(server: &Server, node: &str) -> Service {
+pub(crate) fn service_of(server: &Server, node: &str) -> Service {
     let mut service = Service::new(&server.url, &server.directory);
 
     service.variables.insert(nodes::VARIABLE, node.to_owned());
     service
 }
 
-/// Starts one node if it is `bare`, and otherwise three members.
+/// Starts one node if its name begins with `bare`, and otherwise three members.
 async fn start(server: &Server, node: &str) -> (Service, Gateway) {
     let mut service = service_of(server, node);
 
-    if node == "bare" {
+    if node.starts_with("bare") {
         service.start("n1", "n1");
     } else {
         service.start_three();
@@ -113,9 +115,31 @@ async fn start(server: &Server, node: &str) -> (Service, Gateway) {
     (service, gateway)
 }
 
+/// Kills the leader, and returns its id. A single node is restarted at once, since no other can take over.
+async fn kill_serving_node(service: &mut Service) -> Option<String> {
+    let leader = service.until_healthy().await;
+
+    if service.hosts.len() > 1 {
+        service.kill(&leader);
+        return Some(leader);
+    }
+
+    service.kill("n1");
+    service.start("n1", "n1");
+    None
+}
+
 async fn increments_count_once_while_leaders_are_killed() {
-    let server = Server::start("gateway-failover");
-    let (mut service, first) = start(&server, "replicated").await;
+    count_through_kills("replicated").await;
+}
+
+async fn increments_count_once_while_a_single_node_is_killed() {
+    count_through_kills("bare-desk").await;
+}
+
+async fn count_through_kills(node: &str) {
+    let server = Server::start(&format!("gateway-failover-{node}"));
+    let (mut service, first) = start(&server, node).await;
     let second = Gateway::start(&service).await;
     let (totals, is_over) = (RefCell::new(Vec::new()), Cell::new(false));
 
@@ -127,12 +151,14 @@ async fn increments_count_once_while_leaders_are_killed() {
     };
     let kill = async {
         for _ in 0..3 {
-            let leader = service.until_healthy().await;
-            service.kill(&leader);
+            let killed = kill_serving_node(&mut service).await;
 
             let goal = totals.borrow().len() + 30;
             until("increments go on", async || (totals.borrow().len() > goal).then_some(())).await;
-            service.start(&leader, "n1,n2,n3");
+
+            if let Some(leader) = killed {
+                service.start(&leader, "n1,n2,n3");
+            }
         }
         is_over.set(true);
     };
@@ -297,8 +323,13 @@ async fn it_names_a_missing_init_and_serves_afterwards() {
 }
 
 async fn polls_leave_room_for_their_write_and_free_it_when_they_disconnect() {
-    let server = Server::start("gateway-polls");
-    let (mut service, gateway) = start(&server, "mailboxes").await;
+    fill_with_polls("mailboxes").await;
+    fill_with_polls("bare-mailboxes").await;
+}
+
+async fn fill_with_polls(node: &str) {
+    let server = Server::start(&format!("gateway-polls-{node}"));
+    let (mut service, gateway) = start(&server, node).await;
 
     let fill = async || {
         let mut polls: FuturesUnordered<_> =
@@ -309,7 +340,7 @@ async fn polls_leave_room_for_their_write_and_free_it_when_they_disconnect() {
     };
 
     let polls = fill().await;
-    service.kill(&service.until_healthy().await);
+    kill_serving_node(&mut service).await;
     assert_eq!(gateway.post("/post", &format!(r#"{{"count":{}}}"#, polls.len())).await.0, 200);
     assert_eq!(polls.map(|(status, _)| status).collect::<Vec<_>>().await, [200; CONNECTIONS / 2]);
 
@@ -359,12 +390,16 @@ async fn a_stopping_gateway_answers_its_open_requests() {
 }
 
 async fn soak_a_poll_of_70_s_outlasts_a_late_failover() {
-    let server = Server::start("gateway-long-poll");
-    let (mut service, gateway) = start(&server, "mailboxes").await;
+    join!(poll_through_late_kill("mailboxes"), poll_through_late_kill("bare-mailboxes"));
+}
+
+async fn poll_through_late_kill(node: &str) {
+    let server = Server::start(&format!("gateway-long-poll-{node}"));
+    let (mut service, gateway) = start(&server, node).await;
 
     let post = async {
         sleep(Duration::from_secs(35)).await;
-        service.kill(&service.until_healthy().await);
+        kill_serving_node(&mut service).await;
 
         sleep(Duration::from_secs(35)).await;
         assert_eq!(gateway.post("/post", r#"{"count":1}"#).await.0, 200);

@@ -22,6 +22,7 @@ mod gateway;
 mod health;
 mod history;
 mod hosts;
+mod interruptions;
 mod last_disk;
 mod lin_kv;
 mod machines;
@@ -60,6 +61,7 @@ fn main() -> maelstrom::Result<()> {
         gateway::trials(),
         health::trials(),
         hosts::trials(),
+        interruptions::trials(),
         last_disk::trials(),
         lin_kv::trials(),
         machines::trials(),

@@ -19,7 +19,7 @@ trials![
     a_user_who_cannot_find_the_hosts_is_told_why,
 ];
 
-fn server_with(test: &str, publish: &str, subscribe: &str) -> Server {
+pub(crate) fn server_with(test: &str, publish: &str, subscribe: &str) -> Server {
     let (before, rest) = CONFIGURATION.split_once("MAY_CALL: {").unwrap();
     let (_, after) = rest.split_once('}').unwrap();
 

@@ -33,7 +33,7 @@ impl Patience {
     /// Returns the options of a call, unless it has been sent.
     pub fn of<T: ?Sized, S, E>(call: &Call<T, S, E>) -> Option<Self> {
         let request = call.request.as_ref()?;
-        let timeout = Some(request.timeout).filter(|timeout| *timeout != request.runtime.calls.timeout);
+        let timeout = Some(request.timeout).filter(|timeout| *timeout != request.runtime.calls.timeout.get());
 
         let patience = Self::new(timeout, request.deadline, request.retries, request.backoff);
         Some(Self { has_key: request.key.is_some(), ..patience })

@@ -43,7 +43,7 @@ pub(crate) struct Request {
     payload: Result<Rc<[u8]>>,
     pub(super) timeout: Duration,
     pub(super) retries: u32,
-    /// Whether it has the defaults of `retry_with_keys`. Then time bounds its retries, a late reply counts, and the timeout grows so that
+    /// Whether it has the keyed retries of `set_call_defaults`. Then time bounds its retries, a late reply counts, and the timeout grows so that
     /// a slow service gets few copies.
     is_adaptive: bool,
     pub(super) backoff: Backoff,
@@ -81,7 +81,7 @@ impl Request {
             runtime: Rc::clone(runtime),
             prefix: Box::default(),
             payload: runtime.serialize(payload).map_err(Error::crash),
-            timeout: runtime.calls.timeout,
+            timeout: runtime.calls.timeout.get(),
             retries,
             is_adaptive: keyed_retries.is_some(),
             backoff,
@@ -224,9 +224,15 @@ impl Request {
 
             // After the pause, which may have taken much longer than it should.
             if self.key.is_some() && self.runtime.time_of_keys() > began + RETRY_TIME {
-                break Err(error.context(format_args!(
-                    "a call with an idempotency key retries for only {RETRY_TIME:?}"
-                )));
+                let is_awaited =
+                    may_have_happened && self.runtime.time_of_keys() < began.saturating_add(self.timeout);
+                if !(is_awaited && self.runtime.calls.follows_up.get()) {
+                    break Err(error.context(format_args!(
+                        "a call with an idempotency key retries for only {RETRY_TIME:?}"
+                    )));
+                }
+
+                self.payload = self.payload.clone().and_then(|keyed| self.runtime.follow_up_of(&keyed));
             }
         };
 

@@ -196,7 +196,7 @@ impl KeyValue {
 
         Call::new(request, self.name.clone(), Expected::Payload(reply, shape))
             .backoff(self.backoff.unwrap_or_default())
-            .timeout(self.timeout.unwrap_or(self.runtime.calls.timeout))
+            .timeout(self.timeout.unwrap_or(self.runtime.calls.timeout.get()))
             .retries(self.retries)
     }
 }

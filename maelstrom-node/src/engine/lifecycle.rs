@@ -118,6 +118,10 @@ impl AnyEngine {
         if deployment.wants.types {
             reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();
             reply[wrapper::PROBES] = true.into();
+
+            if self.messages.is_atomic {
+                reply[wrapper::ATOMIC] = true.into();
+            }
         }
         reply
     }

@@ -25,11 +25,11 @@ mod wire;
 pub(crate) use self::{
     digest::Digest,
     ledger::{Found, Ledger, Place, Request},
-    sessions::{Session, Sessions},
     table::{Entry, Outcome},
-    wire::{Key, KeyedRequest, is_unavailable},
+    wire::{KeyedRequest, is_unavailable},
 };
 pub use self::{
     ledger::RETRY_TIME,
-    wire::{KEYED, REFUSALS, check_key},
+    sessions::{Session, Sessions},
+    wire::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, check_key},
 };

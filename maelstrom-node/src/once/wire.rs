@@ -10,6 +10,7 @@
 use std::{borrow::Cow, rc::Rc};
 
 use serde::{Serialize, Serializer};
+use serde_json::Value;
 
 use crate::{
     error::{Error, ErrorCode, Result},
@@ -29,7 +30,11 @@ pub const REFUSALS: [ErrorCode; 4] = [
     ErrorCode::MalformedRequest,
 ];
 
+/// The number of retries that may wait for one handler. Each gets a copy of its reply.
+pub const MAX_RETRIES_PER_KEY: usize = 16;
+
 const MAX_KEY_BYTES: usize = 255;
+const FOLLOW_UP: &str = "follow_up";
 /// What stands between the session and the number in the plain form of a key.
 pub(super) const NUMBER_SIGN: &str = "#";
 
@@ -38,15 +43,24 @@ pub(crate) struct KeyedRequest<'m> {
     pub(crate) request: RawPayload<'m>,
 }
 
-pub(crate) enum Key<'k> {
+/// The field `key` of a request.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Key<'k> {
     /// It counts as chosen by the caller, since no form of a text proves otherwise.
     Plain(Cow<'k, str>),
     /// A plain key that serves only one call, as its message says with `"generated":true`.
     Generated(Cow<'k, str>),
+    /// A key that replaces the earlier ones of its session.
     Numbered {
+        /// The session's name.
         session: Cow<'k, str>,
+        /// The number of the call.
         number: u64,
     },
+    /// The plain form of a key, in an attempt that only asks for the reply to an earlier one. It starts no handler that could write, so
+    /// it is safe however late it comes. It is written `{"follow_up":KEY}`, which an earlier release refuses.
+    FollowUp(Cow<'k, str>),
 }
 
 /// Checks the length of a key.
@@ -70,10 +84,15 @@ pub(crate) fn is_unavailable(reply: &RawPayload<'_>) -> bool {
 
 impl<'k> Key<'k> {
     fn read(payload: &RawPayload<'k>) -> Result<Self> {
-        let is_pair = payload.iter().any(|(name, value)| name == "key" && value.get().starts_with('['));
-        let key = if is_pair {
+        let begins_with =
+            |sign| payload.iter().any(|(name, value)| name == "key" && value.get().starts_with(sign));
+        let key = if begins_with('[') {
             let (session, number) = payload.field("key")?;
             Self::Numbered { session, number }
+        } else if begins_with('{')
+            && let Some(text) = payload.field::<Value>("key")?[FOLLOW_UP].as_str()
+        {
+            Self::FollowUp(text.to_owned().into())
         } else if payload.get("generated").is_some_and(|flag| flag.get() == "true") {
             Self::Generated(payload.str_field("key")?)
         } else {
@@ -85,14 +104,17 @@ impl<'k> Key<'k> {
     }
 
     pub(crate) fn check(&self) -> Result<()> {
-        let (Self::Plain(text) | Self::Generated(text) | Self::Numbered { session: text, .. }) = self;
+        let (Self::Plain(text)
+        | Self::Generated(text)
+        | Self::FollowUp(text)
+        | Self::Numbered { session: text, .. }) = self;
         check_key(text)
     }
 
     /// Returns the text under which its entry is stored.
-    pub(crate) fn plain_form(&self) -> Rc<str> {
+    pub fn plain_form(&self) -> Rc<str> {
         match self {
-            Self::Plain(text) | Self::Generated(text) => (**text).into(),
+            Self::Plain(text) | Self::Generated(text) | Self::FollowUp(text) => (**text).into(),
             Self::Numbered { session, number } => {
                 [session, NUMBER_SIGN, itoa::Buffer::new().format(*number)].concat().into()
             }
@@ -105,6 +127,7 @@ impl Serialize for Key<'_> {
         match self {
             Self::Plain(text) | Self::Generated(text) => text.serialize(serializer),
             Self::Numbered { session, number } => (session, number).serialize(serializer),
+            Self::FollowUp(text) => serializer.collect_map([(FOLLOW_UP, text)]),
         }
     }
 }

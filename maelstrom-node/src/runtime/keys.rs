@@ -29,14 +29,11 @@ use super::{
 use crate::{
     error::{Error, Result},
     once::{
-        Digest, Entry, Found, KEYED, Key, KeyedRequest, Ledger, Outcome, Place, Request, Sessions,
-        is_unavailable,
+        Digest, Entry, Found, KEYED, Key, KeyedRequest, Ledger, MAX_RETRIES_PER_KEY, Outcome, Place, Request,
+        Sessions, is_unavailable,
     },
     wire::{NodeId, RawPayload, to_json},
 };
-
-/// The number of retries that may wait for one handler. Each gets a copy of its reply.
-const MAX_RETRIES_PER_KEY: usize = 16;
 
 /// What a node knows of keys besides its storage.
 #[derive(Default)]
@@ -184,6 +181,16 @@ impl Runtime {
         Ok(self.serialize(&keyed)?)
     }
 
+    /// Turns the result of [`with_key`](Self::with_key) into a [follow-up](Key::FollowUp).
+    pub(crate) fn follow_up_of(&self, keyed: &[u8]) -> Result<Rc<[u8]>> {
+        let mut text = keyed.to_vec();
+        complete_body(&mut text, "", Ids { msg_id: None, in_reply_to: None })?;
+
+        let KeyedRequest { key, request } = KeyedRequest::read(&serde_json::from_slice(&text)?)?;
+        let key = Key::FollowUp(key.plain_form().to_string().into());
+        Ok(self.serialize(&KeyedRequest { key, request })?)
+    }
+
     /// Returns the time by which keys age. In the model checker none does, or states would differ by their clocks.
     ///
     /// Jumps of time do not count. A client's clock does not jump, so it would retry with a key that has expired.
@@ -216,6 +223,11 @@ impl Runtime {
             Found::LaterCall => {
                 return Err(Error::crash(
                     "a later call of this session has arrived; the request does not run again",
+                ));
+            }
+            Found::Nothing { .. } if matches!(key, Key::FollowUp(_)) => {
+                return Err(Error::not_supported(
+                    "the node does not know the call, and it is too late to begin it again",
                 ));
             }
             Found::Nothing { earlier } => {

@@ -25,7 +25,9 @@ pub(crate) struct PendingCalls {
     /// Whether no reply can arrive any more.
     pub(crate) closed: Cell<bool>,
     next_id: Cell<u64>,
-    pub(crate) timeout: Duration,
+    pub(crate) timeout: Cell<Duration>,
+    /// Whether a call whose timeout outlasts its key goes on with follow-ups. Only the client of a service loses attempts that early.
+    pub(crate) follows_up: Cell<bool>,
     /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
     pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
 }
@@ -52,7 +54,7 @@ impl PendingCalls {
         // One of 65,536 numbers, 2^20 apart: short, and rarely the same in two processes of a node. It is not drawn from the
         // node's generator, whose numbers must not depend on whether the node makes requests.
         let start = ChaCha8Rng::seed_from_u64(!seed).next_u32() >> 16;
-        Self { next_id: Cell::new(u64::from(start) << 20), timeout, ..Self::default() }
+        Self { next_id: Cell::new(u64::from(start) << 20), timeout: Cell::new(timeout), ..Self::default() }
     }
 
     /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored, as are those of

@@ -321,7 +321,8 @@ impl Instance {
                 .find(|callers| callers.get(&request).is_some_and(|caller| caller.name == dest))
                 .and_then(|callers| callers.remove(&request));
             if let Some(Caller { member, ticket, .. }) = caller {
-                batch.replies.entry(member).or_default().push(Reply { ticket, payload: body.payload });
+                let payload = self.mark_if_error(body.payload);
+                batch.replies.entry(member).or_default().push(Reply { ticket, payload });
             } else {
                 wrapper::warn(
                     &self.node,
@@ -339,6 +340,15 @@ impl Instance {
             ));
         }
         Ok(())
+    }
+
+    /// A gateway retries the errors of members, but not those of the service. Tests and embedded members have no gateway.
+    fn mark_if_error(&self, reply: Raw) -> Raw {
+        wrapper::deployment(&self.node)
+            .filter(|deployment| !deployment.is_embedded)
+            .and_then(|_| wrapper::mark_handler_error(reply.get()))
+            .and_then(|marked| RawValue::from_string(marked).ok())
+            .unwrap_or(reply)
     }
 
     /// Ends the instance, as if it had been killed before this batch. Its callers learn why.

@@ -47,6 +47,8 @@ pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// It does not reconnect, and ends when it is dropped.
 pub(super) struct ClientConnection {
     input: mpsc::Receiver<(Incoming, Option<Reservation>)>,
+    /// Tells it from the host's other connections.
+    pub(super) id: u32,
     output: mpsc::UnboundedSender<Command>,
     unsent: Budget,
     state: Arc<State>,
@@ -122,7 +124,7 @@ impl ClientConnection {
             // The unsent replies stay until the owner has seen the end, and can log their loss.
             commands
         });
-        Self { input, output, unsent: Budget::new(MAX_UNSENT_BYTES), state, task }
+        Self { id: rand::random(), input, output, unsent: Budget::new(MAX_UNSENT_BYTES), state, task }
     }
 
     pub(super) fn is_up(&self) -> bool {

@@ -129,6 +129,11 @@ impl Clients {
         self.current.as_ref().is_some_and(|link| !link.is_leaving && link.connection.is_lame_duck())
     }
 
+    /// Names the connection for replies.
+    pub(in crate::host) fn session(&self) -> Option<u32> {
+        self.active().map(|link| link.connection.id)
+    }
+
     pub(super) fn takes_requests(&self) -> bool {
         self.active()
             .is_some_and(|link| link.connection.is_up() && link.subscriptions.contains(&ClientMail::Request))

@@ -22,22 +22,24 @@ use super::Key;
 /// After a service has refused numbered keys, a caller makes plain ones for this long.
 const PLAIN_TIME: Duration = Duration::from_secs(10);
 
-#[derive(Default)]
-pub(crate) struct Sessions {
+/// The sessions of one caller.
+#[derive(Debug, Default)]
+pub struct Sessions {
     /// The most recent is last, so that those of a past burst can expire at the node.
     idle: RefCell<Vec<Session>>,
     plain_until: Cell<Duration>,
 }
 
 /// A session that is dropped ends, and its last entry expires like any key.
-pub(crate) struct Session {
+#[derive(Debug)]
+pub struct Session {
     name: Rc<str>,
     number: u64,
 }
 
 impl Sessions {
     /// Returns a session for one call, unless the service knows none.
-    pub(crate) fn take(&self, now: Duration, new_name: impl FnOnce() -> Rc<str>) -> Option<Session> {
+    pub fn take(&self, now: Duration, new_name: impl FnOnce() -> Rc<str>) -> Option<Session> {
         if now < self.plain_until.get() {
             return None;
         }
@@ -45,17 +47,19 @@ impl Sessions {
     }
 
     /// Takes back the session of a call that has been answered.
-    pub(crate) fn give_back(&self, session: Session) {
+    pub fn give_back(&self, session: Session) {
         self.idle.borrow_mut().push(Session { number: session.number + 1, ..session });
     }
 
-    pub(crate) fn note_refusal(&self, now: Duration) {
+    /// Notes that the service has refused a numbered key, and taken its plain form.
+    pub fn note_refusal(&self, now: Duration) {
         self.plain_until.set(now + PLAIN_TIME);
     }
 }
 
 impl Session {
-    pub(crate) fn key(&self) -> Key<'_> {
+    /// Returns the key of its present call.
+    pub fn key(&self) -> Key<'_> {
         Key::Numbered { session: (*self.name).into(), number: self.number }
     }
 }

@@ -16,7 +16,7 @@ use crate::{
     any_node::UnstartedNode,
     engine::{Engine, EngineOptions, Output, any_engine::AnyEngine},
     once::{RETRY_TIME, ledger::ENTRIES, table::Limits},
-    participant::{Participant, retry_with_keys},
+    participant::{Participant, set_call_defaults},
     storage::Snapshot,
 };
 
@@ -269,7 +269,7 @@ fn start_caller(seed: u64) -> (Engine<Participant>, Context<Participant>) {
     let (engine, ctx) =
         Participant::start(&format!("c{seed}").into(), &["n1".into()], EngineOptions::new(seed));
 
-    retry_with_keys(&ctx, 0, Backoff::default());
+    set_call_defaults(&ctx, Some((0, Backoff::default())), Duration::from_secs(1));
     (engine, ctx)
 }
 

@@ -1,0 +1,202 @@
+//! What a client knows from the hosts' offers: what kind of service it has, and which host gets an attempt.
+//!
+//! A client asks for offers in *rounds*. Silence is counted in those, so its own stalls and idle times count against no host.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use maelstrom::{Error, Result};
+
+use crate::offer::{Offer, SingleNode};
+
+/// The time between two rounds.
+pub(super) const ROUND: Duration = Duration::from_millis(250);
+/// How long a host gets attempts after its offer.
+const OFFER_LIFE: Duration = Duration::from_millis(550);
+/// After this many rounds without an answer, a host counts as gone,
+pub(super) const SILENT_ROUNDS: u32 = 20;
+/// or after this many if another leads. Without a leader's offer, the silence may be that of the client's own link.
+const FAILOVER_ROUNDS: u32 = 2;
+
+#[derive(Default)]
+pub(super) struct Hosts {
+    known: BTreeMap<String, Host>,
+    /// The latest offer of a host that can't be addressed, while the others are silent.
+    any: Option<Host>,
+    /// `None` until a host has described it.
+    pub(super) service: Option<Service>,
+    /// Hosts and configurations of earlier releases make no offers.
+    pub(super) has_had_offers: bool,
+    /// Spreads the attempts over equally good hosts.
+    turn: usize,
+}
+
+pub(super) struct Service {
+    pub(super) is_replicated: bool,
+    pub(super) single_node: Option<SingleNode>,
+    pub(super) one_way_types: Vec<String>,
+}
+
+struct Host {
+    offer: Offer,
+    time: Duration,
+    /// Whether the offer has come in the client's present session.
+    is_current: bool,
+    silent_rounds: u32,
+}
+
+impl Service {
+    /// Whether a request can be repeated. At a replicated service, only a read has no key.
+    pub(super) fn allows_retry(&self, has_key: bool) -> bool {
+        self.is_replicated || has_key && self.single_node.is_some()
+    }
+
+    /// Whether every request can get a key. A node that is not atomic would sync its disk even for a read.
+    pub(super) fn has_cheap_keys(&self) -> bool {
+        self.is_replicated || self.single_node.is_some_and(|node| node.is_atomic)
+    }
+}
+
+impl Hosts {
+    /// Takes an offer. Returns its host, if that has a new connection.
+    pub(super) fn add(&mut self, now: Duration, offer: Offer) -> Option<String> {
+        self.has_had_offers = true;
+        self.any = None;
+        self.describe_service(&offer);
+
+        let session = offer.session;
+        let former = self.known.insert(offer.host.clone(), Host::new(now, offer))?;
+        (former.offer.session != session).then_some(former.offer.host)
+    }
+
+    pub(super) fn add_any(&mut self, now: Duration, offer: Offer) {
+        if self.known.values().all(|host| host.silent_rounds > FAILOVER_ROUNDS) {
+            self.describe_service(&offer);
+            self.any = Some(Host::new(now, offer));
+        }
+    }
+
+    /// Notes a reply, behind which the host's offers may wait.
+    pub(super) fn hear(&mut self, host: &str) {
+        if let Some(host) = self.known.get_mut(host) {
+            host.silent_rounds = 0;
+        }
+    }
+
+    /// Notes that the client has another session, in which it may reach other hosts.
+    pub(super) fn expire_offers(&mut self) {
+        for host in self.known.values_mut().chain(&mut self.any) {
+            host.is_current = false;
+        }
+    }
+
+    /// Forgets the hosts that have fallen silent, and returns them.
+    pub(super) fn begin_round(&mut self) -> Vec<String> {
+        let has_leader = self.known.values().any(|host| host.offer.leads && host.silent_rounds == 0);
+        let limit = if has_leader { FAILOVER_ROUNDS } else { SILENT_ROUNDS };
+
+        let silent = self
+            .known
+            .values()
+            .filter(|host| host.silent_rounds >= limit)
+            .map(|host| host.offer.host.clone())
+            .collect();
+        self.known.retain(|_, host| host.silent_rounds < limit);
+        self.any.take_if(|host| host.silent_rounds >= SILENT_ROUNDS);
+
+        for host in self.known.values_mut().chain(&mut self.any) {
+            host.silent_rounds += 1;
+        }
+        silent
+    }
+
+    /// Returns the host for the next attempt. A follower would have to forward it, so the leader goes first.
+    pub(super) fn best(&self, now: Duration) -> Option<&Offer> {
+        let open = || self.known.values().filter(|host| host.is_open(now)).map(|host| &host.offer);
+        let has_leader = open().any(|offer| offer.leads);
+        let best = || open().filter(|offer| offer.leads == has_leader);
+
+        best().nth(self.turn.checked_rem(best().count())?)
+    }
+
+    /// Whether a message that leaves now is likely to reach a node.
+    pub(super) fn is_any_open(&self, now: Duration) -> bool {
+        self.best(now).is_some() || self.known.is_empty() && self.is_any_ready()
+    }
+
+    pub(super) fn take_turn(&mut self) {
+        self.turn = self.turn.wrapping_add(1);
+    }
+
+    /// Returns the offers of this session whose hosts do not count as gone.
+    pub(super) fn offers(&self) -> impl Iterator<Item = &Offer> {
+        self.known.values().chain(&self.any).filter(|host| host.is_current).map(|host| &host.offer)
+    }
+
+    pub(super) fn are_all_gone(&self) -> bool {
+        self.has_had_offers && self.known.is_empty() && self.any.is_none()
+    }
+
+    /// Whether an offer says that its host would serve a request.
+    pub(super) fn is_ready(&self, offer: &Offer) -> bool {
+        // An earlier follower does not say whether it has a leader, and only offers tell of the other hosts.
+        let has_leader = offer.has_leader.unwrap_or(offer.leads || self.known.is_empty());
+        offer.takes_requests && (!offer.is_replicated || has_leader)
+    }
+
+    pub(super) fn is_any_ready(&self) -> bool {
+        self.offers().any(|offer| self.is_ready(offer))
+    }
+
+    pub(super) fn require_ready_host(&self) -> Result<()> {
+        if self.is_any_ready() {
+            return Ok(());
+        }
+        self.require_cluster()?;
+
+        let is_leaderless = self.offers().all(|offer| offer.is_replicated && !offer.leads);
+        let cause =
+            if is_leaderless { "the service has no leader" } else { "no host of the service takes requests" };
+        Err(Error::temporarily_unavailable(cause))
+    }
+
+    /// Fails if members answer, and none of them has a cluster.
+    pub(super) fn require_cluster(&self) -> Result<()> {
+        if self.offers().filter_map(|offer| offer.has_cluster).max() == Some(false) {
+            return Err(Error::temporarily_unavailable(
+                "the service has no cluster yet, and waits for its operator's `init` or `restore`",
+            ));
+        }
+        Ok(())
+    }
+
+    fn describe_service(&mut self, offer: &Offer) {
+        // A host that takes no requests may be a stray one. During an upgrade, a follower may have another program.
+        let is_follower = offer.is_replicated && !offer.leads;
+        let is_known_better =
+            is_follower && self.service.as_ref().is_some_and(|service| service.is_replicated);
+
+        if offer.takes_requests && !is_known_better {
+            self.service = Some(Service::from(offer));
+        }
+    }
+}
+
+impl From<&Offer> for Service {
+    fn from(offer: &Offer) -> Self {
+        Self {
+            is_replicated: offer.is_replicated,
+            single_node: offer.single_node,
+            one_way_types: offer.one_way_types.clone(),
+        }
+    }
+}
+
+impl Host {
+    fn new(time: Duration, offer: Offer) -> Self {
+        Self { offer, time, is_current: true, silent_rounds: 0 }
+    }
+
+    fn is_open(&self, now: Duration) -> bool {
+        self.is_current && self.offer.takes_requests && now < self.time + OFFER_LIFE
+    }
+}

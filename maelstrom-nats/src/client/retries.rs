@@ -1,0 +1,141 @@
+//! When the gateway repeats a request that has a key, and when it gives up.
+//!
+//! It can't tell a long poll from a request that was lost without a sign. So it repeats each request from time to time, and its earlier
+//! attempts stay open. Once the key could expire on the way, it sends only [follow-ups](maelstrom::__private::once::Key::FollowUp).
+
+use std::time::Duration;
+
+use maelstrom::{
+    __private::{
+        once::{MAX_RETRIES_PER_KEY, REFUSALS},
+        wrapper::FROM_HANDLER,
+    },
+    Error, ErrorCode, Result,
+};
+
+/// Without a reply, the next attempt comes when the age of the call has doubled, within these bounds.
+const SHORTEST_WAIT: Duration = Duration::from_secs(3);
+pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(8);
+/// The same after an error.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(50);
+const LONGEST_PAUSE: Duration = Duration::from_millis(250);
+/// With their pauses, these outlast the longest startup wait.
+const MAX_ATTEMPTS: usize = 160;
+
+/// Its times count from the beginning of the call.
+pub(super) struct Retries {
+    /// The time of the next attempt, if there is one.
+    pub(super) due: Option<Duration>,
+    /// Only attempts before this time may start the handler.
+    start_time: Duration,
+    sent: usize,
+    /// The attempts without an answer, apart from follow-ups, which have no effect.
+    open: usize,
+    /// Whether an attempt has ended without saying that it had no effect.
+    may_have_happened: bool,
+    last_error: Option<Error>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Purpose {
+    Start,
+    FollowUp,
+}
+
+impl Retries {
+    pub(super) fn new(start_time: Duration) -> Self {
+        Self {
+            due: Some(Duration::ZERO),
+            start_time,
+            sent: 0,
+            open: 0,
+            may_have_happened: false,
+            last_error: None,
+        }
+    }
+
+    /// Begins the attempt that is due. An error ends the call.
+    pub(super) fn begin(&mut self, now: Duration) -> Result<Purpose> {
+        let purpose = if now < self.start_time { Purpose::Start } else { Purpose::FollowUp };
+        if purpose == Purpose::FollowUp
+            && !self.is_uncertain()
+            && let Some(error) = self.last_error.take()
+        {
+            return Err(error);
+        }
+
+        self.sent += 1;
+        self.open += usize::from(purpose == Purpose::Start);
+        self.due = (self.sent < MAX_ATTEMPTS).then(|| now + now.clamp(SHORTEST_WAIT, LONGEST_WAIT));
+        Ok(purpose)
+    }
+
+    /// Takes the error of an attempt. An error ends the call.
+    pub(super) fn fail(
+        &mut self,
+        now: Duration,
+        purpose: Purpose,
+        error: Error,
+        is_outage_long: bool,
+    ) -> Result<()> {
+        self.open -= usize::from(purpose == Purpose::Start);
+        self.may_have_happened |= !error.is_definite();
+        let is_from_handler = error.fields().contains_key(FROM_HANDLER);
+
+        match error.code() {
+            // With more attempts, the node may only lack the room for another that waits.
+            ErrorCode::Timeout if is_from_handler && self.sent <= MAX_RETRIES_PER_KEY => return Err(error),
+            ErrorCode::TemporarilyUnavailable if is_from_handler => {
+                return self.await_others(now, purpose, error);
+            }
+            ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable if is_outage_long => {
+                return Err(self.for_all_attempts(error));
+            }
+            ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable => {
+                self.hasten(now + now.clamp(SHORTEST_PAUSE, LONGEST_PAUSE))
+            }
+            // An earlier release knows no follow-ups, but still answers the open attempts.
+            ErrorCode::MalformedRequest if purpose == Purpose::FollowUp => self.due = None,
+            code if REFUSALS.contains(&code) => return self.await_others(now, purpose, error),
+            _ => return Err(error),
+        }
+
+        if self.open == 0 && self.due.is_none() {
+            return Err(self.for_all_attempts(error));
+        }
+        self.last_error = Some(error);
+        Ok(())
+    }
+
+    /// Takes an attempt that was refused only for its form, and asks for another at once.
+    pub(super) fn replace(&mut self, now: Duration, error: Error) {
+        self.open -= 1;
+        self.due = Some(now);
+        self.last_error = Some(error);
+    }
+
+    /// A refusal is definite only if all attempts get one. They do if they have waited for the same handler.
+    fn await_others(&mut self, now: Duration, purpose: Purpose, error: Error) -> Result<()> {
+        // The node answers in order, so those before a follow-up are lost.
+        if self.open == 0 || purpose == Purpose::FollowUp {
+            return Err(self.for_all_attempts(error));
+        }
+
+        self.start_time = Duration::ZERO;
+        self.hasten(now + LONGEST_PAUSE);
+        self.last_error = Some(error);
+        Ok(())
+    }
+
+    fn hasten(&mut self, time: Duration) {
+        self.due = self.due.map(|due| due.min(time));
+    }
+
+    fn is_uncertain(&self) -> bool {
+        self.may_have_happened || self.open > 0
+    }
+
+    fn for_all_attempts(&self, error: Error) -> Error {
+        if self.is_uncertain() { error.after_unknown_outcome() } else { error }
+    }
+}

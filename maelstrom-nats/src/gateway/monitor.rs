@@ -1,0 +1,140 @@
+//! Probes the service, and tells the gateway's [`Health`] to its log, to `/healthz` and to Prometheus.
+
+use std::{
+    convert::Infallible,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use hyper::{Method, StatusCode};
+use maelstrom::{Error, Result};
+use prometheus::TEXT_FORMAT;
+use tokio::{
+    sync::Notify,
+    time::{sleep, timeout},
+};
+use tracing::{info, warn};
+
+use super::health::Health;
+use crate::{
+    client::raw::{Finding, RawClient},
+    http_server::{Request, Response, Site, TEXT, response},
+};
+
+const PROBE_PAUSE: Duration = Duration::from_millis(250);
+/// How long a call waits before it is refused. The service may be back since the last probe.
+const REFUSAL_WAIT: Duration = Duration::from_millis(750);
+/// The number of different causes that one outage logs.
+const MAX_LOGGED_CAUSES: usize = 16;
+
+pub(super) struct Monitor {
+    service: String,
+    started: Instant,
+    state: Mutex<State>,
+    outage_ended: Notify,
+}
+
+#[derive(Default)]
+struct State {
+    health: Health,
+    logged_causes: Vec<String>,
+}
+
+impl Monitor {
+    pub(super) fn new(service: &str) -> Self {
+        Self {
+            service: service.to_owned(),
+            started: Instant::now(),
+            state: Mutex::default(),
+            outage_ended: Notify::new(),
+        }
+    }
+
+    pub(super) async fn watch(&self, client: &RawClient) -> Infallible {
+        loop {
+            self.note_finding(client.probe().await);
+            client.set_outage_long(self.state().health.is_outage_long());
+
+            sleep(PROBE_PAUSE).await;
+        }
+    }
+
+    pub(super) fn note_finding(&self, finding: Finding) {
+        self.update(|health, now| health.note_finding(now, finding));
+    }
+
+    pub(super) fn note_served(&self) {
+        self.update(Health::note_served);
+    }
+
+    /// Refuses a new call in a long outage.
+    pub(super) async fn admit(&self) -> Result<()> {
+        let outage_ended = self.outage_ended.notified();
+        let admit =
+            || self.state().health.admit(self.started.elapsed()).map_err(Error::temporarily_unavailable);
+        if admit().is_ok() {
+            return Ok(());
+        }
+
+        timeout(REFUSAL_WAIT, outage_ended).await.ok();
+        admit()
+    }
+
+    pub(super) fn healthz(&self) -> Response {
+        match self.state().health.check() {
+            Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
+            Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
+        }
+    }
+
+    /// A service's name needs no escapes.
+    fn metrics(&self) -> String {
+        const NAME: &str = "maelstrom_gateway_healthy";
+        let value = u8::from(self.state().health.check().is_ok());
+
+        format!(
+            "# HELP {NAME} Whether a request to this gateway can succeed.\n# TYPE {NAME} gauge\n{NAME}{{service=\"{}\"}} {value}\n",
+            self.service
+        )
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Health, Duration)) {
+        let State { health, logged_causes } = &mut *self.state();
+        change(health, self.started.elapsed());
+
+        match health.outage() {
+            Some(cause)
+                if logged_causes.len() < MAX_LOGGED_CAUSES
+                    && logged_causes.iter().all(|logged| logged != cause) =>
+            {
+                let news =
+                    if logged_causes.is_empty() { "an outage has begun" } else { "the outage goes on" };
+
+                warn!("{news}: {cause}; the gateway keeps trying");
+                logged_causes.push(cause.to_owned());
+            }
+            None if !logged_causes.is_empty() => {
+                info!("the outage has ended");
+                logged_causes.clear();
+                self.outage_ended.notify_waiters();
+            }
+            _ => {}
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Site for Monitor {
+    async fn respond(&self, request: Request) -> Response {
+        match (request.method(), request.uri().path()) {
+            (&Method::GET | &Method::HEAD, "/metrics") => {
+                response(StatusCode::OK, TEXT_FORMAT, self.metrics())
+            }
+            (&Method::GET | &Method::HEAD, "/healthz") => self.healthz(),
+            _ => response(StatusCode::NOT_FOUND, TEXT, "this port serves GET /metrics and GET /healthz\n"),
+        }
+    }
+}

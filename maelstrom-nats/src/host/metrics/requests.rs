@@ -41,7 +41,8 @@ impl RequestMetrics {
 
         let mut metrics = Self {
             counts: register(registry, IntCounterVec::new(counts, &["type"])),
-            errors: register(registry, IntCounterVec::new(errors, &["type", "code"])),
+            // The library tells series apart by their joined labels, and a type may end with a digit.
+            errors: register(registry, IntCounterVec::new(errors, &["code", "type"])),
             durations: register(registry, HistogramVec::new(durations, &["type"])),
             by_type: HashMap::new(),
             undeclared_types: 0,
@@ -56,7 +57,7 @@ impl RequestMetrics {
 
         // `rate` would miss the first errors of a series that begins with them.
         for code in (0..=MAX_STANDARD_CODE).map(ErrorCode::from) {
-            self.errors.with_label_values(&[kind, &label_of(code)]);
+            self.errors.with_label_values(&[label_of(code).as_str(), kind]);
         }
 
         self.by_type.insert(kind.into(), Series { count, durations });
@@ -96,7 +97,7 @@ impl RequestMetrics {
         }
 
         if let Some(code) = error {
-            self.errors.with_label_values(&[kind, &label_of(code)]).inc();
+            self.errors.with_label_values(&[label_of(code).as_str(), kind]).inc();
         }
     }
 }

@@ -260,6 +260,7 @@ impl Host {
 
     async fn reap_node(&mut self) -> Result<()> {
         self.crash_loop.note_crash(self.node.age());
+        self.probe = Probe::default();
         self.mailboxes.take_requests(false);
         self.outsiders.forget_calls();
         self.directory.notice_end_of_node(self.report().is_replicated());

@@ -34,6 +34,7 @@ pub(crate) enum Problem {
     LastServer(MissingServers),
     NoFitMember,
     NoData,
+    NoDataInSight,
     Node(NodeId, Fault),
 }
 
@@ -129,6 +130,10 @@ impl fmt::Display for Problem {
             Self::NoData => f.write_str(
                 "the hosts have joined a cluster, but none has its data: start a member that has it; or else stop all hosts, move \
                  their directories aside, start them again, and run `init` or `restore`",
+            ),
+            Self::NoDataInSight => f.write_str(
+                "the hosts that answer have joined a cluster, but none has its data: bring back a member that has it; if they have \
+                 joined by mistake, start them in new directories",
             ),
             Self::TwoServices { plain, other } => write!(
                 f,

@@ -110,12 +110,15 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
         .iter()
         .filter_map(|name| roll.of(name)?.member.as_ref())
         .filter(|member| member.members.is_empty());
+    let has_no_data = all_members(|member| member.members.is_empty());
 
     if !roll.is_complete() {
-        Problem::NoLeader
-    } else if all_members(|member| member.is_fit == Some(false)) {
+        return if has_no_data { Problem::NoDataInSight } else { Problem::NoLeader };
+    }
+
+    if all_members(|member| member.is_fit == Some(false)) {
         Problem::NoFitMember
-    } else if all_members(|member| member.members.is_empty()) {
+    } else if has_no_data {
         Problem::NoData
     } else if 2 * empty.count() >= members.len() {
         Problem::LostMajority

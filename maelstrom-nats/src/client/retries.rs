@@ -92,7 +92,7 @@ impl Retries {
                 return Err(self.for_all_attempts(error));
             }
             ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable => {
-                self.hasten(now + now.clamp(SHORTEST_PAUSE, LONGEST_PAUSE))
+                self.hasten(now + now.clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
             }
             // An earlier release knows no follow-ups, but still answers the open attempts.
             ErrorCode::MalformedRequest if purpose == Purpose::FollowUp => self.due = None,

@@ -147,7 +147,7 @@ pub(crate) async fn run(hosting: Hosting, options: Options) -> Result<()> {
         };
         host.handle(event).await?;
     }
-    host.finish_stop(signals.next()).await
+    Box::pin(host.finish_stop(signals.next())).await
 }
 
 impl Hosting {

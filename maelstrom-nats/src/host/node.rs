@@ -93,7 +93,7 @@ impl Node {
         self.starts += 1;
         let activity = ActivityFile::create(&self.crashes.quarantine(self.created.elapsed()))
             .inspect_err(|error| {
-                warn!("crashes and failing timers will not be named: creating a temporary file: {error}")
+                warn!("crashes and failing timers will not be named: creating a temporary file: {error}");
             })
             .ok();
 

@@ -281,7 +281,7 @@ fn a_restore_is_advised_only_if_all_hosts_answer() {
                 2 => member.is_fit = Some(false),
                 3 => {
                     member.recovery =
-                        Some(Recovery { awaited: ids("n", 1), remaining_ms: None, is_disk_old: rng.bool() })
+                        Some(Recovery { awaited: ids("n", 1), remaining_ms: None, is_disk_old: rng.bool() });
                 }
                 _ => {}
             }

@@ -29,6 +29,7 @@ mod machines;
 mod metrics;
 mod nodes;
 mod operators;
+mod outages;
 mod outsiders;
 mod payloads;
 mod permissions;
@@ -68,6 +69,7 @@ fn main() -> maelstrom::Result<()> {
         metrics::trials(),
         operators::trials(),
         outsiders::trials(),
+        outages::trials(),
         payloads::trials(),
         permissions::trials(),
         released::trials(),

@@ -17,6 +17,8 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "bare-mailboxes" => maelstrom::run::<crate::waits::Mailboxes>(),
         "desk" => maelstrom::run::<Replicated<crate::interruptions::Desk>>(),
         "bare-desk" => maelstrom::run::<crate::interruptions::Desk>(),
+        "jobs" => maelstrom::run::<Replicated<crate::outages::Jobs>>(),
+        "bare-jobs" => maelstrom::run::<crate::outages::Jobs>(),
         "bare" => maelstrom::run::<Store>(),
         "converted" => maelstrom::run::<Replicated<Converted>>(),
         "bare-converted" => maelstrom::run::<Converted>(),

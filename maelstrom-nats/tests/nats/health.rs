@@ -23,6 +23,7 @@ trials![
     probes_leave_no_trace_and_need_no_further_permission,
     a_node_that_hangs_or_keeps_crashing_shows_until_it_is_steady,
     a_host_leaves_a_server_without_routes_and_reports_missing_ones,
+    a_silent_server_does_not_count_against_the_others,
     no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck,
     a_host_learns_a_reloaded_max_payload,
 ];
@@ -176,6 +177,23 @@ async fn a_host_leaves_a_server_without_routes_and_reports_missing_ones() {
         let (Ok(said) | Err(said)) = service.operate(&["status"]).await;
         assert!(said.starts_with("NODE"), "{said}");
     }
+}
+
+async fn a_silent_server_does_not_count_against_the_others() {
+    let directory = empty_directory("silent-server");
+    let ports = [free_port(), free_port(), free_port()];
+    let servers = ports.map(|port| Server::in_directory(directory.clone(), &with_routes(port, &ports)));
+    let (service, _) = single(&servers.each_ref().map(|server| &*server.url).join(","), &servers[0]).await;
+
+    servers[2].program.as_ref().unwrap().signal("STOP");
+    let named = servers[2].url.trim_start_matches("nats://");
+
+    service
+        .until_status("it is only a note", |status| {
+            let notes = status["notes"].to_string();
+            status["is_healthy"] == true && notes.contains(named) && !notes.contains("routes")
+        })
+        .await;
 }
 
 async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {

@@ -10,6 +10,7 @@ use maelstrom::NodeId;
 use tokio::{
     io::AsyncWriteExt,
     select,
+    sync::Barrier,
     time::{sleep, timeout},
 };
 
@@ -39,14 +40,10 @@ pub(in crate::host) struct Surveyor {
 
 impl Surveyor {
     pub(in crate::host) async fn survey(self) -> Survey {
-        let connections = join_all(self.addresses.iter().map(|address| self.connect(address))).await;
-
         // All connections share the inbox, and publish their positions there.
         let inbox = new_reserved_inbox();
-        let visits = connections
-            .into_iter()
-            .enumerate()
-            .map(|(position, halves)| self.visit(position, halves, &inbox));
+        let handshakes = Barrier::new(self.addresses.len());
+        let visits = (0..self.addresses.len()).map(|position| self.visit(position, &inbox, &handshakes));
         let reaches = join_all(visits).await;
 
         // A whole URL may have a password.
@@ -61,14 +58,25 @@ impl Surveyor {
         Some((input, output))
     }
 
-    async fn visit(&self, position: usize, halves: Option<(Input, Output)>, inbox: &str) -> Option<Reach> {
-        let (mut input, mut output) = halves?;
+    async fn visit(&self, position: usize, inbox: &str, handshakes: &Barrier) -> Option<Reach> {
+        let Some((mut input, mut output)) = self.connect(&self.addresses[position]).await else {
+            handshakes.wait().await;
+            return None;
+        };
+
+        // The handshake with a silent server lasts longer than the others keep an idle connection, so the calls begin at once.
+        let end = async {
+            handshakes.wait().await;
+            sleep(LISTENING_TIME).await;
+        };
         let mut reach = Reach::default();
 
         select! {
+            // The barrier counts this visit at its first poll.
+            biased;
+            () = end => {}
             _ = self.call(&mut output, position, inbox) => return None,
             _ = listen(&mut input, &mut reach) => return None,
-            () = sleep(LISTENING_TIME) => {}
         }
 
         timeout(CALL_INTERVAL, output.shutdown()).await.ok();
@@ -78,7 +86,7 @@ impl Surveyor {
     async fn call(&self, output: &mut Output, position: usize, inbox: &str) -> io::Result<()> {
         let position = position.to_string();
         let call = format!(
-            "PUB {inbox} {}\r\n{position}\r\nPUB {} {inbox} 0\r\n\r\n",
+            "PONG\r\nPUB {inbox} {}\r\n{position}\r\nPUB {} {inbox} 0\r\n\r\n",
             position.len(),
             self.roll_call
         );

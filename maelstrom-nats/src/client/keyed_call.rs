@@ -32,6 +32,7 @@ pub(super) type Reply = BTreeMap<String, Box<RawValue>>;
 pub(super) struct KeyedCall<'c> {
     pub(super) ctx: &'c Context<Participant>,
     pub(super) request: &'c RawValue,
+    pub(super) is_replicated: bool,
     pub(super) is_outage_long: &'c AtomicBool,
 }
 
@@ -45,7 +46,7 @@ struct Keyed<'k> {
 
 impl KeyedCall<'_> {
     pub(super) async fn with_given_key(&self, key: &str) -> Result<Reply> {
-        self.run(key, &mut None, Retries::new(GIVEN_KEY_TIME)).await
+        self.run(key, &mut None, self.retries(GIVEN_KEY_TIME)).await
     }
 
     pub(super) async fn with_new_key(&self, sessions: &Sessions) -> Result<Reply> {
@@ -54,7 +55,7 @@ impl KeyedCall<'_> {
         let was_numbered = session.is_some();
 
         let key = session.as_ref().map_or_else(new_name, |session| session.key().plain_form());
-        let outcome = self.run(&key, &mut session, Retries::new(RETRY_TIME)).await;
+        let outcome = self.run(&key, &mut session, self.retries(RETRY_TIME)).await;
 
         let code = outcome.as_ref().err().map(Error::code);
         if was_numbered && code.is_none_or(|code| code != ErrorCode::Timeout && !REFUSALS.contains(&code)) {
@@ -64,6 +65,11 @@ impl KeyedCall<'_> {
             }
         }
         outcome
+    }
+
+    fn retries(&self, start_time: Duration) -> Retries {
+        let retries = Retries::new(start_time);
+        if self.is_replicated { retries } else { retries.at_single_node() }
     }
 
     /// Ends the session if the key has to take its plain form.

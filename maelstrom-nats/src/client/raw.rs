@@ -153,9 +153,11 @@ impl RawRequest {
 
         let (ctx, sessions) = (Rc::clone(scope.ctx), Rc::clone(scope.sessions));
         let request = to_raw_value(&payload)?;
+        let is_replicated = service.is_replicated;
 
         Ok(Box::pin(async move {
-            let call = KeyedCall { ctx: &ctx, request: &request, is_outage_long: &is_outage_long };
+            let call =
+                KeyedCall { ctx: &ctx, request: &request, is_replicated, is_outage_long: &is_outage_long };
 
             answer_of(match self.key {
                 Some(key) => call.with_given_key(&key).await,

@@ -28,6 +28,10 @@ pub(super) struct Retries {
     pub(super) due: Option<Duration>,
     /// Only attempts before this time may start the handler.
     start_time: Duration,
+    /// Whether an open attempt is followed up before it is repeated,
+    asks_first: bool,
+    /// and whether the node has then said that it does not know the key.
+    is_key_unknown: bool,
     sent: usize,
     /// The attempts without an answer, apart from follow-ups, which have no effect.
     open: usize,
@@ -47,6 +51,8 @@ impl Retries {
         Self {
             due: Some(Duration::ZERO),
             start_time,
+            asks_first: false,
+            is_key_unknown: false,
             sent: 0,
             open: 0,
             may_have_happened: false,
@@ -54,9 +60,17 @@ impl Retries {
         }
     }
 
+    /// A host restarts a stalled member, but no single node. There, a repetition could wait in the input until its key has expired.
+    pub(super) fn at_single_node(self) -> Self {
+        Self { asks_first: true, ..self }
+    }
+
     /// Begins the attempt that is due. An error ends the call.
     pub(super) fn begin(&mut self, now: Duration) -> Result<Purpose> {
-        let purpose = if now < self.start_time { Purpose::Start } else { Purpose::FollowUp };
+        let must_ask = self.asks_first && self.open > 0 && !self.is_key_unknown;
+        let purpose = if now < self.start_time && !must_ask { Purpose::Start } else { Purpose::FollowUp };
+        self.is_key_unknown = false;
+
         if purpose == Purpose::FollowUp
             && !self.is_uncertain()
             && let Some(error) = self.last_error.take()
@@ -93,6 +107,10 @@ impl Retries {
             }
             ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable => {
                 self.hasten(now + now.clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
+            }
+            ErrorCode::NotSupported if purpose == Purpose::FollowUp && now < self.start_time => {
+                self.is_key_unknown = true;
+                self.hasten(now);
             }
             // An earlier release knows no follow-ups, but still answers the open attempts.
             ErrorCode::MalformedRequest if purpose == Purpose::FollowUp => self.due = None,

@@ -185,3 +185,21 @@ fn only_the_passing_errors_of_the_service_are_retried() {
         }
     }
 }
+
+#[test]
+fn a_silent_single_node_gets_a_request_again_only_if_it_does_not_know_the_key() {
+    for silent_attempts in 1..5 {
+        let mut retries = Retries::new(START_TIME).at_single_node();
+        let next = |retries: &mut Retries| retries.begin(retries.due.expect("the call goes on")).ok();
+        assert_eq!(next(&mut retries), Some(Purpose::Start));
+
+        for _ in 0..silent_attempts {
+            assert_eq!(next(&mut retries), Some(Purpose::FollowUp));
+        }
+
+        let now = retries.due.expect("the call goes on");
+        assert!(retries.fail(now, Purpose::FollowUp, Error::not_supported("unknown"), false).is_ok());
+        assert_eq!(next(&mut retries), Some(Purpose::Start));
+        assert_eq!(next(&mut retries), Some(Purpose::FollowUp));
+    }
+}

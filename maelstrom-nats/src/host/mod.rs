@@ -228,7 +228,7 @@ impl Host {
         Ok(())
     }
 
-    /// Returns whether a member has stood still, with or without its host. Other nodes get no retries that a late request could repeat.
+    /// Returns whether a member has stood still, with or without its host. Any other node may have state that a restart would lose.
     fn notice_stall(&mut self) -> bool {
         let now = uptime();
         let gap = now.saturating_sub(std::mem::replace(&mut self.last_event, now));

@@ -204,10 +204,10 @@ impl Host {
         self.mailboxes.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)
     }
 
-    /// Only a program on our runtime declares its types, and is sure to know keys.
+    /// A program that takes probes knows keys and follow-ups, and names a request that ends it. Retries could keep any other crashing.
     fn single_node(&self) -> Option<SingleNode> {
         let is_single = self.node.kind() == Kind::Plain && self.hosting.node_ids.len() == 1;
-        (is_single && !self.node.types.is_empty()).then_some(SingleNode { is_atomic: self.node.is_atomic })
+        (is_single && self.node.takes_probes).then_some(SingleNode { is_atomic: self.node.is_atomic })
     }
 
     async fn receive_operation(&mut self, request: &Message) -> Result<()> {

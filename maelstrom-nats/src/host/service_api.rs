@@ -58,7 +58,9 @@ pub(super) fn answer(
             endpoint["last_error"] = last_error.unwrap_or_default().into();
             endpoint["processing_time"] = nanos.into();
             endpoint["average_processing_time"] = (nanos / requests.count.max(1)).into();
-            endpoint["data"] = json!(report);
+
+            // The suspects have idempotency keys, with which a reader could get stored replies.
+            endpoint["data"] = json!(Report { suspects: Vec::new(), ..report.clone() });
 
             answer["started"] = humantime::format_rfc3339_millis(started).to_string().into();
             answer["endpoints"] = json!([endpoint]);

@@ -226,7 +226,7 @@ impl fmt::Display for Note {
             Self::FailingTimers(node, timers) => {
                 write!(
                     f,
-                    "durable timers fail at {node}: {timers}: upgrade to a mended program, or cancel them"
+                    "durable timers fail at {node}: {timers}: upgrade to a mended program, or cancel them and restart the host"
                 )
             }
             Self::CheckedOnlyAtStart(node) => {

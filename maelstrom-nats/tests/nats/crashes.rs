@@ -22,6 +22,7 @@ trials![
     a_single_node_refuses_the_key_of_a_culprit,
     a_kill_during_a_handler_fails_no_call,
     a_condition_that_ends_the_process_is_found,
+    such_a_condition_suspends_at_most_one_timer,
     failing_timers_of_members_are_named_and_kept,
     failing_timers_of_a_single_node_are_named_and_kept,
     soak_a_request_that_never_returns_is_given_up,
@@ -63,11 +64,12 @@ impl Bug {
 #[derive(Default)]
 pub(crate) struct Buggy {
     marks: DurableMap<u64, ()>,
+    later_marks: DurableTimers<u64>,
     alarms: DurableTimers<Bug>,
     rings: DurableMap<Bug, u64>,
 }
 
-#[maelstrom::node(atomic, durable(marks, rings, alarms(on_due = ring)))]
+#[maelstrom::node(atomic, durable(marks, later_marks(on_due = mark_now), rings, alarms(on_due = ring)))]
 impl Buggy {
     #[rpc]
     fn strike(&mut self, bug: Bug) -> Result<()> {
@@ -94,6 +96,18 @@ impl Buggy {
     #[rpc]
     fn mark(&mut self, mark: u64) {
         self.marks.insert(mark, ());
+    }
+
+    #[rpc]
+    fn mark_later(&mut self, ctx: &Context<Self>, count: u64) {
+        for mark in 0..count {
+            self.later_marks.after(ctx, mark, Duration::from_secs(2 * mark));
+        }
+    }
+
+    #[event]
+    fn mark_now(&mut self, mark: u64) {
+        self.mark(mark);
     }
 
     #[rpc]
@@ -220,6 +234,19 @@ async fn a_condition_that_ends_the_process_is_found() {
 
     assert_eq!(poll.unwrap_err().code(), ErrorCode::Crash);
     assert!(crashes(&service) <= 2);
+}
+
+async fn such_a_condition_suspends_at_most_one_timer() {
+    let server = Server::start("fatal-condition-of-timers");
+    let (service, client, _) = start(&server, &["n1"]).await;
+
+    let poll = client.call(async |node| node.strike_in_condition().at_most_once().retries(100).await);
+    let timers = client.call(async |node| node.mark_later(5).at_most_once().retries(100).await);
+    let (poll, timers) = join!(poll, timers);
+
+    timers.unwrap();
+    assert_eq!(poll.unwrap_err().code(), ErrorCode::Crash);
+    assert!(count_in_logs(&service, "the durable timer") <= 1);
 }
 
 async fn failing_timers_of_members_are_named_and_kept() {

@@ -20,8 +20,8 @@ pub(crate) trait Supervisor {
     /// Whether this has ended an earlier process, and must not run.
     fn is_quarantined(&self, work: Work<'_>) -> bool;
 
-    /// Whether a request has ended the process a short time ago.
-    fn has_quarantined_requests(&self) -> bool;
+    /// Whether this process has started a short time ago, with something in quarantine.
+    fn has_crashed_lately(&self) -> bool;
 }
 
 /// A request with its type and idempotency key, or a durable timer with its event and key.

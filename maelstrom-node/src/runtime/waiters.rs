@@ -95,7 +95,7 @@ impl Runtime {
     /// Lets the tests of a condition count as the current activity, but only after a crash, since that costs far more than a test.
     /// Otherwise they count for the handler that has changed the node.
     fn attribute(self: &Rc<Self>, condition: Condition) -> Condition {
-        if !self.supervision.supervisor.as_deref().is_some_and(Supervisor::has_quarantined_requests) {
+        if !self.supervision.supervisor.as_deref().is_some_and(Supervisor::has_crashed_lately) {
             return condition;
         }
 

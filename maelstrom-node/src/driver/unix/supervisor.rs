@@ -66,11 +66,10 @@ impl Supervisor for ActivityFile {
         let is_listed = self.quarantine.iter().any(|(kind, name, key)| {
             kind == work.kind && name == work.name && (key.is_none() || key.as_deref() == work.key)
         });
-        is_listed && (work.kind != Work::REQUEST || self.has_quarantined_requests())
+        is_listed && (work.kind != Work::REQUEST || self.has_crashed_lately())
     }
 
-    fn has_quarantined_requests(&self) -> bool {
-        self.quarantine.iter().any(|(kind, ..)| kind == Work::REQUEST)
-            && self.opened.elapsed() < QUARANTINE_TIME
+    fn has_crashed_lately(&self) -> bool {
+        !self.quarantine.is_empty() && self.opened.elapsed() < QUARANTINE_TIME
     }
 }

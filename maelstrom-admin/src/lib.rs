@@ -1,6 +1,6 @@
 //! The requests that an operator sends to a member of a replicated service, their replies, and what a member [stores](stored).
 //!
-//! `maelstrom-replicated` answers them, and `maelstrom-nats` sends them. This crate lets both share one definition, although only
+//! `maelstrom-replicated` answers them, and an operator's commands send them. This crate lets both share one definition, although only
 //! the first links openraft. **Its Rust types are no public interface.** Their JSON is one, so each new field needs a default.
 
 mod requests;

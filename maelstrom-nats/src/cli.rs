@@ -2,23 +2,25 @@
 
 use std::{
     env,
-    ffi::{OsStr, OsString},
+    ffi::OsString,
     io::{self, Write},
-    net::{SocketAddr, ToSocketAddrs},
+    net::SocketAddr,
     path::PathBuf,
     process::ExitCode,
 };
 
-use clap::{Arg, Args, Parser, Subcommand};
-use maelstrom::{Error, NodeId, Result};
+use clap::{Args, Parser, Subcommand};
+use maelstrom_host::__private::{
+    Hosting, OperatorCommand, Timing, block_on, exit_status_of, init_logging, operate, parse, resolve,
+    run_gateway, run_host, split, trim,
+};
 use tracing::error;
 
 use crate::{
-    exit_status, gateway,
-    host::{self, Hosting, Timing},
-    logging,
-    operator::{OperatorCommand, operate},
-    options::{Options, variable, warn_of_ignored_variables},
+    client,
+    host::{self, secrets::replace_login},
+    operator,
+    options::{Options, warn_of_ignored_variables},
 };
 
 /// Runs Maelstrom nodes as a service on several machines, over NATS, and looks after that service.
@@ -104,15 +106,16 @@ struct ConnectionFlags {
 
 /// The program `maelstrom-nats`.
 pub fn main() -> ExitCode {
-    logging::init();
+    init_logging(env!("CARGO_CRATE_NAME"));
 
     let CommandLine { command, connection } = parse(env::args_os());
     let options = connection.into_options();
     warn_of_ignored_variables();
 
     match command {
-        Command::Host { id, node_ids, data, program, arguments, timing, metrics } => run_host(
+        Command::Host { id, node_ids, data, program, arguments, timing, metrics } => main_of_host(
             Hosting {
+                service: options.service.clone(),
                 id: trim(&id).into(),
                 node_ids: split(&node_ids),
                 data,
@@ -120,22 +123,18 @@ pub fn main() -> ExitCode {
                 arguments,
                 timing,
                 metrics,
+                hide_secrets: replace_login,
             },
             options,
         ),
-        Command::Gateway { listen, metrics } => {
-            exit_status::of(options.check(), || block_on(gateway::run(listen, metrics, options)))
-        }
-        Command::Operator(command) => block_on(operate(command, &options)).unwrap_or_else(|error| {
-            writeln!(io::stderr(), "error: {}", error.text()).ok();
-            ExitCode::FAILURE
-        }),
+        Command::Gateway { listen, metrics } => main_of_gateway(listen, metrics, options),
+        Command::Operator(command) => main_of_operator(command, &options),
     }
 }
 
 /// The program `nats-host`. It has no flags, so its arguments may begin with a dash.
 pub fn main_of_nats_host() -> ExitCode {
-    logging::init();
+    init_logging(env!("CARGO_CRATE_NAME"));
 
     let Ok([id, node_ids, data, program]) =
         <[OsString; 4]>::try_from(env::args_os().skip(1).collect::<Vec<_>>())
@@ -145,7 +144,9 @@ pub fn main_of_nats_host() -> ExitCode {
     };
 
     let NatsHostVariables { timing } = parse(env::args_os().take(1));
+    let options = Options { user: Some("node".to_owned()), ..Options::from_env() };
     let hosting = Hosting {
+        service: options.service.clone(),
         id: trim(&id.to_string_lossy()).into(),
         node_ids: split(&node_ids.to_string_lossy()),
         data: data.into(),
@@ -153,8 +154,9 @@ pub fn main_of_nats_host() -> ExitCode {
         arguments: Vec::new(),
         timing,
         metrics: None,
+        hide_secrets: replace_login,
     };
-    run_host(hosting, Options { user: Some("node".to_owned()), ..Options::from_env() })
+    main_of_host(hosting, options)
 }
 
 impl ConnectionFlags {
@@ -173,70 +175,28 @@ impl ConnectionFlags {
     }
 }
 
-/// Unlike [`Parser::parse_from`], it takes a blank variable for unset, and its help shows no variable's value, which may be secret.
-fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
-    let is_blank = |name: &OsStr| env::var_os(name).is_some() && variable(name).is_none();
-    let adjust = |flag: Arg| match flag.get_env() {
-        Some(name) if is_blank(name) => flag.env(None),
-        Some(_) => flag.hide_env_values(true),
-        None => flag,
-    };
-
-    let command = P::command().mut_args(adjust).mut_subcommands(|command| command.mut_args(adjust));
-    P::from_arg_matches(&command.get_matches_from(arguments)).unwrap_or_else(|error| error.exit())
-}
-
-fn run_host(hosting: Hosting, options: Options) -> ExitCode {
+fn main_of_host(hosting: Hosting, options: Options) -> ExitCode {
     let settings = hosting.check().and_then(|()| options.check());
-    exit_status::of(settings, || block_on(host::run(hosting, options)))
+
+    exit_status_of(settings, || {
+        block_on(run_host(hosting, async |node, run| host::Transport::open(options, node, run).await))
+    })
 }
 
-fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::from)?;
-    let result = runtime.block_on(work);
+fn main_of_gateway(listen: SocketAddr, metrics: Option<SocketAddr>, options: Options) -> ExitCode {
+    exit_status_of(options.check(), || {
+        let subjects = options.subjects()?;
+        let connect = || client::transport::Transport::connect(options);
 
-    // A look-up of a server's name may hang.
-    runtime.shutdown_background();
-    result
+        block_on(run_gateway(listen, metrics, subjects.service(), connect))
+    })
 }
 
-fn resolve(address: &str) -> Result<SocketAddr, String> {
-    let mut found =
-        address.to_socket_addrs().map_err(|error| format!("{error}; write it like 127.0.0.1:8080"))?;
-    found.next().ok_or_else(|| "the name has no address".to_owned())
-}
+fn main_of_operator(command: OperatorCommand, options: &Options) -> ExitCode {
+    let connect = || operator::Transport::connect(options);
 
-/// Commas separate the ids, or else blanks and line breaks do. A gap between commas stays and is refused, since an id may be missing.
-fn split(node_ids: &str) -> Vec<NodeId> {
-    let list = trim(node_ids);
-
-    if list.contains(',') {
-        list.split_terminator(',').map(|id| trim(id).into()).collect()
-    } else {
-        list.split_whitespace().map(NodeId::from).collect()
-    }
-}
-
-/// Also removes the byte order mark of a file.
-fn trim(text: &str) -> &str {
-    text.trim_start_matches('\u{feff}').trim()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_list_of_ids_is_read_as_people_type_and_save_it() {
-        let ids = ["n1", "db.example.org", "n3"];
-
-        for start in ["", " ", "\u{feff}", "\r\n"] {
-            for separator in [",", ", ", " , ", ",\r\n", " ", "\t", "\r\n", ",\u{a0}"] {
-                for end in ["", " ", "\r", "\r\n\r\n", separator] {
-                    let list = format!("{start}{}{end}", ids.join(separator));
-                    assert_eq!(split(&list), ids.map(NodeId::from), "{list:?}");
-                }
-            }
-        }
-    }
+    block_on(operate(command, options.service.as_deref(), connect)).unwrap_or_else(|error| {
+        writeln!(io::stderr(), "error: {}", error.text()).ok();
+        ExitCode::FAILURE
+    })
 }

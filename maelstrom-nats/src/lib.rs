@@ -4,47 +4,22 @@
     allow(dead_code, reason = "the client shares its modules with the programs")
 )]
 
-// A `host` carries the lines of one node's program over NATS. The typed `client` calls a service, and an `operator` looks after
-// one. All three know the members of a replicated service only through `maelstrom-admin`, so this crate does not link openraft.
-// The `gateway` is a client that takes its calls from HTTP.
+// `client`, `host` and `operator` each implement a transport of `maelstrom-host`, which has all that is not about NATS.
 
 mod client;
 mod connection;
 mod keepalive;
-mod offer;
 mod options;
 mod subjects;
 
 #[cfg(feature = "cli")]
-mod budget;
-#[cfg(feature = "cli")]
 mod cli;
 #[cfg(feature = "cli")]
-mod crashes;
-#[cfg(feature = "cli")]
-mod exit_status;
-#[cfg(feature = "cli")]
-mod failing_timers;
-#[cfg(feature = "cli")]
-mod gateway;
-#[cfg(feature = "cli")]
 mod host;
-#[cfg(feature = "cli")]
-mod http_server;
-#[cfg(feature = "cli")]
-mod identity;
-#[cfg(feature = "cli")]
-mod logging;
 #[cfg(feature = "cli")]
 mod operator;
 #[cfg(feature = "cli")]
 mod pieces;
-#[cfg(feature = "cli")]
-mod report;
-#[cfg(feature = "cli")]
-mod rules;
-#[cfg(feature = "cli")]
-mod signals;
 
 pub use self::{client::Client, options::Options};
 

@@ -1,14 +1,10 @@
 //! [`Options`]: where NATS is, and who connects to it.
 
-use std::{
-    env,
-    ffi::{OsStr, OsString},
-    fmt,
-    path::PathBuf,
-};
+use std::{fmt, path::PathBuf};
 
 use async_nats::{ConnectOptions, ServerAddr};
 use maelstrom::{Error, Result};
+use maelstrom_host::__private::variable;
 use percent_encoding::percent_decode_str;
 use tracing::warn;
 
@@ -227,11 +223,6 @@ impl fmt::Debug for Options {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Options").field("service", &self.service).finish_non_exhaustive()
     }
-}
-
-/// Returns `None` for a variable that is unset or blank.
-pub(crate) fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
-    env::var_os(name).filter(|value| !value.to_string_lossy().trim().is_empty())
 }
 
 pub(crate) fn warn_of_ignored_variables() {

@@ -9,11 +9,10 @@ use std::collections::VecDeque;
 use async_nats::{HeaderMap, Message};
 use bytes::Bytes;
 use maelstrom::Result;
+use maelstrom_host::__private::MAX_LINE_BYTES;
 
 use crate::connection::{Connection, Outgoing};
 
-/// The longest line of a node, as in the workbench.
-pub(crate) const MAX_LINE_BYTES: usize = 64 << 20;
 /// The size of a piece between members. A server takes a sender for silent until its message is complete, and passes on nothing of it.
 /// Other nodes may have peers whose hosts know no pieces.
 pub(crate) const SMALL_PIECE_BYTES: usize = 64 << 10;

@@ -3,20 +3,17 @@
 //! | Subject | Payload | Sender |
 //! | --- | --- | --- |
 //! | `request.TYPE` | the fields of a request, for any node | a client |
-//! | `hosts` | none; each host answers with its [`Offer`](crate::offer::Offer) | a client |
+//! | `hosts` | none; each host answers with its `Offer` | a client |
 //! | `direct.HOST.TYPE` | the fields of a request, for the node of one host | a client |
 //! | `node.ID` | a line of Maelstrom's protocol | a node |
-//! | `operator.status` | none; each host answers with its [`Report`](crate::report::Report) | an operator or a host |
+//! | `operator.status` | none; each host answers with its `Report` | an operator or a host |
 //! | `operator.OPERATION.ID` | the fields of the request `$replicated.OPERATION` | an operator |
 //!
 //! Those of a service with a name begin with `service.NAME.`. A request with an idempotency key has the payload `[KEY, FIELDS]`.
 
-use maelstrom::{Error, Result};
+use maelstrom::Result;
+use maelstrom_host::__private::{is_inbox, is_printable, service_name};
 
-/// Clients receive replies on subjects that begin with this.
-pub(crate) const INBOX: &str = "_INBOX.";
-/// What the server replaces such a subject with if the client has another account.
-pub(crate) const FOREIGN_INBOX: &str = "_R_.";
 /// The inboxes of hosts and operators begin with this. A client in their account could otherwise have its reply sent to one.
 const RESERVED_INBOX: &str = "_INBOX.$reserved-";
 
@@ -25,27 +22,21 @@ pub(crate) const DISCOVERY: &str = "$service";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Subjects {
-    name: Option<String>,
+    name: String,
     prefix: String,
 }
 
 impl Subjects {
     pub(crate) fn of(service: Option<&str>) -> Result<Self> {
-        let Some(name) = service else { return Ok(Self { name: None, prefix: String::new() }) };
+        let name = service_name(service)?.to_owned();
+        let prefix = service.map(|name| format!("service.{name}.")).unwrap_or_default();
 
-        // The rule of NATS's service API.
-        let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
-        if name.is_empty() || !name.chars().all(is_allowed) {
-            return Err(Error::malformed_request(format_args!(
-                "{name:?} can't be the name of a service: use only ASCII letters, digits, `-` and `_`"
-            )));
-        }
-        Ok(Self { name: Some(name.to_owned()), prefix: format!("service.{name}.") })
+        Ok(Self { name, prefix })
     }
 
     /// Returns the name that people and NATS's tools see.
     pub(crate) fn service(&self) -> &str {
-        self.name.as_deref().unwrap_or("maelstrom")
+        &self.name
     }
 
     pub(crate) fn request(&self, kind: &str) -> String {
@@ -91,11 +82,6 @@ impl Subjects {
     }
 }
 
-/// Returns whether a subject is one for replies. The runtime knows a client by such a name.
-pub(crate) fn is_inbox(subject: &str) -> bool {
-    subject.starts_with(INBOX) || subject.starts_with(FOREIGN_INBOX)
-}
-
 /// Returns whether a client's reply may go to a subject. With any other, a client could make a host write to a node, a host or an
 /// operator, or pass for a node.
 pub(crate) fn is_client_inbox(subject: &str) -> bool {
@@ -110,11 +96,6 @@ pub(crate) fn new_reserved_inbox() -> String {
     format!("{RESERVED_INBOX}{:032x}", rand::random::<u128>())
 }
 
-/// Returns whether a part of a subject has arrived as UTF-8, and has no control characters.
-pub(crate) fn is_printable(text: &str) -> bool {
-    !text.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER)
-}
-
 /// Returns whether a subscription to the pattern covers a subject.
 pub(crate) fn matches(pattern: &str, subject: &str) -> bool {
     let mut words = subject.split('.');
@@ -122,23 +103,4 @@ pub(crate) fn matches(pattern: &str, subject: &str) -> bool {
         pattern.split('.').all(|wanted| words.next().is_some_and(|word| ["*", ">", word].contains(&wanted)));
 
     has_all && (pattern.ends_with('>') || words.next().is_none())
-}
-
-/// Returns whether a text can be the end of a subject, where it stands only for itself.
-pub(crate) fn is_literal(text: &str) -> bool {
-    let is_special =
-        |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');
-
-    !text.contains(is_special) && !text.split('.').any(str::is_empty)
-}
-
-/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
-pub(crate) fn check_id(id: &str) -> Result<()> {
-    if !is_literal(id) || is_inbox(id) {
-        return Err(Error::malformed_request(format_args!(
-            "{id:?} can't be the id of a node: an id has no blanks, `*` or `>`, no empty part between dots, and no \
-             `{INBOX}` or `{FOREIGN_INBOX}` at its beginning"
-        )));
-    }
-    Ok(())
 }

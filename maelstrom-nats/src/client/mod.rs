@@ -1,49 +1,21 @@
 //! [`Client`], with which an ordinary async program calls a service.
-//!
-//! Only `transport.rs` and `permissions.rs` know NATS. The rules in `hosts.rs`, `attempts.rs` and `retries.rs` have no I/O and no clock.
 
-mod attempts;
-mod caller;
-mod carrier;
-mod clock;
-mod hosts;
-mod keyed_call;
 mod permissions;
-pub(crate) mod raw;
-mod retries;
-#[cfg(test)]
-mod tests;
-mod transport;
+pub(crate) mod transport;
 
-use std::{
-    any::TypeId,
-    collections::BTreeMap,
-    fmt,
-    marker::PhantomData,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::fmt;
 
 use maelstrom::{Error, NodeId, Protocol, Result};
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use maelstrom_host::__private::Client as AnyClient;
 
-use self::{
-    caller::{Caller, Job, Mode, SERVICE},
-    raw::RawClient,
-    transport::Transport,
-};
+use self::transport::Transport;
 use crate::options::Options;
-
-/// Further calls of the same function wait for one of these to end.
-const MAX_CALLS: usize = 4_096;
 
 /// The typed client of a service whose nodes are `P`, or have the protocol `P`: `Client<Shop>`, or `Client<dyn Kv>`.
 ///
 /// It is `Send`, `Sync` and cheap to clone. It has a thread of its own, so it works on any async runtime.
 pub struct Client<P: ?Sized> {
-    jobs: mpsc::UnboundedSender<Job>,
-    /// The room for each type of function, so that long polls can't keep out the write that they wait for.
-    room: Arc<Mutex<BTreeMap<TypeId, Arc<Semaphore>>>>,
-    protocol: PhantomData<fn(&P)>,
+    inner: AnyClient<P>,
 }
 
 impl<P: Protocol + ?Sized + 'static> Client<P> {
@@ -53,8 +25,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
     /// Code 11 if no server can be reached, or no host of the service answers within 10 s. Code 14 if the credentials are refused,
     /// 10 if the user may not ask for the hosts, and 12 if an option is wrong.
     pub async fn connect(options: Options) -> Result<Self> {
-        let jobs = Caller::start(Mode::Typed, || Transport::connect(options)).await?;
-        Ok(Self { jobs, room: Arc::default(), protocol: PhantomData })
+        Ok(Self { inner: AnyClient::start(|| Transport::connect(options)).await? })
     }
 
     /// Runs a function with the generated client: `client.call(async move |kv| kv.read(key).await).await`.
@@ -90,38 +61,13 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        let permit = self.room_for(TypeId::of::<F>()).acquire_owned().await.expect("it is never closed");
-        let (outcome, result) = oneshot::channel();
-
-        let job: Job = Box::new(|scope, finished| {
-            scope.ctx.spawn(async move |_, ctx| {
-                let result = function(ctx.peer_as::<P>(SERVICE)).await;
-
-                drop(permit);
-                finished.borrow_mut().push(Box::new(|| _ = outcome.send(result)));
-                Ok(())
-            });
-        });
-
-        self.jobs.send(job).map_err(|_| Error::temporarily_unavailable("the client's thread has ended"))?;
-        result.await.unwrap_or_else(|_| Err(Error::crash("the function of the call has panicked").into()))
-    }
-
-    fn room_for(&self, function: TypeId) -> Arc<Semaphore> {
-        let mut room = self.room.lock().unwrap_or_else(PoisonError::into_inner);
-        Arc::clone(room.entry(function).or_insert_with(|| Arc::new(Semaphore::new(MAX_CALLS))))
-    }
-}
-
-impl RawClient {
-    pub(crate) async fn connect(options: Options) -> Result<Self> {
-        Caller::start(Mode::Raw, || Transport::connect(options)).await.map(Self::new)
+        self.inner.call(function).await
     }
 }
 
 impl<P: ?Sized> Clone for Client<P> {
     fn clone(&self) -> Self {
-        Self { jobs: self.jobs.clone(), room: Arc::clone(&self.room), protocol: PhantomData }
+        Self { inner: self.inner.clone() }
     }
 }
 

@@ -1,4 +1,4 @@
-//! The client's [`Carrier`] over NATS.
+//! The client's [`ClientTransport`] over NATS.
 //!
 //! The queue group would do, except that a server keeps a silent host in it for seconds, and `nats-server` 2.9 for as long as it has
 //! something to send there. It also knows no leader, to which a follower has to forward each request.
@@ -10,6 +10,7 @@ use std::{mem::replace, sync::Arc, time::Duration};
 use async_nats::{Message, ServerError, StatusCode, Subscriber};
 use futures_util::{FutureExt, StreamExt, future::LocalBoxFuture};
 use maelstrom::{__private::once::KEYED, Error, RawPayload, Result};
+use maelstrom_host::__private::{ClientTransport, Event, INBOX, Offer};
 use serde::Serialize;
 use serde_json::Value;
 use tokio::{
@@ -20,15 +21,11 @@ use tokio::{
 };
 use tracing::warn;
 
-use super::{
-    carrier::{Carrier, Event},
-    permissions::{Permission, Permissions},
-};
+use super::permissions::{Permission, Permissions};
 use crate::{
     connection::{Connection, Outgoing},
-    offer::Offer,
     options::Options,
-    subjects::{DISCOVERY, INBOX, Subjects},
+    subjects::{DISCOVERY, Subjects},
 };
 
 const USER: &str = "client";
@@ -45,7 +42,7 @@ const OF_OFFER: &str = "offer";
 const OF_DISCOVERY: &str = "discovery";
 const OF_ONE_WAY: &str = "none";
 
-pub(super) struct Transport {
+pub(crate) struct Transport {
     options: Options,
     subjects: Subjects,
     link: Link,
@@ -95,7 +92,7 @@ impl Link {
     }
 }
 
-impl Carrier for Transport {
+impl ClientTransport for Transport {
     async fn send(
         &mut self,
         host: Option<&str>,
@@ -197,7 +194,7 @@ impl Carrier for Transport {
 }
 
 impl Transport {
-    pub(super) async fn connect(options: Options) -> Result<Self> {
+    pub(crate) async fn connect(options: Options) -> Result<Self> {
         Ok(Self {
             subjects: options.subjects()?,
             link: Link::open(options.clone()).await?,

@@ -6,10 +6,11 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use maelstrom::Error;
+use maelstrom_host::__private::{Report, Totals};
 use serde_json::{Value, json};
 
-use super::{mailboxes::QUEUE_GROUP, requests::Requests};
-use crate::{report::Report, subjects::Subjects};
+use super::mailboxes::QUEUE_GROUP;
+use crate::subjects::Subjects;
 
 pub(super) const SUBJECTS: &str = "$SRV.>";
 /// The body has the whole text of an error.
@@ -20,7 +21,7 @@ pub(super) fn answer(
     subject: &str,
     subjects: &Subjects,
     report: &Report,
-    requests: &Requests,
+    requests: &Totals,
 ) -> Option<Value> {
     let mut words = subject.split('.').skip(1);
     let verb = words.next()?;
@@ -58,9 +59,7 @@ pub(super) fn answer(
             endpoint["last_error"] = last_error.unwrap_or_default().into();
             endpoint["processing_time"] = nanos.into();
             endpoint["average_processing_time"] = (nanos / requests.count.max(1)).into();
-
-            // The suspects have idempotency keys, with which a reader could get stored replies.
-            endpoint["data"] = json!(Report { suspects: Vec::new(), ..report.clone() });
+            endpoint["data"] = json!(report);
 
             answer["started"] = humantime::format_rfc3339_millis(started).to_string().into();
             answer["endpoints"] = json!([endpoint]);

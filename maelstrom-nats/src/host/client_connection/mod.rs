@@ -20,6 +20,7 @@ use std::{
 use async_nats::{Message, ServerInfo};
 use bytes::Bytes;
 use maelstrom::{Error, Result};
+use maelstrom_host::__private::{Budget, Reservation};
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter},
     select,
@@ -32,10 +33,7 @@ use tracing::warn;
 
 use self::protocol::{BUFFER_BYTES, Operation, Reader};
 pub(super) use self::{handshake::Handshake, protocol::Violation, survey::Surveyor};
-use crate::{
-    budget::{Budget, Reservation},
-    keepalive::PING_INTERVAL,
-};
+use crate::keepalive::PING_INTERVAL;
 
 /// Further messages wait in the server.
 const MAX_UNREAD_MESSAGES: usize = 256;

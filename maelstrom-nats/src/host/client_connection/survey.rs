@@ -7,6 +7,7 @@ use std::{io, time::Duration};
 use async_nats::ServerAddr;
 use futures_util::future::join_all;
 use maelstrom::NodeId;
+use maelstrom_host::__private::{Report, Servers};
 use tokio::{
     io::AsyncWriteExt,
     select,
@@ -21,8 +22,7 @@ use super::{
 };
 use crate::{
     connection::Endpoint,
-    report::{Report, Servers},
-    rules::{Reach, Survey},
+    host::reach::{Reach, Survey},
     subjects::new_reserved_inbox,
 };
 

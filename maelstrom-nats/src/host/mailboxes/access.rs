@@ -5,7 +5,7 @@
 
 use std::{cell::Cell, mem::take};
 
-use crate::subjects::FOREIGN_INBOX;
+use maelstrom_host::__private::FOREIGN_INBOX;
 
 /// It is like the subject of a reply to another account.
 const REPLY: &str = "_R_.$probe.reply";

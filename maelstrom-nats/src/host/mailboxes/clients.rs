@@ -11,17 +11,15 @@ use std::{
 
 use async_nats::Message;
 use maelstrom::{Error, Result};
+use maelstrom_host::__private::{PROBE, Rare, error_body};
 use tokio::{select, time::timeout};
 
 use super::{ClientMail, QUEUE_GROUP, access::Access, classify};
 use crate::{
     host::{
         client_connection::{CLOSE_TIMEOUT, ClientConnection, Handshake, Incoming, Mark, Violation},
-        lines::error_body,
-        log::Rare,
         service_api,
     },
-    offer::PROBE,
     subjects::{DISCOVERY, Subjects, is_client_inbox},
 };
 
@@ -134,12 +132,13 @@ impl Clients {
         self.active().map(|link| link.connection.id)
     }
 
-    pub(super) fn takes_requests(&self) -> bool {
+    pub(in crate::host) fn takes_requests(&self) -> bool {
         self.active()
             .is_some_and(|link| link.connection.is_up() && link.subscriptions.contains(&ClientMail::Request))
     }
 
-    pub(super) fn take_requests(&mut self, is_wanted: bool) {
+    /// Joins or leaves the queue group.
+    pub(in crate::host) fn take_requests(&mut self, is_wanted: bool) {
         for link in
             self.current.iter_mut().chain(&mut self.former).filter(|link| link.draining_since.is_none())
         {
@@ -174,7 +173,8 @@ impl Clients {
         self.active()?.access.refusal()
     }
 
-    pub(super) fn reply(&self, inbox: &str, payload: &[u8], error: Option<&Error>) -> Result<()> {
+    /// A client may use any library, so it gets no pieces.
+    pub(in crate::host) fn reply(&self, inbox: &str, payload: &[u8], error: Option<&Error>) -> Result<()> {
         // A node may have taken the name from a payload.
         if !is_client_inbox(inbox) {
             return Err(Error::crash("its receiver is no client's inbox"));

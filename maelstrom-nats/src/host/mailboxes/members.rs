@@ -13,14 +13,11 @@ use futures_util::{
     stream::{AbortHandle, Abortable, SelectAll, abortable},
 };
 use maelstrom::Result;
+use maelstrom_host::__private::{Budget, Rare, Reservation};
 use tokio::{select, sync::mpsc, time::interval};
 use tracing::{info, warn};
 
-use crate::{
-    budget::{Budget, Reservation},
-    connection::Connection,
-    host::{client_connection::Violation, log::Rare},
-};
+use crate::{connection::Connection, host::client_connection::Violation};
 
 /// How often a refused subscription is tried again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);

@@ -10,6 +10,7 @@ mod servers;
 
 use async_nats::Message;
 use maelstrom::{Error, Result};
+use maelstrom_host::__private::{Budget, Reservation, Servers};
 use tokio::{select, sync::mpsc};
 use tracing::warn;
 
@@ -20,11 +21,9 @@ use self::{
 };
 use super::client_connection::{Handshake, Surveyor};
 use crate::{
-    budget::{Budget, Reservation},
     connection::{Connection, Outgoing},
     options::Options,
     pieces,
-    report::Servers,
     subjects::{Subjects, matches, new_reserved_inbox},
 };
 
@@ -39,7 +38,7 @@ const QUEUE_CAPACITY: usize = 8_192;
 const MAX_UNSENT_BYTES: usize = 200 << 20;
 
 #[derive(Clone, Copy)]
-pub(super) enum Mail {
+pub(super) enum Mailbox {
     Member(MemberMail),
     Client(ClientMail),
 }
@@ -140,14 +139,14 @@ impl Mailboxes {
     }
 
     /// Returns `None` when the members' connection gives up. Dropping the future loses nothing.
-    pub(super) async fn next(&mut self, includes_clients: bool) -> Option<(Mail, Message)> {
+    pub(super) async fn next(&mut self, includes_clients: bool) -> Option<(Mailbox, Message)> {
         loop {
             let (mail, message) = select! {
                 message = self.from_members.recv() => {
                     let (message, _) = message?;
-                    (classify(&self.member_subjects, &message).map(Mail::Member), message)
+                    (classify(&self.member_subjects, &message).map(Mailbox::Member), message)
                 }
-                (mail, message) = self.clients.next(), if includes_clients => (Some(Mail::Client(mail)), message),
+                (mail, message) = self.clients.next(), if includes_clients => (Some(Mailbox::Client(mail)), message),
             };
 
             if let Some(mail) = mail {
@@ -176,15 +175,6 @@ impl Mailboxes {
         self.watch.servers.clone()
     }
 
-    pub(super) fn takes_requests(&self) -> bool {
-        self.clients.takes_requests()
-    }
-
-    /// Joins or leaves the queue group.
-    pub(super) fn take_requests(&mut self, is_wanted: bool) {
-        self.clients.take_requests(is_wanted);
-    }
-
     /// Publishes a message of the node to a node or an operator.
     pub(super) async fn publish(&self, message: Outgoing, piece_bytes: usize) -> Result<()> {
         let Some(payload) = self.unsent.admit(message.payload) else {
@@ -199,11 +189,6 @@ impl Mailboxes {
     /// Returns the reply subject that brings [`MemberMail::NoReceiver`] for a valid id.
     pub(super) fn notice_subject(&self, receiver: &str) -> String {
         format!("{}.{receiver}", self.inbox)
-    }
-
-    /// A client may use any library, so it gets no pieces. The errors are indefinite, because the node may have handled the request.
-    pub(super) fn reply_to_client(&self, inbox: &str, payload: &[u8], error: Option<&Error>) -> Result<()> {
-        self.clients.reply(inbox, payload, error)
     }
 
     pub(super) async fn call_the_roll(&self) -> Result<()> {

@@ -3,9 +3,10 @@
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
+use maelstrom_host::__private::Servers;
 use tokio::task::JoinHandle;
 
-use crate::{host::client_connection::Surveyor, report::Servers, rules::Survey};
+use crate::host::{client_connection::Surveyor, reach::Survey};
 
 /// The pause between two surveys,
 const PAUSE: Duration = Duration::from_secs(4);

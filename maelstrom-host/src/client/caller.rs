@@ -1,0 +1,404 @@
+//! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
+//! attempt becomes one request of a [`ClientTransport`].
+
+use std::{cell::RefCell, rc::Rc, sync::Arc, thread, time::Duration};
+
+use futures_util::FutureExt;
+use maelstrom::{
+    __private::once::{KEYED, Sessions, set_call_defaults},
+    Backoff, Body, Context, Error, ErrorCode, Message, RawMessage, RawPayload, Result,
+    engine::{Engine, EngineOptions, Output},
+    testing::Participant,
+};
+use serde::Serialize;
+use tokio::{
+    select,
+    sync::{Notify, mpsc, oneshot},
+    task::yield_now,
+    time::{sleep, timeout},
+};
+
+use super::{
+    attempts::Attempts,
+    clock::Clock,
+    hosts::{Hosts, ROUND, SILENT_ROUNDS, Service},
+    raw::{Unmarked, Verbatim},
+};
+use crate::transport::{ClientTransport, Event};
+
+/// The engine's name for whichever node gets a request.
+pub(super) const SERVICE: &str = "the service";
+
+/// An attempt may have gone to a machine that has fallen silent, so the next one comes soon.
+const ATTEMPT_TIME: Duration = Duration::from_secs(1);
+/// For a call that sets its own timeout. Time bounds the retries of the others.
+const RETRIES: u32 = 24;
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
+const LONGEST_PAUSE: Duration = Duration::from_millis(250);
+/// The timeout if there is no second attempt.
+const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
+/// An attempt that has waited for this long in the client is not sent, since it could outlast its key.
+const MAX_SEND_DELAY: Duration = Duration::from_secs(20);
+const DISCOVERY_TIME: Duration = Duration::from_secs(10);
+/// How long a client that changes its connection waits for the replies on the old one, and then for a host on the new one.
+const MOVE_TIME: Duration = Duration::from_secs(1);
+
+/// Starts the task of a call. Only the function is `Send`, since generated clients are not.
+pub(super) type Job = Box<dyn FnOnce(&Scope<'_>, Finished) + Send>;
+/// The deliveries of results. They wait until the messages of their calls have left, since the program may end with its last call.
+pub(super) type Finished = Rc<RefCell<Vec<Box<dyn FnOnce()>>>>;
+
+/// What a [`Job`] can use.
+pub(super) struct Scope<'c> {
+    pub(super) ctx: &'c Rc<Context<Participant>>,
+    pub(super) sessions: &'c Rc<Sessions>,
+    pub(super) hosts: &'c Hosts,
+    pub(super) now: Duration,
+    pub(super) why_silent: &'c dyn Fn() -> Error,
+}
+
+/// The kind of client that a caller serves.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Mode {
+    Typed,
+    /// It has its own retries, and watches the hosts also while it is idle.
+    Raw,
+}
+
+pub(super) struct Caller<T> {
+    mode: Mode,
+    transport: T,
+    attempts: Attempts,
+    next_round: Duration,
+    /// The rounds since a host was ready, or since the client has moved on for that reason.
+    unserved_rounds: u32,
+    must_move: bool,
+    engine: Engine<Participant>,
+    ctx: Rc<Context<Participant>>,
+    sessions: Rc<Sessions>,
+    clock: Clock,
+    woken: Arc<Notify>,
+    finished: Finished,
+    output: Output,
+    /// The time of the engine's first step since its output was taken.
+    output_since: Option<Duration>,
+}
+
+impl<T: ClientTransport> Caller<T> {
+    /// Starts the thread, and returns its queue once it has found the service.
+    pub(super) async fn start<F: Future<Output = Result<T>>>(
+        mode: Mode,
+        connect: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<mpsc::UnboundedSender<Job>> {
+        let (jobs, queue) = mpsc::unbounded_channel();
+        let (outcome, connected) = oneshot::channel();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+
+        thread::Builder::new().name("maelstrom-client".to_owned()).spawn(move || {
+            runtime.block_on(async {
+                let found = async { Self::new(mode, connect().await?).discover().await };
+
+                match found.await {
+                    Ok(caller) => {
+                        outcome.send(Ok(())).ok();
+                        caller.run(queue).await;
+                    }
+                    Err(error) => _ = outcome.send(Err(error)),
+                }
+            });
+        })?;
+
+        connected.await.map_err(|_| Error::crash("the client's thread has ended"))??;
+        Ok(jobs)
+    }
+
+    fn new(mode: Mode, transport: T) -> Self {
+        let woken = Arc::new(Notify::new());
+        let waker = Arc::clone(&woken);
+        let settings = EngineOptions::new(rand::random()).waker(move || waker.notify_one());
+
+        // Keys follow from the seed and the name, so both are random.
+        let name = format!("c{}", rand::random::<u64>());
+        let (engine, ctx) = Participant::start(&name.into(), &[SERVICE.into()], settings);
+
+        Self {
+            mode,
+            transport,
+            attempts: Attempts::default(),
+            next_round: Duration::ZERO,
+            unserved_rounds: 0,
+            must_move: false,
+            engine,
+            ctx: Rc::new(ctx),
+            sessions: Rc::default(),
+            clock: Clock::start(),
+            woken,
+            finished: Rc::default(),
+            output: Output::default(),
+            output_since: None,
+        }
+    }
+
+    async fn discover(mut self) -> Result<Self> {
+        let is_found = |caller: &Self| caller.attempts.hosts.service.is_some();
+
+        while !self.receive_until(ROUND, is_found).await {
+            let error = self.transport.why_silent();
+
+            if self.clock.now() >= DISCOVERY_TIME || error.code() != ErrorCode::TemporarilyUnavailable {
+                // Members that are slow or starting take no requests yet, but calls wait for them.
+                let member = self.attempts.hosts.offers().find(|offer| offer.is_replicated).ok_or(error)?;
+                self.attempts.hosts.service = Some(Service::from(member));
+            }
+            self.move_if_due().await;
+        }
+
+        // Otherwise each request to a gateway would be retried before it tells the cause. A member that has lost its disk may just
+        // be the first to answer.
+        if self.mode == Mode::Raw {
+            self.receive_until(ROUND, |caller| caller.attempts.hosts.require_cluster().is_ok()).await;
+            self.attempts.hosts.require_cluster()?;
+        }
+        Ok(self)
+    }
+
+    /// Runs until all clients are dropped.
+    async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
+        let mut jobs = Vec::new();
+
+        loop {
+            // Only a call has a deadline, so an idle typed client sends nothing.
+            let is_watching = self.mode == Mode::Raw || self.engine.deadline().is_some();
+            let due = self.engine.deadline().unwrap_or(Duration::MAX).min(self.next_round);
+
+            select! {
+                count = queue.recv_many(&mut jobs, usize::MAX) => if count == 0 { return },
+                event = self.transport.next() => self.receive(event),
+                () = self.woken.notified() => {}
+                () = sleep(due.saturating_sub(self.clock.now())), if is_watching => {}
+            }
+
+            // Sending may have taken a while, and a call whose reply has come must not time out.
+            while let Some(event) = self.transport.next().now_or_never() {
+                self.receive(event);
+            }
+
+            if is_watching {
+                self.watch_hosts().await;
+            } else if !jobs.is_empty() {
+                self.await_host().await;
+            }
+            self.move_if_due().await;
+            self.start_jobs(&mut jobs);
+
+            let now = self.begin_step();
+            self.engine.advance(now);
+            self.send_output().await;
+        }
+    }
+
+    fn start_jobs(&mut self, jobs: &mut Vec<Job>) {
+        let hosts = &self.attempts.hosts;
+
+        if self.mode == Mode::Typed && hosts.service.as_ref().is_some_and(|service| service.is_replicated) {
+            let backoff = Backoff::exponential(FIRST_PAUSE, LONGEST_PAUSE);
+            set_call_defaults(&self.ctx, Some((RETRIES, backoff)), ATTEMPT_TIME);
+        } else {
+            set_call_defaults(&self.ctx, None, ONLY_ATTEMPT_TIME);
+        }
+
+        let why_silent = &|| self.transport.why_silent();
+        let scope =
+            Scope { ctx: &self.ctx, sessions: &self.sessions, hosts, now: self.clock.now(), why_silent };
+
+        for job in jobs.drain(..) {
+            job(&scope, Rc::clone(&self.finished));
+        }
+    }
+
+    /// Begins a round, if one is due.
+    async fn watch_hosts(&mut self) {
+        let now = self.follow_session();
+        if now < self.next_round {
+            return;
+        }
+        self.next_round = now + ROUND;
+
+        if !self.transport.is_congested() {
+            for (msg_id, error) in self.attempts.begin_round(now) {
+                self.answer(msg_id, &error);
+            }
+
+            self.unserved_rounds += 1;
+            self.must_move |= self.unserved_rounds > SILENT_ROUNDS;
+        }
+        self.transport.ask_for_offers().await;
+    }
+
+    /// Returns the time.
+    fn follow_session(&mut self) -> Duration {
+        let now = self.clock.now();
+
+        if self.attempts.note_session(now, self.transport.session()) {
+            self.next_round = now;
+            self.unserved_rounds = 0;
+        }
+        now
+    }
+
+    /// Leaves a connection that is closing, or on which no host is ready. New attempts wait meanwhile.
+    async fn move_if_due(&mut self) {
+        if !self.must_move {
+            return;
+        }
+
+        if self.transport.has_other_way().await {
+            // An older attempt is a long poll.
+            let recently = self.clock.now().saturating_sub(MOVE_TIME);
+            self.receive_until(MOVE_TIME, |caller| caller.attempts.latest() < Some(recently)).await;
+
+            let former = self.transport.session();
+            self.transport.reconnect().await;
+            self.receive_until(MOVE_TIME, |caller| {
+                caller.transport.session().is_some_and(|new| Some(new) != former)
+            })
+            .await;
+            self.await_host().await;
+        }
+
+        self.must_move = false;
+        self.unserved_rounds = 0;
+    }
+
+    /// Waits briefly for an offer, if all have expired.
+    async fn await_host(&mut self) {
+        let now = self.clock.now();
+
+        if self.attempts.hosts.has_had_offers {
+            self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
+        }
+    }
+
+    /// Takes events without sending attempts. Returns whether the condition has come to hold in time.
+    async fn receive_until(&mut self, limit: Duration, condition: impl Fn(&Self) -> bool) -> bool {
+        let end = self.clock.now() + limit;
+
+        loop {
+            self.watch_hosts().await;
+            if condition(self) || self.clock.now() >= end {
+                return condition(self);
+            }
+
+            // A new session is no event.
+            if let Ok(event) = timeout(FIRST_PAUSE, self.transport.next()).await {
+                self.receive(event);
+            }
+        }
+    }
+
+    fn receive(&mut self, event: Event) {
+        if let Event::Offer(offer) | Event::OfferOfAny(offer) = &event
+            && self.attempts.hosts.is_ready(offer)
+        {
+            self.unserved_rounds = 0;
+        }
+
+        match event {
+            Event::Reply { msg_id, body } => {
+                self.attempts.note_reply(msg_id);
+
+                if let Err(error) = body.and_then(|body| self.receive_reply(msg_id, &body)) {
+                    self.answer(msg_id, &error);
+                }
+            }
+            Event::Offer(offer) => self.attempts.note_offer(self.clock.now(), offer),
+            Event::OfferOfAny(offer) => self.attempts.hosts.add_any(self.clock.now(), offer),
+            Event::Closing => self.must_move = true,
+        }
+    }
+
+    fn receive_reply(&mut self, msg_id: u64, body: &[u8]) -> Result<()> {
+        let payload: RawPayload<'_> = serde_json::from_slice(body)
+            .map_err(|error| Error::crash(format_args!("the reply is unreadable: {error}")))?;
+
+        match (payload.kind(), self.mode) {
+            ("error", Mode::Raw) => self.answer(msg_id, &Verbatim(&payload)),
+            ("error", Mode::Typed) => self.answer(msg_id, &Unmarked(&payload)),
+            _ => {
+                self.unserved_rounds = 0;
+                self.answer(msg_id, &payload);
+            }
+        }
+        Ok(())
+    }
+
+    async fn send_output(&mut self) {
+        let mut output = std::mem::take(&mut self.output);
+        let mut has_one_way = false;
+
+        while let Some(since) = self.output_since.take() {
+            self.engine.take_output(&mut output);
+
+            for (_, line) in output.messages() {
+                let Ok(RawMessage { body, .. }) = RawMessage::from_line(line) else { continue };
+                has_one_way |= body.msg_id.is_none();
+
+                if let (Err(error), Some(msg_id)) = (self.send(since, &body).await, body.msg_id) {
+                    self.answer(msg_id, &error.context("the request was not sent"));
+
+                    // The connection has its task on this thread. Thousands of retries would leave it no time to reconnect.
+                    yield_now().await;
+                }
+            }
+        }
+        self.output = output;
+
+        if has_one_way {
+            self.transport.flush().await;
+        }
+        for deliver in self.finished.take() {
+            deliver();
+        }
+    }
+
+    /// Sends what the engine has put out at the time `since`.
+    async fn send(
+        &mut self,
+        since: Duration,
+        Body { msg_id, payload, .. }: &Body<RawPayload<'_>>,
+    ) -> Result<()> {
+        let now = self.follow_session();
+        let has_key = payload.kind() == KEYED;
+        if has_key && now > since + MAX_SEND_DELAY {
+            return Err(Error::temporarily_unavailable("the client has stalled"));
+        }
+
+        let hosts = &mut self.attempts.hosts;
+        let is_repeatable = hosts.service.as_ref().is_some_and(|service| service.allows_retry(has_key));
+        let host = hosts.best(now).map(|offer| offer.host.clone());
+        hosts.take_turn();
+
+        let is_direct = self.transport.send(host.as_deref(), *msg_id, payload).await?;
+        if let Some(msg_id) = *msg_id {
+            self.attempts.begin(now, msg_id, host.filter(|_| is_direct), is_repeatable);
+        }
+        Ok(())
+    }
+
+    fn answer(&mut self, msg_id: u64, payload: &impl Serialize) {
+        let body = Body { msg_id: None, in_reply_to: Some(msg_id), payload };
+        let reply = Message { src: SERVICE.into(), dest: self.ctx.id().clone(), body };
+
+        let line = serde_json::to_string(&reply).expect("it is an error, or was read from JSON");
+        let now = self.begin_step();
+        self.engine.receive_str(now, &line);
+    }
+
+    /// Returns the time for a step of the engine.
+    fn begin_step(&mut self) -> Duration {
+        let now = self.clock.now();
+
+        self.output_since.get_or_insert(now);
+        now
+    }
+}

@@ -1,0 +1,228 @@
+//! The gateway's client. It makes the calls of the typed client with JSON as text, and any of them may be a long poll.
+
+use std::{
+    rc::Rc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use futures_util::{
+    FutureExt,
+    future::{LocalBoxFuture, ready},
+};
+use maelstrom::{
+    __private::{
+        http::{Answer, check_key_of},
+        wrapper::FROM_HANDLER,
+    },
+    Error, ErrorCode, RawPayload, Result,
+};
+use serde::{
+    Serialize, Serializer,
+    ser::{self, SerializeMap},
+};
+use serde_json::{json, value::to_raw_value};
+use tokio::{
+    select,
+    sync::{mpsc, oneshot},
+};
+
+use super::{
+    caller::{Caller, Job, Mode, SERVICE, Scope},
+    keyed_call::{CALL_TIME, KeyedCall, Reply},
+};
+use crate::{offer::PROBE, transport::ClientTransport};
+
+const PROBE_TIME: Duration = Duration::from_secs(3);
+/// The field that [`Verbatim`] adds.
+const VERBATIM: &str = "$verbatim";
+
+/// Its user has to bound the number of calls.
+#[derive(Clone)]
+pub(crate) struct RawClient {
+    jobs: mpsc::UnboundedSender<Job>,
+    is_outage_long: Arc<AtomicBool>,
+}
+
+pub(crate) struct RawRequest {
+    /// A JSON object with a type.
+    pub(crate) payload: String,
+    pub(crate) key: Option<String>,
+}
+
+/// Whether a call would be served now.
+pub(crate) enum Finding {
+    ProbeServed,
+    /// A host says so, but takes no probes from this client.
+    HostReady,
+    /// A host says so, but its probe has failed.
+    ProbeFailed(Error),
+    NoHostReady(Error),
+}
+
+/// An error reply with its own JSON in a further field, because an [`Error`] rounds large numbers.
+pub(super) struct Verbatim<'p, 'm>(pub(super) &'p RawPayload<'m>);
+
+/// An error reply as its handler has made it.
+pub(super) struct Unmarked<'p, 'm>(pub(super) &'p RawPayload<'m>);
+
+impl RawClient {
+    pub(crate) async fn start<T: ClientTransport, F: Future<Output = Result<T>>>(
+        connect: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<Self> {
+        Ok(Self { jobs: Caller::start(Mode::Raw, connect).await?, is_outage_long: Arc::default() })
+    }
+
+    /// Dropping the future ends the call. `room` is kept until the client's thread has dropped the request too.
+    pub(crate) async fn call(&self, request: RawRequest, room: impl Send + 'static) -> Answer {
+        let is_outage_long = Arc::clone(&self.is_outage_long);
+        let begin = |scope: &Scope<'_>| {
+            Ok(request.begin(scope, is_outage_long)?.inspect(|_| drop(room)).boxed_local())
+        };
+
+        self.run(begin).await.unwrap_or_else(Answer::from)
+    }
+
+    pub(crate) async fn probe(&self) -> Finding {
+        self.run(begin_probe).await.unwrap_or_else(Finding::NoHostReady)
+    }
+
+    /// In a long outage, a call ends with its next error.
+    pub(crate) fn set_outage_long(&self, is_long: bool) {
+        self.is_outage_long.store(is_long, Ordering::Relaxed);
+    }
+
+    /// Runs a task on the client's thread, until this future is dropped.
+    async fn run<T: Send + 'static>(
+        &self,
+        begin: impl FnOnce(&Scope<'_>) -> Result<LocalBoxFuture<'static, T>> + Send + 'static,
+    ) -> Result<T> {
+        let (mut outcome, result) = oneshot::channel();
+
+        let job: Job = Box::new(move |scope, finished| {
+            let task = begin(scope);
+
+            scope.ctx.spawn(async move |_, _| {
+                select! {
+                    biased;
+                    () = outcome.closed() => {}
+                    result = async { Ok(task?.await) } => finished.borrow_mut().push(Box::new(|| _ = outcome.send(result))),
+                }
+                Ok(())
+            });
+        });
+
+        self.jobs.send(job).ok();
+        result.await.unwrap_or_else(|_| Err(Error::crash("the client's thread has ended")))
+    }
+}
+
+impl RawRequest {
+    fn begin(
+        self,
+        scope: &Scope<'_>,
+        is_outage_long: Arc<AtomicBool>,
+    ) -> Result<LocalBoxFuture<'static, Answer>> {
+        let service = scope.hosts.service.as_ref().expect("the client has found it");
+        let payload: RawPayload<'_> = serde_json::from_str(&self.payload)?;
+        let is_one_way = service.one_way_types.iter().any(|one_way| one_way == payload.kind());
+
+        if let Some(key) = &self.key {
+            check_key_of(payload.kind(), is_one_way, key)?;
+        }
+
+        if is_one_way {
+            if !scope.hosts.is_any_open(scope.now) {
+                return Err(Error::temporarily_unavailable("no host of the service takes requests"));
+            }
+
+            scope.ctx.send(SERVICE, &payload);
+            return Ok(ready(Answer::sent()).boxed_local());
+        }
+
+        let has_key = self.key.is_some() || service.has_cheap_keys();
+        if !service.allows_retry(has_key) {
+            let mut call = scope.ctx.rpc(SERVICE, &payload).timeout(CALL_TIME);
+
+            if let Some(key) = self.key {
+                call = call.idempotency_key(key);
+            }
+            return Ok(call.map(answer_of).boxed_local());
+        }
+
+        let (ctx, sessions) = (Rc::clone(scope.ctx), Rc::clone(scope.sessions));
+        let request = to_raw_value(&payload)?;
+        let is_replicated = service.is_replicated;
+
+        Ok(Box::pin(async move {
+            let call =
+                KeyedCall { ctx: &ctx, request: &request, is_replicated, is_outage_long: &is_outage_long };
+
+            answer_of(match self.key {
+                Some(key) => call.with_given_key(&key).await,
+                None => call.with_new_key(&sessions).await,
+            })
+        }))
+    }
+}
+
+impl Serialize for Unmarked<'_, '_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut map = serializer.serialize_map(None)?;
+
+        map.serialize_entry("type", self.0.kind())?;
+        for (name, value) in self.0.iter().filter(|(name, _)| *name != FROM_HANDLER) {
+            map.serialize_entry(name, value)?;
+        }
+        map.end()
+    }
+}
+
+impl Serialize for Verbatim<'_, '_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let json = serde_json::to_string(&Unmarked(self.0)).map_err(ser::Error::custom)?;
+        let mut map = serializer.serialize_map(None)?;
+
+        map.serialize_entry("type", self.0.kind())?;
+        for (name, value) in self.0.iter() {
+            map.serialize_entry(name, value)?;
+        }
+        map.serialize_entry(VERBATIM, &json)?;
+        map.end()
+    }
+}
+
+/// Fails if no host is ready.
+fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<LocalBoxFuture<'static, Finding>> {
+    if hosts.offers().next().is_none() {
+        return Err(why_silent());
+    }
+    hosts.require_ready_host()?;
+
+    if !hosts.offers().all(|offer| offer.answers_probes) {
+        return Ok(ready(Finding::HostReady).boxed_local());
+    }
+
+    let finding_of = |outcome: Result<Reply>| match outcome {
+        Ok(_) => Finding::ProbeServed,
+        Err(error) if error.code() == ErrorCode::NotSupported => Finding::HostReady,
+        Err(error) => Finding::ProbeFailed(error),
+    };
+    Ok(ctx.rpc(SERVICE, &json!({"type": PROBE})).timeout(PROBE_TIME).map(finding_of).boxed_local())
+}
+
+fn answer_of(outcome: Result<Reply>) -> Answer {
+    match outcome {
+        Ok(reply) => Answer::reply(&reply.iter().map(|(name, value)| (name.clone(), &**value)).collect()),
+        // An error that does not hold for all attempts is replaced, and then the field is gone.
+        Err(error) => {
+            match error.fields().get(VERBATIM).and_then(|json| serde_json::from_str(json.as_str()?).ok()) {
+                Some(reply) => Answer::reply(&reply),
+                None => error.into(),
+            }
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! The exit status of a host or a gateway, which tells its supervisor whether to start it again.
+
+use std::process::ExitCode;
+
+use maelstrom::{Error, ErrorCode, Result};
+use tracing::error;
+
+/// The failure lasts until an operator acts.
+const LASTING: u8 = 1;
+/// The failure may pass, as when a port is in use or a file is being renewed. It is `EX_TEMPFAIL` in `sysexits.h`.
+const TEMPORARY: u8 = 75;
+
+/// Runs a program, unless its settings are wrong. `settings` is the result of a check that uses neither files nor the network.
+pub fn of(settings: Result<()>, run: impl FnOnce() -> Result<()>) -> ExitCode {
+    let (error, status) = match settings.map(|()| run()) {
+        Ok(Ok(())) => return ExitCode::SUCCESS,
+        Ok(Err(error)) if !is_refusal(&error) => (error, TEMPORARY),
+        Ok(Err(error)) | Err(error) => (error, LASTING),
+    };
+
+    error!("{}", error.text());
+    status.into()
+}
+
+/// Whether the program must not run on its data, or its credentials or permissions are refused.
+fn is_refusal(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::PreconditionFailed | ErrorCode::Abort | ErrorCode::NotSupported)
+}

@@ -1,0 +1,206 @@
+//! `POST /TYPE` calls the service. The gateway is an ordinary client of it, and stores nothing.
+
+mod health;
+mod monitor;
+mod request;
+mod room;
+
+use std::{net::SocketAddr, pin::pin, sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use hyper::{
+    Method, StatusCode,
+    header::{ALLOW, HeaderValue},
+};
+use maelstrom::{
+    __private::{http::Answer, once::REFUSALS},
+    Error, ErrorCode, Result,
+};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::{
+    select,
+    sync::{SetOnce, watch},
+    time::{sleep, timeout},
+};
+use tracing::{info, warn};
+
+use self::{monitor::Monitor, request::USAGE, room::Room};
+use crate::{
+    budget::Budget,
+    client::raw::{Finding, RawClient},
+    http_server::{JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, response},
+    signals::Signals,
+    transport::ClientTransport,
+};
+
+const MAX_CONNECTIONS: usize = 8_192;
+/// The files that are open besides those connections.
+const OTHER_FILES: usize = MAX_REFUSALS + 32;
+/// Scrapers must not use up those.
+const MAX_METRICS_CONNECTIONS: usize = 8;
+/// The bodies of all open requests.
+const MAX_REQUEST_BYTES: usize = 64 << 20;
+/// The large responses that their clients have not read yet.
+const MAX_RESPONSE_BYTES: usize = 128 << 20;
+/// Up to this size, the number of connections is enough of a bound.
+const SMALL_RESPONSE_BYTES: usize = 8 << 10;
+const CONNECT_PAUSE: Duration = Duration::from_millis(500);
+/// How long a request waits for a gateway that has not found its service yet.
+const CONNECT_WAIT: Duration = Duration::from_secs(2);
+/// How long a stopping gateway waits for replies, and then for its clients to read.
+const STOP_TIME: Duration = Duration::from_secs(3);
+
+struct Gateway {
+    /// The client, or why there is none yet.
+    client: watch::Sender<Result<RawClient>>,
+    monitor: Arc<Monitor>,
+    requests: Room,
+    responses: Budget,
+    has_stopped: SetOnce<()>,
+}
+
+/// Runs until SIGTERM, SIGINT or SIGHUP. It fails if it can't listen, or its options or credentials are wrong.
+pub async fn run<T: ClientTransport, F: Future<Output = Result<T>>>(
+    address: SocketAddr,
+    metrics: Option<SocketAddr>,
+    service: &str,
+    connect: impl FnOnce() -> F + Clone + Send + 'static,
+) -> Result<()> {
+    let mut signals = Signals::catch()?;
+    let max_connections = raise_limit_of_files();
+    let server = Server::bind(address, max_connections)?;
+
+    info!("listening on http://{}, for up to {max_connections} connections", server.address);
+    if !address.ip().is_loopback() {
+        warn!("whoever reaches this address can call the service, so let only your proxy reach it");
+    }
+
+    let monitor = Arc::new(Monitor::new(service));
+    if let Some(address) = metrics {
+        let (server, site) = (Server::bind(address, MAX_METRICS_CONNECTIONS)?, Arc::clone(&monitor));
+
+        info!("the metrics are at http://{}/metrics", server.address);
+        tokio::spawn(async move { server.serve(site).await });
+    }
+
+    let gateway = Arc::new(Gateway {
+        monitor,
+        client: watch::Sender::new(Err(Error::temporarily_unavailable(
+            "the gateway has not found its service yet",
+        ))),
+        requests: Room::new(MAX_REQUEST_BYTES, max_connections),
+        responses: Budget::new(MAX_RESPONSE_BYTES),
+        has_stopped: SetOnce::new(),
+    });
+
+    select! {
+        never = server.serve(Arc::clone(&gateway)) => match never {},
+        Err(error) = gateway.connect(service, connect) => return Err(error),
+        () = signals.next() => {}
+    }
+
+    let mut drained = pin!(server.drain());
+    if timeout(STOP_TIME, &mut drained).await.is_err() {
+        gateway.has_stopped.set(()).ok();
+        timeout(STOP_TIME, drained).await.ok();
+    }
+
+    info!("the gateway has stopped");
+    Ok(())
+}
+
+impl Gateway {
+    /// Waits for the service, since machines start in any order. Then it watches the client, which reconnects by itself.
+    async fn connect<T: ClientTransport, F: Future<Output = Result<T>>>(
+        &self,
+        service: &str,
+        connect: impl FnOnce() -> F + Clone + Send + 'static,
+    ) -> Result<()> {
+        loop {
+            let error = match RawClient::start(connect.clone()).await {
+                Ok(client) => {
+                    self.client.send_modify(|state| *state = Ok(client.clone()));
+                    info!("found the service `{service}`");
+                    match self.monitor.watch(&client).await {}
+                }
+                Err(error) if error.code() == ErrorCode::TemporarilyUnavailable => error,
+                Err(error) => return Err(error),
+            };
+
+            self.monitor.note_finding(Finding::NoHostReady(error.clone()));
+            self.client.send_modify(|state| *state = Err(error));
+            sleep(CONNECT_PAUSE).await;
+        }
+    }
+
+    async fn call(&self, request: Request) -> Result<Answer, Answer> {
+        let (request, share) = request::read(request, &self.requests).await?;
+
+        timeout(CONNECT_WAIT, self.client.subscribe().wait_for(Result::is_ok)).await.ok();
+        let client = self.client.borrow().clone()?;
+        self.monitor.admit().await?;
+
+        let answer = client.call(request, share).await;
+        if is_from_node(&answer) {
+            self.monitor.note_served();
+        }
+        Ok(answer)
+    }
+
+    fn response_of(&self, Answer { status, json, .. }: Answer) -> Response {
+        let status = status[..3].parse().expect("a status begins with its number");
+        let body = Bytes::from([&json, "\n"].concat());
+        let body = if body.len() <= SMALL_RESPONSE_BYTES { Some(body) } else { self.responses.admit(body) };
+
+        let Some(body) = body else {
+            let text = "the reply was dropped, because too many large ones are unread; the request may have taken effect";
+            return self.response_of(Answer::error(ErrorCode::Crash, text));
+        };
+
+        let mut response = response(status, JSON, body);
+        if status == StatusCode::METHOD_NOT_ALLOWED {
+            response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
+        }
+        response
+    }
+}
+
+impl Site for Gateway {
+    async fn respond(&self, request: Request) -> Response {
+        match (request.method(), request.uri().path()) {
+            (&Method::GET | &Method::HEAD, "/") => {
+                return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
+            }
+            (&Method::GET | &Method::HEAD, "/healthz") => return self.monitor.healthz(),
+            _ => {}
+        }
+
+        let answer = select! {
+            outcome = self.call(request) => outcome.unwrap_or_else(|refusal| refusal),
+            () = self.has_stopped.wait() => {
+                Answer::error(ErrorCode::Timeout, "the gateway has stopped; the request may still take effect")
+            }
+        };
+        self.response_of(answer)
+    }
+}
+
+/// Whether only a node can have given this answer.
+fn is_from_node(answer: &Answer) -> bool {
+    match answer.code {
+        None => answer.status != Answer::sent().status,
+        Some(code) => !matches!(code, ErrorCode::Timeout | ErrorCode::Crash) && !REFUSALS.contains(&code),
+    }
+}
+
+/// Returns the number of connections that the limit then allows. With more, no file would be left to reconnect.
+fn raise_limit_of_files() -> usize {
+    const WANTED: u64 = (MAX_CONNECTIONS + OTHER_FILES) as u64;
+
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let raised = current.map(|current| current.max(WANTED).min(maximum.unwrap_or(u64::MAX)));
+    let files = setrlimit(Resource::Nofile, Rlimit { current: raised, maximum }).map_or(current, |()| raised);
+
+    let files = files.and_then(|files| usize::try_from(files).ok()).unwrap_or(usize::MAX);
+    files.saturating_sub(OTHER_FILES).clamp(2, MAX_CONNECTIONS)
+}

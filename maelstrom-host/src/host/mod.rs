@@ -1,0 +1,425 @@
+//! Runs a node's program on one machine: carries its lines over a transport, and restarts it with its storage after a crash.
+//!
+//! One loop owns everything. `routing.rs` handles its messages, and its ticks do what the [rules](crate::rules) decide.
+
+mod conversion;
+mod crash_loop;
+mod directory;
+mod lines;
+mod log;
+mod metrics;
+mod node;
+mod outsiders;
+mod private_directory;
+mod probe;
+mod probing;
+mod process;
+mod refusals;
+mod requests;
+mod routing;
+mod stamp;
+mod timing;
+
+use std::{
+    collections::BTreeSet,
+    ffi::OsString,
+    net::SocketAddr,
+    path::PathBuf,
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+use maelstrom::{Error, NodeId, Result};
+use rustix::time::{ClockId, clock_gettime};
+use tokio::{
+    select,
+    time::{MissedTickBehavior, interval, timeout},
+};
+use tracing::{info, warn};
+
+use self::{
+    conversion::{Converted, Converter},
+    crash_loop::CrashLoop,
+    directory::Directory,
+    metrics::Metrics,
+    node::{Kind, Node},
+    outsiders::Outsiders,
+    probe::Probe,
+    requests::Requests,
+};
+pub use self::{lines::error_body, log::Rare, requests::Totals, timing::Timing};
+use crate::{
+    names::{check_id, service_name},
+    report::{NodeState, Report, unix_millis},
+    rules::{Admission, Decision, Neighbours, ROLL_CALL_INTERVAL, Refusal},
+    signals::Signals,
+    transport::{HostTransport, Mail},
+};
+
+const TICK: Duration = Duration::from_millis(100);
+/// How long a stopping host goes on serving, until the transport and the clients know that it takes no more requests.
+const NOTICE_TIME: Duration = Duration::from_millis(600);
+/// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
+const STOP_TIME: Duration = Duration::from_secs(2);
+/// A slow member gets longer, up to this.
+const MAX_STOP_TIME: Duration = Duration::from_secs(10);
+/// After a stall of this length, the requests that the host or its member holds could outlast their idempotency keys.
+const STALL_TIME: Duration = Duration::from_secs(20);
+
+/// The node to run.
+pub struct Hosting {
+    pub service: Option<String>,
+    pub id: NodeId,
+    pub node_ids: Vec<NodeId>,
+    pub data: PathBuf,
+    pub program: PathBuf,
+    pub arguments: Vec<OsString>,
+    pub timing: Timing,
+    pub metrics: Option<SocketAddr>,
+    /// Removes the secrets of the transport from the environment of the node.
+    pub hide_secrets: fn(&mut Command),
+}
+
+struct Host<T> {
+    hosting: Hosting,
+    service: String,
+    /// Names this run.
+    id: String,
+    started: u64,
+    transport: T,
+    node: Node,
+    crash_loop: CrashLoop,
+    probe: Probe,
+    /// As of the latest tick.
+    probe_failure: Option<String>,
+    requests: Requests,
+    metrics: Option<Metrics>,
+    directory: Directory,
+    admission: Admission,
+    neighbours: Neighbours,
+    outsiders: Outsiders,
+    converter: Converter,
+    /// When the first and the latest roll call have left.
+    roll_calls: Option<(Instant, Instant)>,
+    /// By [`uptime`].
+    last_event: Duration,
+    stopping: Option<Stopping>,
+    complaints: Rare,
+    /// Apart from the others, so that a client can't crowd those out of the log.
+    complaints_about_clients: Rare,
+}
+
+struct Stopping {
+    since: Instant,
+    outcome: Result<()>,
+}
+
+enum Event {
+    Mail(Option<Mail>),
+    Converted { inbox: String, request: Result<Converted> },
+    Line(Option<Bytes>),
+    Tick,
+    Signal,
+}
+
+/// Runs until SIGTERM, SIGINT or SIGHUP. It fails if the program can't be started at all, or this host must not run.
+///
+/// `open` gets the node's id, and the name of this run.
+pub async fn run<T: HostTransport>(
+    hosting: Hosting,
+    open: impl AsyncFnOnce(&NodeId, &str) -> Result<T>,
+) -> Result<()> {
+    let mut signals = Signals::catch()?;
+    let mut ticks = interval(TICK);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
+    let mut host = Host::new(hosting, open).await?;
+    while !host.is_drained() {
+        let event = select! {
+            mail = host.transport.next(host.converter.is_idle()) => Event::Mail(mail),
+            (inbox, request) = host.converter.next() => Event::Converted { inbox, request },
+            line = host.node.next_line() => Event::Line(line),
+            _ = ticks.tick() => Event::Tick,
+            () = signals.next() => Event::Signal,
+        };
+        host.handle(event).await?;
+    }
+    Box::pin(host.finish_stop(signals.next())).await
+}
+
+impl Hosting {
+    pub fn check(&self) -> Result<()> {
+        self.node_ids.iter().try_for_each(|id| check_id(id))?;
+
+        if !self.node_ids.contains(&self.id) {
+            let (id, node_ids) = (&self.id, &self.node_ids);
+            return Err(Error::malformed_request(format_args!("the node {id:?} is not among {node_ids:?}")));
+        }
+
+        // The node gets the list as it is, since its data may depend on the positions.
+        let mut seen = BTreeSet::new();
+        if let Some(id) = self.node_ids.iter().find(|id| !seen.insert(*id)) {
+            warn!("the id {id} is listed twice: check whether another is missing");
+        }
+        Ok(())
+    }
+}
+
+impl<T: HostTransport> Host<T> {
+    async fn new(hosting: Hosting, open: impl AsyncFnOnce(&NodeId, &str) -> Result<T>) -> Result<Self> {
+        let service = service_name(hosting.service.as_deref())?.to_owned();
+        let (directory, contents) = Directory::open(&hosting.data)?;
+        let admission = Admission::new(hosting.service.clone(), &hosting.id, contents)
+            .map_err(|refusal| hosting.explain(&refusal))?;
+
+        let serve = |address| Metrics::serve(address, &service, &hosting.id);
+        let metrics = hosting.metrics.map(serve).transpose()?;
+
+        let id = format!("{:016x}", rand::random::<u64>());
+        let transport = open(&hosting.id, &id).await?;
+
+        Ok(Self {
+            id,
+            started: unix_millis(),
+            node: Node::new(),
+            crash_loop: CrashLoop::default(),
+            probe: Probe::default(),
+            probe_failure: None,
+            requests: Requests::new(metrics.as_ref().map(Metrics::of_requests)),
+            metrics,
+            neighbours: Neighbours::default(),
+            outsiders: Outsiders::default(),
+            converter: Converter::default(),
+            roll_calls: None,
+            last_event: uptime(),
+            stopping: None,
+            complaints: Rare::default(),
+            complaints_about_clients: Rare::default(),
+            hosting,
+            service,
+            transport,
+            directory,
+            admission,
+        })
+    }
+
+    async fn handle(&mut self, event: Event) -> Result<()> {
+        let has_stalled = self.notice_stall();
+        if has_stalled {
+            self.drop_stale_messages().await?;
+        }
+
+        match event {
+            Event::Signal => self.begin_stop(Ok(())),
+            _ if has_stalled => {}
+            Event::Mail(Some(mail)) => self.receive(mail).await,
+            Event::Mail(None) => self.transport.reopen().await?,
+            Event::Converted { inbox, request } => self.receive_converted(&inbox, request),
+            Event::Line(Some(line)) => self.send(line).await,
+            Event::Line(None) => self.reap_node().await?,
+            Event::Tick => self.tick().await?,
+        }
+        Ok(())
+    }
+
+    /// Returns whether a member has stood still, with or without its host. Any other node may have state that a restart would lose.
+    fn notice_stall(&mut self) -> bool {
+        let now = uptime();
+        let gap = now.saturating_sub(std::mem::replace(&mut self.last_event, now));
+
+        self.node.kind() == Kind::Replicated && gap.max(self.node.silence()) > STALL_TIME
+    }
+
+    /// Ends the node and the connections, with all that waits in them. A client may have repeated those requests elsewhere.
+    async fn drop_stale_messages(&mut self) -> Result<()> {
+        warn!("{} has stalled for over {STALL_TIME:?}, so its requests are dropped", self.hosting.id);
+        self.node.kill();
+        self.reap_node().await?;
+        self.transport.reopen().await
+    }
+
+    async fn reap_node(&mut self) -> Result<()> {
+        self.crash_loop.note_crash(self.node.age());
+        self.probe = Probe::default();
+        self.transport.take_requests(false);
+        self.outsiders.forget_calls();
+        self.directory.notice_end_of_node(self.report().is_replicated());
+
+        let suspects: Vec<_> = self.neighbours.all().flat_map(|report| report.suspects.clone()).collect();
+        if let Some(culprit) = self.node.reap(&self.hosting, &suspects).await? {
+            self.give_up(culprit);
+        }
+        self.fail_open_requests();
+        Ok(())
+    }
+
+    async fn tick(&mut self) -> Result<()> {
+        self.node.watch_activity(&self.hosting.id);
+        self.update_metrics();
+        self.transport.tick();
+        self.call_the_roll_if_due().await;
+
+        if self.stopping.is_some() {
+            self.transport.take_requests(false);
+            return Ok(());
+        }
+
+        self.advance_probe();
+
+        match self.admission.decide(self.observe(), &self.neighbours, self.listening_time()) {
+            Ok(decision) => self.follow(decision),
+            Err(refusal) => self.give_way(&refusal),
+        }
+    }
+
+    fn update_metrics(&mut self) {
+        let report = self.metrics.is_some().then(|| self.observe());
+
+        if let Some((metrics, report)) = self.metrics.as_mut().zip(report) {
+            metrics.update(&report);
+        }
+    }
+
+    fn follow(&mut self, decision: Decision) -> Result<()> {
+        if self.node.state() == NodeState::Unstarted && decision.may_start {
+            self.node.start(&self.hosting)?;
+            info!("started {} of the service `{}`", self.hosting.id, self.service);
+        }
+        self.node.restart_if_due(&self.hosting);
+        self.node.ask_for_status(&self.hosting.id);
+
+        // Only now, because a member that has refused a copy has to refuse it again.
+        if self.node.state() == NodeState::Running
+            && let Some(process) = self.node.process_id()
+        {
+            self.directory.watch(process);
+            self.directory.tend(decision.identity, self.node.kind() == Kind::Replicated);
+        }
+
+        if let Some(obstacle) = decision.obstacle {
+            self.complaints.log(format_args!("{} takes no requests, because {obstacle}", self.hosting.id));
+        }
+        self.transport.take_requests(decision.takes_requests);
+        Ok(())
+    }
+
+    fn give_way(&mut self, refusal: &Refusal) -> Result<()> {
+        if *refusal == Refusal::Replaced {
+            self.directory.mark_as_replaced()?;
+        }
+
+        self.transport.take_requests(false);
+        self.begin_stop(Err(self.hosting.explain(refusal)));
+        Ok(())
+    }
+
+    async fn call_the_roll_if_due(&mut self) {
+        if self.roll_calls.is_some_and(|(_, latest)| latest.elapsed() < ROLL_CALL_INTERVAL) {
+            return;
+        }
+
+        self.requests.forget_old();
+
+        if self.transport.call_the_roll().await.is_ok() {
+            let now = Instant::now();
+
+            self.roll_calls = Some((self.roll_calls.map_or(now, |(first, _)| first), now));
+            self.neighbours.count_roll_call();
+        }
+    }
+
+    /// Returns the time since the first roll call, which is the clock of the rules.
+    fn listening_time(&self) -> Duration {
+        self.roll_calls.map_or(Duration::ZERO, |(first, _)| first.elapsed())
+    }
+
+    fn report(&self) -> Report {
+        self.admission.complete(self.observe())
+    }
+
+    /// Returns the report without its claim.
+    fn observe(&self) -> Report {
+        Report {
+            node: self.hosting.id.clone(),
+            node_ids: self.hosting.node_ids.clone(),
+            host: self.id.clone(),
+            started: self.started,
+            state: self.node.state(),
+            restarts: self.node.starts.saturating_sub(1),
+            disk_bytes: self.directory.bytes(),
+            takes_requests: self.transport.takes_requests(),
+            member: self.node.status().cloned(),
+            failing_timers: self.node.failing_timers(),
+            suspects: self.node.suspects(),
+            claim: None,
+            has_lost_directory: self.directory.is_lost(),
+            probe_failure: self.probe_failure.clone(),
+            keeps_crashing: self.crash_loop.goes_on(self.node.age()),
+            servers: self.transport.servers(),
+        }
+    }
+
+    fn begin_stop(&mut self, outcome: Result<()>) {
+        self.stopping.get_or_insert(Stopping { since: Instant::now(), outcome });
+    }
+
+    fn stop_time(&self) -> Duration {
+        (STOP_TIME * self.node.slowdown()).min(MAX_STOP_TIME)
+    }
+
+    /// Whether the host is stopping, and no client waits for it.
+    fn is_drained(&self) -> bool {
+        self.stopping.as_ref().is_some_and(|Stopping { since, .. }| {
+            since.elapsed() > self.stop_time()
+                || since.elapsed() > NOTICE_TIME && self.requests.are_recent_ones_answered()
+        })
+    }
+
+    /// Ends the node's input, and passes on its last messages. A leader hands over with those.
+    async fn finish_stop(mut self, next_signal: impl Future<Output = ()>) -> Result<()> {
+        let outcome = self.stopping.take().map_or(Ok(()), |stopping| stopping.outcome);
+
+        // A node may store its state as it ends, but a member has stored all that counts. After a conflict, nobody would end the wait.
+        let waits_for_node = outcome.is_ok() && self.node.kind() != Kind::Replicated;
+
+        let stop_time = self.stop_time();
+        let Some(mut process) = self.node.take_process() else {
+            self.transport.close().await;
+            return outcome;
+        };
+        process.end_input();
+
+        let farewell = async {
+            while let Some(line) = process.next_line().await {
+                self.send(line).await;
+            }
+        };
+        timeout(stop_time, farewell).await.ok();
+
+        self.fail_open_requests();
+        self.transport.close().await;
+
+        if waits_for_node && timeout(STOP_TIME, process.wait()).await.is_err() {
+            info!("waiting for {} to end; another SIGTERM or SIGINT kills it", self.hosting.id);
+            select! {
+                () = process.wait() => {}
+                () = next_signal => process.kill(),
+            }
+        }
+
+        let status = process.end().await?;
+        info!("{} has stopped ({status})", self.hosting.id);
+        outcome
+    }
+}
+
+/// Unlike [`Instant`], this clock goes on while the machine is suspended. Unlike the wall clock, it never steps.
+fn uptime() -> Duration {
+    #[cfg(target_os = "linux")]
+    const CLOCK: ClockId = ClockId::Boottime;
+    #[cfg(not(target_os = "linux"))]
+    const CLOCK: ClockId = ClockId::Monotonic;
+
+    clock_gettime(CLOCK).try_into().unwrap_or_default()
+}

@@ -1,0 +1,73 @@
+//! Takes each [probe](super::probe) through the clients' connection, and then through the node.
+//!
+//! The node gets a `$once` without a key. A member takes that to the leader's instance like any request. There the runtime of every
+//! release refuses it as malformed, without a handler, a write or a line in the log. A type of its own would reach the `#[fallback]` of a
+//! leader that is not upgraded yet.
+
+use std::time::Duration;
+
+use maelstrom::{__private::once::KEYED, Error, ErrorCode, Result};
+use tracing::{info, warn};
+
+use super::{
+    Host, TICK,
+    lines::{PROBER, error_body, error_of, request_line},
+};
+use crate::{rules::check_readiness, transport::HostTransport};
+
+const PROBE_OK: &str = r#"{"type":"$probe_ok","in_reply_to":1}"#;
+/// A node delays its first messages while its peers start, and a probe would end that wait.
+const STARTUP_TIME: Duration = Duration::from_secs(1);
+
+impl<T: HostTransport> Host<T> {
+    pub(super) fn advance_probe(&mut self) {
+        let is_ready = check_readiness(&self.observe()).is_ok();
+
+        if self.transport.take_returned_probe()
+            && is_ready
+            && let Err(error) = self.probe_node()
+        {
+            self.probe.note_error(error.text());
+        }
+        if self.probe.tick(TICK, is_ready) {
+            self.transport.send_probe();
+        }
+
+        let failure = self.transport.refusal().or_else(|| self.probe.failure(self.node.slowdown()));
+        match (&self.probe_failure, &failure) {
+            (None, Some(reason)) => warn!("{} does not serve its clients, because {reason}", self.hosting.id),
+            (Some(_), None) => info!("the probe of {} no longer fails", self.hosting.id),
+            _ => {}
+        }
+        self.probe_failure = failure;
+    }
+
+    pub(super) fn take_probe_reply(&mut self, body: &str) {
+        match error_of(body).filter(|error| error.code() != ErrorCode::MalformedRequest) {
+            Some(error) => self.probe.note_error(error.text()),
+            None => self.probe.note_success(),
+        }
+    }
+
+    /// A client that gets this answer has itself tested the way to the host and back.
+    pub(super) fn answer_probe(&self, inbox: &str) -> Result<()> {
+        let error = match check_readiness(&self.observe()) {
+            Ok(()) => self.probe.failure(self.node.slowdown()).map(Error::temporarily_unavailable),
+            Err(reason) => Some(Error::temporarily_unavailable(reason)),
+        };
+        let body = error.as_ref().map_or_else(|| PROBE_OK.to_owned(), error_body);
+
+        self.transport.reply_to_client(inbox, body.as_bytes(), error.as_ref())
+    }
+
+    fn probe_node(&mut self) -> Result<()> {
+        self.node.check_room_for_client()?;
+
+        // A program on another runtime may crash on a type that it does not know.
+        if !self.node.takes_probes || self.node.age() < STARTUP_TIME {
+            self.probe.note_success();
+            return Ok(());
+        }
+        self.node.send(request_line(PROBER, &self.hosting.id, KEYED, b"")?)
+    }
+}

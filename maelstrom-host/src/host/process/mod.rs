@@ -1,0 +1,182 @@
+//! One run of the node's program. Tasks serve its pipes, because a node does not read its input while its output is blocked.
+
+mod activity;
+mod pipes;
+
+use std::{
+    io,
+    os::unix::process::{CommandExt, ExitStatusExt},
+    process::{Command, ExitStatus, Stdio},
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use bytes::Bytes;
+use maelstrom::{Error, Result};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, wait};
+use tokio::{
+    process::{ChildStderr, ChildStdin, ChildStdout},
+    signal::unix::{self, SignalKind},
+    sync::mpsc,
+    task::{JoinHandle, JoinSet},
+    time::{sleep, timeout},
+};
+
+pub(super) use self::activity::{Activity, ActivityFile};
+use self::pipes::{BYTES_PER_LINE, pass_on_log, read_output, write_input};
+use super::{Hosting, private_directory::create_private_directory};
+use crate::budget::Reservation;
+
+/// While this much input waits for a busy node, it gets no more,
+const MAX_WAITING_BYTES: usize = 64 << 20;
+/// and from this much on no requests of clients. So they leave room for its peers.
+const MAX_WAITING_BYTES_FOR_CLIENTS: usize = 32 << 20;
+/// How long a node may go on after its output has ended.
+const EXIT_TIME: Duration = Duration::from_secs(5);
+/// How long the output may go on after the node has ended, since a child of the node may keep the pipes open.
+const DRAIN_INTERVALS: usize = 10;
+/// That time is counted in these intervals, so that a stall of the host costs no output.
+const DRAIN_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+pub(super) struct Process {
+    /// The node leads a process group with this id.
+    pub(super) id: Pid,
+    /// `None` once the input has ended.
+    input: Option<mpsc::UnboundedSender<Bytes>>,
+    waiting_bytes: Arc<AtomicUsize>,
+    output: mpsc::Receiver<(Bytes, Reservation)>,
+    supervisor: JoinHandle<io::Result<ExitStatus>>,
+}
+
+impl Process {
+    pub(super) fn start(hosting: &Hosting, activity: Option<&ActivityFile>) -> Result<Self> {
+        // A node without storage needs no directory, and any other says what is wrong with it.
+        create_private_directory(&hosting.data).ok();
+
+        let mut command = Command::new(&hosting.program);
+        command.args(&hosting.arguments).env("MAELSTROM_DATA", &hosting.data);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        // Ctrl-C then reaches only the host, which stops the node cleanly.
+        command.process_group(0);
+        (hosting.hide_secrets)(&mut command);
+        if let Some(activity) = activity {
+            activity.pass_to(&mut command);
+        }
+
+        let exits = unix::signal(SignalKind::child())?;
+        let mut child = command
+            .spawn()
+            .map_err(|error| Error::crash(format_args!("starting {}: {error}", hosting.program.display())))?;
+
+        let id = Pid::from_child(&child);
+        let stdin = ChildStdin::from_std(child.stdin.take().expect("it is piped"))?;
+        let stdout = ChildStdout::from_std(child.stdout.take().expect("it is piped"))?;
+        let stderr = ChildStderr::from_std(child.stderr.take().expect("it is piped"))?;
+
+        let (input, waiting) = mpsc::unbounded_channel();
+        let (lines, output) = mpsc::channel(64);
+        let waiting_bytes = Arc::default();
+
+        let writer = tokio::spawn(write_input(waiting, Arc::clone(&waiting_bytes), stdin));
+        let mut readers = JoinSet::new();
+        readers.spawn(read_output(stdout, lines));
+        readers.spawn(pass_on_log(stderr));
+
+        let supervisor = tokio::spawn(supervise(id, exits, writer, readers));
+        Ok(Self { id, input: Some(input), waiting_bytes, output, supervisor })
+    }
+
+    pub(super) fn check_room_for_client(&self) -> Result<()> {
+        self.check_room(MAX_WAITING_BYTES_FOR_CLIENTS)
+    }
+
+    fn check_room(&self, limit: usize) -> Result<()> {
+        if self.waiting_bytes.load(Ordering::Relaxed) >= limit {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "the node is a slow consumer, for which {} MiB of messages wait",
+                limit >> 20
+            )));
+        }
+        Ok(())
+    }
+
+    /// After an error, the node never gets the line.
+    pub(super) fn send(&self, line: Bytes) -> Result<()> {
+        self.check_room(MAX_WAITING_BYTES)?;
+
+        self.waiting_bytes.fetch_add(line.len() + BYTES_PER_LINE, Ordering::Relaxed);
+        let sent = self.input.as_ref().and_then(|input| input.send(line).ok());
+        sent.ok_or_else(|| Error::temporarily_unavailable("the node is stopping"))
+    }
+
+    /// Returns `None` once the node or its output has ended. A line beyond the limit is cut a byte after it.
+    pub(super) async fn next_line(&mut self) -> Option<Bytes> {
+        self.output.recv().await.map(|(line, _)| line)
+    }
+
+    /// Ends the input, after what is waiting. That asks a node to stop.
+    pub(super) fn end_input(&mut self) {
+        self.input = None;
+    }
+
+    /// Kills the node and its children.
+    pub(super) fn kill(&mut self) {
+        // A later process may get the same id.
+        if !self.supervisor.is_finished() {
+            kill_process_group(self.id, Signal::KILL).ok();
+        }
+    }
+
+    /// Waits for the program's end without a limit, and drops its further output.
+    pub(super) async fn wait(&mut self) {
+        while self.next_line().await.is_some() {}
+
+        while !self.supervisor.is_finished() {
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits for the program's end, and kills it if that takes too long.
+    pub(super) async fn end(mut self) -> Result<ExitStatus> {
+        self.end_input();
+
+        if timeout(EXIT_TIME, self.wait()).await.is_err() {
+            self.kill();
+        }
+        Ok(self.supervisor.await.map_err(Error::crash)??)
+    }
+}
+
+/// Waits for the node's end and for its last output, and then kills what it has left behind.
+async fn supervise(
+    node: Pid,
+    exits: unix::Signal,
+    writer: JoinHandle<io::Result<()>>,
+    mut readers: JoinSet<io::Result<()>>,
+) -> io::Result<ExitStatus> {
+    let status = reap_until(node, exits).await;
+    writer.abort();
+
+    for _ in 0..DRAIN_INTERVALS {
+        timeout(DRAIN_INTERVAL, async { while readers.join_next().await.is_some() {} }).await.ok();
+    }
+
+    // The group is usually empty by now.
+    kill_process_group(node, Signal::KILL).ok();
+    status
+}
+
+/// Reaps every child, since the first process of a container inherits all orphans. So a host can wait for no other child of its own.
+async fn reap_until(node: Pid, mut exits: unix::Signal) -> io::Result<ExitStatus> {
+    loop {
+        match wait(WaitOptions::NOHANG)? {
+            Some((child, status)) if child == node => return Ok(ExitStatus::from_raw(status.as_raw())),
+            Some(_) => {}
+            None => _ = exits.recv().await,
+        }
+    }
+}

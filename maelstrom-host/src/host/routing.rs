@@ -1,0 +1,310 @@
+//! Carries messages between the transport and the node.
+
+use bytes::Bytes;
+use maelstrom::{__private::wrapper::mark_handler_error, Error, Result};
+use maelstrom_admin::{Operation, PREFIX, Role};
+
+use super::{
+    Host,
+    conversion::Converted,
+    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line},
+    node::Kind,
+    process::Activity,
+};
+use crate::{
+    names::{FOREIGN_INBOX, check_id, is_inbox, is_printable},
+    offer::{Offer, PROBE, SingleNode},
+    transport::{FromClient, FromMember, HostTransport, MAX_LINE_BYTES, Mail, ToNode},
+};
+
+impl<T: HostTransport> Host<T> {
+    pub(super) async fn receive(&mut self, mail: Mail) {
+        let (outcome, complaints) = match mail {
+            Mail::Member(mail) => (self.receive_from_member(mail).await, &mut self.complaints),
+            Mail::Client(mail) => (self.receive_from_client(mail), &mut self.complaints_about_clients),
+        };
+
+        if let Err(error) = outcome {
+            complaints.log(format_args!("{}: {}", self.hosting.id, error.text()));
+        }
+    }
+
+    /// Takes a line of the node.
+    pub(super) async fn send(&mut self, line: Bytes) {
+        // Without a connection everything is dropped, which its own line of the log says.
+        if let Err(error) = self.route(&line).await
+            && self.transport.is_up()
+        {
+            self.complaints.log(format_args!("{}: a message was dropped: {}", self.hosting.id, error.text()));
+        }
+    }
+
+    /// Answers the request that has ended the node, with an error that no client retries. Another host may have taken that request.
+    pub(super) fn give_up(&mut self, Activity { work, sender }: Activity) {
+        let Some(inbox) = sender.filter(|sender| is_inbox(sender)) else { return };
+        let error = Error::crash(format_args!(
+            "this `{}` has ended the node's process, and may have taken effect",
+            work.name
+        ));
+
+        self.answer_client(&inbox, &error_body(&error), Some(error));
+    }
+
+    /// Answers the requests of a node that has ended, so that their clients need not wait.
+    pub(super) fn fail_open_requests(&mut self) {
+        let error = Error::timeout("the node has ended, and the request may have taken effect");
+        self.converter.cancel();
+
+        for inbox in self.requests.open_inboxes() {
+            self.answer_client(&inbox, &error_body(&error), Some(error.clone()));
+        }
+    }
+
+    async fn receive_from_member(&mut self, mail: Result<FromMember>) -> Result<()> {
+        match mail? {
+            FromMember::Line(line) => self.receive_from_peer(line),
+            FromMember::Operation { inbox, name, payload } => {
+                self.receive_operation(&inbox, &name, &payload).await
+            }
+            FromMember::RollCall { inbox } => {
+                self.transport.answer_roll_call(&inbox, serde_json::to_vec(&self.report())?.into()).await
+            }
+            FromMember::NoReceiver { receiver, number } => self.receive_notice(&receiver, number),
+            FromMember::Report(report) => {
+                if report.host != self.id {
+                    self.outsiders.add_insiders(&report.node_ids);
+                    self.neighbours.add(*report, self.listening_time());
+                }
+                Ok(())
+            }
+        }
+    }
+
+    fn receive_from_client(&mut self, mail: Result<FromClient>) -> Result<()> {
+        match mail? {
+            FromClient::Request { inbox, kind, payload, is_direct } => {
+                let is_retiring = self.stopping.as_ref().is_some_and(|stopping| stopping.outcome.is_ok());
+                let is_welcome = !is_direct || self.transport.takes_requests() || is_retiring;
+
+                self.receive_request(&inbox, &kind, &payload, is_welcome)
+            }
+            FromClient::CallForOffers { inbox } => self.make_offer(&inbox),
+            FromClient::Inquiry { inbox, answer } => {
+                // The suspects have idempotency keys, with which a reader could get stored replies.
+                let mut report = self.report();
+                report.suspects.clear();
+
+                let answer = answer(&report, &self.requests.totals);
+                answer
+                    .map_or(Ok(()), |answer| self.transport.reply_to_client(&inbox, answer.as_bytes(), None))
+            }
+        }
+    }
+
+    fn receive_from_peer(&self, line: Bytes) -> Result<()> {
+        // As in Maelstrom, the messages to a node that is down are lost.
+        if !self.node.is_up() {
+            return Ok(());
+        }
+        self.node.send(line).map_err(|error| error.context("a message to it was dropped"))
+    }
+
+    fn receive_request(&mut self, inbox: &str, kind: &str, payload: &Bytes, is_welcome: bool) -> Result<()> {
+        if kind == PROBE {
+            return self.answer_probe(inbox);
+        }
+
+        self.requests.begin(inbox, kind, payload);
+        let request = match self.admit(kind, is_welcome) {
+            Ok(()) => self.converter.begin(inbox, &self.hosting.id, kind, payload),
+            Err(error) => Some(Err(error)),
+        };
+
+        if let Some(request) = request {
+            self.receive_converted(inbox, request);
+        }
+        Ok(())
+    }
+
+    pub(super) fn receive_converted(&mut self, inbox: &str, request: Result<Converted>) {
+        let outcome = request.and_then(|Converted { line, has_key }| {
+            if has_key {
+                self.admit_key()?;
+            }
+            self.node.send(line)
+        });
+
+        if let Err(error) = outcome {
+            self.answer_client(inbox, &error_body(&error), Some(error));
+        }
+    }
+
+    fn admit(&self, kind: &str, is_welcome: bool) -> Result<()> {
+        match kind {
+            _ if !is_welcome => Err(Error::temporarily_unavailable("this host takes no requests now")),
+            _ if !is_printable(kind) => {
+                Err(Error::malformed_request("a type must be UTF-8 without control characters"))
+            }
+            // A node on another runtime might take a second one.
+            "init" => Err(Error::not_supported("only the host sends `init`")),
+            _ => self.node.check_room_for_client(),
+        }
+    }
+
+    fn admit_key(&self) -> Result<()> {
+        match self.node.kind() {
+            Kind::Unknown => Err(Error::temporarily_unavailable("the node is starting")),
+            Kind::Plain if self.hosting.node_ids.len() > 1 => Err(Error::not_supported(
+                "an idempotency key needs a replicated service or a single node: a retry could reach another node, and run again",
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    fn make_offer(&self, inbox: &str) -> Result<()> {
+        // A client must not take a member that is starting for a plain node.
+        if self.node.kind() == Kind::Unknown {
+            return Ok(());
+        }
+
+        let offer = Offer {
+            host: self.id.clone(),
+            takes_requests: self.transport.takes_requests(),
+            is_replicated: self.node.kind() == Kind::Replicated,
+            leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
+            answers_probes: true,
+            has_cluster: self.node.status().map(|status| status.cluster.is_some()),
+            one_way_types: self.node.one_way_types(),
+            has_leader: self.node.status().map(|status| status.has_leader),
+            session: self.transport.session(),
+            single_node: self.single_node(),
+        };
+        self.transport.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)
+    }
+
+    /// A program that takes probes knows keys and follow-ups, and names a request that ends it. Retries could keep any other crashing.
+    fn single_node(&self) -> Option<SingleNode> {
+        let is_single = self.node.kind() == Kind::Plain && self.hosting.node_ids.len() == 1;
+        (is_single && self.node.takes_probes).then_some(SingleNode { is_atomic: self.node.is_atomic })
+    }
+
+    async fn receive_operation(&self, inbox: &str, operation: &str, payload: &[u8]) -> Result<()> {
+        let line = match self.node.kind() {
+            // The other types with this prefix are for the member's peers.
+            _ if !Operation::NAMES.contains(&operation) => {
+                Err(Error::not_supported("this host knows no such operation"))
+            }
+            Kind::Plain => Err(Error::not_supported("the node is not replicated")),
+            Kind::Unknown => Err(Error::temporarily_unavailable("the node is not running")),
+            Kind::Replicated => request_line(
+                &format!("{OPERATOR}{inbox}"),
+                &self.hosting.id,
+                &format!("{PREFIX}{operation}"),
+                payload,
+            ),
+        };
+
+        match line.and_then(|line| self.node.send(line)) {
+            Ok(()) => Ok(()),
+            Err(error) => self.transport.reply_to_operator(inbox, error_body(&error).into()).await,
+        }
+    }
+
+    /// A client and an operator get only the body, and another node the whole line.
+    async fn route(&mut self, text: &Bytes) -> Result<()> {
+        if text.len() > MAX_LINE_BYTES {
+            return Err(Error::malformed_request(format_args!(
+                "it is longer than {} MiB",
+                MAX_LINE_BYTES >> 20
+            )));
+        }
+
+        let line = Line::read(text)?;
+        match line.receiver() {
+            Receiver::Client => {
+                self.send_to_client(&line.dest, line.body()?);
+                Ok(())
+            }
+            Receiver::Prober => line.body().map(|body| self.take_probe_reply(body)),
+            Receiver::Watcher => self.node.take_status(line.body()?),
+            Receiver::Metrics => {
+                self.metrics.as_ref().map_or(Ok(()), |metrics| metrics.add_sync_times(line.body()?))
+            }
+            Receiver::Operator { inbox } => {
+                let body = text.slice_ref(line.body()?.as_bytes());
+                self.transport.reply_to_operator(inbox, body).await
+            }
+            Receiver::Node if line.dest == STARTER && self.node.take_init_reply(line.body()?) => {
+                self.requests.declare(&self.node.types);
+                Ok(())
+            }
+            Receiver::Node => self.send_to_node(&line.dest, text.clone()).await,
+        }
+    }
+
+    async fn send_to_node(&mut self, receiver: &str, line: Bytes) -> Result<()> {
+        let is_replicated = self.node.kind() == Kind::Replicated;
+        let mut message = ToNode { receiver, line, number: None, is_replicated };
+
+        // Only the transport can tell a node that has joined from a name such as `c1`, which reaches nobody here.
+        if self.hosting.node_ids.iter().all(|listed| listed.as_str() != receiver) {
+            self.outsiders.add_insiders(self.node.status().into_iter().flat_map(|it| it.members.keys()));
+            let number = self.outsiders.note_sent(receiver, &message.line);
+
+            if let Err(error) = check_id(receiver) {
+                self.refuse_call(number)?;
+                return Err(error);
+            }
+            message.number = Some(number);
+        }
+        self.transport.send_to_node(message).await
+    }
+
+    /// Takes the notice that a line has reached nobody.
+    fn receive_notice(&mut self, receiver: &str, number: Option<u64>) -> Result<()> {
+        if let Some(number) = number {
+            self.refuse_call(number)?;
+        }
+        Err(Error::crash(format_args!(
+            "a message was dropped: its receiver `{receiver}` is neither a running node of this service nor a client's inbox"
+        )))
+    }
+
+    fn refuse_call(&mut self, number: u64) -> Result<()> {
+        self.outsiders.refuse(number).map_or(Ok(()), |reply| self.node.send(reply))
+    }
+
+    fn send_to_client(&mut self, inbox: &str, body: &str) {
+        // The server drops such a message without a notice. Only in the host's own account can a client use an inbox again.
+        if !self.requests.is_open(inbox) && (inbox.starts_with(FOREIGN_INBOX) || !is_reply(body)) {
+            self.complaints_about_clients.log(format_args!(
+                "{}: a message to a client is probably dropped: a client gets one message for each request, and this one has no open request here",
+                self.hosting.id
+            ));
+        }
+
+        let error = error_of(body);
+        if error.is_none() {
+            self.probe.note_success();
+        }
+
+        // A member marks these errors itself, and requests to other nodes are not retried.
+        let marked = self.single_node().and_then(|_| mark_handler_error(body));
+        self.answer_client(inbox, marked.as_deref().unwrap_or(body), error);
+    }
+
+    /// If the reply can't be sent, the log and the client get the reason.
+    fn answer_client(&mut self, inbox: &str, body: &str, error: Option<Error>) {
+        let failure = self.transport.reply_to_client(inbox, body.as_bytes(), error.as_ref()).err();
+
+        if let Some(failure) = &failure {
+            self.complaints_about_clients.log(format_args!(
+                "{}: a message was dropped: {}",
+                self.hosting.id,
+                failure.text()
+            ));
+            self.transport.reply_to_client(inbox, error_body(failure).as_bytes(), Some(failure)).ok();
+        }
+        self.requests.end(inbox, failure.or(error));
+    }
+}

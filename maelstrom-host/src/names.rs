@@ -1,0 +1,50 @@
+//! The names of services, nodes, clients and types. They fit the subjects of NATS on any transport, so that a service can change it.
+
+use maelstrom::{Error, Result};
+
+/// An *inbox* is the name under which a sender gets one reply. It begins with this,
+pub const INBOX: &str = "_INBOX.";
+/// or with this if NATS has passed the request from one account to another.
+pub const FOREIGN_INBOX: &str = "_R_.";
+
+/// Returns the name that people see, or an error if the given one is not allowed.
+pub fn service_name(given: Option<&str>) -> Result<&str> {
+    let name = given.unwrap_or("maelstrom");
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
+
+    if name.is_empty() || !name.chars().all(is_allowed) {
+        return Err(Error::malformed_request(format_args!(
+            "{name:?} can't be the name of a service: use only ASCII letters, digits, `-` and `_`"
+        )));
+    }
+    Ok(name)
+}
+
+/// The runtime knows a client by such a name.
+pub fn is_inbox(name: &str) -> bool {
+    name.starts_with(INBOX) || name.starts_with(FOREIGN_INBOX)
+}
+
+/// Returns whether a name has arrived as UTF-8, and has no control characters.
+pub fn is_printable(text: &str) -> bool {
+    !text.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER)
+}
+
+/// Returns whether a text can be the end of a subject, where it stands only for itself.
+pub(crate) fn is_literal(text: &str) -> bool {
+    let is_special =
+        |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');
+
+    !text.contains(is_special) && !text.split('.').any(str::is_empty)
+}
+
+/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
+pub(crate) fn check_id(id: &str) -> Result<()> {
+    if !is_literal(id) || is_inbox(id) {
+        return Err(Error::malformed_request(format_args!(
+            "{id:?} can't be the id of a node: an id has no blanks, `*` or `>`, no empty part between dots, and no \
+             `{INBOX}` or `{FOREIGN_INBOX}` at its beginning"
+        )));
+    }
+    Ok(())
+}

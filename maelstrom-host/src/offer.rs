@@ -1,0 +1,38 @@
+//! What a host says of itself to clients.
+
+use serde::{Deserialize, Serialize};
+
+/// The type of a request that asks a host whether a client would be served. The reply is `$probe_ok`, or an error with the reason.
+pub const PROBE: &str = "$probe";
+
+#[derive(Default, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
+pub struct Offer {
+    pub host: String,
+    pub takes_requests: bool,
+    pub is_replicated: bool,
+    pub leads: bool,
+    /// Whether it answers [`PROBE`]. An earlier host would pass that on to its node.
+    #[serde(default)]
+    pub answers_probes: bool,
+    /// `None` unless a replicated member has said it. Earlier hosts don't tell.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub has_cluster: Option<bool>,
+    /// The types to which its node never replies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub one_way_types: Vec<String>,
+    /// Whether its member knows a leader. Earlier hosts tell neither this nor the rest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub has_leader: Option<bool>,
+    /// Names its connection for clients. With a new one, the replies to earlier requests may be lost.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub session: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub single_node: Option<SingleNode>,
+}
+
+/// A node that is not replicated, has no peers, and knows idempotency keys.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub struct SingleNode {
+    pub is_atomic: bool,
+}

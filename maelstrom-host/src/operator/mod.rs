@@ -1,0 +1,202 @@
+//! An operator's commands. They find the hosts by a roll call, and then send requests to single members.
+
+mod backup_file;
+mod backups;
+mod commands;
+mod members;
+mod progress;
+mod status;
+
+use std::{
+    cell::Cell,
+    time::{Duration, Instant},
+};
+
+use futures_util::StreamExt;
+use maelstrom::{Error, ErrorCode, NodeId, RawPayload, Result};
+use maelstrom_admin::Request;
+use tokio::time::{sleep, timeout};
+
+pub use self::commands::{OperatorCommand, operate};
+use self::progress::{Progress, QUIET_TIME};
+use crate::{
+    names::service_name,
+    report::Report,
+    rules::Roll,
+    transport::{Answer, OperatorTransport},
+};
+
+/// How long a command waits for a server that is starting.
+const SERVER_START_TIME: Duration = Duration::from_secs(5);
+/// How long a roll call waits for its first answer,
+const FIRST_ANSWER_TIME: Duration = Duration::from_secs(6);
+/// then for a host that is known,
+const ROLL_CALL_TIME: Duration = Duration::from_millis(2_500);
+/// and for one that nobody has mentioned. These two grow by the time that the first answer took.
+const STRANGER_TIME: Duration = Duration::from_millis(100);
+/// A member gives up a little earlier, and says why.
+const REPLY_TIME: Duration = Duration::from_secs(12);
+/// How long a command waits for hosts that are starting, or for an election.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// No slowdown lengthens a wait beyond this.
+const MAX_WAIT: Duration = Duration::from_secs(1_800);
+const PAUSE: Duration = Duration::from_millis(200);
+
+pub(crate) struct Operator<T> {
+    transport: T,
+    service: String,
+    /// The greatest slowdown that a roll call has shown.
+    slowdown: Cell<u32>,
+    progress: Progress,
+}
+
+impl<T: OperatorTransport> Operator<T> {
+    async fn connect(service: Option<&str>, connect: impl AsyncFn() -> Result<T>) -> Result<Self> {
+        let service = service_name(service)?.to_owned();
+        let progress = Progress::default();
+        let transport = progress.wait(T::UNCONNECTED, Box::pin(open_connection(connect))).await?;
+
+        Ok(Self { transport, service, slowdown: Cell::new(1), progress })
+    }
+
+    /// Fails if nobody answers on any way. Hosts leave a server that has lost its routes.
+    async fn call_the_roll(&self) -> Result<Roll> {
+        for _ in 1..self.transport.ways() {
+            if let Ok(roll) = self.call_the_roll_here().await {
+                return Ok(roll);
+            }
+            timeout(SERVER_START_TIME, self.change_server()).await.ok();
+        }
+        self.call_the_roll_here().await
+    }
+
+    async fn change_server(&self) {
+        let former = self.transport.session();
+        self.transport.reconnect().await;
+
+        while [None, former].contains(&self.transport.session()) {
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn call_the_roll_here(&self) -> Result<Roll> {
+        let mut answers = self.transport.call_the_roll().await?;
+
+        let began = Instant::now();
+        let mut round_trip = None;
+        let mut roll = Roll(Vec::new());
+        loop {
+            let wait = if roll.is_complete() { STRANGER_TIME } else { ROLL_CALL_TIME };
+            let end = round_trip.map_or(FIRST_ANSWER_TIME, |time| time * 2 + wait);
+
+            let answer = self.progress.wait("not all hosts have answered yet", answers.next());
+            let Ok(Some(answer)) = timeout(end.saturating_sub(began.elapsed()), answer).await else {
+                break;
+            };
+            round_trip.get_or_insert(began.elapsed());
+            roll.0.extend(serde_json::from_slice::<Report>(&answer));
+        }
+
+        if roll.0.is_empty() {
+            return Err(self.transport.why_silent());
+        }
+        roll.0.sort_by(|a, b| (&a.node, a.started).cmp(&(&b.node, b.started)));
+        self.slowdown.set(self.slowdown.get().max(roll.slowdown()));
+        Ok(roll)
+    }
+
+    async fn call<R: Request>(&self, node: &NodeId, request: &R) -> Result<R::Reply> {
+        let session = self.transport.session();
+        let mut answers = self.transport.send(node, R::NAME, serde_json::to_vec(request)?.into()).await?;
+
+        let began = Instant::now();
+        let cause = format!("{node} has not replied to `{}` yet", R::NAME);
+        let body = loop {
+            let Ok(Some(answer)) = timeout(REPLY_TIME, self.progress.wait(&cause, answers.next())).await
+            else {
+                // The member may have become slower since the request has left.
+                let is_running = self.call_the_roll().await.is_ok_and(|roll| roll.of(node).is_some());
+                if is_running
+                    && self.transport.session() == session
+                    && began.elapsed() < self.lengthen(REPLY_TIME)
+                {
+                    continue;
+                }
+                return Err(Error::timeout(format_args!("{node} has not replied")));
+            };
+
+            match answer {
+                Answer::Reply(body) => break body,
+                Answer::Progress => {}
+                Answer::NoHost => {
+                    return Err(Error::temporarily_unavailable(format_args!(
+                        "the host of {node} is not running"
+                    )));
+                }
+            }
+        };
+
+        let payload: RawPayload<'_> = serde_json::from_slice(&body)?;
+        if payload.kind() == "error" {
+            return Err(payload.parse()?);
+        }
+        Ok(serde_json::from_slice(&body)?)
+    }
+
+    /// Returns the report of the leader, once there is one.
+    async fn leader(&self) -> Result<Report> {
+        self.retry(RETRY_TIMEOUT, async || {
+            let roll = self.call_the_roll().await?;
+            roll.require_replicated()?;
+            roll.leader()
+                .cloned()
+                .ok_or_else(|| Error::temporarily_unavailable("the service has no leader: see `status`"))
+        })
+        .await
+    }
+
+    /// Repeats work that is safe to repeat, for as long as its error may pass. The limit counts from the first failure.
+    async fn retry<R>(&self, limit: Duration, mut work: impl AsyncFnMut() -> Result<R>) -> Result<R> {
+        let began = Instant::now();
+        let mut first_failure = None;
+
+        loop {
+            let error = match work().await {
+                Err(error)
+                    if matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable) =>
+                {
+                    error
+                }
+                result => return result,
+            };
+            if first_failure.get_or_insert_with(Instant::now).elapsed() >= self.lengthen(limit) {
+                return Err(error);
+            }
+
+            if began.elapsed() >= QUIET_TIME {
+                self.progress.say(error.text());
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    fn lengthen(&self, time: Duration) -> Duration {
+        (time * self.slowdown.get()).min(MAX_WAIT)
+    }
+}
+
+async fn open_connection<T>(connect: impl AsyncFn() -> Result<T>) -> Result<T> {
+    let began = Instant::now();
+
+    loop {
+        let error = match connect().await {
+            Ok(connection) => return Ok(connection),
+            Err(error) => error,
+        };
+
+        if error.code() != ErrorCode::TemporarilyUnavailable || began.elapsed() >= SERVER_START_TIME {
+            return Err(error);
+        }
+        sleep(PAUSE).await;
+    }
+}

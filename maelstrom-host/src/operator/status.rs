@@ -1,0 +1,176 @@
+//! What the command `status` shows: a row for each node, and what keeps the service from being healthy.
+
+use std::fmt;
+
+use maelstrom::{NodeId, Result};
+use maelstrom_admin::{CheckData, DataCheck, GetStatus, Recovery, Role};
+use serde::Serialize;
+use tokio::time::timeout;
+
+use super::{Operator, ROLL_CALL_TIME};
+use crate::{
+    report::{NodeState, Report},
+    rules::{Checks, Health, Roll},
+    transport::OperatorTransport,
+};
+
+const COLUMNS: [&str; 9] =
+    ["NODE", "ROLE", "TERM", "LAG", "DATA", "DISK", "RESTARTS", "PROGRAM", "DATA-VERSION"];
+
+#[derive(Serialize)]
+pub(crate) struct Status {
+    /// Whether there is no problem, so that one member can be stopped.
+    pub(crate) is_healthy: bool,
+    leader: Option<NodeId>,
+    nodes: Vec<Row>,
+    problems: Vec<String>,
+    /// What an operator should know, although it is no problem.
+    notes: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Row {
+    node: NodeId,
+    role: Standing,
+    term: Option<u64>,
+    /// The number of committed entries that it lacks.
+    lag: Option<u64>,
+    data_bytes: Option<u64>,
+    disk_bytes: Option<u64>,
+    restarts: Option<u64>,
+    takes_requests: bool,
+    election_timeout_ms: Option<u64>,
+    recovery: Option<Recovery>,
+    program: Option<String>,
+    program_version: Option<u32>,
+    data_version: Option<u32>,
+}
+
+/// The most precise word for a node.
+#[derive(Clone, Copy, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Standing {
+    NoAnswer,
+    #[serde(untagged)]
+    OfMember(Role),
+    #[serde(untagged)]
+    OfHost(NodeState),
+}
+
+impl<T: OperatorTransport> Operator<T> {
+    pub(crate) async fn status(&self) -> Result<Status> {
+        let mut roll = self.call_the_roll().await?;
+        let mut checks = Checks::new();
+
+        // One after the other, so that a majority is never busy.
+        for node in Health::to_check(&roll) {
+            let Some(check) = self.check_data(&node).await else {
+                // Its host says why.
+                roll = self.call_the_roll().await?;
+                break;
+            };
+            checks.insert(node, check);
+        }
+        Ok(Status::of(&roll, &Health::of(&roll, &checks)))
+    }
+
+    /// A check may take long, so only a member that has just answered is waited for.
+    async fn check_data(&self, node: &NodeId) -> Option<DataCheck> {
+        timeout(self.lengthen(ROLL_CALL_TIME), self.call(node, &GetStatus {})).await.ok()?.ok()?;
+        self.call(node, &CheckData {}).await.ok()
+    }
+}
+
+impl Status {
+    fn of(roll: &Roll, health: &Health) -> Self {
+        let expected = roll.expected();
+        let silent = expected.iter().filter(|name| roll.of(name).is_none());
+
+        let mut nodes: Vec<Row> =
+            roll.0.iter().map(|report| Row::of(roll, &report.node, Some(report))).collect();
+        nodes.extend(silent.map(|name| Row::of(roll, name, None)));
+        nodes.sort_by(|a, b| a.node.cmp(&b.node));
+
+        Self {
+            is_healthy: health.problems.is_empty(),
+            leader: roll.leader().map(|report| report.node.clone()),
+            nodes,
+            problems: health.problems.iter().map(ToString::to_string).collect(),
+            notes: health.notes.iter().map(ToString::to_string).collect(),
+        }
+    }
+}
+
+impl Row {
+    fn of(roll: &Roll, node: &NodeId, report: Option<&Report>) -> Self {
+        let member = report.and_then(|report| report.member.as_ref());
+        let program = report.and_then(Report::program);
+        let standing =
+            |report: &Report| roll.role_of(report).map_or(Standing::OfHost(report.state), Standing::OfMember);
+
+        Self {
+            node: node.clone(),
+            role: report.map_or(Standing::NoAnswer, standing),
+            term: member.map(|member| member.term),
+            lag: roll.lag_of(node),
+            data_bytes: member.map(|member| member.data_bytes),
+            disk_bytes: report.map(|report| report.disk_bytes),
+            restarts: report.map(|report| report.restarts),
+            takes_requests: report.is_some_and(|report| report.takes_requests),
+            election_timeout_ms: member.and_then(|member| member.election_timeout_ms),
+            recovery: member.and_then(|member| member.recovery.clone()),
+            program: program.map(|program| program.name.clone()),
+            program_version: program.map(|program| program.version),
+            data_version: member.and_then(|member| member.data_version),
+        }
+    }
+
+    fn cells(&self) -> [String; COLUMNS.len()] {
+        let cell = |value: Option<u64>, show: fn(u64) -> String| value.map_or_else(|| "-".to_owned(), show);
+        let number = |value| cell(value, |number| number.to_string());
+        let role = serde_json::json!(self.role).as_str().unwrap_or_default().replace('_', " ");
+
+        let program = self.program.as_ref().zip(self.program_version);
+        let program = program.map_or_else(|| "-".to_owned(), |(name, version)| format!("{name}@{version}"));
+
+        let [data, disk] = [self.data_bytes, self.disk_bytes].map(|bytes| cell(bytes, size));
+        [
+            self.node.to_string(),
+            role,
+            number(self.term),
+            number(self.lag),
+            data,
+            disk,
+            number(self.restarts),
+            program,
+            number(self.data_version.map(u64::from)),
+        ]
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "it is rounded anyway")]
+fn size(bytes: u64) -> String {
+    match bytes {
+        0..1_000 => format!("{bytes} B"),
+        1_000..1_000_000 => format!("{:.1} kB", bytes as f64 / 1e3),
+        _ => format!("{:.1} MB", bytes as f64 / 1e6),
+    }
+}
+
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut table = vec![COLUMNS.map(str::to_owned)];
+        table.extend(self.nodes.iter().map(Row::cells));
+        let width = |column: usize| table.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
+
+        let line = |row: &[String; COLUMNS.len()]| {
+            let cells: Vec<String> =
+                row.iter().enumerate().map(|(column, cell)| format!("{cell:0$}", width(column))).collect();
+            cells.join("  ").trim_end().to_owned()
+        };
+        f.write_str(&table.iter().map(line).collect::<Vec<_>>().join("\n"))?;
+
+        self.problems.iter().try_for_each(|problem| write!(f, "\nproblem: {problem}"))?;
+        self.notes.iter().try_for_each(|note| write!(f, "\nnote: {note}"))
+    }
+}

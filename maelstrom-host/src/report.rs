@@ -1,0 +1,134 @@
+//! What a host says of itself to operators and other hosts.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use maelstrom::NodeId;
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
+use serde::{Deserialize, Serialize};
+
+use crate::{crashes::Work, failing_timers::FailingTimers, identity::Lineage};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Report {
+    pub node: NodeId,
+    pub(crate) node_ids: Vec<NodeId>,
+    /// Names one run of a host.
+    pub host: String,
+    /// The Unix time of its start, in milliseconds.
+    pub started: u64,
+    pub(crate) state: NodeState,
+    pub(crate) restarts: u64,
+    pub(crate) disk_bytes: u64,
+    pub(crate) takes_requests: bool,
+    /// Only a replicated node that answers has one.
+    pub(crate) member: Option<Status>,
+    #[serde(default)]
+    pub(crate) failing_timers: Vec<FailingTimers>,
+    /// What its node was running at its recent ends.
+    #[serde(default)]
+    pub(crate) suspects: Vec<Work>,
+    /// A host of an earlier release sends none, so use [`claim`](Self::claim()).
+    pub(crate) claim: Option<Claim>,
+    /// Whether its storage was deleted or moved while it ran.
+    #[serde(default)]
+    pub(crate) has_lost_directory: bool,
+    /// Why its probe fails, and the next step. It is a text, so that a later release can have further reasons.
+    pub(crate) probe_failure: Option<String>,
+    #[serde(default)]
+    pub(crate) keeps_crashing: bool,
+    /// Only a host that was given several servers surveys them.
+    pub servers: Option<Servers>,
+}
+
+/// The servers through which a host could be reached.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Servers {
+    pub given: usize,
+    /// The addresses of those that do not accept it,
+    pub down: Vec<String>,
+    /// and of those without a route to its own.
+    pub cut_off: Vec<String>,
+}
+
+/// A host's grounds for serving under its service's name. They last while its node is down.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Claim {
+    pub(crate) cluster: Option<Lineage>,
+    /// Whether its data is known to be this service's, because its directory has said so or has been empty.
+    pub(crate) is_verified: bool,
+    /// Whether it has taken requests in this run, at a time when they could succeed.
+    pub(crate) has_served: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum NodeState {
+    /// The host is still finding out whether another has the same id.
+    Unstarted,
+    /// The node has not answered `init`.
+    Starting,
+    Running,
+    /// A replicated node has stopped answering its host.
+    Stuck,
+    /// It has ended, and waits for its restart.
+    Down,
+}
+
+impl Servers {
+    pub fn usable(&self) -> usize {
+        self.given.saturating_sub(self.down.len() + self.cut_off.len())
+    }
+
+    /// Whether the host can connect to most servers, and so to one of any majority.
+    pub fn has_choice(&self) -> bool {
+        self.given > 2 && 2 * self.down.len() < self.given
+    }
+}
+
+impl Report {
+    pub(crate) fn claim(&self) -> Claim {
+        let has_served = self.takes_requests && (self.has_leader() || self.is_plain());
+        let claim = self.claim.unwrap_or(Claim { has_served, ..Claim::default() });
+
+        // The host updates its claim only at its next decision.
+        Claim { cluster: claim.cluster.or_else(|| Lineage::of(self.member.as_ref()?)), ..claim }
+    }
+
+    pub(crate) fn cluster_id(&self) -> Option<u64> {
+        Some(self.claim().cluster?.id)
+    }
+
+    pub(crate) fn program(&self) -> Option<&Program> {
+        self.member.as_ref()?.program.as_ref()
+    }
+
+    /// Whether its node or its data is known to be replicated.
+    pub(crate) fn is_replicated(&self) -> bool {
+        self.member.is_some() || self.cluster_id().is_some()
+    }
+
+    /// Returns its status, if its node is replicated and belongs to a cluster.
+    pub(crate) fn in_cluster(&self) -> Option<&Status> {
+        self.member.as_ref().filter(|member| member.cluster.is_some())
+    }
+
+    /// Whether its node is known not to be replicated.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.state == NodeState::Running && self.member.is_none()
+    }
+
+    pub(crate) fn has_leader(&self) -> bool {
+        self.member.as_ref().is_some_and(|member| member.has_leader)
+    }
+}
+
+/// Returns the factor by which a member has lengthened its timeouts. Whoever waits for it does the same.
+pub(crate) fn slowdown(member: &Status) -> u32 {
+    let factor = member.election_timeout_ms.unwrap_or(0).div_ceil(ELECTION_TIMEOUT_MS);
+    u32::try_from(factor).unwrap_or(u32::MAX).max(1)
+}
+
+pub(crate) fn unix_millis() -> u64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
+}

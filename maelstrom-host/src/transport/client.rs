@@ -1,0 +1,53 @@
+//! What a client needs of a transport. It sends each message once, and decides nothing about calls.
+
+use bytes::Bytes;
+use maelstrom::{Error, RawPayload, Result};
+
+use crate::offer::Offer;
+
+pub trait ClientTransport {
+    /// Sends a request, or without `msg_id` a one-way message. Returns whether it went to the wanted host, and not just to any.
+    /// After an error it never leaves.
+    async fn send(
+        &mut self,
+        host: Option<&str>,
+        msg_id: Option<u64>,
+        payload: &RawPayload<'_>,
+    ) -> Result<bool>;
+
+    /// Asks each host for its offer. The question may be lost.
+    async fn ask_for_offers(&mut self);
+
+    /// Waits for the next event, and reconnects meanwhile. Dropping the future loses nothing.
+    async fn next(&mut self) -> Event;
+
+    /// Returns a number that changes whenever replies may have been lost, or `None` without a connection.
+    fn session(&self) -> Option<u64>;
+
+    /// Returns whether a long message has been on its way since the last call, behind which all others wait.
+    fn is_congested(&mut self) -> bool;
+
+    /// Returns the likely reason if no host answers. Its code is 11 unless somebody has to change a setting.
+    fn why_silent(&self) -> Error;
+
+    /// Returns whether [`reconnect`](Self::reconnect) could lead to other hosts.
+    async fn has_other_way(&self) -> bool;
+
+    /// Ends the session, and begins another.
+    async fn reconnect(&mut self);
+
+    /// Waits a while for the sent messages to leave the process.
+    async fn flush(&self);
+}
+
+pub enum Event {
+    Reply {
+        msg_id: u64,
+        body: Result<Bytes>,
+    },
+    Offer(Offer),
+    /// The offer of a host that can't be addressed, or asked again.
+    OfferOfAny(Offer),
+    /// The other side will end this session soon.
+    Closing,
+}

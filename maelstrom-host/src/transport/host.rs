@@ -1,0 +1,114 @@
+//! What a host needs of a transport. Any message may be lost, but none may arrive twice or minutes late.
+
+use bytes::Bytes;
+use maelstrom::{Error, Result};
+
+use crate::{
+    host::Totals,
+    report::{Report, Servers},
+};
+
+pub trait HostTransport {
+    /// Returns `None` if it has to be [reopened](Self::reopen). Dropping the future loses nothing.
+    async fn next(&mut self, includes_clients: bool) -> Option<Mail>;
+
+    /// Does its own periodic work. The host calls it ten times a second.
+    fn tick(&mut self);
+
+    /// Drops its connections with all that waits in them, and connects again in the background.
+    async fn reopen(&mut self) -> Result<()>;
+
+    /// Refuses the requests that are still on their way, and waits a while for the sent messages to leave.
+    async fn close(self);
+
+    /// Whether it can send to nodes.
+    fn is_up(&self) -> bool;
+
+    /// Returns the state of its brokers, if it has several.
+    fn servers(&self) -> Option<Servers>;
+
+    async fn send_to_node(&self, message: ToNode<'_>) -> Result<()>;
+
+    /// Asks each host for its [report](FromMember::Report).
+    async fn call_the_roll(&self) -> Result<()>;
+
+    /// Sends the host's report, even if too many other messages wait.
+    async fn answer_roll_call(&self, inbox: &str, report: Bytes) -> Result<()>;
+
+    async fn reply_to_operator(&self, inbox: &str, body: Bytes) -> Result<()>;
+
+    /// Begins or ceases to take the requests that are for any host.
+    fn take_requests(&mut self, is_wanted: bool);
+
+    fn takes_requests(&self) -> bool;
+
+    /// `error` is the body's error, if it is one. A failure is indefinite, because the node may have handled the request.
+    fn reply_to_client(&self, inbox: &str, body: &[u8], error: Option<&Error>) -> Result<()>;
+
+    /// Returns a number that changes whenever replies to clients may have been lost.
+    fn session(&self) -> Option<u32>;
+
+    /// Sends a message to this host on the way that clients take.
+    fn send_probe(&mut self);
+
+    /// Returns whether a probe has arrived since the last call.
+    fn take_returned_probe(&mut self) -> bool;
+
+    /// Returns what is known to keep clients out, and the next step.
+    fn refusal(&self) -> Option<String>;
+}
+
+/// A message by the role of its sender, for which the transport vouches. An error stands for one that it has ignored.
+pub enum Mail {
+    Member(Result<FromMember>),
+    Client(Result<FromClient>),
+}
+
+/// A message of another host, or of an operator.
+pub enum FromMember {
+    Line(Bytes),
+    Operation {
+        inbox: String,
+        name: String,
+        payload: Bytes,
+    },
+    RollCall {
+        inbox: String,
+    },
+    Report(Box<Report>),
+    /// A line was dropped. With its [number](ToNode::number), it has certainly reached nobody.
+    NoReceiver {
+        receiver: String,
+        number: Option<u64>,
+    },
+}
+
+pub enum FromClient {
+    /// A direct request names this host, and so arrives even if the host takes none.
+    Request {
+        inbox: String,
+        kind: String,
+        payload: Bytes,
+        is_direct: bool,
+    },
+    CallForOffers {
+        inbox: String,
+    },
+    /// A tool asks about the host, in a format of the transport.
+    Inquiry {
+        inbox: String,
+        answer: Describe,
+    },
+}
+
+type Describe = Box<dyn FnOnce(&Report, &Totals) -> Option<String>>;
+
+/// A line for another node.
+pub struct ToNode<'m> {
+    pub receiver: &'m str,
+    pub line: Bytes,
+    /// Asks for [`FromMember::NoReceiver`] if no host runs the receiver.
+    pub number: Option<u64>,
+    /// Whether the sender is a replicated member.
+    pub is_replicated: bool,
+}

@@ -1,0 +1,20 @@
+//! What a transport does for a client, a host and an operator. It carries messages, and knows who has sent each. All that follows
+//! from a message is decided elsewhere in this crate.
+
+#![expect(async_fn_in_trait, reason = "each transport stays on one thread")]
+
+mod client;
+#[cfg(feature = "cli")]
+mod host;
+#[cfg(feature = "cli")]
+mod operator;
+
+pub use self::client::{ClientTransport, Event};
+#[cfg(feature = "cli")]
+pub use self::{
+    host::{FromClient, FromMember, HostTransport, Mail, ToNode},
+    operator::{Answer, OperatorTransport},
+};
+
+/// The longest line of a node, as in the workbench.
+pub const MAX_LINE_BYTES: usize = 64 << 20;

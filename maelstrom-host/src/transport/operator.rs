@@ -1,0 +1,41 @@
+//! What an operator's commands need of a transport. They have their own timeouts and retries.
+
+use bytes::Bytes;
+use futures_util::stream::LocalBoxStream;
+use maelstrom::{Error, Result};
+
+pub trait OperatorTransport {
+    /// What a command says while it waits for its connection.
+    const UNCONNECTED: &str;
+
+    /// Asks each host for its report, and returns the answers as JSON.
+    async fn call_the_roll(&self) -> Result<LocalBoxStream<'static, Bytes>>;
+
+    /// Sends an operation to the host of a node.
+    async fn send(
+        &self,
+        node: &str,
+        operation: &str,
+        payload: Bytes,
+    ) -> Result<LocalBoxStream<'static, Answer>>;
+
+    /// Returns a number that changes whenever replies may have been lost, or `None` without a connection.
+    fn session(&self) -> Option<u64>;
+
+    /// Returns the likely reasons if no host answers.
+    fn why_silent(&self) -> Error;
+
+    /// Returns the number of connections that may lead to different hosts.
+    fn ways(&self) -> usize;
+
+    /// Ends the session, and begins one on the next way.
+    async fn reconnect(&self);
+}
+
+pub enum Answer {
+    Reply(Bytes),
+    /// More of a long reply has arrived.
+    Progress,
+    /// No host runs the node.
+    NoHost,
+}

@@ -1,6 +1,9 @@
 //! The exit status of a host or a gateway, which tells its supervisor whether to start it again.
 
-use std::process::ExitCode;
+use std::{
+    io::{self, Write},
+    process::ExitCode,
+};
 
 use maelstrom::{Error, ErrorCode, Result};
 use tracing::error;
@@ -20,6 +23,14 @@ pub fn of(settings: Result<()>, run: impl FnOnce() -> Result<()>) -> ExitCode {
 
     error!("{}", error.text());
     status.into()
+}
+
+/// Prints the error of a command that a person has typed.
+pub fn of_command(outcome: Result<ExitCode>) -> ExitCode {
+    outcome.unwrap_or_else(|error| {
+        writeln!(io::stderr(), "error: {}", error.text()).ok();
+        ExitCode::FAILURE
+    })
 }
 
 /// Whether the program must not run on its data, or its credentials or permissions are refused.

@@ -143,7 +143,7 @@ pub(crate) fn response(status: StatusCode, content_type: &'static str, body: imp
         .expect("the headers are valid")
 }
 
-fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
 
     socket.set_reuseaddr(true)?;

@@ -1,60 +1,75 @@
-//! Runs Maelstrom nodes as a service, over any transport. It has no public interface: use it through `maelstrom-nats`.
-
-#![allow(missing_docs, missing_debug_implementations, reason = "only our own crates can use its items")]
+#![doc = include_str!("../docs/crate.md")]
+#![allow(
+    missing_docs,
+    missing_debug_implementations,
+    reason = "nearly all its items are only for our own crates"
+)]
 #![cfg_attr(
     not(feature = "cli"),
     allow(dead_code, reason = "the client shares its modules with the programs")
 )]
 
 // A `host` runs one node's program, and carries its lines. The typed `client` calls a service, and an `operator` looks after one.
-// Each has its own interface in `transport`. The `gateway` is a client that takes its calls from HTTP.
+// Each has its own interface in `transport`. The `gateway` is a client that takes its calls from HTTP. `direct` implements
+// the interfaces over TCP, and `program` is the command line around it.
 //
 // All know the members of a replicated service only through `maelstrom-admin`, so this crate does not link openraft.
 
+mod budget;
 mod client;
 mod environment;
 mod names;
 mod offer;
 mod transport;
 
-#[cfg(feature = "cli")]
-mod budget;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod command_line;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod crashes;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod exit_status;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod failing_timers;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod gateway;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod host;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod http_server;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod identity;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod logging;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod operator;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod report;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod rules;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod signals;
 
-/// For the crates of transports. **Not part of the public interface.**
+#[cfg(feature = "client")]
+mod direct;
+#[cfg(feature = "cli")]
+mod program;
+#[cfg(feature = "client")]
+mod typed_client;
+
+#[cfg(feature = "client")]
+pub use self::typed_client::Client;
+
+/// For this package's program, and for `maelstrom-nats`. **Not part of the public interface.**
 #[doc(hidden)]
 pub mod __private {
     #[cfg(feature = "cli")]
+    pub use crate::program::main;
+    #[cfg(feature = "hosting")]
     pub use crate::{
         budget::{Budget, Reservation},
         command_line::{block_on, parse, resolve, split, trim},
-        exit_status::of as exit_status_of,
-        gateway::run as run_gateway,
+        exit_status::{of as exit_status_of, of_command as exit_status_of_command},
+        gateway::Socket as GatewaySocket,
         host::{Hosting, Rare, Timing, Totals, error_body, run as run_host},
         logging::init as init_logging,
         operator::{OperatorCommand, operate},

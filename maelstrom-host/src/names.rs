@@ -6,10 +6,17 @@ use maelstrom::{Error, Result};
 pub const INBOX: &str = "_INBOX.";
 /// or with this if NATS has passed the request from one account to another.
 pub const FOREIGN_INBOX: &str = "_R_.";
+/// What people see of a service without a name.
+const UNNAMED: &str = "maelstrom";
+
+/// The inverse of [`service_name`].
+pub(crate) fn given_name(name: &str) -> Option<&str> {
+    (name != UNNAMED).then_some(name)
+}
 
 /// Returns the name that people see, or an error if the given one is not allowed.
 pub fn service_name(given: Option<&str>) -> Result<&str> {
-    let name = given.unwrap_or("maelstrom");
+    let name = given.unwrap_or(UNNAMED);
     let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
 
     if name.is_empty() || !name.chars().all(is_allowed) {

@@ -1,6 +1,9 @@
 //! What a host says of itself to operators and other hosts.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::{
+    collections::BTreeMap,
+    time::{SystemTime, UNIX_EPOCH},
+};
 
 use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
@@ -38,6 +41,19 @@ pub struct Report {
     pub(crate) keeps_crashing: bool,
     /// Only a host that was given several servers surveys them.
     pub servers: Option<Servers>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) network: Option<Network>,
+}
+
+/// The state of a host that connects to the others itself. Failures are texts, so that a later release can have further ones.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Network {
+    /// For each other member in its folder, why it has no connection there.
+    pub(crate) links: BTreeMap<NodeId, Option<String>>,
+    /// The seconds until each certificate expires: its own, and those of its clients and operators.
+    pub(crate) certificates: BTreeMap<String, u64>,
+    /// Why it can't use the files that are now in its folder.
+    pub(crate) folder_failure: Option<String>,
 }
 
 /// The servers through which a host could be reached.

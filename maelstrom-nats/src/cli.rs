@@ -1,18 +1,11 @@
 //! The command lines of `maelstrom-nats`, and of its earlier form `nats-host`.
 
-use std::{
-    env,
-    ffi::OsString,
-    io::{self, Write},
-    net::SocketAddr,
-    path::PathBuf,
-    process::ExitCode,
-};
+use std::{env, ffi::OsString, net::SocketAddr, path::PathBuf, process::ExitCode};
 
 use clap::{Args, Parser, Subcommand};
 use maelstrom_host::__private::{
-    Hosting, OperatorCommand, Timing, block_on, exit_status_of, init_logging, operate, parse, resolve,
-    run_gateway, run_host, split, trim,
+    GatewaySocket, Hosting, OperatorCommand, Timing, block_on, exit_status_of, exit_status_of_command,
+    init_logging, operate, parse, resolve, run_host, split, trim,
 };
 use tracing::error;
 
@@ -188,15 +181,12 @@ fn main_of_gateway(listen: SocketAddr, metrics: Option<SocketAddr>, options: Opt
         let subjects = options.subjects()?;
         let connect = || client::transport::Transport::connect(options);
 
-        block_on(run_gateway(listen, metrics, subjects.service(), connect))
+        block_on(async { GatewaySocket::bind(listen, 0)?.serve(metrics, subjects.service(), connect).await })
     })
 }
 
 fn main_of_operator(command: OperatorCommand, options: &Options) -> ExitCode {
     let connect = || operator::Transport::connect(options);
 
-    block_on(operate(command, options.service.as_deref(), connect)).unwrap_or_else(|error| {
-        writeln!(io::stderr(), "error: {}", error.text()).ok();
-        ExitCode::FAILURE
-    })
+    exit_status_of_command(block_on(operate(command, options.service.as_deref(), connect)))
 }

@@ -7,19 +7,19 @@ use std::time::{Duration, Instant, SystemTime};
 /// A smaller difference between the clocks is noise, which must not add up.
 const MIN_SUSPENSION: Duration = Duration::from_millis(100);
 
-pub(super) struct Clock {
+pub(crate) struct Clock {
     elapsed: Duration,
     monotonic: Instant,
     wall: SystemTime,
 }
 
 impl Clock {
-    pub(super) fn start() -> Self {
+    pub(crate) fn start() -> Self {
         Self { elapsed: Duration::ZERO, monotonic: Instant::now(), wall: SystemTime::now() }
     }
 
     /// Returns the time since the start. A wall clock that is set ahead counts as a suspension, which only ends calls early.
-    pub(super) fn now(&mut self) -> Duration {
+    pub(crate) fn now(&mut self) -> Duration {
         self.advance(Instant::now(), SystemTime::now())
     }
 

@@ -4,7 +4,7 @@
 
 mod attempts;
 mod caller;
-mod clock;
+pub(crate) mod clock;
 mod hosts;
 mod keyed_call;
 pub(crate) mod raw;

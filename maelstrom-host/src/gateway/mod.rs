@@ -59,54 +59,69 @@ struct Gateway {
     has_stopped: SetOnce<()>,
 }
 
-/// Runs until SIGTERM, SIGINT or SIGHUP. It fails if it can't listen, or its options or credentials are wrong.
-pub async fn run<T: ClientTransport, F: Future<Output = Result<T>>>(
-    address: SocketAddr,
-    metrics: Option<SocketAddr>,
-    service: &str,
-    connect: impl FnOnce() -> F + Clone + Send + 'static,
-) -> Result<()> {
-    let mut signals = Signals::catch()?;
-    let max_connections = raise_limit_of_files();
-    let server = Server::bind(address, max_connections)?;
+/// A gateway that listens, and does not serve yet.
+pub struct Socket {
+    server: Server,
+    max_connections: usize,
+    signals: Signals,
+}
 
-    info!("listening on http://{}, for up to {max_connections} connections", server.address);
-    if !address.ip().is_loopback() {
-        warn!("whoever reaches this address can call the service, so let only your proxy reach it");
+impl Socket {
+    /// `files_of_host` are the files that a host in the same process needs.
+    pub fn bind(address: SocketAddr, files_of_host: usize) -> Result<Self> {
+        let signals = Signals::catch()?;
+        let max_connections = raise_limit_of_files(files_of_host);
+        let server = Server::bind(address, max_connections)?;
+
+        info!("listening on http://{}, for up to {max_connections} connections", server.address);
+        if !address.ip().is_loopback() {
+            warn!("whoever reaches this address can call the service, so let only your proxy reach it");
+        }
+        Ok(Self { server, max_connections, signals })
     }
 
-    let monitor = Arc::new(Monitor::new(service));
-    if let Some(address) = metrics {
-        let (server, site) = (Server::bind(address, MAX_METRICS_CONNECTIONS)?, Arc::clone(&monitor));
+    /// Runs until SIGTERM, SIGINT or SIGHUP. It fails if its options or credentials are wrong.
+    pub async fn serve<T: ClientTransport, F: Future<Output = Result<T>>>(
+        self,
+        metrics: Option<SocketAddr>,
+        service: &str,
+        connect: impl FnOnce() -> F + Clone + Send + 'static,
+    ) -> Result<()> {
+        let Self { server, max_connections, mut signals } = self;
 
-        info!("the metrics are at http://{}/metrics", server.address);
-        tokio::spawn(async move { server.serve(site).await });
+        let monitor = Arc::new(Monitor::new(service));
+        if let Some(address) = metrics {
+            let (server, site) = (Server::bind(address, MAX_METRICS_CONNECTIONS)?, Arc::clone(&monitor));
+
+            info!("the metrics are at http://{}/metrics", server.address);
+            tokio::spawn(async move { server.serve(site).await });
+        }
+
+        let gateway = Arc::new(Gateway {
+            monitor,
+            client: watch::Sender::new(Err(Error::temporarily_unavailable(
+                "the gateway has not found its service yet",
+            ))),
+            requests: Room::new(MAX_REQUEST_BYTES, max_connections),
+            responses: Budget::new(MAX_RESPONSE_BYTES),
+            has_stopped: SetOnce::new(),
+        });
+
+        select! {
+            never = server.serve(Arc::clone(&gateway)) => match never {},
+            Err(error) = gateway.connect(service, connect) => return Err(error),
+            () = signals.next() => {}
+        }
+
+        let mut drained = pin!(server.drain());
+        if timeout(STOP_TIME, &mut drained).await.is_err() {
+            gateway.has_stopped.set(()).ok();
+            timeout(STOP_TIME, drained).await.ok();
+        }
+
+        info!("the gateway has stopped");
+        Ok(())
     }
-
-    let gateway = Arc::new(Gateway {
-        monitor,
-        client: watch::Sender::new(Err(Error::temporarily_unavailable(
-            "the gateway has not found its service yet",
-        ))),
-        requests: Room::new(MAX_REQUEST_BYTES, max_connections),
-        responses: Budget::new(MAX_RESPONSE_BYTES),
-        has_stopped: SetOnce::new(),
-    });
-
-    select! {
-        never = server.serve(Arc::clone(&gateway)) => match never {},
-        Err(error) = gateway.connect(service, connect) => return Err(error),
-        () = signals.next() => {}
-    }
-
-    let mut drained = pin!(server.drain());
-    if timeout(STOP_TIME, &mut drained).await.is_err() {
-        gateway.has_stopped.set(()).ok();
-        timeout(STOP_TIME, drained).await.ok();
-    }
-
-    info!("the gateway has stopped");
-    Ok(())
 }
 
 impl Gateway {
@@ -194,13 +209,13 @@ fn is_from_node(answer: &Answer) -> bool {
 }
 
 /// Returns the number of connections that the limit then allows. With more, no file would be left to reconnect.
-fn raise_limit_of_files() -> usize {
-    const WANTED: u64 = (MAX_CONNECTIONS + OTHER_FILES) as u64;
+fn raise_limit_of_files(files_of_host: usize) -> usize {
+    let wanted = (MAX_CONNECTIONS + OTHER_FILES + files_of_host) as u64;
 
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let raised = current.map(|current| current.max(WANTED).min(maximum.unwrap_or(u64::MAX)));
+    let raised = current.map(|current| current.max(wanted).min(maximum.unwrap_or(u64::MAX)));
     let files = setrlimit(Resource::Nofile, Rlimit { current: raised, maximum }).map_or(current, |()| raised);
 
     let files = files.and_then(|files| usize::try_from(files).ok()).unwrap_or(usize::MAX);
-    files.saturating_sub(OTHER_FILES).clamp(2, MAX_CONNECTIONS)
+    files.saturating_sub(OTHER_FILES + files_of_host.min(files / 2)).clamp(2, MAX_CONNECTIONS)
 }

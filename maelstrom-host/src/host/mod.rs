@@ -357,6 +357,7 @@ impl<T: HostTransport> Host<T> {
             probe_failure: self.probe_failure.clone(),
             keeps_crashing: self.crash_loop.goes_on(self.node.age()),
             servers: self.transport.servers(),
+            network: self.transport.network(),
         }
     }
 

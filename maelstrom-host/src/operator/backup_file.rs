@@ -180,7 +180,7 @@ impl<R: BufRead> Reader<R> {
         }
         if let Some(version) = header["version"].as_u64().filter(|version| *version > VERSION) {
             return Err(reader.refusal(format_args!(
-                "has version {version}, and this release reads {VERSION}: upgrade `maelstrom-nats`"
+                "has version {version}, and this release reads {VERSION}: upgrade this program"
             )));
         }
 
@@ -346,7 +346,7 @@ mod tests {
     #[test]
     fn a_newer_version_is_named() {
         let error = read(br#"{"format":"maelstrom backup","version":2}"#).unwrap_err();
-        assert!(error.text().ends_with("has version 2, and this release reads 1: upgrade `maelstrom-nats`"));
+        assert!(error.text().ends_with("has version 2, and this release reads 1: upgrade this program"));
     }
 
     #[test]

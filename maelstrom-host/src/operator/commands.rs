@@ -49,7 +49,7 @@ pub struct BackupArguments {
     /// Read this running member, which needs no majority
     #[arg(long, value_name = "ID", conflicts_with = "directory")]
     member: Option<String>,
-    /// Read the directory of a stopped node, replicated or not, which needs no NATS
+    /// Read the directory of a stopped node, replicated or not, which needs no running host
     #[arg(long, value_name = "DIR")]
     directory: Option<PathBuf>,
 }
@@ -58,7 +58,7 @@ pub struct BackupArguments {
 pub struct RestoreArguments {
     /// The file that `backup` has written, or `-` for stdin
     file: PathBuf,
-    /// Only check and describe the file, which needs no NATS
+    /// Only check and describe the file, which needs no running host
     #[arg(long)]
     dry_run: bool,
 }

@@ -14,6 +14,7 @@ use super::{Operator, PAUSE, QUIET_TIME, RETRY_TIMEOUT};
 use crate::{
     names::check_id,
     report::{Report, unix_millis},
+    rules::require_links,
     transport::OperatorTransport,
 };
 
@@ -31,7 +32,13 @@ impl<T: OperatorTransport> Operator<T> {
         check_id(node)?;
 
         // A misspelt name would be waited for until the end.
-        self.retry(RETRY_TIMEOUT, async || self.call_the_roll().await?.check_applicant(node)).await?;
+        self.retry(RETRY_TIMEOUT, async || {
+            let roll = self.call_the_roll().await?;
+
+            require_links(&roll, self.transport.links().as_ref(), node)?;
+            roll.check_applicant(node)
+        })
+        .await?;
 
         self.change(&AddMember { node: node.clone() }).await
     }
@@ -127,6 +134,22 @@ impl<T: OperatorTransport> Operator<T> {
             })
         });
         leader.await.map_err(|error| Error::crash(error.text()))
+    }
+}
+
+/// Waits for a single node, and bootstraps its cluster if it is replicated and has none.
+pub(crate) async fn init_if_new<T: OperatorTransport>(
+    service: Option<&str>,
+    connect: impl AsyncFn() -> Result<T>,
+) -> Result<()> {
+    let operator = Operator::connect(service, connect).await?;
+
+    loop {
+        match operator.call_the_roll().await.ok().and_then(|mut roll| roll.0.pop()) {
+            Some(report) if report.is_plain() || report.cluster_id().is_some() => return Ok(()),
+            Some(report) if report.is_replicated() => return operator.init().await.map(drop),
+            _ => sleep(PAUSE).await,
+        }
     }
 }
 

@@ -18,6 +18,8 @@ use maelstrom_admin::Request;
 use tokio::time::{sleep, timeout};
 
 pub use self::commands::{OperatorCommand, operate};
+#[cfg(feature = "cli")]
+pub(crate) use self::members::init_if_new;
 use self::progress::{Progress, QUIET_TIME};
 use crate::{
     names::service_name,
@@ -128,6 +130,7 @@ impl<T: OperatorTransport> Operator<T> {
             match answer {
                 Answer::Reply(body) => break body,
                 Answer::Progress => {}
+                Answer::Failure(error) => return Err(error.context(node)),
                 Answer::NoHost => {
                     return Err(Error::temporarily_unavailable(format_args!(
                         "the host of {node} is not running"

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use super::{Operator, ROLL_CALL_TIME};
 use crate::{
     report::{NodeState, Report},
-    rules::{Checks, Health, Roll},
+    rules::{Checks, Health, Roll, problems_of_operator},
     transport::OperatorTransport,
 };
 
@@ -71,7 +71,12 @@ impl<T: OperatorTransport> Operator<T> {
             };
             checks.insert(node, check);
         }
-        Ok(Status::of(&roll, &Health::of(&roll, &checks)))
+
+        let mut health = Health::of(&roll, &checks);
+        if let Some(links) = self.transport.links() {
+            health.problems.extend(problems_of_operator(&roll, &links));
+        }
+        Ok(Status::of(&roll, &health))
     }
 
     /// A check may take long, so only a member that has just answered is waited for.

@@ -32,6 +32,14 @@ pub(crate) enum Problem {
     NoLeader,
     LostMajority,
     LastServer(MissingServers),
+    Unreachable {
+        who: String,
+        failure: String,
+    },
+    WrongFolder {
+        node: NodeId,
+        failure: String,
+    },
     NoFitMember,
     NoData,
     NoDataInSight,
@@ -68,6 +76,7 @@ pub(crate) enum Note {
     DifferentNames,
     MissingServers(MissingServers),
     NoMember(NodeId),
+    Expiring { holder: String, remaining_s: u64 },
     // No problem, since the upgrade that mends them waits for `status` to succeed.
     FailingTimers(NodeId, FailingTimers),
     CheckedOnlyAtStart(NodeId),
@@ -123,6 +132,8 @@ impl fmt::Display for Problem {
                  lost, save a surviving member with `backup FILE --member ID`, and `restore` that file",
             ),
             Self::LastServer(missing) => missing.fmt(f),
+            Self::Unreachable { who, failure } => write!(f, "{who} can't reach {failure}"),
+            Self::WrongFolder { node, failure } => write!(f, "{node} would not start again, so copy its folder anew: {failure}"),
             Self::NoFitMember => f.write_str(
                 "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
                  stop all hosts, move their directories aside, start them again, and `restore` the right one",
@@ -188,7 +199,7 @@ impl Fault {
             Self::Recovering(Some(recovery)) => &format!("{recovery}: {}", step_of_recovery(recovery)),
             Self::Inactive => "takes no part: see its log",
             Self::Joining => "has no vote yet: once the service has a leader, wait while it copies the data",
-            Self::Behind => "has not caught up with the leader: wait, or check its link to NATS",
+            Self::Behind => "has not caught up with the leader: wait, or check its network",
             Self::Idle => "takes no requests: see its log",
         };
         text.to_owned()
@@ -222,6 +233,12 @@ impl fmt::Display for Note {
                 f.write_str("the programs have different names: check that they are versions of one service")
             }
             Self::MissingServers(missing) => missing.fmt(f),
+            Self::Expiring { holder, remaining_s } => write!(
+                f,
+                "the certificate of `{holder}` expires in {} d {} h: run `renew`, and copy the folders again",
+                remaining_s / 86_400,
+                remaining_s % 86_400 / 3_600
+            ),
             Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
             Self::FailingTimers(node, timers) => {
                 write!(

@@ -9,6 +9,7 @@ use super::{
     Roll,
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
     findings::{Fault, MissingServers, Note, Problem},
+    network,
 };
 use crate::report::{NodeState, Report, Servers};
 
@@ -53,6 +54,8 @@ impl Health {
             problems.extend(fault.map(|fault| Problem::Node(report.node.clone(), fault)));
         }
 
+        problems.extend(network::problems(roll));
+
         if problems.is_empty() {
             let unchecked = roll
                 .0
@@ -62,6 +65,8 @@ impl Health {
         }
 
         let mut notes = notes(roll, checks);
+        notes.extend(network::notes(roll));
+
         for missing in missing_servers(roll) {
             // As with members, whoever has fewer than three gets only a note.
             if missing.servers.given >= 3 && missing.servers.usable() <= 1 {

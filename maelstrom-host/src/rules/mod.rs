@@ -7,6 +7,7 @@
 //! | `admission.rs` | May this host run, and take requests? `neighbours.rs` has what it knows of the others. |
 //! | `roll.rs` | Who leads, and may a cluster be created or a node be added? |
 //! | `serving.rs` | Would a client of this host be served? |
+//! | `network.rs` | Can the members reach each other, and for how long do their certificates last? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;
@@ -14,6 +15,7 @@ mod clusters;
 mod findings;
 mod health;
 mod neighbours;
+mod network;
 mod roll;
 mod serving;
 #[cfg(test)]
@@ -23,6 +25,7 @@ pub(crate) use self::{
     admission::{Admission, Contents, Decision, Refusal},
     health::{Checks, Health},
     neighbours::{Neighbours, ROLL_CALL_INTERVAL},
+    network::{problems_of_operator, require_links},
     roll::Roll,
     serving::{check_health, check_readiness},
 };

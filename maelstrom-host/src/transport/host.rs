@@ -5,7 +5,7 @@ use maelstrom::{Error, Result};
 
 use crate::{
     host::Totals,
-    report::{Report, Servers},
+    report::{Network, Report, Servers},
 };
 
 pub trait HostTransport {
@@ -25,7 +25,14 @@ pub trait HostTransport {
     fn is_up(&self) -> bool;
 
     /// Returns the state of its brokers, if it has several.
-    fn servers(&self) -> Option<Servers>;
+    fn servers(&self) -> Option<Servers> {
+        None
+    }
+
+    /// Returns the state of its links, if it has no broker.
+    fn network(&self) -> Option<Network> {
+        None
+    }
 
     async fn send_to_node(&self, message: ToNode<'_>) -> Result<()>;
 

@@ -4,13 +4,13 @@
 #![expect(async_fn_in_trait, reason = "each transport stays on one thread")]
 
 mod client;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod host;
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 mod operator;
 
 pub use self::client::{ClientTransport, Event};
-#[cfg(feature = "cli")]
+#[cfg(feature = "hosting")]
 pub use self::{
     host::{FromClient, FromMember, HostTransport, Mail, ToNode},
     operator::{Answer, OperatorTransport},

@@ -1,8 +1,10 @@
 //! What an operator's commands need of a transport. They have their own timeouts and retries.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use futures_util::stream::LocalBoxStream;
-use maelstrom::{Error, Result};
+use maelstrom::{Error, NodeId, Result};
 
 pub trait OperatorTransport {
     /// What a command says while it waits for its connection.
@@ -25,6 +27,11 @@ pub trait OperatorTransport {
     /// Returns the likely reasons if no host answers.
     fn why_silent(&self) -> Error;
 
+    /// If it connects to each member itself, returns what is wrong with each of those links.
+    fn links(&self) -> Option<BTreeMap<NodeId, Option<String>>> {
+        None
+    }
+
     /// Returns the number of connections that may lead to different hosts.
     fn ways(&self) -> usize;
 
@@ -38,4 +45,5 @@ pub enum Answer {
     Progress,
     /// No host runs the node.
     NoHost,
+    Failure(Error),
 }

@@ -37,6 +37,7 @@ pub(super) struct Metrics {
     restarts: IntCounter,
     disk_bytes: Gauge,
     servers: Gauges,
+    certificates: Gauges,
     syncs: Histogram,
     failing_timers: Gauges,
     role: Gauges,
@@ -78,6 +79,11 @@ impl Metrics {
             syncs: register(&registry, Histogram::with_opts(syncs)),
             role: gauges("role", &["role"][..], "1 for the member's present role."),
             servers: gauges("nats_servers", &["state"], "NATS servers that the host was given, if several."),
+            certificates: gauges(
+                "certificate_remaining_seconds",
+                &["holder"],
+                "Time until a certificate in use expires.",
+            ),
             failing_timers: gauges(
                 "failing_timers",
                 &["event"],
@@ -127,6 +133,11 @@ impl Metrics {
             for (state, count) in counts {
                 self.servers.with_label_values(&[state]).set(count as u64);
             }
+        }
+
+        self.certificates.reset();
+        for (holder, remaining_s) in report.network.iter().flat_map(|network| &network.certificates) {
+            self.certificates.with_label_values(&[holder]).set(*remaining_s);
         }
 
         self.failing_timers.reset();

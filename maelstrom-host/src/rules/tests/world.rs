@@ -326,6 +326,7 @@ impl World {
             probe_failure: None,
             keeps_crashing: false,
             servers: None,
+            network: None,
         }
     }
 

@@ -1,0 +1,76 @@
+//! What the holder of a certificate may do at a host. Nothing here does input or output.
+
+use std::borrow::Cow;
+
+use maelstrom::{Error, Result};
+use serde::Deserialize;
+
+use super::{
+    certificate::{Holder, Role},
+    frame::{Frame, Kind},
+    handshake::Purpose,
+    members::Members,
+};
+use crate::names::is_inbox;
+
+/// Fails unless the member `own` accepts a connection of `peer` for this purpose.
+pub(super) fn check_connection(
+    own: &Holder,
+    members: &Members,
+    peer: &Holder,
+    purpose: Purpose,
+) -> Result<()> {
+    if peer.service != own.service {
+        return Err(Error::abort(format_args!(
+            "{peer} belongs to the service `{}`, not to `{}`",
+            peer.service, own.service
+        )));
+    }
+    if peer.role == Role::Member && members.address_of(&peer.name).is_none() {
+        return Err(Error::abort(format_args!(
+            "the folder of {} does not list {peer}: copy the latest one",
+            own.name
+        )));
+    }
+
+    match (peer.role, purpose) {
+        // A member makes the requests that it gets by HTTP.
+        (Role::Member, Purpose::Lines)
+        | (Role::Member | Role::Client, Purpose::Requests)
+        | (Role::Operator, Purpose::Operations) => Ok(()),
+        (_, Purpose::Lines) => Err(Error::abort(format_args!("{peer} is no member"))),
+        (_, Purpose::Requests) => Err(Error::abort(format_args!("{peer} is no client"))),
+        (_, Purpose::Operations) => Err(Error::abort(format_args!("{peer} is no operator"))),
+    }
+}
+
+/// Fails unless a connection for this purpose may carry the frame.
+pub(super) fn check_frame(purpose: Purpose, sender: &str, frame: &Frame) -> Result<()> {
+    match (purpose, frame.kind) {
+        (Purpose::Lines, Kind::Line) => check_line(sender, &frame.payload),
+        (Purpose::Lines, Kind::RollCall | Kind::Relay)
+        | (Purpose::Requests, Kind::Request | Kind::CallForOffers)
+        | (Purpose::Operations, Kind::RollCall | Kind::Operation) => Ok(()),
+        (_, kind) => Err(Error::abort(format_args!("it may not send a frame of the kind {kind:?}"))),
+    }
+}
+
+/// A node may pass on a client's request under that client's name, but it can't pass for another node or an operator.
+fn check_line(sender: &str, line: &[u8]) -> Result<()> {
+    #[derive(Deserialize)]
+    struct Line<'l> {
+        #[serde(borrow)]
+        src: Cow<'l, str>,
+    }
+
+    // The node would read what follows as a line of its own.
+    if line.contains(&b'\n') || line.trim_ascii_end().contains(&b'\r') {
+        return Err(Error::abort("it has sent a line with a line break"));
+    }
+
+    let Line { src } = serde_json::from_slice(line)?;
+    if src != sender && !is_inbox(&src) {
+        return Err(Error::abort(format_args!("it has sent a line in the name of `{src:.100}`")));
+    }
+    Ok(())
+}

@@ -1,0 +1,283 @@
+//! One connection after its TLS handshake. Its queues are bounded in bytes, and it ends when the other side falls silent.
+
+use std::{
+    convert::Infallible,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use bytes::{Bytes, BytesMut};
+use futures_util::StreamExt;
+use maelstrom::{Error, Result};
+use tokio::{
+    io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadHalf, WriteHalf, split},
+    select,
+    sync::mpsc,
+    time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout},
+};
+use tokio_util::codec::{FramedRead, LengthDelimitedCodec};
+
+use super::frame::{Frame, Kind, MAX_HEAD_BYTES};
+use crate::{
+    budget::{Budget, Reservation},
+    client::clock::Clock,
+};
+
+/// Each side sends a ping at this interval.
+const TICK: Duration = Duration::from_secs(1);
+/// A connection ends after this many ticks without a byte. So a short stall of this side does not count against the other.
+const SILENT_TICKS: u32 = 5;
+/// After this time in a queue or a stalled program, a request could outlast its idempotency key.
+const MAX_DELAY: Duration = Duration::from_secs(20);
+/// A longer payload is *long*. It is written in pieces of this size.
+pub(super) const SHORT_BYTES: usize = 64 << 10;
+/// Short frames have room of their own, so that an error can still follow long ones.
+const MAX_UNSENT_SHORT_BYTES: usize = 16 << 20;
+const MAX_UNSENT_LONG_BYTES: usize = 64 << 20;
+const MAX_HELLO_BYTES: usize = 4 << 10;
+const FRAMES_PER_FLUSH: usize = 256;
+const FLUSH_TIME: Duration = Duration::from_secs(2);
+const FLUSH_INTERVAL: Duration = Duration::from_millis(1);
+
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for S {}
+
+pub(super) struct Connection {
+    pub(super) input: Input,
+    pub(super) output: Output,
+}
+
+pub(super) struct Input(FramedRead<ReadHalf<Box<dyn Stream>>, LengthDelimitedCodec>);
+
+pub(super) struct Output(BufWriter<WriteHalf<Box<dyn Stream>>>);
+
+/// Queues frames for a connection.
+pub(super) struct Sender {
+    queue: mpsc::UnboundedSender<Unsent>,
+    max_payload: usize,
+    short: Budget,
+    long: Budget,
+    is_receiving_long: AtomicBool,
+}
+
+struct Unsent {
+    head: Vec<u8>,
+    payload: Bytes,
+    /// A reply can do no harm by being late.
+    deadline: Option<Instant>,
+    _reservation: Reservation,
+}
+
+/// Where connections put their frames, each with the `T` of its connection. While it is full, they read nothing.
+pub(super) struct Queue<T> {
+    frames: mpsc::UnboundedSender<(T, Frame, Reservation)>,
+    budget: Budget,
+}
+
+pub(super) type Received<T> = mpsc::UnboundedReceiver<(T, Frame, Reservation)>;
+
+impl<T> Queue<T> {
+    pub(super) fn new(max_bytes: usize) -> (Arc<Self>, Received<T>) {
+        let (frames, received) = mpsc::unbounded_channel();
+        (Arc::new(Self { frames, budget: Budget::new(max_bytes) }), received)
+    }
+}
+
+impl Connection {
+    pub(super) fn new(stream: impl Stream) -> Self {
+        let (input, output) = split(Box::new(stream) as Box<dyn Stream>);
+        let input = LengthDelimitedCodec::builder().max_frame_length(MAX_HELLO_BYTES).new_read(input);
+
+        Self { input: Input(input), output: Output(BufWriter::new(output)) }
+    }
+
+    /// Returns its sender, and the work of carrying frames, which ends with the cause. `check` sees each frame that arrives.
+    pub(super) fn open<T: Clone>(
+        mut self,
+        max_payload: usize,
+        queue: Arc<Queue<T>>,
+        source: T,
+        check: impl Fn(&Frame) -> Result<()>,
+    ) -> (Arc<Sender>, impl Future<Output = Error>) {
+        self.input.0.decoder_mut().set_max_frame_length(max_payload + MAX_HEAD_BYTES);
+
+        let (frames, unsent) = mpsc::unbounded_channel();
+        let sender = Arc::new(Sender {
+            queue: frames,
+            max_payload,
+            short: Budget::new(MAX_UNSENT_SHORT_BYTES),
+            long: Budget::new(MAX_UNSENT_LONG_BYTES),
+            is_receiving_long: AtomicBool::new(false),
+        });
+
+        let shared = Arc::clone(&sender);
+        let work = async move {
+            let Err(error) = select! {
+                end = self.input.receive(&shared, &queue, source, check) => end,
+                end = self.output.send(unsent) => end,
+            };
+            error
+        };
+        (sender, work)
+    }
+}
+
+impl Input {
+    /// Dropping the future loses nothing.
+    pub(super) async fn next(&mut self) -> Result<Frame> {
+        let bytes = self
+            .0
+            .next()
+            .await
+            .ok_or_else(|| Error::temporarily_unavailable("it has closed the connection"))?;
+        let bytes = bytes.map_err(super::handshake::explain)?;
+
+        // The buffer would otherwise keep the size of its longest frame.
+        if bytes.len() > SHORT_BYTES {
+            *self.0.read_buffer_mut() = BytesMut::from(&self.0.read_buffer()[..]);
+        }
+        Frame::read(bytes.freeze())
+    }
+
+    async fn receive<T: Clone>(
+        &mut self,
+        sender: &Sender,
+        queue: &Queue<T>,
+        source: T,
+        check: impl Fn(&Frame) -> Result<()>,
+    ) -> Result<Infallible> {
+        let mut ticks = ticks();
+        let mut clock = Clock::start();
+        let mut last_turn = Duration::ZERO;
+        let (mut silent_ticks, mut buffered) = (0, 0);
+
+        loop {
+            let frame = select! {
+                frame = self.next() => Some(frame?),
+                _ = ticks.tick() => None,
+            };
+
+            let now = clock.now();
+            if now > std::mem::replace(&mut last_turn, now) + MAX_DELAY {
+                return Err(Error::temporarily_unavailable("this side has stalled"));
+            }
+
+            let has_grown = std::mem::replace(&mut buffered, self.0.read_buffer().len()) < buffered;
+            sender.is_receiving_long.store(has_grown && frame.is_none(), Ordering::Relaxed);
+
+            silent_ticks = if frame.is_some() || has_grown { 0 } else { silent_ticks + 1 };
+            if silent_ticks >= SILENT_TICKS {
+                return Err(Error::temporarily_unavailable("it has fallen silent"));
+            }
+
+            if let Some(frame) = frame.filter(|frame| frame.kind != Kind::Ping) {
+                check(&frame)?;
+
+                let reservation = queue.budget.reserve(frame.payload.len()).await;
+                queue.frames.send((source.clone(), frame, reservation)).ok();
+            }
+        }
+    }
+}
+
+impl Output {
+    pub(super) async fn write(&mut self, frame: &Frame) -> Result<()> {
+        self.append(&frame.head()?).await?;
+        self.append(&frame.payload).await?;
+        in_time(self.0.flush()).await
+    }
+
+    /// All frames that wait leave in one write.
+    async fn send(&mut self, mut unsent: mpsc::UnboundedReceiver<Unsent>) -> Result<Infallible> {
+        let mut ticks = ticks();
+        let mut batch = Vec::new();
+
+        loop {
+            select! {
+                _ = unsent.recv_many(&mut batch, FRAMES_PER_FLUSH) => {}
+                _ = ticks.tick() => self.write(&Frame::new(Kind::Ping, 0, "")).await?,
+            }
+
+            for frame in &batch {
+                if frame.deadline.is_none_or(|deadline| Instant::now() < deadline) {
+                    self.append(&frame.head).await?;
+                    self.append(&frame.payload).await?;
+                }
+            }
+
+            in_time(self.0.flush()).await?;
+            batch.clear();
+        }
+    }
+
+    async fn append(&mut self, bytes: &[u8]) -> Result<()> {
+        for piece in bytes.chunks(SHORT_BYTES) {
+            in_time(self.0.write_all(piece)).await?;
+        }
+        Ok(())
+    }
+}
+
+impl Sender {
+    /// After an error, which is definite, the frame never leaves.
+    pub(super) fn send(&self, frame: Frame) -> Result<()> {
+        let bytes = frame.payload.len();
+        if bytes > self.max_payload {
+            return Err(Error::malformed_request(format_args!(
+                "it has {bytes} bytes, but the limit is {} MiB",
+                self.max_payload >> 20
+            )));
+        }
+
+        let budget = if bytes > SHORT_BYTES { &self.long } else { &self.short };
+        let Some(reservation) = budget.try_reserve(bytes) else {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "{} MiB of messages wait for the network",
+                budget.used() >> 20
+            )));
+        };
+
+        let deadline = (frame.kind != Kind::Reply).then(|| Instant::now() + MAX_DELAY);
+        let unsent =
+            Unsent { head: frame.head()?, payload: frame.payload, deadline, _reservation: reservation };
+
+        self.queue.send(unsent).map_err(|_| Error::temporarily_unavailable("the connection has ended"))
+    }
+
+    /// Whether a long frame is on its way, in either direction.
+    pub(super) fn is_congested(&self) -> bool {
+        self.long.used() > 0 || self.is_receiving_long.load(Ordering::Relaxed)
+    }
+
+    /// Waits a while for the queued frames to leave the process.
+    pub(super) async fn flush(&self) {
+        let end = Instant::now() + FLUSH_TIME;
+        tokio::task::yield_now().await;
+
+        while self.short.used() + self.long.used() > 0 && Instant::now() < end {
+            sleep(FLUSH_INTERVAL).await;
+        }
+    }
+
+    pub(super) async fn closed(&self) {
+        self.queue.closed().await;
+    }
+}
+
+fn ticks() -> Interval {
+    let mut ticks = interval_at(Instant::now() + TICK, TICK);
+
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    ticks
+}
+
+async fn in_time(write: impl Future<Output = std::io::Result<()>>) -> Result<()> {
+    let outcome = timeout(MAX_DELAY, write)
+        .await
+        .map_err(|_| Error::temporarily_unavailable("it has stopped reading"))?;
+    outcome.map_err(super::handshake::explain)
+}

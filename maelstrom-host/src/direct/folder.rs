@@ -1,0 +1,257 @@
+//! The folder of a member, a client or an operator. A running program reads it again each second, so no change needs a restart.
+
+use std::{
+    fmt,
+    fs::File,
+    io::Read,
+    path::{Path, PathBuf},
+    sync::{Arc, Weak},
+    thread,
+    time::Duration,
+};
+
+use maelstrom::{Error, Result};
+use tokio::sync::watch;
+use tokio_rustls::rustls::{
+    ClientConfig, RootCertStore, ServerConfig,
+    client::Resumption,
+    crypto::ring,
+    pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject},
+    server::{WebPkiClientVerifier, danger::ClientCertVerifier},
+    version::TLS13,
+};
+use tracing::{info, warn};
+
+use super::{
+    certificate::{Certificate, Role},
+    handshake::explain_tls,
+    members::Members,
+};
+
+/// A certificate and its key. They share a file, so that a renewal replaces both at once.
+pub(crate) const IDENTITY: &str = "identity.pem";
+pub(crate) const AUTHORITIES: &str = "authorities.pem";
+pub(crate) const MEMBERS: &str = "members";
+
+pub(super) const READ_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_FILE_BYTES: u64 = 1 << 20;
+
+/// Its clones share the latest contents that were sound.
+#[derive(Clone)]
+pub(crate) struct Folder(Arc<watch::Sender<State>>);
+
+struct State {
+    contents: Arc<Contents>,
+    /// Why the present files are not in use.
+    failure: Option<String>,
+}
+
+pub(crate) struct Contents {
+    pub(crate) own: Certificate,
+    pub(crate) members: Members,
+    pub(super) connecting: Arc<ClientConfig>,
+    pub(super) accepting: Arc<ServerConfig>,
+    verifier: Arc<dyn ClientCertVerifier>,
+    files: Files,
+}
+
+#[derive(Clone, PartialEq)]
+struct Files {
+    identity: String,
+    authorities: String,
+    members: String,
+}
+
+impl Folder {
+    /// Fails with code 14 if the files are wrong, or belong to another role.
+    pub(crate) fn open(path: &Path, role: Role) -> Result<Self> {
+        let contents = Files::read(path).and_then(|files| Contents::new(path, files))?;
+
+        let holder = &contents.own.holder;
+        if holder.role != role {
+            return Err(Error::abort(format_args!(
+                "{} is the folder of {holder}, but this needs one for the role `{}`",
+                path.display(),
+                role.name()
+            )));
+        }
+
+        let state = Arc::new(watch::Sender::new(State { contents: Arc::new(contents), failure: None }));
+        let (path, watched) = (std::path::absolute(path)?, Arc::downgrade(&state));
+
+        // A slow disk must not hold up a connection.
+        thread::Builder::new().name("maelstrom-folder".to_owned()).spawn(|| keep_reading(path, watched))?;
+        Ok(Self(state))
+    }
+
+    pub(crate) fn contents(&self) -> Arc<Contents> {
+        Arc::clone(&self.0.borrow().contents)
+    }
+
+    pub(super) fn failure(&self) -> Option<String> {
+        self.0.borrow().failure.clone()
+    }
+
+    /// Waits until a certificate has expired or lost its authority, or another check fails. A handshake alone would hold for ever.
+    pub(super) async fn until_refused(
+        &self,
+        peer: &Certificate,
+        check: impl Fn(&Contents) -> Result<()>,
+    ) -> Error {
+        let mut verified = Weak::new();
+
+        loop {
+            tokio::time::sleep(READ_INTERVAL).await;
+            let contents = self.contents();
+
+            let is_verified = verified.as_ptr() == Arc::as_ptr(&contents) && !peer.remaining().is_zero();
+            let trust = if is_verified { Ok(()) } else { contents.verify(peer) };
+
+            match trust.and_then(|()| check(&contents)) {
+                Ok(()) => verified = Arc::downgrade(&contents),
+                Err(error) => return error,
+            }
+        }
+    }
+}
+
+impl Contents {
+    fn new(path: &Path, files: Files) -> Result<Self> {
+        let [identity, authorities, members] = [IDENTITY, AUTHORITIES, MEMBERS].map(|name| path.join(name));
+
+        #[allow(
+            deprecated,
+            reason = "it lacks post-quantum algorithms, but the other provider takes minutes to build"
+        )]
+        let provider = Arc::new(ring::default_provider());
+
+        let mut roots = RootCertStore::empty();
+        for authority in CertificateDer::pem_slice_iter(files.authorities.as_bytes()) {
+            roots.add(authority.map_err(wrong(&authorities))?).map_err(wrong(&authorities))?;
+        }
+        let verifier =
+            WebPkiClientVerifier::builder_with_provider(roots.clone().into(), Arc::clone(&provider))
+                .build()
+                .map_err(wrong(&authorities))?;
+
+        let own = read_certificate(&identity, &files.identity)?;
+        let key = PrivateKeyDer::from_pem_slice(files.identity.as_bytes())
+            .map_err(|error| wrong(&identity)(format!("reading its key: {error}")))?;
+
+        let mut connecting = ClientConfig::builder_with_provider(Arc::clone(&provider))
+            .with_protocol_versions(&[&TLS13])
+            .and_then(|it| {
+                it.with_root_certificates(roots).with_client_auth_cert(vec![own.der.clone()], key.clone_key())
+            })
+            .map_err(wrong(&identity))?;
+        let mut accepting = ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[&TLS13])
+            .and_then(|it| {
+                it.with_client_cert_verifier(Arc::clone(&verifier))
+                    .with_single_cert(vec![own.der.clone()], key)
+            })
+            .map_err(wrong(&identity))?;
+
+        // A resumed session would skip the check of the certificates.
+        connecting.resumption = Resumption::disabled();
+        accepting.send_tls13_tickets = 0;
+
+        let listed: Members = files.members.parse().map_err(|error: Error| wrong(&members)(error.text()))?;
+        if own.holder.role == Role::Member && listed.address_of(&own.holder.name).is_none() {
+            return Err(wrong(&members)(format!("it does not list {}", own.holder)));
+        }
+
+        let contents = Self {
+            own,
+            members: listed,
+            connecting: connecting.into(),
+            accepting: accepting.into(),
+            verifier,
+            files,
+        };
+        contents.verify(&contents.own).map_err(|error| error.context(identity.display()))?;
+        Ok(contents)
+    }
+
+    /// A member's certificate is also one for connecting, so this suits all roles.
+    fn verify(&self, certificate: &Certificate) -> Result<()> {
+        let outcome = self.verifier.verify_client_cert(&certificate.der, &[], UnixTime::now());
+        outcome.map(drop).map_err(|error| explain_tls(&error))
+    }
+}
+
+impl Files {
+    fn read(path: &Path) -> Result<Self> {
+        let read = |name| read_text(&path.join(name));
+        Ok(Self { identity: read(IDENTITY)?, authorities: read(AUTHORITIES)?, members: read(MEMBERS)? })
+    }
+}
+
+/// Reads a file of a folder.
+pub(crate) fn read_text(path: &Path) -> Result<String> {
+    let mut bytes = Vec::new();
+
+    File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)).map_err(
+        |error| {
+            Error::from(error)
+                .context(format_args!("reading {}, a file of `maelstrom-host setup`", path.display()))
+        },
+    )?;
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        return Err(wrong(path)("it is longer than 1 MiB"));
+    }
+
+    let text = str::from_utf8(&bytes).map_err(wrong(path))?;
+    Ok(text.trim_start_matches('\u{feff}').to_owned())
+}
+
+pub(crate) fn read_certificate(path: &Path, pem: &str) -> Result<Certificate> {
+    let der = CertificateDer::from_pem_slice(pem.as_bytes())
+        .map_err(|error| wrong(path)(format!("reading its certificate: {error}")))?;
+    Certificate::read(&der).map_err(|error| error.context(path.display()))
+}
+
+pub(crate) fn wrong<E: fmt::Display>(file: &Path) -> impl Fn(E) -> Error {
+    move |error| Error::abort(format_args!("{}: {error}", file.display()))
+}
+
+/// Runs until the folder is dropped.
+fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>) {
+    let mut previous = None;
+
+    loop {
+        thread::sleep(READ_INTERVAL);
+        let Some(state) = watched.upgrade() else { return };
+
+        // A copy may be under way, so a change counts only when it is read twice.
+        let files = Files::read(&path);
+        if std::mem::replace(&mut previous, files.clone().ok()).as_ref() != files.as_ref().ok() {
+            continue;
+        }
+
+        let former = Arc::clone(&state.borrow().contents);
+        match files.and_then(|files| update(&path, former, files)) {
+            Ok(contents) => _ = state.send_replace(State { contents, failure: None }),
+            Err(error) if state.borrow().failure.as_deref() == Some(error.text()) => {}
+            Err(error) => {
+                warn!("the former files stay in use: {}", error.text());
+                state.send_modify(|it| it.failure = Some(error.text().to_owned()));
+            }
+        }
+    }
+}
+
+fn update(path: &Path, former: Arc<Contents>, files: Files) -> Result<Arc<Contents>> {
+    if files == former.files {
+        return Ok(former);
+    }
+
+    let contents = Contents::new(path, files)?;
+    let holder = &contents.own.holder;
+    if *holder != former.own.holder {
+        return Err(wrong(&path.join(IDENTITY))(format!("it is now for {holder} of `{}`", holder.service)));
+    }
+
+    info!("the new files in {} are in use", path.display());
+    Ok(Arc::new(contents))
+}

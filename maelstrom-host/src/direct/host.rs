@@ -1,0 +1,297 @@
+//! A host's transport.
+//!
+//! It has two links to each other member. One is only for short frames, so that no snapshot or large write holds up a heartbeat.
+
+use std::{
+    collections::BTreeMap,
+    mem::take,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use maelstrom::{Error, NodeId, Result};
+use tokio::{join, select, sync::mpsc, time::timeout};
+use tracing::{info, warn};
+
+use super::{
+    connection::{Received, SHORT_BYTES},
+    folder::Folder,
+    frame::{Frame, Kind},
+    handshake::{Hello, Purpose},
+    links::{Links, Routes, State},
+    listener::{Listener, Port},
+};
+use crate::{
+    budget::{Budget, Reservation},
+    host::error_body,
+    names::INBOX,
+    report::{Network, Report},
+    transport::{FromClient, FromMember, HostTransport, MAX_LINE_BYTES, Mail, ToNode},
+};
+
+/// How long the first roll call waits for the links, since its answers decide whether the node may start.
+const FIRST_CONTACT_TIME: Duration = Duration::from_secs(1);
+/// How long a stopping host refuses the requests that are still on their way.
+const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
+/// The number of different causes that one outage of a link logs.
+const MAX_LOGGED_CAUSES: usize = 8;
+
+pub(crate) struct Transport {
+    port: Arc<Port>,
+    node: NodeId,
+    run: String,
+    opened: Instant,
+    listener: Listener,
+    short: Links,
+    long: Links,
+    reports: Received<(NodeId, u32)>,
+    /// The node's lines to itself, and the notices of lines without a receiver.
+    to_self: mpsc::UnboundedSender<(FromMember, Reservation)>,
+    from_self: mpsc::UnboundedReceiver<(FromMember, Reservation)>,
+    room_for_self: Budget,
+    /// What the log has said of each link that is down.
+    logged: BTreeMap<NodeId, Vec<String>>,
+    takes_requests: bool,
+    has_probe: bool,
+}
+
+impl Transport {
+    pub(crate) fn open(port: Arc<Port>, node: &NodeId, run: &str) -> Self {
+        let routes = Routes { folder: port.network.as_ref().map(|(_, folder)| folder.clone()), own: None };
+        let hello = Hello { purpose: Purpose::Lines, run: run.to_owned() };
+
+        let (short, reports) = Links::open(routes.clone(), hello.clone());
+        let (long, _) = Links::open(routes, hello);
+        let (to_self, from_self) = mpsc::unbounded_channel();
+
+        Self {
+            listener: Listener::open(Arc::clone(&port), run),
+            port,
+            node: node.clone(),
+            run: run.to_owned(),
+            opened: Instant::now(),
+            short,
+            long,
+            reports,
+            to_self,
+            from_self,
+            room_for_self: Budget::new(MAX_LINE_BYTES),
+            logged: BTreeMap::new(),
+            takes_requests: false,
+            has_probe: false,
+        }
+    }
+
+    fn folder(&self) -> Option<&Folder> {
+        self.port.network.as_ref().map(|(_, folder)| folder)
+    }
+
+    /// The listener has checked that the connection may carry this kind.
+    fn read(&self, connection: u64, Frame { kind, id, name, payload }: Frame) -> Option<Mail> {
+        let inbox = || inbox_of(connection, id);
+
+        Some(match kind {
+            Kind::Line => Mail::Member(Ok(FromMember::Line(payload))),
+            Kind::RollCall => Mail::Member(Ok(FromMember::RollCall { inbox: inbox() })),
+            Kind::Operation => Mail::Member(Ok(FromMember::Operation { inbox: inbox(), name, payload })),
+            Kind::Request => {
+                Mail::Client(Ok(FromClient::Request { inbox: inbox(), kind: name, payload, is_direct: true }))
+            }
+            Kind::CallForOffers => Mail::Client(Ok(FromClient::CallForOffers { inbox: inbox() })),
+            Kind::Relay => {
+                Mail::Client(Err(self.reply(&name, payload)?.err()?.context("a reply was dropped")))
+            }
+            Kind::Hello | Kind::Refusal | Kind::Ping | Kind::Reply => return None,
+        })
+    }
+
+    /// Returns `None` if this host has no connection for the inbox.
+    fn reply(&self, inbox: &str, body: Bytes) -> Option<Result<()>> {
+        let (connection, id) = inbox.strip_prefix(INBOX)?.split_once('.')?;
+        let sender = self.listener.sender(u64::from_str_radix(connection, 16).ok()?)?;
+
+        Some(sender.send(Frame::new(Kind::Reply, id.parse().ok()?, body)))
+    }
+
+    fn send_to_self(&self, mail: FromMember, bytes: usize) -> Result<()> {
+        let full = || Error::temporarily_unavailable("too many messages wait for this node");
+        let reservation = self.room_for_self.try_reserve(bytes).ok_or_else(full)?;
+
+        self.to_self.send((mail, reservation)).ok();
+        Ok(())
+    }
+
+    fn log_links(&mut self) {
+        for (member, state) in self.short.states() {
+            match &*state {
+                State::Up { .. } if self.logged.remove(member).is_some() => info!("connected to {member}"),
+                State::Down(error) => {
+                    let causes = self.logged.entry(member.clone()).or_default();
+
+                    if causes.len() < MAX_LOGGED_CAUSES && causes.iter().all(|cause| cause != error.text()) {
+                        warn!("can't reach {}", error.text());
+                        causes.push(error.text().to_owned());
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+
+    async fn refuse_requests(&mut self) {
+        let body = Bytes::from(error_body(&Error::temporarily_unavailable("this host is stopping")));
+
+        while let Some((connection, frame, _)) = self.listener.from_clients.recv().await {
+            if frame.kind == Kind::Request {
+                self.reply(&inbox_of(connection, frame.id), body.clone());
+            }
+        }
+    }
+}
+
+impl HostTransport for Transport {
+    async fn next(&mut self, includes_clients: bool) -> Option<Mail> {
+        loop {
+            let mail = select! {
+                Some((connection, frame, _)) = self.listener.from_members.recv() => self.read(connection, frame),
+                Some((connection, frame, _)) = self.listener.from_clients.recv(), if includes_clients => self.read(connection, frame),
+                Some(((member, _), frame, _)) = self.reports.recv() => read_report(&member, &frame),
+                Some((mail, _)) = self.from_self.recv() => Some(Mail::Member(Ok(mail))),
+            };
+
+            if mail.is_some() {
+                return mail;
+            }
+        }
+    }
+
+    fn tick(&mut self) {
+        self.short.follow_folder();
+        self.long.follow_folder();
+        self.log_links();
+
+        let runs = self.short.states().filter_map(|(member, state)| match &*state {
+            State::Up { run, .. } => Some((member.clone(), run.clone())),
+            _ => None,
+        });
+        self.listener.set_runs(runs.collect());
+    }
+
+    async fn reopen(&mut self) -> Result<()> {
+        *self = Self::open(Arc::clone(&self.port), &self.node, &self.run);
+        Ok(())
+    }
+
+    async fn close(mut self) {
+        timeout(LAST_REQUESTS_TIME, self.refuse_requests()).await.ok();
+
+        let accepted = self.listener.senders();
+        join!(self.short.flush(), self.long.flush(), join_all(accepted.iter().map(|sender| sender.flush())));
+    }
+
+    fn is_up(&self) -> bool {
+        true
+    }
+
+    fn network(&self) -> Option<Network> {
+        let folder = self.folder()?;
+
+        let mut links = self.long.failures();
+        links.extend(self.short.failures().into_iter().filter(|(_, failure)| failure.is_some()));
+
+        let mut certificates = self.listener.certificates();
+        certificates.insert(self.node.to_string(), folder.contents().own.remaining().as_secs());
+
+        Some(Network { links, certificates, folder_failure: folder.failure() })
+    }
+
+    async fn send_to_node(&self, ToNode { receiver, line, number, is_replicated }: ToNode<'_>) -> Result<()> {
+        let bytes = line.len();
+        if receiver == self.node.as_str() {
+            return self.send_to_self(FromMember::Line(line), bytes);
+        }
+
+        // Any other node keeps the order of its lines, as over NATS.
+        let links = if is_replicated && bytes <= SHORT_BYTES { &self.short } else { &self.long };
+        let Some(link) = links.get(receiver) else {
+            return self.send_to_self(
+                FromMember::NoReceiver { receiver: receiver.to_owned(), number },
+                receiver.len(),
+            );
+        };
+
+        // A link that is down has its own line in the log.
+        let Some(sender) = link.borrow().sender() else { return Ok(()) };
+        sender
+            .send(Frame::new(Kind::Line, 0, line))
+            .map_err(|error| error.context(format_args!("to {receiver}")))
+    }
+
+    async fn call_the_roll(&self) -> Result<()> {
+        let is_connecting = self.short.states().any(|(_, state)| matches!(*state, State::New));
+        if is_connecting && self.opened.elapsed() < FIRST_CONTACT_TIME {
+            return Err(Error::temporarily_unavailable("the host is still connecting"));
+        }
+
+        self.short.send_to_all(&Frame::new(Kind::RollCall, 0, ""));
+        Ok(())
+    }
+
+    async fn answer_roll_call(&self, inbox: &str, report: Bytes) -> Result<()> {
+        self.reply(inbox, report).unwrap_or(Ok(()))
+    }
+
+    async fn reply_to_operator(&self, inbox: &str, body: Bytes) -> Result<()> {
+        self.reply(inbox, body).unwrap_or(Ok(()))
+    }
+
+    fn take_requests(&mut self, is_wanted: bool) {
+        self.takes_requests = is_wanted;
+    }
+
+    fn takes_requests(&self) -> bool {
+        self.takes_requests
+    }
+
+    fn reply_to_client(&self, inbox: &str, body: &[u8], _: Option<&Error>) -> Result<()> {
+        let body = Bytes::copy_from_slice(body);
+
+        let Some(outcome) = self.reply(inbox, body.clone()) else {
+            // The client has gone, or another host has taken its request.
+            self.long.send_to_all(&Frame::new(Kind::Relay, 0, body).named(inbox));
+            return Ok(());
+        };
+        outcome.map_err(|error| Error::crash(format_args!("the reply was not sent: {}", error.text())))
+    }
+
+    /// Each client numbers its own connections.
+    fn session(&self) -> Option<u32> {
+        None
+    }
+
+    /// No server stands between this host and its clients. `status` and the other members try its port.
+    fn send_probe(&mut self) {
+        self.has_probe = true;
+    }
+
+    fn take_returned_probe(&mut self) -> bool {
+        take(&mut self.has_probe)
+    }
+
+    fn refusal(&self) -> Option<String> {
+        let has_expired = self.folder()?.contents().own.remaining().is_zero();
+        has_expired.then(|| "its certificate has expired: run `renew`, and copy the folders again".to_owned())
+    }
+}
+
+fn inbox_of(connection: u64, id: u64) -> String {
+    format!("{INBOX}{connection:x}.{id}")
+}
+
+/// A member can speak only for itself.
+fn read_report(member: &NodeId, frame: &Frame) -> Option<Mail> {
+    let report: Box<Report> = serde_json::from_slice(&frame.payload).ok()?;
+    (report.node == *member).then_some(Mail::Member(Ok(FromMember::Report(report))))
+}

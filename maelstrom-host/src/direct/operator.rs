@@ -1,0 +1,130 @@
+//! An operator's transport.
+
+use std::{
+    cell::Cell,
+    collections::{BTreeMap, HashMap},
+    future::ready,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use bytes::Bytes;
+use futures_util::{
+    FutureExt, StreamExt,
+    stream::{FuturesUnordered, LocalBoxStream},
+};
+use maelstrom::{Error, NodeId, Result};
+use tokio::{select, sync::oneshot};
+
+use super::{
+    connection::Received,
+    frame::{Frame, Kind},
+    handshake::{Hello, Purpose},
+    links::{Links, Routes, State},
+};
+use crate::transport::{Answer, OperatorTransport};
+
+/// Those who wait for a reply, by the member and the id of their frame.
+type Waiting = Arc<Mutex<HashMap<(NodeId, u64), oneshot::Sender<Bytes>>>>;
+
+pub(crate) struct Transport {
+    links: Links,
+    waiting: Waiting,
+    last_id: Cell<u64>,
+}
+
+impl Transport {
+    pub(crate) async fn connect(routes: Routes) -> Result<Self> {
+        let (links, replies) =
+            Links::open(routes, Hello { purpose: Purpose::Operations, run: String::new() });
+        links.until_any_is_up().await?;
+
+        let waiting = Waiting::default();
+        tokio::spawn(deliver(replies, Arc::clone(&waiting)));
+        Ok(Self { links, waiting, last_id: Cell::new(0) })
+    }
+
+    /// Sends a frame once the first attempt to connect has ended.
+    fn ask(&self, member: &str, mut frame: Frame) -> impl Future<Output = Answer> + use<> {
+        frame.id = self.last_id.get() + 1;
+        self.last_id.set(frame.id);
+
+        let (answer, answered) = oneshot::channel();
+        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        waiting.retain(|_, earlier| !earlier.is_closed());
+        waiting.insert((member.into(), frame.id), answer);
+
+        let link = self.links.get(member).cloned();
+        async move {
+            let Some(mut link) = link else { return Answer::NoHost };
+            let sender = link
+                .wait_for(|state| !matches!(state, State::New))
+                .await
+                .ok()
+                .and_then(|state| state.sender());
+            let Some(sender) = sender else { return Answer::NoHost };
+
+            if let Err(error) = sender.send(frame) {
+                return Answer::Failure(error);
+            }
+            select! {
+                biased;
+                Ok(body) = answered => Answer::Reply(body),
+                () = sender.closed() => Answer::Failure(Error::timeout("the connection has ended before the reply")),
+            }
+        }
+    }
+}
+
+impl OperatorTransport for Transport {
+    const UNCONNECTED: &str = "no host has answered yet";
+
+    async fn call_the_roll(&self) -> Result<LocalBoxStream<'static, Bytes>> {
+        let ask = |(member, _): (&NodeId, _)| self.ask(member, Frame::new(Kind::RollCall, 0, ""));
+        let answers: FuturesUnordered<_> = self.links.states().map(ask).collect();
+
+        let report = |answer| ready(if let Answer::Reply(body) = answer { Some(body) } else { None });
+        Ok(answers.filter_map(report).boxed_local())
+    }
+
+    async fn send(
+        &self,
+        node: &str,
+        operation: &str,
+        payload: Bytes,
+    ) -> Result<LocalBoxStream<'static, Answer>> {
+        Ok(self
+            .ask(node, Frame::new(Kind::Operation, 0, payload).named(operation))
+            .into_stream()
+            .boxed_local())
+    }
+
+    /// Each request notices the end of its own connection.
+    fn session(&self) -> Option<u64> {
+        Some(0)
+    }
+
+    fn why_silent(&self) -> Error {
+        self.links.why_silent()
+    }
+
+    fn links(&self) -> Option<BTreeMap<NodeId, Option<String>>> {
+        Some(self.links.failures())
+    }
+
+    fn ways(&self) -> usize {
+        1
+    }
+
+    /// Each link does so by itself.
+    async fn reconnect(&self) {}
+}
+
+async fn deliver(mut replies: Received<(NodeId, u32)>, waiting: Waiting) {
+    while let Some(((member, _), frame, _)) = replies.recv().await {
+        if let Some(answer) =
+            waiting.lock().unwrap_or_else(PoisonError::into_inner).remove(&(member, frame.id))
+        {
+            answer.send(frame.payload).ok();
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! The commands `run` and `single`: a host and a gateway in one process.
+
+use std::{
+    ffi::OsString,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    path::{Path, PathBuf},
+    sync::Arc,
+    thread,
+};
+
+use clap::Args;
+use maelstrom::{Error, NodeId, Result};
+use tokio::{
+    net::TcpListener,
+    select,
+    sync::{Mutex, mpsc, oneshot},
+    try_join,
+};
+use tracing::info;
+
+use crate::{
+    command_line::{block_on, resolve},
+    direct::{
+        self,
+        certificate::Role,
+        folder::{Folder, IDENTITY},
+        links::Routes,
+        listener::{MAX_FILES, Port},
+        members::Address,
+    },
+    gateway,
+    host::{self, Hosting, Timing},
+    http_server::listen,
+    identity::Identity,
+    names::{given_name, service_name},
+    operator::init_if_new,
+};
+
+#[derive(Args)]
+pub(super) struct NodeArguments {
+    /// The node's program
+    program: PathBuf,
+    /// Its arguments, after `--`
+    #[arg(last = true)]
+    arguments: Vec<OsString>,
+    /// Where to serve POST /TYPE and /healthz. Whoever reaches this address can call the service
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", value_parser = resolve)]
+    http: SocketAddr,
+    /// Serve /metrics for Prometheus on an address such as 0.0.0.0:9400
+    #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
+    metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    timing: Timing,
+}
+
+pub(super) async fn run_member(
+    path: &Path,
+    data: Option<PathBuf>,
+    address: Option<SocketAddr>,
+    node: NodeArguments,
+) -> Result<()> {
+    let folder = Folder::open(path, Role::Member)?;
+    let contents = folder.contents();
+    let own = &contents.own.holder;
+
+    let listener = match address {
+        Some(address) => bind(address),
+        None => bind_for(contents.members.address_of(&own.name).expect("the folder lists its member")),
+    }?;
+    info!("listening for members, clients and operators on {}", listener.local_addr()?);
+
+    let http = node.http;
+    let service = given_name(&own.service).map(str::to_owned);
+    let data = data.unwrap_or_else(|| path.join("data"));
+    let hosting =
+        node.into_hosting(service, own.name.as_str().into(), contents.members.ids().cloned().collect(), data);
+
+    run(hosting, http, Some((listener, folder))).await
+}
+
+pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()> {
+    if data.join(IDENTITY).exists() {
+        return Err(Error::precondition_failed(format_args!(
+            "{} is a folder of `setup`: start a member with `run`",
+            data.display()
+        )));
+    }
+
+    // A directory that another host has used keeps its names.
+    let (service, id) =
+        Identity::read(&data)?.map_or((None, "n1".into()), |identity| (identity.service, identity.node));
+    let http = node.http;
+
+    run(node.into_hosting(service, id.clone(), vec![id], data), http, None).await
+}
+
+impl NodeArguments {
+    fn into_hosting(
+        self,
+        service: Option<String>,
+        id: NodeId,
+        node_ids: Vec<NodeId>,
+        data: PathBuf,
+    ) -> Hosting {
+        let Self { program, arguments, metrics, timing, .. } = self;
+
+        // All secrets are in files.
+        Hosting { service, id, node_ids, data, program, arguments, timing, metrics, hide_secrets: |_| {} }
+    }
+}
+
+async fn run(hosting: Hosting, http: SocketAddr, network: Option<(TcpListener, Folder)>) -> Result<()> {
+    let (streams, own) = mpsc::unbounded_channel();
+    let routes = Routes {
+        folder: network.as_ref().map(|(_, folder)| folder.clone()),
+        own: Some((hosting.id.clone(), streams)),
+    };
+    let port = Arc::new(Port { network, own: Mutex::new(own) });
+
+    let service = hosting.service.clone();
+    let gateway = start_gateway(http, service_name(service.as_deref())?.to_owned(), routes.clone()).await?;
+    let host = host::run(hosting, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
+
+    // A single member has nobody whose data it could miss, so it needs no operator.
+    let founding = init_if_new(service.as_deref(), || direct::operator::Transport::connect(routes.clone()));
+    let both = async { try_join!(Box::pin(host), gateway).map(drop) };
+
+    select! {
+        outcome = both => outcome,
+        Err(error) = founding, if routes.folder.is_none() => Err(error),
+    }
+}
+
+/// Returns once it listens, with the future of its end. It has a thread of its own, so a flood of HTTP holds up no heartbeat.
+async fn start_gateway(
+    address: SocketAddr,
+    service: String,
+    routes: Routes,
+) -> Result<impl Future<Output = Result<()>>> {
+    let (listening, listens) = oneshot::channel();
+    let (ending, ended) = oneshot::channel();
+
+    let serve = async move || {
+        let socket = gateway::Socket::bind(address, MAX_FILES).map_err(|error| error.context("`--http`"))?;
+        listening.send(()).ok();
+
+        socket.serve(None, &service, || direct::client::Transport::connect(routes)).await
+    };
+    thread::Builder::new().name("maelstrom-gateway".to_owned()).spawn(|| ending.send(block_on(serve())))?;
+
+    let end = async { ended.await.unwrap_or_else(|_| Err(Error::crash("the gateway has panicked"))) };
+    match listens.await {
+        Ok(()) => Ok(end),
+        Err(_) => Err(end.await.expect_err("it has failed to listen")),
+    }
+}
+
+/// Listens on all interfaces, since the listed address may be that of a router. An address of loopback stays on loopback.
+fn bind_for(listed: &Address) -> Result<TcpListener> {
+    let bind_at = |ip: IpAddr| bind((ip, listed.port).into());
+
+    match listed.loopback() {
+        Some(ip) => bind_at(ip),
+        None if listed.host.parse::<Ipv4Addr>().is_ok() => bind_at(Ipv4Addr::UNSPECIFIED.into()),
+        None => bind_at(Ipv6Addr::UNSPECIFIED.into()).or_else(|_| bind_at(Ipv4Addr::UNSPECIFIED.into())),
+    }
+}
+
+fn bind(address: SocketAddr) -> Result<TcpListener> {
+    listen(address).map_err(|error| Error::from(error).context(format_args!("listening on {address}")))
+}

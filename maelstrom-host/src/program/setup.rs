@@ -1,0 +1,234 @@
+//! The directory of `setup`. It has the authority, and the original of each folder, which an operator copies to the machines.
+//!
+//! Each command checks everything before it writes, replaces files only whole, and can be repeated after an interruption.
+
+use std::{
+    fs::{self, File, Permissions},
+    io::{self, Write},
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use maelstrom::{Error, Result};
+use tempfile::NamedTempFile;
+
+use super::{authority::Authority, templates};
+use crate::{
+    direct::{
+        certificate::{Certificate, Holder, Role},
+        folder::{AUTHORITIES, IDENTITY, MEMBERS, read_certificate, read_text, wrong},
+        members::Members,
+    },
+    names::service_name,
+};
+
+const AUTHORITY: &str = "authority";
+/// The limit of a name in a certificate.
+const MAX_NAME_BYTES: usize = 64;
+
+pub(super) struct Setup {
+    path: PathBuf,
+    authority: Authority,
+    /// The certificates of all authorities that are trusted, in PEM.
+    trusted: String,
+    members: Members,
+    folders: Vec<(PathBuf, Certificate)>,
+}
+
+impl Setup {
+    /// Creates all of it or nothing.
+    pub(super) fn create(path: &Path, service: &str, members: Members, lifetime: Duration) -> Result<()> {
+        let authority = Authority::create(service_name(Some(service))?)?;
+
+        if let Some(id) = members
+            .ids()
+            .find(|id| [AUTHORITY, Role::Client.name(), Role::Operator.name()].contains(&id.as_str()))
+        {
+            return Err(Error::malformed_request(format_args!(
+                "`{id}` is the name of another folder: choose another id"
+            )));
+        }
+
+        create_directory(path, |draft| {
+            let trusted = authority.certificate.clone();
+            create_directory(&draft.join(AUTHORITY), |folder| {
+                write(&folder.join(IDENTITY), &authority.to_pem())
+            })?;
+
+            let mut setup = Self {
+                path: draft.to_owned(),
+                authority,
+                trusted,
+                members: members.clone(),
+                folders: Vec::new(),
+            };
+            setup.set_members(members, lifetime)?;
+
+            [Role::Client, Role::Operator]
+                .into_iter()
+                .try_for_each(|role| setup.issue(role, role.name(), lifetime))
+        })
+    }
+
+    pub(super) fn open(path: &Path) -> Result<Self> {
+        let own = |name| path.join(AUTHORITY).join(name);
+        let authority = Authority::read(&own(IDENTITY))?;
+        let trusted = read_text(&own(AUTHORITIES))?;
+        let members = read_text(&own(MEMBERS))?
+            .parse()
+            .map_err(|error: Error| error.context(own(MEMBERS).display()))?;
+
+        let mut folders = Vec::new();
+        for entry in fs::read_dir(path)? {
+            let folder = entry?.path();
+            let identity = folder.join(IDENTITY);
+
+            if !folder.ends_with(AUTHORITY) && identity.exists() {
+                let certificate = read_certificate(&identity, &read_text(&identity)?)?;
+                if certificate.holder.service != authority.service {
+                    return Err(wrong(&folder)("it belongs to another service: move it away"));
+                }
+                folders.push((folder, certificate));
+            }
+        }
+        Ok(Self { path: path.to_owned(), authority, trusted, members, folders })
+    }
+
+    /// Creates a folder.
+    pub(super) fn issue(&self, role: Role, name: &str, lifetime: Duration) -> Result<()> {
+        check_name(name)?;
+        let holder = Holder { service: self.authority.service.clone(), role, name: name.to_owned() };
+
+        create_directory(&self.path.join(name), |folder| {
+            write(&folder.join(IDENTITY), &self.authority.issue(&holder, lifetime)?)?;
+
+            for (name, text) in templates::editable(&holder) {
+                write(&folder.join(name), &text)?;
+            }
+            self.write_lists(folder, Some(role))
+        })
+    }
+
+    /// Replaces the list of members, and creates the folders that are missing. It removes none, since one may have data.
+    pub(super) fn set_members(&mut self, members: Members, lifetime: Duration) -> Result<()> {
+        let has_folder = |id: &str| {
+            self.folders.iter().any(|(_, it)| it.holder.role == Role::Member && it.holder.name == id)
+        };
+        let new: Vec<_> = members.ids().filter(|id| !has_folder(id)).cloned().collect();
+
+        for id in &new {
+            check_name(id)?;
+            require_unused(&self.path.join(id.as_str()))?;
+        }
+
+        self.members = members;
+        new.iter().try_for_each(|id| self.issue(Role::Member, id, lifetime))?;
+        self.write_all_lists()
+    }
+
+    /// Gives each folder a new key and certificate.
+    pub(super) fn renew(&self, lifetime: Duration) -> Result<()> {
+        for (folder, certificate) in &self.folders {
+            write(&folder.join(IDENTITY), &self.authority.issue(&certificate.holder, lifetime)?)?;
+        }
+        Ok(())
+    }
+
+    /// Lets all trust a new authority too, which signs from now on.
+    pub(super) fn add_authority(&mut self) -> Result<()> {
+        let new = Authority::create(&self.authority.service)?;
+
+        self.trusted = format!("{}\n{}", self.trusted.trim_end(), new.certificate);
+        self.write_all_lists()?;
+
+        write(&self.path.join(AUTHORITY).join(IDENTITY), &new.to_pem())
+    }
+
+    pub(super) fn drop_old_authorities(&mut self) -> Result<()> {
+        if let Some((folder, _)) =
+            self.folders.iter().find(|(_, certificate)| !self.authority.is_issuer_of(certificate))
+        {
+            return Err(Error::precondition_failed(format_args!(
+                "{} still has a certificate of an old authority: first run `renew`, and copy the folders",
+                folder.display()
+            )));
+        }
+
+        self.trusted.clone_from(&self.authority.certificate);
+        self.write_all_lists()
+    }
+
+    fn write_all_lists(&self) -> Result<()> {
+        self.write_lists(&self.path.join(AUTHORITY), None)?;
+        self.folders
+            .iter()
+            .try_for_each(|(folder, certificate)| self.write_lists(folder, Some(certificate.holder.role)))
+    }
+
+    fn write_lists(&self, folder: &Path, role: Option<Role>) -> Result<()> {
+        write(&folder.join(AUTHORITIES), &self.trusted)?;
+        write(&folder.join(MEMBERS), &self.members.to_string())?;
+
+        if role == Some(Role::Operator) {
+            write(&folder.join(templates::TARGETS), &templates::targets(&self.members))?;
+        }
+        Ok(())
+    }
+}
+
+fn check_name(name: &str) -> Result<()> {
+    let is_allowed = |letter: char| letter.is_alphanumeric() || matches!(letter, '.' | '-' | '_');
+
+    if !name.starts_with(char::is_alphanumeric)
+        || !name.chars().all(is_allowed)
+        || name.len() > MAX_NAME_BYTES
+    {
+        return Err(Error::malformed_request(format_args!(
+            "{name:?} can't be the name of a folder: begin with a letter, and use up to {MAX_NAME_BYTES} letters, digits, `.`, `-` and `_`"
+        )));
+    }
+    Ok(())
+}
+
+fn require_unused(path: &Path) -> Result<()> {
+    if path.symlink_metadata().is_ok() {
+        return Err(Error::precondition_failed(format_args!(
+            "{} exists, and nothing was changed: choose another name",
+            path.display()
+        )));
+    }
+    Ok(())
+}
+
+/// Fills a private directory, which gets its name only when it is complete.
+fn create_directory(path: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
+    require_unused(path)?;
+    let failed = |error: io::Error| Error::from(error).context(format_args!("creating {}", path.display()));
+
+    let draft = tempfile::Builder::new()
+        .permissions(Permissions::from_mode(0o700))
+        .tempdir_in(parent_of(path))
+        .map_err(failed)?;
+    fill(draft.path())?;
+
+    fs::rename(draft.path(), path).and_then(|()| File::open(parent_of(path))?.sync_all()).map_err(failed)
+}
+
+/// Replaces a file with a private one.
+fn write(path: &Path, text: &str) -> Result<()> {
+    let replace = || {
+        let mut draft = NamedTempFile::new_in(parent_of(path))?;
+        draft.write_all(text.as_bytes())?;
+        draft.as_file().sync_all()?;
+
+        draft.persist(path)?;
+        File::open(parent_of(path))?.sync_all()
+    };
+    replace()
+        .map_err(|error: io::Error| Error::from(error).context(format_args!("writing {}", path.display())))
+}
+
+fn parent_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}

@@ -1,0 +1,93 @@
+//! What `status` concludes from the links and certificates of hosts that connect to each other.
+
+use std::collections::BTreeMap;
+
+use maelstrom::{Error, NodeId, Result};
+
+use super::{
+    Roll,
+    findings::{Note, Problem},
+};
+
+/// As in the alert.
+const EXPIRY_WARNING_S: u64 = 30 * 86_400;
+const OPERATOR: &str = "this command";
+
+/// A member that can't reach another might not be able to lead. Hosts with the same finding share a problem.
+pub(super) fn problems(roll: &Roll) -> Vec<Problem> {
+    let expected = roll.expected();
+    let mut unreachable = BTreeMap::<String, Vec<NodeId>>::new();
+    let mut problems = Vec::new();
+
+    for report in roll.0.iter().filter(|report| expected.contains(&report.node)) {
+        let Some(network) = &report.network else { continue };
+
+        for peer in expected.iter().filter(|peer| **peer != report.node) {
+            if let Some(failure) = failure_of(&network.links, peer) {
+                unreachable.entry(failure).or_default().push(report.node.clone());
+            }
+        }
+        if let Some(failure) = network.folder_failure.clone() {
+            problems.push(Problem::WrongFolder { node: report.node.clone(), failure });
+        }
+    }
+
+    problems.extend(
+        unreachable
+            .into_iter()
+            .map(|(failure, hosts)| Problem::Unreachable { who: hosts.join(", "), failure }),
+    );
+    problems
+}
+
+/// Says why the operator has no report of some members.
+pub(crate) fn problems_of_operator(roll: &Roll, links: &BTreeMap<NodeId, Option<String>>) -> Vec<Problem> {
+    let silent = roll.expected().into_iter().filter(|name| roll.of(name).is_none());
+    let failures = silent.filter_map(|name| failure_of(links, &name));
+
+    failures.map(|failure| Problem::Unreachable { who: OPERATOR.to_owned(), failure }).collect()
+}
+
+/// Fails unless the operator and all members that answer reach a node. With a vote, it would otherwise weaken the majority.
+pub(crate) fn require_links(
+    roll: &Roll,
+    of_operator: Option<&BTreeMap<NodeId, Option<String>>>,
+    node: &NodeId,
+) -> Result<()> {
+    let expected = roll.expected();
+    let others = roll.0.iter().filter(|report| report.node != *node && expected.contains(&report.node));
+    let of_members =
+        others.filter_map(|report| Some((report.node.as_str(), &report.network.as_ref()?.links)));
+
+    for (who, links) in of_operator.map(|links| (OPERATOR, links)).into_iter().chain(of_members) {
+        if let Some(failure) = failure_of(links, node) {
+            return Err(Error::temporarily_unavailable(Problem::Unreachable {
+                who: who.to_owned(),
+                failure,
+            }));
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn notes(roll: &Roll) -> impl Iterator<Item = Note> {
+    let mut expiring = BTreeMap::new();
+    let certificates =
+        roll.0.iter().flat_map(|report| &report.network).flat_map(|network| &network.certificates);
+
+    for (holder, remaining_s) in certificates.filter(|(_, remaining_s)| **remaining_s < EXPIRY_WARNING_S) {
+        let least = expiring.entry(holder.clone()).or_insert(u64::MAX);
+        *least = (*least).min(*remaining_s);
+    }
+    expiring.into_iter().map(|(holder, remaining_s)| Note::Expiring { holder, remaining_s })
+}
+
+/// The text begins with the member's name.
+fn failure_of(links: &BTreeMap<NodeId, Option<String>>, member: &NodeId) -> Option<String> {
+    let unlisted = || {
+        Some(format!(
+            "{member}: the folder lacks its address: run `set-addresses`, and copy the folders again"
+        ))
+    };
+    links.get(member).map_or_else(unlisted, Clone::clone)
+}

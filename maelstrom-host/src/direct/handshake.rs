@@ -4,6 +4,7 @@ use std::{io, time::Duration};
 
 use maelstrom::{Error, Result};
 use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
 use tokio_rustls::rustls::{self, AlertDescription, CertificateError};
 
 use super::frame::{Frame, Kind};
@@ -11,7 +12,7 @@ use crate::transport::MAX_LINE_BYTES;
 
 const VERSION: u64 = 1;
 /// The time for TLS and both hellos.
-pub(super) const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 /// The size of a client's request, and of its reply.
 const MAX_REQUEST_BYTES: usize = 8 << 20;
 
@@ -55,6 +56,13 @@ impl Hello {
             _ => Err(Error::malformed_request("it has not begun with a hello")),
         }
     }
+}
+
+pub(super) async fn within_handshake_time<T>(step: impl Future<Output = Result<T>>) -> Result<T> {
+    let late = |_| {
+        Error::temporarily_unavailable(format_args!("the handshake has not ended within {HANDSHAKE_TIME:?}"))
+    };
+    timeout(HANDSHAKE_TIME, step).await.map_err(late)?
 }
 
 /// Describes the error of a socket. "It" is the other side.

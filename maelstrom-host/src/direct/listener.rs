@@ -25,8 +25,7 @@ use super::{
     connection::{Connection, Queue, Received, Sender},
     folder::{Contents, Folder},
     frame::{Frame, Kind},
-    handshake::{Hello, Purpose, explain},
-    links::within_handshake_time,
+    handshake::{Hello, Purpose, explain, within_handshake_time},
 };
 use crate::host::Rare;
 

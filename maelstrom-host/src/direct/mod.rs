@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `folder.rs`, `members.rs`, `certificate.rs` | who a program is, whom it trusts, and where the members are |
 //! | `frame.rs`, `connection.rs`, `handshake.rs` | one connection |
-//! | `links.rs` | the side that connects, and does so again after each failure |
+//! | `link.rs`, `links.rs` | the side that connects, and does so again after each failure |
 //! | `listener.rs`, `access.rs` | the side that accepts, and what it lets each role do |
 //! | `client.rs`, `host.rs`, `operator.rs` | the three [transports](crate::transport) |
 //!
@@ -17,6 +17,7 @@ mod connection;
 pub(crate) mod folder;
 mod frame;
 mod handshake;
+mod link;
 pub(crate) mod links;
 pub(crate) mod members;
 

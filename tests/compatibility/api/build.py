@@ -62,7 +62,7 @@ TOKIO = Build(
 NATS = Build(
     REPOSITORY / "maelstrom-nats",
     selection=("--target-dir=../target/side",),
-    libraries=("maelstrom_nats",),
+    libraries=("maelstrom_host", "maelstrom_nats"),
 )
 
 

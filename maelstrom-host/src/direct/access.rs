@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 
 use maelstrom::{Error, Result};
+use maelstrom_admin::{Operation, PREFIX};
 use serde::Deserialize;
 
 use super::{
     certificate::{Holder, Role},
-    frame::{Frame, Kind},
+    frame::Kind,
     handshake::Purpose,
     members::Members,
 };
@@ -44,33 +45,47 @@ pub(super) fn check_connection(
     }
 }
 
-/// Fails unless a connection for this purpose may carry the frame.
-pub(super) fn check_frame(purpose: Purpose, sender: &str, frame: &Frame) -> Result<()> {
-    match (purpose, frame.kind) {
-        (Purpose::Lines, Kind::Line) => check_line(sender, &frame.payload),
-        (Purpose::Lines, Kind::RollCall | Kind::Relay)
+/// Fails unless a connection for this purpose may carry such a frame.
+pub(super) fn check_kind(purpose: Purpose, kind: Kind) -> Result<()> {
+    match (purpose, kind) {
+        (Purpose::Lines, Kind::Line | Kind::RollCall | Kind::Relay)
         | (Purpose::Requests, Kind::Request | Kind::CallForOffers)
         | (Purpose::Operations, Kind::RollCall | Kind::Operation) => Ok(()),
-        (_, kind) => Err(Error::abort(format_args!("it may not send a frame of the kind {kind:?}"))),
+        _ => Err(Error::abort(format_args!("it may not send a frame of the kind {kind:?}"))),
     }
 }
 
 /// A node may pass on a client's request under that client's name, but it can't pass for another node or an operator.
-fn check_line(sender: &str, line: &[u8]) -> Result<()> {
+pub(super) fn check_line(sender: &str, line: &[u8]) -> Result<()> {
     #[derive(Deserialize)]
     struct Line<'l> {
         #[serde(borrow)]
         src: Cow<'l, str>,
+        #[serde(borrow)]
+        body: Option<Body<'l>>,
+    }
+
+    #[derive(Deserialize)]
+    struct Body<'l> {
+        #[serde(borrow, default, rename = "type")]
+        kind: Cow<'l, str>,
     }
 
     // The node would read what follows as a line of its own.
     if line.contains(&b'\n') || line.trim_ascii_end().contains(&b'\r') {
-        return Err(Error::abort("it has sent a line with a line break"));
+        return Err(Error::abort("it has a line break"));
     }
 
-    let Line { src } = serde_json::from_slice(line)?;
+    let Line { src, body } = serde_json::from_slice(line)?;
     if src != sender && !is_inbox(&src) {
-        return Err(Error::abort(format_args!("it has sent a line in the name of `{src:.100}`")));
+        return Err(Error::abort(format_args!("it is in the name of `{src:.100}`")));
     }
-    Ok(())
+
+    // A member obeys whoever is no client.
+    match body.as_ref().and_then(|body| body.kind.strip_prefix(PREFIX)) {
+        Some(name) if Operation::NAMES.contains(&name) => {
+            Err(Error::abort(format_args!("only an operator may send `{name}`")))
+        }
+        _ => Ok(()),
+    }
 }

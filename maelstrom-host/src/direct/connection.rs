@@ -2,9 +2,10 @@
 
 use std::{
     convert::Infallible,
+    future::poll_fn,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -16,6 +17,7 @@ use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadHalf, WriteHalf, split},
     select,
     sync::mpsc,
+    task::coop::consume_budget,
     time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout},
 };
 use tokio_util::codec::{FramedRead, LengthDelimitedCodec};
@@ -62,6 +64,8 @@ pub(super) struct Sender {
     short: Budget,
     long: Budget,
     is_receiving_long: AtomicBool,
+    /// The bytes that have arrived, and are in no [`Queue`] yet.
+    unqueued: AtomicUsize,
 }
 
 struct Unsent {
@@ -95,13 +99,13 @@ impl Connection {
         Self { input: Input(input), output: Output(BufWriter::new(output)) }
     }
 
-    /// Returns its sender, and the work of carrying frames, which ends with the cause. `check` sees each frame that arrives.
+    /// Returns its sender, and the work of carrying frames, which ends with the cause. `check` says whether to keep a frame that arrives.
     pub(super) fn open<T: Clone>(
         mut self,
         max_payload: usize,
         queue: Arc<Queue<T>>,
         source: T,
-        check: impl Fn(&Frame) -> Result<()>,
+        check: impl Fn(&Frame) -> Result<bool>,
     ) -> (Arc<Sender>, impl Future<Output = Error>) {
         self.input.0.decoder_mut().set_max_frame_length(max_payload + MAX_HEAD_BYTES);
 
@@ -112,6 +116,7 @@ impl Connection {
             short: Budget::new(MAX_UNSENT_SHORT_BYTES),
             long: Budget::new(MAX_UNSENT_LONG_BYTES),
             is_receiving_long: AtomicBool::new(false),
+            unqueued: AtomicUsize::new(0),
         });
 
         let shared = Arc::clone(&sender);
@@ -127,13 +132,20 @@ impl Connection {
 }
 
 impl Input {
-    /// Dropping the future loses nothing.
     pub(super) async fn next(&mut self) -> Result<Frame> {
-        let bytes = self
-            .0
-            .next()
-            .await
-            .ok_or_else(|| Error::temporarily_unavailable("it has closed the connection"))?;
+        self.next_counting(&AtomicUsize::new(0)).await
+    }
+
+    /// Dropping the future loses nothing.
+    async fn next_counting(&mut self, buffered: &AtomicUsize) -> Result<Frame> {
+        let read = poll_fn(|cx| {
+            let outcome = self.0.poll_next_unpin(cx);
+            buffered.store(self.0.read_buffer().len(), Ordering::Relaxed);
+            outcome
+        });
+
+        let bytes =
+            read.await.ok_or_else(|| Error::temporarily_unavailable("it has closed the connection"))?;
         let bytes = bytes.map_err(super::handshake::explain)?;
 
         // The buffer would otherwise keep the size of its longest frame.
@@ -148,7 +160,7 @@ impl Input {
         sender: &Sender,
         queue: &Queue<T>,
         source: T,
-        check: impl Fn(&Frame) -> Result<()>,
+        check: impl Fn(&Frame) -> Result<bool>,
     ) -> Result<Infallible> {
         let mut ticks = ticks();
         let mut clock = Clock::start();
@@ -157,7 +169,7 @@ impl Input {
 
         loop {
             let frame = select! {
-                frame = self.next() => Some(frame?),
+                frame = self.next_counting(&sender.unqueued) => Some(frame?),
                 _ = ticks.tick() => None,
             };
 
@@ -174,11 +186,15 @@ impl Input {
                 return Err(Error::temporarily_unavailable("it has fallen silent"));
             }
 
-            if let Some(frame) = frame.filter(|frame| frame.kind != Kind::Ping) {
-                check(&frame)?;
+            match frame {
+                Some(frame) if frame.kind != Kind::Ping && check(&frame)? => {
+                    sender.unqueued.fetch_add(frame.payload.len(), Ordering::Relaxed);
 
-                let reservation = queue.budget.reserve(frame.payload.len()).await;
-                queue.frames.send((source.clone(), frame, reservation)).ok();
+                    let reservation = queue.budget.reserve(frame.payload.len()).await;
+                    queue.frames.send((source.clone(), frame, reservation)).ok();
+                }
+                // One read can bring thousands of pings, and other connections need their turn.
+                _ => consume_budget().await,
             }
         }
     }
@@ -251,6 +267,11 @@ impl Sender {
     /// Whether a long frame is on its way, in either direction.
     pub(super) fn is_congested(&self) -> bool {
         self.long.used() > 0 || self.is_receiving_long.load(Ordering::Relaxed)
+    }
+
+    /// Returns the bytes that wait in this connection, in both directions.
+    pub(super) fn held_bytes(&self) -> usize {
+        self.short.used() + self.long.used() + self.unqueued.load(Ordering::Relaxed)
     }
 
     /// Waits a while for the queued frames to leave the process.

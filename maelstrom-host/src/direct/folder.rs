@@ -129,6 +129,10 @@ impl Contents {
         for authority in CertificateDer::pem_slice_iter(files.authorities.as_bytes()) {
             roots.add(authority.map_err(wrong(&authorities))?).map_err(wrong(&authorities))?;
         }
+        if roots.is_empty() {
+            return Err(wrong(&authorities)("it has no certificate: copy it again"));
+        }
+
         let verifier =
             WebPkiClientVerifier::builder_with_provider(roots.clone().into(), Arc::clone(&provider))
                 .build()
@@ -201,7 +205,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String> {
         return Err(wrong(path)("it is longer than 1 MiB"));
     }
 
-    let text = str::from_utf8(&bytes).map_err(wrong(path))?;
+    let text = str::from_utf8(&bytes).map_err(|error| wrong(path)(format!("{error}: save it as UTF-8")))?;
     Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 

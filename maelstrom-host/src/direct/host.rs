@@ -1,6 +1,9 @@
 //! A host's transport.
 //!
 //! It has two links to each other member. One is only for short frames, so that no snapshot or large write holds up a heartbeat.
+//!
+//! It also has links to its own listed address, so that its roll call finds another host there. Their failure means nothing, since not
+//! every machine can reach its public address.
 
 use std::{
     collections::BTreeMap,
@@ -101,18 +104,22 @@ impl Transport {
             }
             Kind::CallForOffers => Mail::Client(Ok(FromClient::CallForOffers { inbox: inbox() })),
             Kind::Relay => {
-                Mail::Client(Err(self.reply(&name, payload)?.err()?.context("a reply was dropped")))
+                Mail::Client(Err(self.reply(&name, payload, true).err()?.context("a reply was dropped")))
             }
             Kind::Hello | Kind::Refusal | Kind::Ping | Kind::Reply => return None,
         })
     }
 
-    /// Returns `None` if this host has no connection for the inbox.
-    fn reply(&self, inbox: &str, body: Bytes) -> Option<Result<()>> {
-        let (connection, id) = inbox.strip_prefix(INBOX)?.split_once('.')?;
-        let sender = self.listener.sender(u64::from_str_radix(connection, 16).ok()?)?;
+    /// The reply is lost if this host has no connection for the inbox. What is meant for a client reaches no other role.
+    fn reply(&self, inbox: &str, body: Bytes, is_for_client: bool) -> Result<()> {
+        let Some((connection, id)) = read_inbox(inbox) else { return Ok(()) };
 
-        Some(sender.send(Frame::new(Kind::Reply, id.parse().ok()?, body)))
+        match self.listener.sender(connection) {
+            Some((sender, purpose)) if is_for_client == (purpose == Purpose::Requests) => {
+                sender.send(Frame::new(Kind::Reply, id, body))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn send_to_self(&self, mail: FromMember, bytes: usize) -> Result<()> {
@@ -124,7 +131,7 @@ impl Transport {
     }
 
     fn log_links(&mut self) {
-        for (member, state) in self.short.states() {
+        for (member, state) in self.short.states().filter(|(member, _)| **member != self.node) {
             match &*state {
                 State::Up { .. } if self.logged.remove(member).is_some() => info!("connected to {member}"),
                 State::Down(error) => {
@@ -145,7 +152,7 @@ impl Transport {
 
         while let Some((connection, frame, _)) = self.listener.from_clients.recv().await {
             if frame.kind == Kind::Request {
-                self.reply(&inbox_of(connection, frame.id), body.clone());
+                self.reply(&inbox_of(connection, frame.id), body.clone(), true).ok();
             }
         }
     }
@@ -172,11 +179,9 @@ impl HostTransport for Transport {
         self.long.follow_folder();
         self.log_links();
 
-        let runs = self.short.states().filter_map(|(member, state)| match &*state {
-            State::Up { run, .. } => Some((member.clone(), run.clone())),
-            _ => None,
-        });
-        self.listener.set_runs(runs.collect());
+        let mut links = self.short.watch();
+        links.remove(&self.node);
+        self.listener.tick(links);
     }
 
     async fn reopen(&mut self) -> Result<()> {
@@ -200,6 +205,7 @@ impl HostTransport for Transport {
 
         let mut links = self.long.failures();
         links.extend(self.short.failures().into_iter().filter(|(_, failure)| failure.is_some()));
+        links.remove(&self.node);
 
         let mut certificates = self.listener.certificates();
         certificates.insert(self.node.to_string(), folder.contents().own.remaining().as_secs());
@@ -240,11 +246,11 @@ impl HostTransport for Transport {
     }
 
     async fn answer_roll_call(&self, inbox: &str, report: Bytes) -> Result<()> {
-        self.reply(inbox, report).unwrap_or(Ok(()))
+        self.reply(inbox, report, false)
     }
 
     async fn reply_to_operator(&self, inbox: &str, body: Bytes) -> Result<()> {
-        self.reply(inbox, body).unwrap_or(Ok(()))
+        self.reply(inbox, body, false)
     }
 
     fn take_requests(&mut self, is_wanted: bool) {
@@ -258,12 +264,13 @@ impl HostTransport for Transport {
     fn reply_to_client(&self, inbox: &str, body: &[u8], _: Option<&Error>) -> Result<()> {
         let body = Bytes::copy_from_slice(body);
 
-        let Some(outcome) = self.reply(inbox, body.clone()) else {
-            // The client has gone, or another host has taken its request.
+        // Another host has taken the request, and its node has passed that on.
+        if read_inbox(inbox).is_some_and(|(connection, _)| !self.listener.has_accepted(connection)) {
             self.long.send_to_all(&Frame::new(Kind::Relay, 0, body).named(inbox));
             return Ok(());
-        };
-        outcome.map_err(|error| Error::crash(format_args!("the reply was not sent: {}", error.text())))
+        }
+        self.reply(inbox, body, true)
+            .map_err(|error| Error::crash(format_args!("the reply was not sent: {}", error.text())))
     }
 
     /// Each client numbers its own connections.
@@ -288,6 +295,12 @@ impl HostTransport for Transport {
 
 fn inbox_of(connection: u64, id: u64) -> String {
     format!("{INBOX}{connection:x}.{id}")
+}
+
+/// The inverse of [`inbox_of`].
+fn read_inbox(inbox: &str) -> Option<(u64, u64)> {
+    let (connection, id) = inbox.strip_prefix(INBOX)?.split_once('.')?;
+    Some((u64::from_str_radix(connection, 16).ok()?, id.parse().ok()?))
 }
 
 /// A member can speak only for itself.

@@ -19,7 +19,7 @@ use super::{
     connection::{Connection, Queue, SHORT_BYTES},
     folder::{Contents, Folder, READ_INTERVAL},
     frame::{Frame, Kind},
-    handshake::{Hello, explain, within_handshake_time},
+    handshake::{Hello, Purpose, explain, within_handshake_time},
     links::{Routes, State},
     members::Address,
 };
@@ -27,7 +27,9 @@ use super::{
 /// TCP's own retries become rare, so it would be slow to notice that a partition has ended.
 const CONNECT_TIME: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
-/// The pause after a failure that somebody has to mend.
+/// A client pauses longer after this many failures in a row. There may be thousands, and each attempt can cost a host a signature.
+const QUICK_ATTEMPTS: u64 = 50;
+/// That pause, and the one after a failure that somebody has to mend.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
 /// How long a connection that was replaced stays open for its replies.
 const DRAIN_TIME: Duration = Duration::from_secs(3);
@@ -66,15 +68,19 @@ impl Link {
 
     async fn keep_connecting(&self) {
         let mut next = self.establish().await;
+        let mut failures = 0;
 
         loop {
+            failures = if next.is_ok() { 0 } else { failures + 1 };
+            let is_urgent = self.hello.purpose != Purpose::Requests || failures <= QUICK_ATTEMPTS;
+
             next = match next {
                 Ok(established) => self.carry(established).await,
                 Err(error) => {
                     let may_pass = error.code() == ErrorCode::TemporarilyUnavailable;
                     let was_up = self.state.send_replace(State::Down(error)).sender().is_some();
 
-                    sleep(if was_up || may_pass { PAUSE } else { LONG_PAUSE }).await;
+                    sleep(if was_up || may_pass && is_urgent { PAUSE } else { LONG_PAUSE }).await;
                     self.establish().await
                 }
             };
@@ -188,9 +194,9 @@ impl Link {
     }
 }
 
-fn require_reply(frame: &Frame) -> Result<()> {
+fn require_reply(frame: &Frame) -> Result<bool> {
     match frame.kind {
-        Kind::Reply => Ok(()),
+        Kind::Reply => Ok(true),
         kind => Err(Error::malformed_request(format_args!("it has sent a frame of the kind {kind:?}"))),
     }
 }

@@ -11,7 +11,6 @@ use tokio::{
 };
 
 use super::{
-    certificate::{Holder, Role},
     connection::{Queue, Received, Sender},
     folder::Folder,
     frame::Frame,
@@ -55,17 +54,11 @@ impl Routes {
         Self { folder: Some(folder), own: None }
     }
 
-    /// A host needs no link to itself, so a member's own name counts only with a way to it.
     fn members(&self) -> Vec<NodeId> {
-        let mut members: Vec<NodeId> = self.own.iter().map(|(id, _)| id.clone()).collect();
-
-        if let Some(contents) = self.folder.as_ref().map(Folder::contents) {
-            let Holder { role, name, .. } = &contents.own.holder;
-            members.extend(
-                contents.members.ids().filter(|id| *role != Role::Member || id.as_str() != name).cloned(),
-            );
+        match &self.folder {
+            Some(folder) => folder.contents().members.ids().cloned().collect(),
+            None => self.own.iter().map(|(id, _)| id.clone()).collect(),
         }
-        members
     }
 }
 
@@ -98,6 +91,10 @@ impl Links {
 
     pub(super) fn get(&self, member: &str) -> Option<&watch::Receiver<State>> {
         self.links.get(member)
+    }
+
+    pub(super) fn watch(&self) -> BTreeMap<NodeId, watch::Receiver<State>> {
+        self.links.clone()
     }
 
     pub(super) fn states(&self) -> impl Iterator<Item = (&NodeId, watch::Ref<'_, State>)> {

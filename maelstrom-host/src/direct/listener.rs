@@ -1,7 +1,7 @@
 //! Accepts a host's connections, and queues their frames. Clients have their own queue and their own limit, so they can't keep out a member.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::BTreeMap,
     future::pending,
     net::{IpAddr, SocketAddr},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -13,29 +13,24 @@ use tokio::{
     io::DuplexStream,
     net::{TcpListener, TcpStream},
     select,
-    sync::{self, mpsc, oneshot},
+    sync::{self, mpsc, oneshot, watch},
     task::{JoinSet, yield_now},
     time::sleep,
 };
 use tokio_rustls::TlsAcceptor;
 
 use super::{
-    access::{check_connection, check_frame},
+    access::{check_connection, check_kind, check_line},
     certificate::{Certificate, Role},
     connection::{Connection, Queue, Received, Sender},
     folder::{Contents, Folder},
     frame::{Frame, Kind},
     handshake::{Hello, Purpose, explain, within_handshake_time},
+    links,
+    room::{Accepted, Handshakes, Room},
 };
 use crate::host::Rare;
 
-/// A further handshake ends the oldest of the address that has most, so idle sockets can't keep anybody out.
-const MAX_HANDSHAKES: usize = 256;
-const MAX_CLIENTS: usize = 1_024;
-/// The connections of each member and each operator.
-const MAX_PER_HOLDER: usize = 32;
-/// The sockets of a host in a cluster of usual size.
-pub(crate) const MAX_FILES: usize = MAX_HANDSHAKES + MAX_CLIENTS + 8 * MAX_PER_HOLDER;
 const MAX_UNREAD_BYTES_OF_MEMBERS: usize = 128 << 20;
 const MAX_UNREAD_BYTES_OF_CLIENTS: usize = 16 << 20;
 /// An error such as a lack of files would otherwise repeat at once.
@@ -59,6 +54,8 @@ pub(super) struct Listener {
 
 struct Shared {
     run: String,
+    /// It is random, since a number is a part of each inbox, which must not be one of another host, or of an earlier run.
+    first_number: u64,
     members: Arc<Queue<u64>>,
     clients: Arc<Queue<u64>>,
     state: Mutex<State>,
@@ -66,54 +63,69 @@ struct Shared {
 
 #[derive(Default)]
 struct State {
-    open: HashMap<u64, Accepted>,
-    /// The run of the host that answers at each member's address.
-    runs: BTreeMap<NodeId, String>,
+    room: Room,
+    /// The number of connections so far.
+    count: u64,
+    /// This host's links tell which run answers at each other member's address.
+    links: BTreeMap<NodeId, watch::Receiver<links::State>>,
     complaints: Rare,
+    /// Apart from the others, so that whoever reaches the port can't crowd those out of the log.
+    refusals: Rare,
 }
-
-struct Accepted {
-    sender: Arc<Sender>,
-    /// `None` within this process.
-    peer: Option<Certificate>,
-}
-
-/// The handshakes under way, oldest first. Dropping a sender ends one.
-#[derive(Default)]
-struct Handshakes(Vec<(IpAddr, oneshot::Sender<()>)>);
 
 impl Listener {
     pub(super) fn open(port: Arc<Port>, run: &str) -> Self {
         let (members, from_members) = Queue::new(MAX_UNREAD_BYTES_OF_MEMBERS);
         let (clients, from_clients) = Queue::new(MAX_UNREAD_BYTES_OF_CLIENTS);
-        let shared = Arc::new(Shared { run: run.to_owned(), members, clients, state: Mutex::default() });
+        let shared = Arc::new(Shared {
+            run: run.to_owned(),
+            first_number: rand::random(),
+            members,
+            clients,
+            state: Mutex::default(),
+        });
 
         let mut task = JoinSet::new();
         task.spawn(Arc::clone(&shared).listen(port));
         Self { from_members, from_clients, shared, _task: task }
     }
 
-    pub(super) fn sender(&self, connection: u64) -> Option<Arc<Sender>> {
-        self.shared.state().open.get(&connection).map(|accepted| Arc::clone(&accepted.sender))
+    /// Returns the sender of an open connection, and what that is for.
+    pub(super) fn sender(&self, connection: u64) -> Option<(Arc<Sender>, Purpose)> {
+        self.shared
+            .state()
+            .room
+            .0
+            .get(&connection)
+            .map(|accepted| (Arc::clone(&accepted.sender), accepted.purpose))
+    }
+
+    /// Whether this connection is or was one of its own.
+    pub(super) fn has_accepted(&self, connection: u64) -> bool {
+        connection.wrapping_sub(self.shared.first_number) < self.shared.state().count
     }
 
     pub(super) fn senders(&self) -> Vec<Arc<Sender>> {
-        self.shared.state().open.values().map(|accepted| Arc::clone(&accepted.sender)).collect()
+        self.shared.state().room.0.values().map(|accepted| Arc::clone(&accepted.sender)).collect()
     }
 
     /// Returns the seconds until the certificate of each connected client and operator expires.
     pub(super) fn certificates(&self) -> BTreeMap<String, u64> {
         let mut remaining = BTreeMap::new();
 
-        for peer in self.shared.state().peers().filter(|peer| peer.holder.role != Role::Member) {
+        for peer in self.shared.state().room.peers().filter(|peer| peer.holder.role != Role::Member) {
             let least = remaining.entry(peer.holder.name.clone()).or_insert(u64::MAX);
             *least = peer.remaining().as_secs().min(*least);
         }
         remaining
     }
 
-    pub(super) fn set_runs(&self, runs: BTreeMap<NodeId, String>) {
-        self.shared.state().runs = runs;
+    /// Takes the present links to the other members.
+    pub(super) fn tick(&self, links: BTreeMap<NodeId, watch::Receiver<links::State>>) {
+        let mut state = self.shared.state();
+
+        state.links = links;
+        state.room.limit_memory();
     }
 }
 
@@ -177,7 +189,7 @@ impl Shared {
             Err(error) => {
                 return self
                     .state()
-                    .complaints
+                    .refusals
                     .log(format_args!("refused a connection from {ip}: {}", error.text()));
             }
         };
@@ -208,8 +220,9 @@ impl Shared {
         let peer = Certificate::of_peer(stream.get_ref().1.peer_certificates())?;
 
         let mut connection = Connection::new(stream);
-        let admit =
-            |hello: &Hello| self.admit(&contents, &peer, hello).and_then(|()| self.state().check_room(&peer));
+        let admit = |hello: &Hello| {
+            self.admit(&contents, &peer, hello).and_then(|()| self.state().room.make_for(&peer.holder))
+        };
         let hello = self.greet(&mut connection, admit).await?;
 
         Ok((connection, hello, peer))
@@ -237,8 +250,9 @@ impl Shared {
 
         // Two hosts with one folder would vote as one member.
         let name = peer.holder.name.as_str();
-        if hello.purpose == Purpose::Lines && self.state().runs.get(name).is_some_and(|run| *run != hello.run)
-        {
+        let has_other_run = |link: &watch::Receiver<links::State>| matches!(&*link.borrow(), links::State::Up { run, .. } if *run != hello.run);
+
+        if hello.purpose == Purpose::Lines && self.state().links.get(name).is_some_and(has_other_run) {
             return Err(Error::temporarily_unavailable(format_args!(
                 "another host runs {name} at its listed address: stop the one that does not belong here"
             )));
@@ -253,67 +267,46 @@ impl Shared {
         peer: Option<&Certificate>,
         refusal: impl Future<Output = Error>,
     ) -> Error {
-        // The number is a part of each inbox, which must not be one of another host, or of an earlier run.
-        let number = rand::random();
+        let number = self.next_number();
         let queue = Arc::clone(if purpose == Purpose::Requests { &self.clients } else { &self.members });
         let name = peer.map_or("", |peer| &peer.holder.name);
 
         let (sender, work) =
-            connection.open(purpose.max_payload(), queue, number, |frame| check_frame(purpose, name, frame));
-        self.state().open.insert(number, Accepted { sender, peer: peer.cloned() });
+            connection.open(purpose.max_payload(), queue, number, |frame| self.screen(purpose, name, frame));
+        let (eviction, evicted) = oneshot::channel();
+        self.state().room.0.insert(number, Accepted { sender, purpose, peer: peer.cloned(), eviction });
 
         let error = select! {
             error = work => error,
             error = refusal => error,
+            Ok(error) = evicted => error,
         };
-        self.state().open.remove(&number);
+        self.state().room.0.remove(&number);
         error
+    }
+
+    /// Returns whether to keep a frame. A wrong line may be a node's mistake, which must not cost its other lines.
+    fn screen(&self, purpose: Purpose, sender: &str, frame: &Frame) -> Result<bool> {
+        check_kind(purpose, frame.kind)?;
+
+        if frame.kind == Kind::Line
+            && let Err(error) = check_line(sender, &frame.payload)
+        {
+            self.state().complaints.log(format_args!("a message of {sender} was dropped: {}", error.text()));
+            return Ok(false);
+        }
+        Ok(true)
+    }
+
+    fn next_number(&self) -> u64 {
+        let mut state = self.state();
+        let number = self.first_number.wrapping_add(state.count);
+
+        state.count += 1;
+        number
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl State {
-    fn peers(&self) -> impl Iterator<Item = &Certificate> {
-        self.open.values().filter_map(|accepted| accepted.peer.as_ref())
-    }
-
-    fn check_room(&self, Certificate { holder, .. }: &Certificate) -> Result<()> {
-        let (count, limit) = match holder.role {
-            Role::Client => {
-                (self.peers().filter(|peer| peer.holder.role == Role::Client).count(), MAX_CLIENTS)
-            }
-            _ => (self.peers().filter(|peer| peer.holder == *holder).count(), MAX_PER_HOLDER),
-        };
-
-        if count >= limit {
-            return Err(Error::temporarily_unavailable(format_args!(
-                "all {limit} connections that {holder} could use are taken"
-            )));
-        }
-        Ok(())
-    }
-}
-
-impl Handshakes {
-    /// Returns the notice that this handshake has to end.
-    fn begin(&mut self, ip: IpAddr) -> oneshot::Receiver<()> {
-        self.0.retain(|(_, notice)| !notice.is_closed());
-
-        if self.0.len() >= MAX_HANDSHAKES {
-            let mut counts = HashMap::<IpAddr, usize>::new();
-            for (ip, _) in &self.0 {
-                *counts.entry(*ip).or_default() += 1;
-            }
-
-            let oldest = (0..self.0.len()).rev().max_by_key(|position| counts[&self.0[*position].0]);
-            self.0.remove(oldest.unwrap_or_default());
-        }
-
-        let (notice, displaced) = oneshot::channel();
-        self.0.push((ip, notice));
-        displaced
     }
 }

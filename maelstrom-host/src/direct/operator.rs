@@ -5,15 +5,16 @@ use std::{
     collections::{BTreeMap, HashMap},
     future::ready,
     sync::{Arc, Mutex, PoisonError},
+    time::Duration,
 };
 
 use bytes::Bytes;
 use futures_util::{
     FutureExt, StreamExt,
-    stream::{FuturesUnordered, LocalBoxStream},
+    stream::{self, FuturesUnordered, LocalBoxStream},
 };
 use maelstrom::{Error, NodeId, Result};
-use tokio::{select, sync::oneshot};
+use tokio::{select, sync::oneshot, time::sleep};
 
 use super::{
     connection::Received,
@@ -22,6 +23,8 @@ use super::{
     links::{Links, Routes, State},
 };
 use crate::transport::{Answer, OperatorTransport};
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Those who wait for a reply, by the member and the id of their frame.
 type Waiting = Arc<Mutex<HashMap<(NodeId, u64), oneshot::Sender<Bytes>>>>;
@@ -92,10 +95,16 @@ impl OperatorTransport for Transport {
         operation: &str,
         payload: Bytes,
     ) -> Result<LocalBoxStream<'static, Answer>> {
-        Ok(self
-            .ask(node, Frame::new(Kind::Operation, 0, payload).named(operation))
-            .into_stream()
-            .boxed_local())
+        let answer = self.ask(node, Frame::new(Kind::Operation, 0, payload).named(operation));
+
+        // On a slow link, a part of a backup can take longer than a command waits for a silent member.
+        let link = self.links.get(node).cloned();
+        let progress = stream::repeat(PROGRESS_INTERVAL).then(sleep).filter_map(move |()| {
+            let sender = link.as_ref().and_then(|link| link.borrow().sender());
+            ready(sender.is_some_and(|sender| sender.is_congested()).then_some(Answer::Progress))
+        });
+
+        Ok(stream::select(answer.into_stream(), progress).boxed_local())
     }
 
     /// Each request notices the end of its own connection.

@@ -172,7 +172,10 @@ fn change_folders(command: FolderCommand) -> Result<String> {
         FolderCommand::Setup { directory, members, service, validity } => {
             let service =
                 service.unwrap_or_else(|| directory.file_name().unwrap_or_default().display().to_string());
-            Setup::create(&directory, &service, members.parse()?, validity.valid_for)?;
+            let members = members.parse()?;
+
+            Setup::create(&directory, &service, members.clone(), validity.valid_for)?;
+            warn_of_ids(&members);
 
             Ok(format!(
                 "Created {0}. Copy each member's folder to its machine, and `run` it there.\nKeep {0} itself safe, and off those machines: it has all keys.",
@@ -180,7 +183,12 @@ fn change_folders(command: FolderCommand) -> Result<String> {
             ))
         }
         FolderCommand::SetAddresses { directory, members, validity } => {
-            Setup::open(&directory)?.set_members(members.parse()?, validity.valid_for)?;
+            let mut setup = Setup::open(&directory)?;
+            let former = setup.members.clone();
+
+            setup.set_members(members.parse()?, validity.valid_for)?;
+            warn_of_ids(&setup.members);
+            warn_of_changes(&former, &setup.members);
             Ok(COPY.to_owned())
         }
         FolderCommand::Issue { directory, role, name, validity } => {
@@ -205,6 +213,35 @@ fn change_folders(command: FolderCommand) -> Result<String> {
             Ok(COPY.to_owned())
         }
     }
+}
+
+/// It is no error, since nodes that are not replicated can have any ids.
+fn warn_of_ids(members: &Members) {
+    if let Some((one, other)) =
+        members.ids().zip(members.ids().skip(1)).find(|(one, other)| one.role() != other.role())
+    {
+        warn(&format!(
+            "{one} and {other} can't be members of one replicated service, whose ids may differ only in a number at their end"
+        ));
+    }
+}
+
+fn warn_of_changes(former: &Members, members: &Members) {
+    for (id, old) in former.ids().zip(former.addresses()) {
+        match members.address_of(id) {
+            None => warn(&format!(
+                "{id} is no longer listed, so the new folders lock it out. If it is still a member, run this again with all members"
+            )),
+            Some(new) if (new.port, new.loopback()) != (old.port, old.loopback()) => {
+                warn(&format!("the host of {id} listens at {new} only from its next start"));
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+fn warn(text: &str) {
+    writeln!(io::stderr(), "warning: {text}").ok();
 }
 
 async fn run_operator(command: OperatorCommand, path: Option<&Path>) -> Result<ExitCode> {

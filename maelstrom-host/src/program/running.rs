@@ -4,17 +4,20 @@ use std::{
     ffi::OsString,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     path::{Path, PathBuf},
+    pin::pin,
     sync::Arc,
     thread,
+    time::Duration,
 };
 
 use clap::Args;
+use futures_util::{FutureExt, StreamExt, future::FusedFuture};
 use maelstrom::{Error, NodeId, Result};
 use tokio::{
     net::TcpListener,
     select,
     sync::{Mutex, mpsc, oneshot},
-    try_join,
+    time::{sleep, timeout},
 };
 use tracing::info;
 
@@ -23,10 +26,11 @@ use crate::{
     direct::{
         self,
         certificate::Role,
-        folder::{Folder, IDENTITY},
+        folder::{Folder, IDENTITY, MEMBERS},
         links::Routes,
-        listener::{MAX_FILES, Port},
+        listener::Port,
         members::Address,
+        room::MAX_FILES,
     },
     gateway,
     host::{self, Hosting, Timing},
@@ -34,7 +38,13 @@ use crate::{
     identity::Identity,
     names::{given_name, service_name},
     operator::init_if_new,
+    report::Report,
+    transport::OperatorTransport,
 };
+
+/// Longer than a gateway takes to stop. One that was still starting has missed the signal.
+const GATEWAY_STOP_TIME: Duration = Duration::from_secs(7);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Args)]
 pub(super) struct NodeArguments {
@@ -79,10 +89,14 @@ pub(super) async fn run_member(
 }
 
 pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()> {
-    if data.join(IDENTITY).exists() {
+    // In the empty directory of a member, it would found a cluster of its own.
+    let absolute = data.canonicalize().or_else(|_| std::path::absolute(&data))?;
+    let is_folder = |path: &&Path| path.join(IDENTITY).exists() && path.join(MEMBERS).exists();
+
+    if let Some(folder) = absolute.ancestors().take(2).find(is_folder) {
         return Err(Error::precondition_failed(format_args!(
             "{} is a folder of `setup`: start a member with `run`",
-            data.display()
+            folder.display()
         )));
     }
 
@@ -118,40 +132,58 @@ async fn run(hosting: Hosting, http: SocketAddr, network: Option<(TcpListener, F
     let port = Arc::new(Port { network, own: Mutex::new(own) });
 
     let service = hosting.service.clone();
-    let gateway = start_gateway(http, service_name(service.as_deref())?.to_owned(), routes.clone()).await?;
+    let mut gateway =
+        pin!(run_gateway(http, service_name(service.as_deref())?.to_owned(), routes.clone()).fuse());
     let host = host::run(hosting, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
 
-    // A single member has nobody whose data it could miss, so it needs no operator.
-    let founding = init_if_new(service.as_deref(), || direct::operator::Transport::connect(routes.clone()));
-    let both = async { try_join!(Box::pin(host), gateway).map(drop) };
-
+    // The host comes first, so no signal can stop only the gateway.
     select! {
-        outcome = both => outcome,
-        Err(error) = founding, if routes.folder.is_none() => Err(error),
+        biased;
+        outcome = Box::pin(host) => outcome?,
+        Err(error) = &mut gateway => return Err(error),
+        Err(error) = Box::pin(operate_single(service.as_deref(), &routes)), if routes.folder.is_none() => return Err(error),
     }
+
+    if gateway.is_terminated() {
+        return Ok(());
+    }
+    timeout(GATEWAY_STOP_TIME, gateway).await.unwrap_or(Ok(()))
 }
 
-/// Returns once it listens, with the future of its end. It has a thread of its own, so a flood of HTTP holds up no heartbeat.
-async fn start_gateway(
-    address: SocketAddr,
-    service: String,
-    routes: Routes,
-) -> Result<impl Future<Output = Result<()>>> {
-    let (listening, listens) = oneshot::channel();
+/// It has a thread of its own, so a flood of HTTP holds up no heartbeat.
+async fn run_gateway(address: SocketAddr, service: String, routes: Routes) -> Result<()> {
     let (ending, ended) = oneshot::channel();
 
     let serve = async move || {
         let socket = gateway::Socket::bind(address, MAX_FILES).map_err(|error| error.context("`--http`"))?;
-        listening.send(()).ok();
-
         socket.serve(None, &service, || direct::client::Transport::connect(routes)).await
     };
     thread::Builder::new().name("maelstrom-gateway".to_owned()).spawn(|| ending.send(block_on(serve())))?;
 
-    let end = async { ended.await.unwrap_or_else(|_| Err(Error::crash("the gateway has panicked"))) };
-    match listens.await {
-        Ok(()) => Ok(end),
-        Err(_) => Err(end.await.expect_err("it has failed to listen")),
+    ended.await.unwrap_or_else(|_| Err(Error::crash("the gateway has panicked")))
+}
+
+/// Founds the cluster of a single member, which has nobody whose data it could miss. Fails for one of several, which could never serve.
+async fn operate_single(service: Option<&str>, routes: &Routes) -> Result<()> {
+    let connect = || direct::operator::Transport::connect(routes.clone());
+    init_if_new(service, connect).await?;
+
+    let transport = connect().await?;
+    loop {
+        let answer = transport.call_the_roll().await?.next().await;
+
+        match answer.and_then(|answer| serde_json::from_slice::<Report>(&answer).ok()) {
+            Some(report) if report.is_plain() || report.has_leader() => return Ok(()),
+            Some(Report { node, member: Some(member), .. })
+                if member.members.keys().any(|id| *id != node) =>
+            {
+                return Err(Error::precondition_failed(format_args!(
+                    "the directory belongs to {node}, which is one of several members: start it with `run`. If the others are lost, \
+                     save its data with `backup FILE --directory DIR`, and `restore` that into a new `setup`"
+                )));
+            }
+            _ => sleep(POLL_INTERVAL).await,
+        }
     }
 }
 

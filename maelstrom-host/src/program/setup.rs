@@ -24,6 +24,8 @@ use crate::{
 };
 
 const AUTHORITY: &str = "authority";
+/// An interrupted command can leave a directory with such a name.
+const DRAFT_PREFIX: &str = ".draft";
 /// The limit of a name in a certificate.
 const MAX_NAME_BYTES: usize = 64;
 
@@ -32,14 +34,16 @@ pub(super) struct Setup {
     authority: Authority,
     /// The certificates of all authorities that are trusted, in PEM.
     trusted: String,
-    members: Members,
+    pub(super) members: Members,
     folders: Vec<(PathBuf, Certificate)>,
 }
 
 impl Setup {
     /// Creates all of it or nothing.
     pub(super) fn create(path: &Path, service: &str, members: Members, lifetime: Duration) -> Result<()> {
-        let authority = Authority::create(service_name(Some(service))?)?;
+        require_unused(path)?;
+        let service = service_name(Some(service)).map_err(|error| error.context("`--service`"))?;
+        let authority = Authority::create(service)?;
 
         if let Some(id) = members
             .ids()
@@ -81,10 +85,12 @@ impl Setup {
 
         let mut folders = Vec::new();
         for entry in fs::read_dir(path)? {
-            let folder = entry?.path();
+            let entry = entry?;
+            let is_draft = entry.file_name().to_string_lossy().starts_with(DRAFT_PREFIX);
+            let folder = entry.path();
             let identity = folder.join(IDENTITY);
 
-            if !folder.ends_with(AUTHORITY) && identity.exists() {
+            if !is_draft && !folder.ends_with(AUTHORITY) && identity.exists() {
                 let certificate = read_certificate(&identity, &read_text(&identity)?)?;
                 if certificate.holder.service != authority.service {
                     return Err(wrong(&folder)("it belongs to another service: move it away"));
@@ -207,6 +213,7 @@ fn create_directory(path: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Resu
     let failed = |error: io::Error| Error::from(error).context(format_args!("creating {}", path.display()));
 
     let draft = tempfile::Builder::new()
+        .prefix(DRAFT_PREFIX)
         .permissions(Permissions::from_mode(0o700))
         .tempdir_in(parent_of(path))
         .map_err(failed)?;

@@ -1,0 +1,134 @@
+//! The limits of a host's connections. Whoever has most gives way, so nobody can keep another out.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    net::IpAddr,
+    sync::Arc,
+};
+
+use maelstrom::{Error, Result};
+use tokio::sync::oneshot;
+
+use super::{
+    certificate::{Certificate, Holder, Role},
+    connection::Sender,
+    handshake::Purpose,
+};
+
+const MAX_HANDSHAKES: usize = 256;
+const MAX_CLIENTS: usize = 1_024;
+/// The connections of each member and each operator.
+const MAX_PER_HOLDER: usize = 32;
+/// The sockets of a host in a cluster of usual size.
+pub(crate) const MAX_FILES: usize = MAX_HANDSHAKES + MAX_CLIENTS + 8 * MAX_PER_HOLDER;
+/// The unfinished requests and unread replies of all clients.
+const MAX_BYTES_OF_CLIENTS: usize = 256 << 20;
+
+/// The handshakes under way, oldest first. Dropping a sender ends one.
+#[derive(Default)]
+pub(super) struct Handshakes(Vec<(IpAddr, oneshot::Sender<()>)>);
+
+/// The open connections, by their numbers.
+#[derive(Default)]
+pub(super) struct Room(pub(super) HashMap<u64, Accepted>);
+
+pub(super) struct Accepted {
+    pub(super) sender: Arc<Sender>,
+    pub(super) purpose: Purpose,
+    /// `None` within this process.
+    pub(super) peer: Option<Certificate>,
+    /// Ends the connection.
+    pub(super) eviction: oneshot::Sender<Error>,
+}
+
+impl Handshakes {
+    /// Returns the notice that this handshake has to end.
+    pub(super) fn begin(&mut self, ip: IpAddr) -> oneshot::Receiver<()> {
+        self.0.retain(|(_, notice)| !notice.is_closed());
+
+        if self.0.len() >= MAX_HANDSHAKES {
+            let positions = largest_group(self.0.iter().map(|(ip, _)| *ip).zip(0_usize..));
+            self.0.remove(positions[0]);
+        }
+
+        let (notice, displaced) = oneshot::channel();
+        self.0.push((ip, notice));
+        displaced
+    }
+}
+
+impl Room {
+    pub(super) fn peers(&self) -> impl Iterator<Item = &Certificate> {
+        self.0.values().filter_map(|accepted| accepted.peer.as_ref())
+    }
+
+    /// Makes room for another connection of this holder, or fails.
+    pub(super) fn make_for(&mut self, holder: &Holder) -> Result<()> {
+        let own = self.peers().filter(|peer| peer.holder == *holder).count();
+        let full = |limit: usize| {
+            Error::temporarily_unavailable(format_args!(
+                "all {limit} connections that {holder} could use are taken"
+            ))
+        };
+
+        if holder.role != Role::Client {
+            return if own < MAX_PER_HOLDER { Ok(()) } else { Err(full(MAX_PER_HOLDER)) };
+        }
+        if self.clients().count() < MAX_CLIENTS {
+            return Ok(());
+        }
+
+        // With a difference of one, two holders would displace each other for ever.
+        let numbers = largest_group(self.clients().map(|(number, name, _)| (name, number)));
+        if numbers.len() <= own + 1 {
+            return Err(full(MAX_CLIENTS));
+        }
+
+        self.evict(numbers[0], &format!("all {MAX_CLIENTS} connections for clients are taken"));
+        Ok(())
+    }
+
+    /// Closes the fullest connections of clients, until the rest is within the limit.
+    pub(super) fn limit_memory(&mut self) {
+        let mut sizes: Vec<_> =
+            self.clients().map(|(number, _, sender)| (sender.held_bytes(), number)).collect();
+        sizes.sort_unstable();
+
+        let mut total = 0;
+        for (bytes, number) in sizes {
+            total += bytes;
+
+            if total > MAX_BYTES_OF_CLIENTS {
+                let limit = MAX_BYTES_OF_CLIENTS >> 20;
+                self.evict(
+                    number,
+                    &format!("clients have over {limit} MiB of unfinished requests and unread replies"),
+                );
+            }
+        }
+    }
+
+    /// Returns the number, the holder's name and the sender of each client's connection.
+    fn clients(&self) -> impl Iterator<Item = (u64, &str, &Sender)> {
+        self.0.iter().filter_map(|(number, accepted)| {
+            let holder = &accepted.peer.as_ref()?.holder;
+            (holder.role == Role::Client).then_some((*number, holder.name.as_str(), &*accepted.sender))
+        })
+    }
+
+    fn evict(&mut self, number: u64, shortage: &str) {
+        if let Some(accepted) = self.0.remove(&number) {
+            accepted.eviction.send(Error::abort(format_args!("{shortage}, and it has most"))).ok();
+        }
+    }
+}
+
+/// Returns the values of the most frequent key, in their order. Among equals, the group with the least first value wins.
+fn largest_group<K: Ord, V: Copy + Ord>(pairs: impl Iterator<Item = (K, V)>) -> Vec<V> {
+    let mut groups = BTreeMap::<K, Vec<V>>::new();
+
+    for (key, value) in pairs {
+        groups.entry(key).or_default().push(value);
+    }
+    groups.into_values().max_by_key(|group| (group.len(), std::cmp::Reverse(group[0]))).unwrap_or_default()
+}

@@ -144,3 +144,25 @@ tests:
       - expr: group by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples: []
+
+  - name: a certificate that two hosts see enters its last 30 days, and is renewed at one after the other
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_certificate_remaining_seconds{service="shop", node="n1", holder="n1"}', values: 63072000-60x20 }
+      - { series: 'maelstrom_certificate_remaining_seconds{service="shop", node="n1", holder="billing"}', values: 2592300-60x9 63072000-60x10 }
+      - { series: 'maelstrom_certificate_remaining_seconds{service="shop", node="n2", holder="billing"}', values: 2592300-60x14 63072000-60x5 }
+    promql_expr_test:
+      - expr: count by (alertname, holder) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname, holder) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="MaelstromCertificateExpiring", holder="billing"}', value: 1 }
+      - expr: count by (alertname, holder) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="MaelstromCertificateExpiring", holder="billing"}', value: 1 }
+      - expr: count by (alertname, holder) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []

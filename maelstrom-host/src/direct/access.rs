@@ -27,11 +27,10 @@ pub(super) fn check_connection(
             peer.service, own.service
         )));
     }
-    if peer.role == Role::Member && members.address_of(&peer.name).is_none() {
-        return Err(Error::abort(format_args!(
-            "the folder of {} does not list {peer}: copy the latest one",
-            own.name
-        )));
+
+    // The members that a restored cluster has left out learn only from their roll calls that they must stop.
+    if purpose != Purpose::Lines {
+        check_listed(own, members, peer)?;
     }
 
     match (peer.role, purpose) {
@@ -43,6 +42,17 @@ pub(super) fn check_connection(
         (_, Purpose::Requests) => Err(Error::abort(format_args!("{peer} is no client"))),
         (_, Purpose::Operations) => Err(Error::abort(format_args!("{peer} is no operator"))),
     }
+}
+
+/// A member that is not listed may only call the roll.
+pub(super) fn check_listed(own: &Holder, members: &Members, peer: &Holder) -> Result<()> {
+    if peer.role == Role::Member && members.address_of(&peer.name).is_none() {
+        return Err(Error::abort(format_args!(
+            "the folder of {} does not list {peer}: copy the latest one, or stop that member's host",
+            own.name
+        )));
+    }
+    Ok(())
 }
 
 /// Fails unless a connection for this purpose may carry such a frame.

@@ -20,7 +20,7 @@ use tokio::{
     task::coop::consume_budget,
     time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout},
 };
-use tokio_util::codec::{FramedRead, LengthDelimitedCodec};
+use tokio_util::codec::{FramedRead, LengthDelimitedCodec, LengthDelimitedCodecError};
 
 use super::frame::{Frame, Kind, MAX_HEAD_BYTES};
 use crate::{
@@ -146,7 +146,13 @@ impl Input {
 
         let bytes =
             read.await.ok_or_else(|| Error::temporarily_unavailable("it has closed the connection"))?;
-        let bytes = bytes.map_err(super::handshake::explain)?;
+        let bytes = bytes.map_err(|error| match error.get_ref() {
+            Some(cause) if cause.is::<LengthDelimitedCodecError>() => Error::malformed_request(format_args!(
+                "it has sent a frame of over {} KiB",
+                self.0.decoder().max_frame_length() >> 10
+            )),
+            _ => super::handshake::explain(error),
+        })?;
 
         // The buffer would otherwise keep the size of its longest frame.
         if bytes.len() > SHORT_BYTES {

@@ -3,7 +3,7 @@
 use std::{
     fmt,
     fs::File,
-    io::Read,
+    io::{ErrorKind, Read},
     path::{Path, PathBuf},
     sync::{Arc, Weak},
     thread,
@@ -195,12 +195,15 @@ impl Files {
 pub(crate) fn read_text(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
 
-    File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)).map_err(
-        |error| {
-            Error::from(error)
-                .context(format_args!("reading {}, a file of `maelstrom-host setup`", path.display()))
-        },
-    )?;
+    if let Err(error) =
+        File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
+    {
+        let hint = match error.kind() {
+            ErrorKind::PermissionDenied => "which must belong to this program's user, as must its folder",
+            _ => "a file of `maelstrom-host setup`",
+        };
+        return Err(Error::from(error).context(format_args!("reading {}, {hint}", path.display())));
+    }
     if bytes.len() as u64 > MAX_FILE_BYTES {
         return Err(wrong(path)("it is longer than 1 MiB"));
     }

@@ -72,7 +72,6 @@ pub(super) fn explain(error: io::Error) -> Error {
         None if error.kind() == io::ErrorKind::UnexpectedEof => {
             Error::temporarily_unavailable("it has closed the connection")
         }
-        None if error.kind() == io::ErrorKind::InvalidData => Error::malformed_request(error),
         None => Error::temporarily_unavailable(error),
     }
 }

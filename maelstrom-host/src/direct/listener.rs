@@ -20,8 +20,8 @@ use tokio::{
 use tokio_rustls::TlsAcceptor;
 
 use super::{
-    access::{check_connection, check_kind, check_line},
-    certificate::{Certificate, Role},
+    access::{check_connection, check_kind, check_line, check_listed},
+    certificate::{Certificate, Holder, Role},
     connection::{Connection, Queue, Received, Sender},
     folder::{Contents, Folder},
     frame::{Frame, Kind},
@@ -169,7 +169,7 @@ impl Shared {
         let mut connection = Connection::new(stream);
 
         if let Ok(hello) = self.greet(&mut connection, |_| Ok(())).await {
-            self.carry(connection, hello.purpose, None, pending()).await;
+            self.carry(connection, hello.purpose, None, |_| true, pending()).await;
         }
     }
 
@@ -195,7 +195,8 @@ impl Shared {
         };
 
         let refusal = folder.until_refused(&peer, |contents| self.admit(contents, &peer, &hello));
-        let error = self.carry(connection, hello.purpose, Some(&peer), refusal).await;
+        let keeps = |frame: &Frame| self.screen(&folder, &peer.holder, frame);
+        let error = self.carry(connection, hello.purpose, Some(&peer), keeps, refusal).await;
 
         // Clients come and go, and this host's own links tell of the members.
         if error.code() != ErrorCode::TemporarilyUnavailable {
@@ -265,14 +266,14 @@ impl Shared {
         connection: Connection,
         purpose: Purpose,
         peer: Option<&Certificate>,
+        keeps: impl Fn(&Frame) -> bool,
         refusal: impl Future<Output = Error>,
     ) -> Error {
         let number = self.next_number();
         let queue = Arc::clone(if purpose == Purpose::Requests { &self.clients } else { &self.members });
-        let name = peer.map_or("", |peer| &peer.holder.name);
+        let check = |frame: &Frame| check_kind(purpose, frame.kind).map(|()| keeps(frame));
 
-        let (sender, work) =
-            connection.open(purpose.max_payload(), queue, number, |frame| self.screen(purpose, name, frame));
+        let (sender, work) = connection.open(purpose.max_payload(), queue, number, check);
         let (eviction, evicted) = oneshot::channel();
         self.state().room.0.insert(number, Accepted { sender, purpose, peer: peer.cloned(), eviction });
 
@@ -286,16 +287,25 @@ impl Shared {
     }
 
     /// Returns whether to keep a frame. A wrong line may be a node's mistake, which must not cost its other lines.
-    fn screen(&self, purpose: Purpose, sender: &str, frame: &Frame) -> Result<bool> {
-        check_kind(purpose, frame.kind)?;
+    fn screen(&self, folder: &Folder, sender: &Holder, frame: &Frame) -> bool {
+        let check_sender = || {
+            let contents = folder.contents();
+            check_listed(&contents.own.holder, &contents.members, sender)
+        };
+        let outcome = match frame.kind {
+            Kind::Line => check_sender().and_then(|()| check_line(&sender.name, &frame.payload)),
+            Kind::Relay => check_sender(),
+            _ => Ok(()),
+        };
 
-        if frame.kind == Kind::Line
-            && let Err(error) = check_line(sender, &frame.payload)
-        {
-            self.state().complaints.log(format_args!("a message of {sender} was dropped: {}", error.text()));
-            return Ok(false);
+        if let Err(error) = &outcome {
+            self.state().complaints.log(format_args!(
+                "a message of {} was dropped: {}",
+                sender.name,
+                error.text()
+            ));
         }
-        Ok(true)
+        outcome.is_ok()
     }
 
     fn next_number(&self) -> u64 {

@@ -10,6 +10,9 @@ use maelstrom::{Error, NodeId, Result};
 
 use crate::names::check_id;
 
+/// The limit of a name in a certificate.
+const MAX_NAME_BYTES: usize = 64;
+
 /// It keeps the given order, since a node's data may depend on its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Members(Vec<(NodeId, Address)>);
@@ -44,6 +47,7 @@ impl Members {
                 entry.escape_debug().to_string()
             )));
         };
+        check_name(id, "the id of a member")?;
         check_id(id)?;
 
         if self.address_of(id).is_some() {
@@ -101,8 +105,9 @@ impl Address {
             Ok(socket) => {
                 (!socket.ip().is_unspecified()).then(|| Self { host: socket.ip().to_string(), port })
             }
-            Err(_) => (!host.is_empty() && host.chars().all(is_of_name))
-                .then(|| Self { host: host.to_owned(), port }),
+            // The system would read `10.0.1` as `10.0.0.1`.
+            Err(_) => (host.contains(char::is_alphabetic) && host.chars().all(is_of_name))
+                .then(|| Self { host: host.to_ascii_lowercase(), port }),
         }
     }
 }
@@ -111,5 +116,51 @@ impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { host, port } = self;
         if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
+    }
+}
+
+/// Fails unless a name suits a certificate and a folder.
+pub(crate) fn check_name(name: &str, purpose: &str) -> Result<()> {
+    let is_allowed = |letter: char| letter.is_alphanumeric() || matches!(letter, '.' | '-' | '_');
+
+    if !name.starts_with(char::is_alphanumeric)
+        || !name.chars().all(is_allowed)
+        || name.len() > MAX_NAME_BYTES
+    {
+        return Err(Error::malformed_request(format_args!(
+            "{name:?} can't be {purpose}: begin with a letter, and use up to {MAX_NAME_BYTES} letters, digits, `.`, `-` and `_`"
+        )));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_is_read_as_people_type_and_save_it() {
+        let entries = ["n2=db.example.org:7400", "n1=[::1]:7401", "n3=127.0.0.1:7402"];
+
+        for start in ["", " ", "\u{feff}", "# The members, in order\r\n"] {
+            for separator in ["\n", "\r\n", "\r", ", ", "\u{a0}\n\n\t", " # a=b, c\n"] {
+                for (sign, end) in [("=", ""), (" = ", separator)] {
+                    let text = format!("{start}{}{end}", entries.join(separator).replace('=', sign));
+                    assert_eq!(
+                        text.parse::<Members>().unwrap().to_string(),
+                        entries.join("\n") + "\n",
+                        "{text:?}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn an_id_that_no_certificate_can_have_is_refused() {
+        for id in ["\"n2\"", "\u{feff}n2", "n2\u{200b}", ";n2", "//n2"] {
+            let error = format!("n1=m1:7400\n{id}=m2:7400").parse::<Members>().unwrap_err();
+            assert!(error.text().contains("can't be the id"), "{error}");
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! The limits of a host's connections. Whoever has most gives way, so nobody can keep another out.
 
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, HashMap},
     net::IpAddr,
     sync::Arc,
@@ -130,5 +131,26 @@ fn largest_group<K: Ord, V: Copy + Ord>(pairs: impl Iterator<Item = (K, V)>) -> 
     for (key, value) in pairs {
         groups.entry(key).or_default().push(value);
     }
-    groups.into_values().max_by_key(|group| (group.len(), std::cmp::Reverse(group[0]))).unwrap_or_default()
+    groups.into_values().max_by_key(|group| (group.len(), Reverse(group[0]))).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::oneshot::error::TryRecvError;
+
+    use super::*;
+
+    #[test]
+    fn a_flood_of_handshakes_ends_only_those_of_its_own_addresses() {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let mut handshakes = Handshakes::default();
+
+        let mut slow = handshakes.begin([127, 0, 0, 1].into());
+        let mut flood: Vec<_> =
+            (0..1_000).map(|_| handshakes.begin([127, 0, 1, rng.u8(..100)].into())).collect();
+        flood.retain_mut(|notice| notice.try_recv() == Err(TryRecvError::Empty));
+
+        assert_eq!(slow.try_recv(), Err(TryRecvError::Empty));
+        assert_eq!(flood.len(), MAX_HANDSHAKES - 1);
+    }
 }

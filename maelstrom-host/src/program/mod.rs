@@ -189,7 +189,10 @@ fn change_folders(command: FolderCommand) -> Result<String> {
             setup.set_members(members.parse()?, validity.valid_for)?;
             warn_of_ids(&setup.members);
             warn_of_changes(&former, &setup.members);
-            Ok(COPY.to_owned())
+
+            Ok("Copy the folders to their machines again. The members of a running cluster need no restart.\n\
+                Any other node gets the new ids at the next start of its host."
+                .to_owned())
         }
         FolderCommand::Issue { directory, role, name, validity } => {
             let role = match role {

@@ -80,8 +80,12 @@ pub(super) async fn run_member(
     info!("listening for members, clients and operators on {}", listener.local_addr()?);
 
     let http = node.http;
-    let service = given_name(&own.service).map(str::to_owned);
     let data = data.unwrap_or_else(|| path.join("data"));
+
+    // Over NATS, a service can have been given the name that stands for none.
+    let stored = Identity::read(&data).ok().flatten().and_then(|identity| identity.service);
+    let service =
+        stored.filter(|name| *name == own.service).or_else(|| given_name(&own.service).map(str::to_owned));
     let hosting =
         node.into_hosting(service, own.name.as_str().into(), contents.members.ids().cloned().collect(), data);
 
@@ -179,7 +183,7 @@ async fn operate_single(service: Option<&str>, routes: &Routes) -> Result<()> {
             {
                 return Err(Error::precondition_failed(format_args!(
                     "the directory belongs to {node}, which is one of several members: start it with `run`. If the others are lost, \
-                     save its data with `backup FILE --directory DIR`, and `restore` that into a new `setup`"
+                     save its data with `backup FILE --directory DIR`, and `restore` that"
                 )));
             }
             _ => sleep(POLL_INTERVAL).await,

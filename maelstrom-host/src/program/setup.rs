@@ -18,7 +18,7 @@ use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
         folder::{AUTHORITIES, IDENTITY, MEMBERS, read_certificate, read_text, wrong},
-        members::Members,
+        members::{Members, check_name},
     },
     names::service_name,
 };
@@ -26,8 +26,6 @@ use crate::{
 const AUTHORITY: &str = "authority";
 /// An interrupted command can leave a directory with such a name.
 const DRAFT_PREFIX: &str = ".draft";
-/// The limit of a name in a certificate.
-const MAX_NAME_BYTES: usize = 64;
 
 pub(super) struct Setup {
     path: PathBuf,
@@ -103,7 +101,7 @@ impl Setup {
 
     /// Creates a folder.
     pub(super) fn issue(&self, role: Role, name: &str, lifetime: Duration) -> Result<()> {
-        check_name(name)?;
+        check_name(name, "the name of a folder")?;
         let holder = Holder { service: self.authority.service.clone(), role, name: name.to_owned() };
 
         create_directory(&self.path.join(name), |folder| {
@@ -124,7 +122,6 @@ impl Setup {
         let new: Vec<_> = members.ids().filter(|id| !has_folder(id)).cloned().collect();
 
         for id in &new {
-            check_name(id)?;
             require_unused(&self.path.join(id.as_str()))?;
         }
 
@@ -181,20 +178,6 @@ impl Setup {
         }
         Ok(())
     }
-}
-
-fn check_name(name: &str) -> Result<()> {
-    let is_allowed = |letter: char| letter.is_alphanumeric() || matches!(letter, '.' | '-' | '_');
-
-    if !name.starts_with(char::is_alphanumeric)
-        || !name.chars().all(is_allowed)
-        || name.len() > MAX_NAME_BYTES
-    {
-        return Err(Error::malformed_request(format_args!(
-            "{name:?} can't be the name of a folder: begin with a letter, and use up to {MAX_NAME_BYTES} letters, digits, `.`, `-` and `_`"
-        )));
-    }
-    Ok(())
 }
 
 fn require_unused(path: &Path) -> Result<()> {

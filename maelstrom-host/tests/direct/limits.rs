@@ -1,0 +1,246 @@
+//! Whatever one caller sends, or fails to send or read, is bounded and disturbs no other.
+
+use std::iter::repeat_with;
+
+use fastrand::Rng;
+use futures_util::future::join_all;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+    try_join,
+};
+
+use crate::{
+    nodes::LONG_BYTES,
+    service::Service,
+    support::{assert_says, http, until},
+    wire::{CALL_FOR_OFFERS, HELLO, LINE, OPERATION, RELAY, REQUEST, ROLL_CALL, Wire, frame},
+};
+
+trials![
+    generated_bytes_at_each_port_disturb_no_other_caller,
+    idle_sockets_are_closed_and_keep_nobody_out,
+    surplus_connections_keep_no_other_holder_out,
+    an_oversized_frame_is_refused_by_its_length,
+    unfinished_requests_and_unread_replies_share_one_limit,
+    a_client_that_does_not_read_loses_its_connection,
+    both_sides_notice_silence,
+    a_long_line_holds_up_no_short_one,
+];
+
+async fn generated_bytes_at_each_port_disturb_no_other_caller() {
+    let (service, [host]) = Service::replicated().await;
+    let mut rng = Rng::with_seed(1);
+
+    let before_tls: [(u16, &[u8]); 3] = [
+        (service.ports[0], b"\x16\x03\x01\x00\x2f\x01\x00\x00\x2b\x03\x03 thirty-two bytes of randomness \0\0\x02\x13\x01\x01\0\0\0"),
+        (host.http, b"POST /any HTTP/1.1\r\nhost: a\r\ntransfer-encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n"),
+        (host.metrics, b"GET /metrics HTTP/1.1\r\nhost: a\r\ncontent-length: 0\r\n\r\n"),
+    ];
+    let hello = frame(HELLO, 1, "", br#"{"purpose":"requests","run":""}"#);
+    let line = r#"{"src":"n1","dest":"n1","body":{"type":"$replicated.vote","version":1,"content":{}}}"#;
+    let after_hello = [
+        ("client", "requests", REQUEST, "any", r#"["key",{"a":[1,"b"]}]"#, CALL_FOR_OFFERS),
+        ("operator", "operations", OPERATION, "read_backup", r#"{"backup":1}"#, ROLL_CALL),
+        ("n1", "lines", LINE, "", line, ROLL_CALL),
+        ("n1", "lines", RELAY, "_INBOX.1.1", "{}", ROLL_CALL),
+    ];
+
+    let noise = async {
+        for _ in 0..40 {
+            for (port, sample) in before_tls.repeat(4) {
+                let mut socket = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
+                socket.write_all(&mutate(sample, &mut rng)).await.ok();
+            }
+            service.secure(Some("client")).await.write(&mutate(&hello, &mut rng)).await;
+
+            for (folder, purpose, kind, name, payload, question) in after_hello {
+                let mut wire = service.connect(folder, purpose).await.unwrap();
+
+                for id in 0..10 {
+                    wire.write(&frame(kind, id, name, &mutate(payload.as_bytes(), &mut rng))).await;
+                }
+                assert!(wire.ask(question, "", "").await.is_some());
+
+                wire.write(&mutate(&frame(kind, 0, name, payload.as_bytes()), &mut rng)).await;
+            }
+        }
+    };
+    service.under_load(&host, noise).await;
+
+    service.until_healthy().await;
+    until("metrics", async || http(host.metrics, "GET /metrics", "").await.ok()).await;
+    assert!(!host.log().contains("panicked") && !host.log().contains("is restarted"));
+}
+
+async fn idle_sockets_are_closed_and_keep_nobody_out() {
+    let (service, host) = Service::with_one_host(2, "witness").await;
+
+    let mut idle = Vec::new();
+    for _ in 0..600 {
+        idle.push(TcpStream::connect(("127.0.0.1", service.ports[0])).await.unwrap());
+    }
+    let mut without_hello = service.secure(Some("client")).await;
+
+    host.until_logged("too many handshakes").await;
+    assert_all_are_served(&service).await;
+
+    without_hello.until_closed().await;
+    for mut socket in idle {
+        assert!(socket.read_u8().await.is_err());
+    }
+}
+
+async fn surplus_connections_keep_no_other_holder_out() {
+    let (service, host) = Service::with_one_host(3, "witness").await;
+    service.shell.run("issue shop client greedy").await;
+    service.shell.run("issue shop operator eager").await;
+
+    let mut open = Vec::new();
+    for (folder, purpose, limit) in
+        [("shop/n3", "lines", 32), ("shop/eager", "operations", 32), ("shop/greedy", "requests", 1_024)]
+    {
+        let before = open.len();
+        let mut refusals = Vec::new();
+
+        while !refusals.iter().any(|refusal: &String| refusal.contains(&format!("all {limit} connections"))) {
+            for outcome in join_all((0..20).map(|_| service.connect(folder, purpose))).await {
+                outcome.map_or_else(|refusal| refusals.push(refusal), |wire| open.push(wire));
+            }
+        }
+        assert!(open.len() - before >= limit);
+    }
+
+    assert_all_are_served(&service).await;
+    host.until_logged("closed the connection of the client `greedy`").await;
+}
+
+async fn an_oversized_frame_is_refused_by_its_length() {
+    let (service, host) = Service::with_one_host(2, "witness").await;
+
+    for (folder, purpose, limit) in
+        [("client", "requests", 8_u32), ("shop/n2", "lines", 64), ("operator", "operations", 64)]
+    {
+        let mut wire = service.connect(folder, purpose).await.unwrap();
+
+        wire.write(&((limit << 20) + 1_000).to_be_bytes()).await;
+        wire.until_closed().await;
+        host.until_logged(&format!("it has sent a frame of over {} KiB", limit << 10)).await;
+    }
+
+    service.secure(Some("client")).await.write(&5_000_u32.to_be_bytes()).await;
+    host.until_logged("it has sent a frame of over 4 KiB").await;
+
+    // The node has handled the request, so the error is indefinite.
+    let mut wire = service.connect("client", "requests").await.unwrap();
+    let reply = wire.ask(REQUEST, "text", r#"{"bytes":9000000}"#).await.unwrap();
+
+    assert_eq!(reply["code"], 13);
+    assert_says(&reply.to_string(), "the limit is 8 MiB");
+}
+
+async fn unfinished_requests_and_unread_replies_share_one_limit() {
+    let (service, host) = Service::with_one_host(2, "witness").await;
+    let mut bystander = service.connect("client", "requests").await.unwrap();
+
+    // Their pings count as more of the request, so none is silent.
+    let request = frame(REQUEST, 0, "any", &vec![0; 8 << 20]);
+    let mut open = Vec::new();
+
+    for _ in 0..31 {
+        let wire = service.connect("client", "requests").await.unwrap();
+        wire.write(&request[..request.len() - 100_000]).await;
+        open.push(wire);
+    }
+
+    service.shell.run("issue shop client deaf").await;
+    let deaf = service.connect("shop/deaf", "requests").await.unwrap();
+    for id in 0..4 {
+        deaf.send(REQUEST, id, "text", r#"{"bytes":7000000}"#).await;
+    }
+
+    host.until_logged("the client `deaf` at 127.0.0.1: clients have over 256 MiB").await;
+    assert_eq!(bystander.ask(REQUEST, "text", r#"{"bytes":100000}"#).await.unwrap()["type"], "text_ok");
+    assert_all_are_served(&service).await;
+}
+
+async fn a_client_that_does_not_read_loses_its_connection() {
+    let (service, host) = Service::with_one_host(2, "witness").await;
+    service.shell.run("issue shop client deaf").await;
+    let is_connected =
+        async || Some(http(host.metrics, "GET /metrics", "").await.ok()?.contains(r#""deaf""#));
+
+    let deaf = service.connect("shop/deaf", "requests").await.unwrap();
+    until("the connection", async || is_connected().await?.then_some(())).await;
+
+    deaf.send(REQUEST, 0, "text", r#"{"bytes":8000000}"#).await;
+    assert_all_are_served(&service).await;
+
+    until("its end", async || (!is_connected().await?).then_some(())).await;
+}
+
+async fn both_sides_notice_silence() {
+    let (service, host) = Service::with_one_host(2, "witness").await;
+    let listener = TcpListener::bind(("127.0.0.1", service.ports[1])).await.unwrap();
+    let mut idle = service.connect("client", "requests").await.unwrap();
+
+    let mut silent = [
+        service.connect("client", "requests").await.unwrap(),
+        service.connect("shop/n2", "lines").await.unwrap(),
+        Wire::accept_lines(&listener, &service.path("shop/n2")).await,
+        Wire::accept_lines(&listener, &service.path("shop/n2")).await,
+    ];
+    silent.iter_mut().for_each(Wire::fall_silent);
+    silent[0].write(&frame(REQUEST, 0, "any", b"{}")[..9]).await;
+
+    join_all(silent.iter_mut().map(Wire::until_closed)).await;
+    host.until_logged("it has fallen silent").await;
+    assert!(idle.ask(CALL_FOR_OFFERS, "", "").await.is_some());
+    Wire::accept_lines(&listener, &service.path("shop/n2")).await;
+}
+
+async fn a_long_line_holds_up_no_short_one() {
+    let service = Service::new(2).await;
+    let listener = TcpListener::bind(("127.0.0.1", service.ports[1])).await.unwrap();
+    let host = service.start("n1", "talker");
+
+    // This node never tells its status, so its host starts all over after a while.
+    let (one, other) = until("both lines", async || {
+        let mut one = Wire::accept_lines(&listener, &service.path("shop/n2")).await;
+        let mut other = Wire::accept_lines(&listener, &service.path("shop/n2")).await;
+        host.until_logged("started n1").await;
+
+        let wire = service.connect("shop/n2", "lines").await.ok()?;
+        wire.send(LINE, 0, "", r#"{"src":"n2","dest":"n1","body":{"type":"talk"}}"#).await;
+
+        try_join!(one.until_line(), other.until_line()).ok()
+    })
+    .await;
+
+    assert!(one.min(other) < 100 && one.max(other) > LONG_BYTES, "{one}, {other}");
+}
+
+async fn assert_all_are_served(service: &Service) {
+    for (folder, purpose, kind) in [
+        ("client", "requests", REQUEST),
+        ("shop/n2", "lines", ROLL_CALL),
+        ("operator", "operations", ROLL_CALL),
+    ] {
+        let mut wire = service.connect(folder, purpose).await.unwrap();
+        assert_ne!(wire.ask(kind, "text", r#"{"bytes":1}"#).await.unwrap()["type"], "error");
+    }
+}
+
+fn mutate(sample: &[u8], rng: &mut Rng) -> Vec<u8> {
+    let mut bytes = sample.to_vec();
+
+    for _ in 0..rng.usize(1..4) {
+        let start = rng.usize(..=bytes.len());
+        let end = bytes.len().min(start + rng.choice([0, 1, 1, 4, 1_000]).unwrap());
+        let length = rng.choice([0, 1, end - start, end - start, 2_000]).unwrap();
+        let only = rng.choice(*b"\0\xff\n[\"\\9").filter(|_| rng.bool());
+
+        bytes.splice(start..end, repeat_with(|| only.unwrap_or_else(|| rng.u8(..))).take(length));
+    }
+    bytes
+}

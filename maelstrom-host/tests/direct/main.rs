@@ -1,0 +1,52 @@
+//! What only the direct transport needs, with the real program on loopback. The tests of `maelstrom-nats` cover what both transports
+//! share. With the variable `TEST_NODE`, this program is a node.
+
+#![allow(clippy::unwrap_used)]
+
+/// Lists the tests of a module.
+macro_rules! trials {
+    ($($test:ident),* $(,)?) => {
+        pub(crate) fn trials() -> Vec<libtest_mimic::Trial> {
+            vec![$(crate::trial(concat!(module_path!(), "::", stringify!($test)), || Box::pin($test()))),*]
+        }
+    };
+}
+
+mod changes;
+mod limits;
+mod nodes;
+mod roles;
+mod service;
+mod setup;
+mod single;
+mod support;
+mod wire;
+
+use futures_util::future::LocalBoxFuture;
+use libtest_mimic::{Arguments, Trial};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+fn main() -> maelstrom::Result<()> {
+    if let Ok(node) = std::env::var(nodes::VARIABLE) {
+        return nodes::run(&node);
+    }
+
+    // One test takes all connections of a host.
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
+
+    // They mostly wait.
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads.get_or_insert(4);
+
+    let trials = [changes::trials(), limits::trials(), roles::trials(), setup::trials(), single::trials()];
+    libtest_mimic::run(&arguments, trials.into_iter().flatten().collect()).exit()
+}
+
+fn trial(path: &str, test: fn() -> LocalBoxFuture<'static, ()>) -> Trial {
+    let run = move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        Ok(runtime.block_on(async { tokio::time::timeout(5 * support::PATIENCE, test()).await })?)
+    };
+    Trial::test(path.trim_start_matches("direct::"), run)
+}

@@ -1,0 +1,57 @@
+//! The nodes of the tests.
+
+use std::io::stdin;
+
+use maelstrom::{__private::wrapper::REPLICATED, Durable, Result};
+use maelstrom_replicated::Replicated;
+use serde_json::{Value, json};
+
+pub(crate) const VARIABLE: &str = "TEST_NODE";
+/// More than fits into the buffers of two sockets.
+pub(crate) const LONG_BYTES: usize = 24 << 20;
+
+#[derive(Default)]
+pub(crate) struct Counter {
+    total: Durable<u64>,
+}
+
+#[maelstrom::node(durable(total))]
+impl Counter {
+    #[rpc(reply(total))]
+    fn add(&mut self, delta: u64) -> u64 {
+        *self.total += delta;
+        *self.total
+    }
+}
+
+pub(crate) fn run(name: &str) -> Result<()> {
+    match name {
+        "replicated" => maelstrom::run::<Replicated<Counter>>(),
+        "durable" => maelstrom::run::<Counter>(),
+        _ => run_by_hand(name == "talker"),
+    }
+}
+
+/// It has no guard of its own, and logs the `note` of each message. As `talker` it claims to be replicated, and as `witness` not.
+fn run_by_hand(is_replicated: bool) -> Result<()> {
+    for line in stdin().lines() {
+        let message: Value = line?.parse().unwrap_or_default();
+        let (sender, body) = (&message["src"], &message["body"]);
+
+        let send = |body: String| println!(r#"{{"src":{},"dest":{sender},"body":{body}}}"#, message["dest"]);
+        let text = |bytes| format!(r#"{{"type":"text_ok","in_reply_to":1,"text":"{}"}}"#, "x".repeat(bytes));
+
+        if let Some(note) = body["note"].as_str() {
+            eprintln!("noted {note}");
+        }
+        match body["type"].as_str() {
+            Some("init") => {
+                send(json!({"type": "init_ok", "in_reply_to": 1, REPLICATED: is_replicated}).to_string())
+            }
+            Some("text") => send(text(serde_json::from_value(body["bytes"].clone())?)),
+            Some("talk") => [text(LONG_BYTES), text(1)].into_iter().for_each(send),
+            _ => {}
+        }
+    }
+    Ok(())
+}

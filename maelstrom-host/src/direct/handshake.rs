@@ -83,7 +83,7 @@ pub(super) fn explain_tls(error: &rustls::Error) -> Error {
 
     Error::abort(match error {
         InvalidCertificate(UnknownIssuer) => {
-            "its certificate is from an unknown authority: use folders of one `setup`, with the latest authorities.pem"
+            "its certificate is from an unknown authority: use folders of one `setup`, with the latest files"
         }
         AlertReceived(UnknownCA) => {
             "it does not know the authority of this side's certificate: use folders of one `setup`, with the latest files"

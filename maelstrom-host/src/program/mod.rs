@@ -213,7 +213,7 @@ fn change_folders(command: FolderCommand) -> Result<String> {
         }
         FolderCommand::DropOldAuthorities { directory } => {
             Setup::open(&directory)?.drop_old_authorities()?;
-            Ok(COPY.to_owned())
+            Ok(format!("{COPY}\nBegin with any machine that has missed `renew`, or the others lock it out."))
         }
     }
 }

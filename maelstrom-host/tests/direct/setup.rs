@@ -88,7 +88,7 @@ async fn bad_input_is_named_and_changes_nothing() {
 
         assert!(matches!(status, 1 | 2), "{command}: {output}");
         assert_says(&output, cause);
-        assert!(tree(shell.path()) == before, "{command}");
+        assert_eq!(tree(shell.path()), before, "{command}");
     }
 }
 

@@ -9,25 +9,26 @@ use tokio::{
 };
 
 use crate::{
+    network::{Network, Transport},
     service::{Service, THREE, increment},
     support::{CONFIGURATION, Program, Server, append_to, until, until_logged},
 };
 
 trials![
-    a_backup_under_load_is_restored_whole_and_old_members_stop,
-    a_restoration_overwrites_nothing_and_takes_no_damaged_file,
+    a_backup_under_load_is_restored_whole_and_old_members_stop: both,
+    a_restoration_overwrites_nothing_and_takes_no_damaged_file: both_in_soak,
     an_interrupted_restoration_serves_nothing_until_it_is_repeated,
-    a_backup_of_version_1_is_restored,
+    a_backup_of_version_1_is_restored: both_in_soak,
     a_restored_cluster_does_not_replace_a_later_one,
-    a_piped_backup_continues_its_line_only_under_its_own_name,
-    a_repeated_restoration_changes_nothing_and_says_so,
-    a_dry_run_checks_a_file_without_a_server,
+    a_piped_backup_continues_its_line_only_under_its_own_name: both,
+    a_repeated_restoration_changes_nothing_and_says_so: both_in_soak,
+    a_dry_run_checks_a_file_without_a_server: both,
 ];
 
-async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
+async fn a_backup_under_load_is_restored_whole_and_old_members_stop(transport: Transport) {
     // The large record needs pieces: between members, in the backup, and in the restoration.
-    let server = Server::with_configuration("backup", &CONFIGURATION.replace("8MB", "100KB"));
-    let mut service = Service::founded(&server).await;
+    let network = Network::with_configuration(transport, "backup", &CONFIGURATION.replace("8MB", "100KB"));
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
 
     client.call(async |store| store.swap_wide(u128::MAX).await).await.unwrap();
@@ -91,9 +92,9 @@ async fn a_backup_under_load_is_restored_whole_and_old_members_stop() {
     }
 }
 
-async fn a_restoration_overwrites_nothing_and_takes_no_damaged_file() {
-    let server = Server::start("refusals");
-    let service = Service::unfounded(&server);
+async fn a_restoration_overwrites_nothing_and_takes_no_damaged_file(transport: Transport) {
+    let network = Network::start(transport, "refusals");
+    let service = Service::unfounded(&network);
     let backup = include_str!("version-1.backup");
 
     for (text, reason) in [
@@ -179,9 +180,9 @@ async fn kill_restore_after(mut bytes: u64, file: &str, server: &Server, service
     assert_eq!(restore.exit().await.signal(), Some(9));
 }
 
-async fn a_backup_of_version_1_is_restored() {
-    let server = Server::start("version-1");
-    let service = Service::unfounded(&server);
+async fn a_backup_of_version_1_is_restored(transport: Transport) {
+    let network = Network::start(transport, "version-1");
+    let service = Service::unfounded(&network);
     fs::write(service.directory.join("backup"), include_str!("version-1.backup")).unwrap();
 
     service.operate(&["restore", "backup"]).await.unwrap();
@@ -212,10 +213,10 @@ async fn a_restored_cluster_does_not_replace_a_later_one() {
     assert_eq!(increment(&service.client().await).await, 1);
 }
 
-async fn a_piped_backup_continues_its_line_only_under_its_own_name() {
-    let server = Server::start("piped");
+async fn a_piped_backup_continues_its_line_only_under_its_own_name(transport: Transport) {
+    let network = Network::start(transport, "piped");
     let start = |name: &str, directory| {
-        let mut service = Service::new(&server.url, &server.directory);
+        let mut service = Service::from(&network);
         service.variables.insert("MAELSTROM_SERVICE", name.to_owned());
         service.hosts.insert("n1".to_owned(), Program::start(&mut service.host("n1", "n1", directory)));
         service
@@ -246,9 +247,9 @@ async fn a_piped_backup_continues_its_line_only_under_its_own_name() {
     }
 }
 
-async fn a_repeated_restoration_changes_nothing_and_says_so() {
-    let server = Server::start("repeated-restore");
-    let service = Service::unfounded(&server);
+async fn a_repeated_restoration_changes_nothing_and_says_so(transport: Transport) {
+    let network = Network::start(transport, "repeated-restore");
+    let service = Service::unfounded(&network);
     fs::write(service.directory.join("same"), include_str!("version-1.backup")).unwrap();
     service.operate(&["restore", "same"]).await.unwrap();
     service.until_healthy().await;
@@ -264,10 +265,10 @@ async fn a_repeated_restoration_changes_nothing_and_says_so() {
     assert_eq!(increment(&client).await, 43);
 }
 
-async fn a_dry_run_checks_a_file_without_a_server() {
-    let mut server = Server::start("dry-run");
-    server.program = None;
-    let service = Service::new(&server.url, &server.directory);
+async fn a_dry_run_checks_a_file_without_a_server(transport: Transport) {
+    let mut network = Network::start(transport, "dry-run");
+    network.stop_any_server();
+    let service = Service::from(&network);
     let backup = include_str!("version-1.backup");
 
     fs::write(service.directory.join("good"), backup).unwrap();

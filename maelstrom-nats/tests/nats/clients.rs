@@ -7,40 +7,42 @@ use futures_util::{
     future::{join_all, try_join_all},
 };
 use maelstrom::{CallError, ErrorCode};
-use maelstrom_nats::{Client, Options};
+use maelstrom_nats::Options;
 use serde_json::Value;
 use tokio::time::sleep;
 
 use crate::{
+    any_client::Client,
+    network::{Network, Transport},
     nodes::{self, Counter, Differs, Store},
     service::{Service, increment, other_than},
     support::{NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged},
 };
 
 trials![
-    it_has_the_methods_and_errors_of_a_node_or_a_protocol,
-    no_call_fails_or_runs_twice_while_leaders_are_killed,
-    a_retry_waits_for_a_slow_handler,
+    it_has_the_methods_and_errors_of_a_node_or_a_protocol: both,
+    no_call_fails_or_runs_twice_while_leaders_are_killed: both,
+    a_retry_waits_for_a_slow_handler: both,
     a_request_that_a_stalled_member_has_held_never_runs,
     a_request_that_a_stalled_host_has_held_never_runs,
-    it_avoids_a_silent_host_that_the_server_has_not_noticed,
+    it_avoids_a_silent_host_that_the_server_has_not_noticed: both,
     it_works_with_the_released_configuration,
-    without_a_majority_it_gets_a_definite_error,
-    it_repeats_nothing_at_nodes_that_are_not_replicated,
+    without_a_majority_it_gets_a_definite_error: both,
+    it_repeats_nothing_at_nodes_that_are_not_replicated: both,
     it_sends_nothing_later_that_it_has_given_up,
     a_failure_to_connect_names_its_cause,
 ];
 
-async fn it_has_the_methods_and_errors_of_a_node_or_a_protocol() {
-    let server = Server::start("typed");
-    let service = Service::founded(&server).await;
+async fn it_has_the_methods_and_errors_of_a_node_or_a_protocol(transport: Transport) {
+    let network = Network::start(transport, "typed");
+    let service = Service::founded(&network).await;
     let client = service.client().await;
 
     client.call(async |store| store.write(1, 7).await).await.unwrap();
     let refused = client.call(async |store| store.cas(1, 8, 9).await).await;
     assert!(matches!(refused, Err(CallError::Handler(Differs { actual: Some(7) }))));
 
-    let counter = Client::<dyn Counter>::connect(service.options()).await.unwrap();
+    let counter = Client::<dyn Counter>::of(&service).await;
     let spawned = tokio::spawn(async move { counter.call(async |counter| counter.increment().await).await });
     assert_eq!(spawned.await.unwrap().unwrap(), 1);
 
@@ -64,9 +66,9 @@ async fn it_has_the_methods_and_errors_of_a_node_or_a_protocol() {
     .await;
 }
 
-async fn no_call_fails_or_runs_twice_while_leaders_are_killed() {
-    let server = Server::start("failover");
-    let mut service = Service::founded(&server).await;
+async fn no_call_fails_or_runs_twice_while_leaders_are_killed(transport: Transport) {
+    let network = Network::start(transport, "failover");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
     let is_over = std::cell::Cell::new(false);
 
@@ -98,9 +100,9 @@ async fn no_call_fails_or_runs_twice_while_leaders_are_killed() {
     assert_eq!(increment(&client).await, totals.len() as u64 + 1);
 }
 
-async fn a_retry_waits_for_a_slow_handler() {
-    let server = Server::start("slow");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn a_retry_waits_for_a_slow_handler(transport: Transport) {
+    let network = Network::start(transport, "slow");
+    let mut service = Service::from(&network);
     // Alone, so that a busy machine causes no election.
     service.start("n1", "n1");
     service.operate(&["init"]).await.unwrap();
@@ -148,9 +150,9 @@ async fn hold_a_request(test: &str, process: fn(&Program) -> String) {
     assert_eq!(increment(&service.client().await).await, 1);
 }
 
-async fn it_avoids_a_silent_host_that_the_server_has_not_noticed() {
-    let server = Server::with_rare_pings("silent");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn it_avoids_a_silent_host_that_the_server_has_not_noticed(transport: Transport) {
+    let network = Network::with_rare_pings(transport, "silent");
+    let mut service = Service::from(&network);
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
     service.start_three();
     service.until_healthy().await;
@@ -181,9 +183,9 @@ async fn it_works_with_the_released_configuration() {
     assert_eq!(increment(&service.client().await).await, 1);
 }
 
-async fn without_a_majority_it_gets_a_definite_error() {
-    let server = Server::start("minority");
-    let mut service = Service::founded(&server).await;
+async fn without_a_majority_it_gets_a_definite_error(transport: Transport) {
+    let network = Network::start(transport, "minority");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
 
     let leader = service.until_healthy().await;
@@ -203,9 +205,9 @@ async fn without_a_majority_it_gets_a_definite_error() {
     assert_eq!(increment(&client).await, 1);
 }
 
-async fn it_repeats_nothing_at_nodes_that_are_not_replicated() {
-    let server = Server::start("bare");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn it_repeats_nothing_at_nodes_that_are_not_replicated(transport: Transport) {
+    let network = Network::start(transport, "bare");
+    let mut service = Service::from(&network);
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
     service.start("n1", "n1,n2");
     let client = service.client().await;
@@ -252,7 +254,9 @@ async fn it_sends_nothing_later_that_it_has_given_up() {
 
 async fn a_failure_to_connect_names_its_cause() {
     let mut server = Server::start("connect");
-    let error = async |options| Client::<Store>::connect(options).await.unwrap_err().text().to_owned();
+    let error = async |options| {
+        maelstrom_nats::Client::<Store>::connect(options).await.unwrap_err().text().to_owned()
+    };
 
     assert!(
         error(Options::new(&server.url).user("client", "wrong")).await.contains("refuses the credentials")

@@ -4,28 +4,30 @@ use std::{env, fs, process, thread, time::Duration};
 
 use futures_util::future::join_all;
 use maelstrom::{Context, DurableMap, DurableTimers, Error, ErrorCode, Handle, Result};
-use maelstrom_nats::Client;
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::join;
 
 use crate::{
-    metrics, nodes,
+    any_client::Client,
+    metrics,
+    network::{Network, Transport},
+    nodes,
     service::{Service, THREE},
     support::{PATIENCE, Server, client_options, signal_process, until, until_logged},
 };
 
 trials![
-    a_request_that_ends_its_leader_fails_alone,
+    a_request_that_ends_its_leader_fails_alone: both_in_soak,
     a_forwarded_request_is_given_up_too,
-    a_single_node_refuses_the_key_of_a_culprit,
-    a_kill_during_a_handler_fails_no_call,
-    a_condition_that_ends_the_process_is_found,
-    such_a_condition_suspends_at_most_one_timer,
-    failing_timers_of_members_are_named_and_kept,
-    failing_timers_of_a_single_node_are_named_and_kept,
-    soak_a_request_that_never_returns_is_given_up,
+    a_single_node_refuses_the_key_of_a_culprit: both,
+    a_kill_during_a_handler_fails_no_call: both,
+    a_condition_that_ends_the_process_is_found: both,
+    such_a_condition_suspends_at_most_one_timer: both,
+    failing_timers_of_members_are_named_and_kept: both_in_soak,
+    failing_timers_of_a_single_node_are_named_and_kept: both,
+    soak_a_request_that_never_returns_is_given_up: both,
 ];
 
 /// With this variable, the program has no bugs.
@@ -135,8 +137,8 @@ impl Buggy {
 }
 
 /// Also returns the ports of the metrics.
-async fn start(server: &Server, ids: &[&str]) -> (Service, Client<Buggy>, Vec<u16>) {
-    let mut service = Service::new(&server.url, &server.directory);
+async fn start(network: impl Into<Service>, ids: &[&str]) -> (Service, Client<Buggy>, Vec<u16>) {
+    let mut service = network.into();
     let is_replicated = ids.len() > 1;
     service.variables.insert(nodes::VARIABLE, if is_replicated { "buggy" } else { "bare-buggy" }.to_owned());
 
@@ -147,7 +149,7 @@ async fn start(server: &Server, ids: &[&str]) -> (Service, Client<Buggy>, Vec<u1
         service.until_healthy().await;
     }
 
-    let client = Client::connect(service.options()).await.unwrap();
+    let client = Client::of(&service).await;
     (service, client, ports)
 }
 
@@ -159,9 +161,9 @@ fn crashes(service: &Service) -> usize {
     count_in_logs(service, "is restarted with its storage")
 }
 
-async fn a_request_that_ends_its_leader_fails_alone() {
-    let server = Server::start("fatal-requests");
-    let (service, client, _) = start(&server, &THREE).await;
+async fn a_request_that_ends_its_leader_fails_alone(transport: Transport) {
+    let network = Network::start(transport, "fatal-requests");
+    let (service, client, _) = start(&network, &THREE).await;
 
     for (mark, bug) in [(1, Bug::Abort), (2, Bug::Kill)] {
         let before = crashes(&service);
@@ -199,9 +201,9 @@ async fn a_forwarded_request_is_given_up_too() {
     assert!((1..=THREE.len()).contains(&crashes(&service)));
 }
 
-async fn a_single_node_refuses_the_key_of_a_culprit() {
-    let server = Server::start("fatal-key");
-    let (service, client, _) = start(&server, &["n1"]).await;
+async fn a_single_node_refuses_the_key_of_a_culprit(transport: Transport) {
+    let network = Network::start(transport, "fatal-key");
+    let (service, client, _) = start(&network, &["n1"]).await;
 
     for _ in 0..2 {
         let call = client.call(async |node| node.strike(Bug::Exit).idempotency_key("k").retries(100).await);
@@ -215,18 +217,18 @@ async fn a_single_node_refuses_the_key_of_a_culprit() {
     assert_eq!(crashes(&service), 2);
 }
 
-async fn a_kill_during_a_handler_fails_no_call() {
-    let server = Server::start("killed-handler");
-    let (service, client, _) = start(&server, &["n1"]).await;
-    let file = server.directory.join("killed").display().to_string();
+async fn a_kill_during_a_handler_fails_no_call(transport: Transport) {
+    let network = Network::start(transport, "killed-handler");
+    let (service, client, _) = start(&network, &["n1"]).await;
+    let file = network.directory.join("killed").display().to_string();
 
     client.call(async |node| node.be_killed_once(file).at_most_once().retries(100).await).await.unwrap();
     assert_eq!(crashes(&service), 1);
 }
 
-async fn a_condition_that_ends_the_process_is_found() {
-    let server = Server::start("fatal-condition");
-    let (service, client, _) = start(&server, &["n1"]).await;
+async fn a_condition_that_ends_the_process_is_found(transport: Transport) {
+    let network = Network::start(transport, "fatal-condition");
+    let (service, client, _) = start(&network, &["n1"]).await;
 
     let poll = client.call(async |node| node.strike_in_condition().at_most_once().retries(100).await);
     let write = async || client.call(async |node| node.mark(1).at_most_once().retries(100).await).await.ok();
@@ -236,9 +238,9 @@ async fn a_condition_that_ends_the_process_is_found() {
     assert!(crashes(&service) <= 2);
 }
 
-async fn such_a_condition_suspends_at_most_one_timer() {
-    let server = Server::start("fatal-condition-of-timers");
-    let (service, client, _) = start(&server, &["n1"]).await;
+async fn such_a_condition_suspends_at_most_one_timer(transport: Transport) {
+    let network = Network::start(transport, "fatal-condition-of-timers");
+    let (service, client, _) = start(&network, &["n1"]).await;
 
     let poll = client.call(async |node| node.strike_in_condition().at_most_once().retries(100).await);
     let timers = client.call(async |node| node.mark_later(5).at_most_once().retries(100).await);
@@ -249,16 +251,16 @@ async fn such_a_condition_suspends_at_most_one_timer() {
     assert!(count_in_logs(&service, "the durable timer") <= 1);
 }
 
-async fn failing_timers_of_members_are_named_and_kept() {
-    failing_timers_are_named_and_kept(&Server::start("failing-timers"), &THREE).await;
+async fn failing_timers_of_members_are_named_and_kept(transport: Transport) {
+    failing_timers_are_named_and_kept(&Network::start(transport, "failing-timers"), &THREE).await;
 }
 
-async fn failing_timers_of_a_single_node_are_named_and_kept() {
-    failing_timers_are_named_and_kept(&Server::start("plain-failing-timers"), &["n1"]).await;
+async fn failing_timers_of_a_single_node_are_named_and_kept(transport: Transport) {
+    failing_timers_are_named_and_kept(&Network::start(transport, "plain-failing-timers"), &["n1"]).await;
 }
 
-async fn failing_timers_are_named_and_kept(server: &Server, ids: &[&str]) {
-    let (mut service, client, ports) = start(server, ids).await;
+async fn failing_timers_are_named_and_kept(network: &Network, ids: &[&str]) {
+    let (mut service, client, ports) = start(network, ids).await;
     let until_rung = async |expected: &[(Bug, u64)]| {
         let rings = async || client.call(async |node| node.rings().await).await.ok();
         until("the timers fire", async || rings().await.filter(|rings| rings == expected)).await;
@@ -296,9 +298,9 @@ async fn failing_timers_are_named_and_kept(server: &Server, ids: &[&str]) {
     service.until_status("no timer fails", |status| !status.to_string().contains("`ring")).await;
 }
 
-async fn soak_a_request_that_never_returns_is_given_up() {
-    let server = Server::start("endless-request");
-    let (service, client, _) = start(&server, &THREE).await;
+async fn soak_a_request_that_never_returns_is_given_up(transport: Transport) {
+    let network = Network::start(transport, "endless-request");
+    let (service, client, _) = start(&network, &THREE).await;
     let leader = service.until_healthy().await;
 
     let error = client.call(async |node| node.strike(Bug::Hang).await).await.unwrap_err();

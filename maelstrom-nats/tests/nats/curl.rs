@@ -1,14 +1,36 @@
-//! Requests over HTTP to a port on loopback, as users make them.
+//! Requests over HTTP, as users make them.
 
-use tokio::process::Command;
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    process::Stdio,
+};
+
+use tokio::{io::AsyncWriteExt, process::Command};
 
 /// Returns the status, which is 0 without a response, and the body.
 pub(crate) async fn curl(port: u16, path: &str, arguments: &[&str]) -> (u16, String) {
+    curl_at((Ipv4Addr::LOCALHOST, port).into(), path, arguments, "").await
+}
+
+pub(crate) async fn curl_at(
+    address: SocketAddr,
+    path: &str,
+    arguments: &[&str],
+    input: &str,
+) -> (u16, String) {
     let mut curl = Command::new("curl");
     curl.args(["--disable", "--silent", "--noproxy", "*", "--path-as-is", "--max-time", "180"]);
-    curl.args(["--write-out", "%{http_code}"]).args(arguments).arg(format!("http://127.0.0.1:{port}{path}"));
+    curl.args(["--write-out", "%{http_code}"]).args(arguments).arg(format!("http://{address}{path}"));
 
-    let output = curl.kill_on_drop(true).output().await.expect("curl is installed");
+    let mut curl = curl
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .kill_on_drop(true)
+        .spawn()
+        .expect("curl is installed");
+    curl.stdin.take().unwrap().write_all(input.as_bytes()).await.unwrap();
+
+    let output = curl.wait_with_output().await.unwrap();
     let mut body = String::from_utf8(output.stdout).unwrap();
     let status = body.split_off(body.len() - 3);
 

@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use crate::{
     nodes,
     service::Service,
-    support::{CLIENT_PASSWORD, Program, Server, append_to, command, until_logged},
+    support::{CLIENT_PASSWORD, Program, Server, after_shell, append_to, until_logged},
 };
 
 trials![only_a_failure_that_may_pass_exits_with_75, an_ignored_signal_stays_ignored];
@@ -65,10 +65,8 @@ async fn an_ignored_signal_stays_ignored() {
         ("gateway", gateway(&service, "127.0.0.1:0"), "listening"),
     ] {
         let log = service.log(name);
-        let mut shell = command("sh");
-        shell.args(["-c", r#"trap '' HUP INT; exec "$0" "$@""#]).arg(program.get_program());
-        shell.args(program.get_args()).stderr(append_to(&log));
-        shell.envs(program.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        let mut shell = after_shell("trap '' HUP INT", &program);
+        shell.stderr(append_to(&log));
 
         let mut program = Program::start(&mut shell);
         until_logged(&log, ready).await;

@@ -1,4 +1,4 @@
-//! `maelstrom-nats gateway`.
+//! `maelstrom-nats gateway`, and the same gateway within each host of the direct transport.
 
 use std::{
     cell::{Cell, RefCell},
@@ -17,36 +17,41 @@ use tokio::{
 
 use crate::{
     curl::{curl, status_of},
+    network::{Network, Transport},
     nodes,
     service::Service,
     support::{
-        CLIENT_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to, command, free_port, until,
-        until_logged,
+        CLIENT_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to, command, free_port, signal_process,
+        until, until_logged,
     },
 };
 
 trials![
-    increments_count_once_while_leaders_are_killed,
-    increments_count_once_while_a_single_node_is_killed,
-    bodies_statuses_and_keys_are_those_of_run,
-    an_error_keeps_its_numbers,
-    only_types_and_own_pages_pass,
+    increments_count_once_while_leaders_are_killed: both_in_soak,
+    increments_count_once_while_a_single_node_is_killed: both,
+    bodies_statuses_and_keys_are_those_of_run: both,
+    an_error_keeps_its_numbers: both,
+    only_types_and_own_pages_pass: both,
     it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
     it_names_a_missing_init_and_serves_afterwards,
-    polls_leave_room_for_their_write_and_free_it_when_they_disconnect,
-    surplus_connections_and_slow_bodies_are_refused,
-    a_stopping_gateway_answers_its_open_requests,
-    soak_a_poll_of_70_s_outlasts_a_late_failover,
+    polls_leave_room_for_their_write_and_free_it_when_they_disconnect: both,
+    surplus_connections_and_slow_bodies_are_refused: both,
+    a_stopping_gateway_answers_its_open_requests: both,
+    soak_a_poll_of_70_s_outlasts_a_late_failover: both,
 ];
 
-/// What the limit of open files below leaves.
+/// A gateway's limit of open files, and what that leaves.
+const FILES: usize = 96;
 const CONNECTIONS: usize = 32;
 const LONG_POLL: &str = r#"{"wait":{"secs":3600,"nanos":0}}"#;
 
 pub(crate) struct Gateway {
     pub(crate) port: u16,
-    pub(crate) metrics_port: u16,
-    program: Program,
+    /// The name of its log.
+    name: String,
+    /// A gateway within a host has neither of these.
+    pub(crate) metrics_port: Option<u16>,
+    program: Option<Program>,
 }
 
 impl Gateway {
@@ -54,23 +59,41 @@ impl Gateway {
         let (port, metrics_port) = (free_port(), free_port());
         let mut shell = command("sh");
 
-        shell.args(["-c", &format!("ulimit -n 96; exec \"$0\" gateway --listen 127.0.0.1:{port} --metrics 127.0.0.1:{metrics_port}"), PROGRAM]);
+        shell.args(["-c", &format!("ulimit -n {FILES}; exec \"$0\" gateway --listen 127.0.0.1:{port} --metrics 127.0.0.1:{metrics_port}"), PROGRAM]);
         shell
             .env("NATS_PASSWORD", password)
             .envs(&service.variables)
             .stderr(append_to(&service.log(&port.to_string())));
-        Self { port, metrics_port, program: Program::start(&mut shell) }
+        Self {
+            port,
+            name: port.to_string(),
+            metrics_port: Some(metrics_port),
+            program: Some(Program::start(&mut shell)),
+        }
     }
 
     pub(crate) async fn start(service: &Service) -> Self {
-        let gateway = Self::spawn(service, CLIENT_PASSWORD);
+        Self::start_at(service, "n1").await
+    }
+
+    async fn start_another(service: &Service) -> Self {
+        Self::start_at(service, service.hosts.keys().next_back().unwrap()).await
+    }
+
+    async fn start_at(service: &Service, id: &str) -> Self {
+        let gateway = match service.http_address(id) {
+            Some(address) => {
+                Self { port: address.port(), name: id.to_owned(), metrics_port: None, program: None }
+            }
+            None => Self::spawn(service, CLIENT_PASSWORD),
+        };
 
         gateway.until_logged(service, "found the service").await;
         gateway
     }
 
     pub(crate) async fn until_logged(&self, service: &Service, text: &str) {
-        until_logged(&service.log(&self.port.to_string()), text).await;
+        until_logged(&service.log(&self.name), text).await;
     }
 
     pub(crate) async fn post(&self, path: &str, body: &str) -> (u16, String) {
@@ -93,16 +116,18 @@ impl Gateway {
     }
 }
 
-pub(crate) fn service_of(server: &Server, node: &str) -> Service {
-    let mut service = Service::new(&server.url, &server.directory);
+pub(crate) fn service_of(network: impl Into<Service>, node: &str) -> Service {
+    let mut service = network.into();
 
     service.variables.insert(nodes::VARIABLE, node.to_owned());
     service
 }
 
 /// Starts one node if its name begins with `bare`, and otherwise three members.
-async fn start(server: &Server, node: &str) -> (Service, Gateway) {
-    let mut service = service_of(server, node);
+async fn start(network: &Network, node: &str) -> (Service, Gateway) {
+    let mut service = service_of(network, node);
+    // A host leaves half of them to its gateway.
+    service.max_files = Some(2 * FILES);
 
     if node.starts_with("bare") {
         service.start("n1", "n1");
@@ -119,6 +144,13 @@ async fn start(server: &Server, node: &str) -> (Service, Gateway) {
 async fn kill_serving_node(service: &mut Service) -> Option<String> {
     let leader = service.until_healthy().await;
 
+    // A gateway would end with its host, so only the node is killed, and the host restarts it.
+    if service.http_address("n1").is_some() {
+        let host = service.hosts.get(&leader).unwrap_or(&service.hosts["n1"]);
+        signal_process(&host.child(), "KILL");
+        return None;
+    }
+
     if service.hosts.len() > 1 {
         service.kill(&leader);
         return Some(leader);
@@ -129,18 +161,18 @@ async fn kill_serving_node(service: &mut Service) -> Option<String> {
     None
 }
 
-async fn increments_count_once_while_leaders_are_killed() {
-    count_through_kills("replicated").await;
+async fn increments_count_once_while_leaders_are_killed(transport: Transport) {
+    count_through_kills(transport, "replicated").await;
 }
 
-async fn increments_count_once_while_a_single_node_is_killed() {
-    count_through_kills("bare-desk").await;
+async fn increments_count_once_while_a_single_node_is_killed(transport: Transport) {
+    count_through_kills(transport, "bare-desk").await;
 }
 
-async fn count_through_kills(node: &str) {
-    let server = Server::start(&format!("gateway-failover-{node}"));
-    let (mut service, first) = start(&server, node).await;
-    let second = Gateway::start(&service).await;
+async fn count_through_kills(transport: Transport, node: &str) {
+    let network = Network::start(transport, &format!("gateway-failover-{node}"));
+    let (mut service, first) = start(&network, node).await;
+    let second = Gateway::start_another(&service).await;
     let (totals, is_over) = (RefCell::new(Vec::new()), Cell::new(false));
 
     let increment = async |gateway: &Gateway| {
@@ -171,11 +203,11 @@ async fn count_through_kills(node: &str) {
     assert_eq!(totals, (1..=last).collect::<Vec<_>>());
 }
 
-async fn bodies_statuses_and_keys_are_those_of_run() {
+async fn bodies_statuses_and_keys_are_those_of_run(transport: Transport) {
     for node in ["bare", "replicated"] {
-        let server = Server::start(&format!("gateway-{node}"));
-        let (service, gateway) = start(&server, node).await;
-        let other = Gateway::start(&service).await;
+        let network = Network::start(transport, &format!("gateway-{node}"));
+        let (service, gateway) = start(&network, node).await;
+        let other = Gateway::start_another(&service).await;
 
         let wide = u128::MAX.to_string();
         for (path, body, status, text) in [
@@ -217,13 +249,13 @@ async fn bodies_statuses_and_keys_are_those_of_run() {
     }
 }
 
-async fn an_error_keeps_its_numbers() {
+async fn an_error_keeps_its_numbers(transport: Transport) {
     const ERROR: &str =
         r#"{"type":"error","code":1000,"detail":[123456789012345678901234567890,0.10],"text":"no"}"#;
 
-    let server = Server::start("gateway-numbers");
-    let mut service = Service::new(&server.url, &server.directory);
-    service.node_program = server.script(&format!(
+    let network = Network::start(transport, "gateway-numbers");
+    let mut service = Service::from(&network);
+    service.node_program = network.script(&format!(
         r#"read -r init; echo '{{"dest":"host","body":{{"type":"init_ok","in_reply_to":1}}}}'
         exec sed -u 's/^{{"src":\("[^"]*"\).*/{{"dest":\1,"body":{ERROR}}}/'"#
     ));
@@ -232,9 +264,9 @@ async fn an_error_keeps_its_numbers() {
     assert_eq!(Gateway::start(&service).await.post("/pay", "").await, (422, format!("{ERROR}\n")));
 }
 
-async fn only_types_and_own_pages_pass() {
-    let server = Server::start("gateway-refusals");
-    let (_service, gateway) = start(&server, "bare").await;
+async fn only_types_and_own_pages_pass(transport: Transport) {
+    let network = Network::start(transport, "gateway-refusals");
+    let (_service, gateway) = start(&network, "bare").await;
 
     for (status, paths) in [
         (400, &["/*", "/%3E", "/a%20b", "/a%0D%0Ab", "/a%00", "/.a", "/../hosts", "/total?a=1"][..]),
@@ -271,7 +303,7 @@ async fn only_types_and_own_pages_pass() {
     }
     assert_eq!(gateway.field("/total", "", "total").await, 3);
 
-    let file = server.directory.join("body");
+    let file = network.directory.join("body");
     for (bytes, status) in [(1 << 20, 200), ((1 << 20) + 1, 413)] {
         fs::write(&file, " ".repeat(bytes)).unwrap();
 
@@ -287,7 +319,7 @@ async fn only_types_and_own_pages_pass() {
 async fn it_waits_for_nats_and_its_service_but_not_for_a_wrong_password() {
     let mut server = Server::start("gateway-early");
     let mut service = service_of(&server, "bare");
-    assert!(!Gateway::spawn(&service, "wrong").program.exit().await.success());
+    assert!(!Gateway::spawn(&service, "wrong").program.unwrap().exit().await.success());
 
     server.program = None;
     let gateway = Gateway::spawn(&service, CLIENT_PASSWORD);
@@ -322,14 +354,14 @@ async fn it_names_a_missing_init_and_serves_afterwards() {
     assert_eq!(gateway.field("/increment", "", "total").await, 1);
 }
 
-async fn polls_leave_room_for_their_write_and_free_it_when_they_disconnect() {
-    fill_with_polls("mailboxes").await;
-    fill_with_polls("bare-mailboxes").await;
+async fn polls_leave_room_for_their_write_and_free_it_when_they_disconnect(transport: Transport) {
+    fill_with_polls(transport, "mailboxes").await;
+    fill_with_polls(transport, "bare-mailboxes").await;
 }
 
-async fn fill_with_polls(node: &str) {
-    let server = Server::start(&format!("gateway-polls-{node}"));
-    let (mut service, gateway) = start(&server, node).await;
+async fn fill_with_polls(transport: Transport, node: &str) {
+    let network = Network::start(transport, &format!("gateway-polls-{node}"));
+    let (mut service, gateway) = start(&network, node).await;
 
     let fill = async || {
         let mut polls: FuturesUnordered<_> =
@@ -352,9 +384,9 @@ async fn fill_with_polls(node: &str) {
     timeout(PATIENCE / 2, freed).await.expect("the calls end long before their timeout");
 }
 
-async fn surplus_connections_and_slow_bodies_are_refused() {
-    let server = Server::start("gateway-slow");
-    let (_service, gateway) = start(&server, "bare").await;
+async fn surplus_connections_and_slow_bodies_are_refused(transport: Transport) {
+    let network = Network::start(transport, "gateway-slow");
+    let (_service, gateway) = start(&network, "bare").await;
 
     let mut idle = Vec::new();
     for _ in 0..CONNECTIONS {
@@ -375,27 +407,31 @@ async fn surplus_connections_and_slow_bodies_are_refused() {
     assert_eq!(gateway.field("/total", "", "total").await, 0);
 }
 
-async fn a_stopping_gateway_answers_its_open_requests() {
-    let server = Server::start("gateway-stop");
-    let (_service, mut gateway) = start(&server, "bare").await;
+async fn a_stopping_gateway_answers_its_open_requests(transport: Transport) {
+    let network = Network::start(transport, "gateway-stop");
+    let (mut service, mut gateway) = start(&network, "bare").await;
+    let mut program = gateway.program.take().or_else(|| service.hosts.remove("n1")).unwrap();
 
     let stop = async {
         gateway.until_total(1).await;
-        gateway.program.signal("TERM");
+        program.signal("TERM");
     };
     let ((status, body), ()) = join!(gateway.post("/increment_slowly", r#"{"millis":3600000}"#), stop);
 
     assert!(status == 504 && body.contains("the gateway has stopped"), "{body}");
-    assert!(gateway.program.exit().await.success());
+    assert!(program.exit().await.success());
 }
 
-async fn soak_a_poll_of_70_s_outlasts_a_late_failover() {
-    join!(poll_through_late_kill("mailboxes"), poll_through_late_kill("bare-mailboxes"));
+async fn soak_a_poll_of_70_s_outlasts_a_late_failover(transport: Transport) {
+    join!(
+        poll_through_late_kill(transport, "mailboxes"),
+        poll_through_late_kill(transport, "bare-mailboxes")
+    );
 }
 
-async fn poll_through_late_kill(node: &str) {
-    let server = Server::start(&format!("gateway-long-poll-{node}"));
-    let (mut service, gateway) = start(&server, node).await;
+async fn poll_through_late_kill(transport: Transport, node: &str) {
+    let network = Network::start(transport, &format!("gateway-long-poll-{node}"));
+    let (mut service, gateway) = start(&network, node).await;
 
     let post = async {
         sleep(Duration::from_secs(35)).await;

@@ -210,7 +210,7 @@ async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
     });
 
     let link = Link { bytes_per_s: 10_000_000, delay: Duration::from_millis(20) };
-    let (mut service, _) = single(&link.to(&first).await, &first).await;
+    let (mut service, _) = single(&link.to(&first.url), &first).await;
     service.variables.insert("NATS_URL", second.url.clone());
     service.until_healthy().await;
 

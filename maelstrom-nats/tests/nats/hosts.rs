@@ -11,6 +11,7 @@ use futures_util::future::join_all;
 use tokio::time::sleep;
 
 use crate::{
+    network::{Network, Transport},
     service::{Service, THREE, increment},
     support::{NODE_PASSWORD, Program, Server, client_options, until, until_logged},
 };
@@ -23,11 +24,11 @@ trials![
     a_missing_program_ends_the_host,
     a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log,
     a_client_hears_at_once_that_its_node_has_crashed,
-    a_second_host_with_the_same_id_ends,
+    a_second_host_with_the_same_id_ends: both,
     sigterm_answers_open_requests_and_stops_the_node_cleanly,
     a_slow_shutdown_is_not_cut_short,
     a_second_signal_kills_a_node_that_does_not_end,
-    a_burst_of_requests_is_answered,
+    a_burst_of_requests_is_answered: both_in_soak,
 ];
 
 /// Starts the host of a single node that is a shell script. Returns it with the path of its log.
@@ -136,9 +137,9 @@ async fn a_client_hears_at_once_that_its_node_has_crashed() {
     assert_eq!(serde_json::from_slice::<serde_json::Value>(&reply.payload).unwrap()["code"], 0);
 }
 
-async fn a_second_host_with_the_same_id_ends() {
-    let server = Server::start("twins");
-    let service = Service::founded(&server).await;
+async fn a_second_host_with_the_same_id_ends(transport: Transport) {
+    let network = Network::start(transport, "twins");
+    let service = Service::founded(&network).await;
 
     assert!(!Program::start(&mut service.host("n1", "n1,n2,n3", "twin")).exit().await.success());
     until_logged(&service.log("twin"), "another host already runs n1").await;
@@ -195,9 +196,9 @@ async fn a_second_signal_kills_a_node_that_does_not_end() {
     until_logged(&log, "n1 has stopped (signal: 9").await;
 }
 
-async fn a_burst_of_requests_is_answered() {
-    let server = Server::start("burst");
-    let mut service = Service::founded(&server).await;
+async fn a_burst_of_requests_is_answered(transport: Transport) {
+    let network = Network::start(transport, "burst");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
 
     let call = || client.call(async |store| store.increment().timeout(Duration::from_secs(20)).await);

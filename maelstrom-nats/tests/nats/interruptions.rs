@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use maelstrom::{Durable, Error, ErrorCode, Handle, Result};
-use maelstrom_nats::Client;
 use tokio::{
     join,
     time::{sleep, timeout},
 };
 
 use crate::{
+    any_client::Client,
     curl::{curl, status_of},
     gateway::{Gateway, service_of},
+    network::{Network, Transport},
     raw_client::RawClient,
     service::Service,
     support::{CLIENT_PASSWORD, CONFIGURATION, PATIENCE, Server, until},
@@ -20,11 +21,11 @@ use crate::{
 trials![
     polls_get_what_they_took_after_a_restart_of_nats,
     a_call_without_a_key_ends_after_a_restart_of_nats,
-    the_gateway_does_not_retry_the_error_of_a_handler,
+    the_gateway_does_not_retry_the_error_of_a_handler: both,
     a_follow_up_gets_a_reply_and_starts_nothing,
     clients_leave_a_server_without_hosts,
     clients_leave_a_server_in_lame_duck_mode,
-    a_client_notices_that_its_service_is_replicated,
+    a_client_notices_that_its_service_is_replicated: both,
     an_idle_gateway_reports_an_outage_refuses_calls_and_recovers,
     a_gateway_that_may_not_probe_is_healthy,
     soak_polls_get_what_they_took_after_their_keys_allow_no_retry,
@@ -80,8 +81,8 @@ impl Desk {
 }
 
 /// A member is alone, so that a busy machine causes no election.
-async fn start(server: &Server, node: &str) -> Service {
-    let mut service = service_of(server, node);
+async fn start(network: impl Into<Service>, node: &str) -> Service {
+    let mut service = service_of(network, node);
     service.start("n1", "n1");
 
     if node == "desk" {
@@ -111,7 +112,7 @@ async fn restart_under_polls(node: &str, seconds: u64) {
     let mut server = Server::start(&format!("restart-{node}-{seconds}"));
     let service = start(&server, node).await;
     let gateway = Gateway::start(&service).await;
-    let client = Client::<Desk>::connect(service.options()).await.unwrap();
+    let client = Client::<Desk>::of(&service).await;
 
     let restart = async {
         gateway.until_total(3).await;
@@ -159,18 +160,18 @@ async fn a_call_without_a_key_ends_after_a_restart_of_nats() {
     assert_eq!(typed.unwrap().unwrap_err().code(), ErrorCode::Timeout);
 }
 
-async fn the_gateway_does_not_retry_the_error_of_a_handler() {
+async fn the_gateway_does_not_retry_the_error_of_a_handler(transport: Transport) {
     let refusal = |text| (503, format!("{{\"type\":\"error\",\"code\":11,\"text\":\"{text}\"}}\n"));
 
     for node in ["desk", "bare-desk"] {
-        let server = Server::with_rare_pings(&format!("refusing-{node}"));
-        let service = start(&server, node).await;
+        let network = Network::with_rare_pings(transport, &format!("refusing-{node}"));
+        let service = start(&network, node).await;
         let gateway = Gateway::start(&service).await;
 
         assert_eq!(gateway.post("/refuse", "").await, refusal("1"));
         assert_eq!(gateway.post("/refuse_slowly", "").await, refusal("closed"));
 
-        let client = Client::<Desk>::connect(service.options()).await.unwrap();
+        let client = Client::<Desk>::of(&service).await;
         let error =
             client.call(async |desk| desk.refuse().timeout(PATIENCE).retries(2).await).await.unwrap_err();
         assert!(error.text() == "4" && error.fields().is_empty(), "{error:?}");
@@ -196,7 +197,7 @@ async fn clients_leave_a_server_without_hosts() {
 
     service.variables.insert("NATS_URL", format!("{},{}", first.url, second.url));
     let gateway = Gateway::start(&service).await;
-    let client = Client::<Desk>::connect(service.options()).await.unwrap();
+    let client = Client::<Desk>::of(&service).await;
 
     second.restart();
     service.stop("n1").await;
@@ -217,7 +218,7 @@ async fn clients_leave_a_server_in_lame_duck_mode() {
 
     service.variables.insert("NATS_URL", format!("{},{}", first.url, second.url));
     let gateway = Gateway::start(&service).await;
-    let client = Client::<Desk>::connect(service.options()).await.unwrap();
+    let client = Client::<Desk>::of(&service).await;
     assert_eq!(gateway.field("/increment", "", "total").await, 1);
 
     second.restart();
@@ -231,14 +232,14 @@ async fn clients_leave_a_server_in_lame_duck_mode() {
     .await;
 }
 
-async fn a_client_notices_that_its_service_is_replicated() {
-    let server = Server::start("one-to-replicated");
-    let mut service = start(&server, "bare").await;
+async fn a_client_notices_that_its_service_is_replicated(transport: Transport) {
+    let network = Network::start(transport, "one-to-replicated");
+    let mut service = start(&network, "bare").await;
     let client = service.client().await;
 
     service.stop("n1").await;
-    std::fs::remove_dir_all(server.directory.join("n1")).unwrap();
-    let mut service = service_of(&server, "replicated");
+    std::fs::remove_dir_all(network.directory.join("n1")).unwrap();
+    let mut service = service_of(&network, "replicated");
     service.start("n1", "n1");
     service.operate(&["init"]).await.unwrap();
     until("it serves", async || client.call(async |store| store.total().await).await.ok()).await;
@@ -253,8 +254,9 @@ async fn an_idle_gateway_reports_an_outage_refuses_calls_and_recovers() {
     let gateway = Gateway::start(&service).await;
 
     let file = server.directory.join(format!("nats-{}.conf", server.url.rsplit(':').next().unwrap()));
-    let gauge =
-        async || curl(gateway.metrics_port, "/metrics", &[]).await.1.lines().last().unwrap().to_owned();
+    let gauge = async || {
+        curl(gateway.metrics_port.unwrap(), "/metrics", &[]).await.1.lines().last().unwrap().to_owned()
+    };
 
     until_healthz(&gateway, 200).await;
     assert_eq!(gauge().await, r#"maelstrom_gateway_healthy{service="maelstrom"} 1"#);

@@ -10,24 +10,26 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
+    any_client::JsonClient,
     backups::header_of,
+    network::{Network, Transport},
     nodes,
     service::{Service, THREE, increment, other_than},
-    support::{Server, append_to, client_options, until},
+    support::{append_to, until},
 };
 
 trials![
-    the_most_advanced_survivor_is_named_and_has_every_write,
-    a_directory_is_read_without_a_server_and_left_as_it_is,
-    a_member_outlives_its_deleted_directory,
-    what_has_no_data_is_refused,
-    a_bare_node_becomes_three_members_with_its_timers_keys_and_version,
-    undelivered_reliable_messages_are_refused,
+    the_most_advanced_survivor_is_named_and_has_every_write: both_in_soak,
+    a_directory_is_read_without_a_server_and_left_as_it_is: both,
+    a_member_outlives_its_deleted_directory: both,
+    what_has_no_data_is_refused: both,
+    a_bare_node_becomes_three_members_with_its_timers_keys_and_version: both,
+    undelivered_reliable_messages_are_refused: both,
 ];
 
-async fn the_most_advanced_survivor_is_named_and_has_every_write() {
-    let server = Server::start("survivor");
-    let mut service = Service::founded(&server).await;
+async fn the_most_advanced_survivor_is_named_and_has_every_write(transport: Transport) {
+    let network = Network::start(transport, "survivor");
+    let mut service = Service::founded(&network).await;
     let survivor = leave_one_disk(&mut service).await;
 
     service.start_three();
@@ -47,12 +49,12 @@ async fn the_most_advanced_survivor_is_named_and_has_every_write() {
     assert_eq!(increment(&service.client().await).await, 6);
 }
 
-async fn a_directory_is_read_without_a_server_and_left_as_it_is() {
-    let mut server = Server::start("stopped-directory");
-    let mut service = Service::founded(&server).await;
+async fn a_directory_is_read_without_a_server_and_left_as_it_is(transport: Transport) {
+    let mut network = Network::start(transport, "stopped-directory");
+    let mut service = Service::founded(&network).await;
     let lineage = header_of(&service.operate(&["backup", "-"]).await.unwrap());
     let survivor = leave_one_disk(&mut service).await;
-    server.program = None;
+    network.stop_any_server();
 
     let directory = service.directory.join(survivor);
     write!(append_to(&directory.join("storage.wal")), "0badc0de 99 500 [[").unwrap();
@@ -69,14 +71,14 @@ async fn a_directory_is_read_without_a_server_and_left_as_it_is() {
     let header = header_of(&fs::read_to_string(service.directory.join("file")).unwrap());
     assert_eq!([&header["generation"], &header["origin"]], [&lineage["generation"]; 2]);
 
-    server.restart();
+    network.restart_any_server();
     restore_on_three(&mut service).await;
     assert_eq!(increment(&service.client().await).await, 6);
 }
 
-async fn a_member_outlives_its_deleted_directory() {
-    let server = Server::start("deleted-last-directory");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn a_member_outlives_its_deleted_directory(transport: Transport) {
+    let network = Network::start(transport, "deleted-last-directory");
+    let mut service = Service::from(&network);
     service.start("n1", "n1");
     service.operate(&["init"]).await.unwrap();
     increment(&service.client().await).await;
@@ -87,9 +89,9 @@ async fn a_member_outlives_its_deleted_directory() {
     assert!(backup.contains(r#"["put","total",1]"#), "{backup}");
 }
 
-async fn what_has_no_data_is_refused() {
-    let server = Server::start("no-data");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn what_has_no_data_is_refused(transport: Transport) {
+    let network = Network::start(transport, "no-data");
+    let mut service = Service::from(&network);
     let refusal = async |service: &Service, option, value| {
         service.operate(&["backup", "file", option, value]).await.unwrap_err()
     };
@@ -107,17 +109,17 @@ async fn what_has_no_data_is_refused() {
     assert!(["file", "missing"].iter().all(|name| !service.directory.join(name).exists()));
 }
 
-async fn a_bare_node_becomes_three_members_with_its_timers_keys_and_version() {
-    let server = Server::start("bare-to-three");
-    let mut service = Service::new(&server.url, &server.directory);
-    let increment = async |key| {
-        request(&server, "$once", json!({"key": key, "request": {"type": "increment"}})).await["total"].take()
+async fn a_bare_node_becomes_three_members_with_its_timers_keys_and_version(transport: Transport) {
+    let network = Network::start(transport, "bare-to-three");
+    let mut service = Service::from(&network);
+    let increment = async |service: &Service, key| {
+        JsonClient::of(service).await.until_ok(Some(key), "increment", json!({})).await["total"].take()
     };
 
     service.variables.insert(nodes::VARIABLE, "bare-converted".to_owned());
     service.start("n1", "n1");
-    assert_eq!(increment("first").await, 1);
-    request(&server, "set_alarm", json!({"key": 0})).await;
+    assert_eq!(increment(&service, "first").await, 1);
+    request(&service, "set_alarm", json!({"key": 0})).await;
     assert!(service.operate(&["backup", "file"]).await.unwrap_err().contains("--directory"));
 
     service.stop("n1").await;
@@ -130,9 +132,9 @@ async fn a_bare_node_becomes_three_members_with_its_timers_keys_and_version() {
 
     service.variables.insert(nodes::VARIABLE, "converted".to_owned());
     restore_on_three(&mut service).await;
-    assert_eq!([increment("second").await, increment("first").await], [2, 1]);
+    assert_eq!([increment(&service, "second").await, increment(&service, "first").await], [2, 1]);
 
-    let rings = async || request(&server, "read", json!({"key": 0})).await["value"].as_u64();
+    let rings = async || request(&service, "read", json!({"key": 0})).await["value"].as_u64();
     let before = rings().await;
     until("the alarm rings", async || (rings().await > before).then_some(())).await;
 
@@ -140,13 +142,13 @@ async fn a_bare_node_becomes_three_members_with_its_timers_keys_and_version() {
     assert_eq!(header["origin"], header["generation"]);
 }
 
-async fn undelivered_reliable_messages_are_refused() {
-    let server = Server::start("undelivered");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn undelivered_reliable_messages_are_refused(transport: Transport) {
+    let network = Network::start(transport, "undelivered");
+    let mut service = Service::from(&network);
     service.variables.insert(nodes::VARIABLE, "courier".to_owned());
 
     service.start("n1", "n1,n2");
-    request(&server, "post", json!({})).await;
+    request(&service, "post", json!({})).await;
     kill_and_wait(&mut service, "n1").await;
 
     let said = service.operate(&["backup", "file", "--directory", "n1"]).await.unwrap_err();
@@ -201,14 +203,8 @@ async fn restore_on_three(service: &mut Service) {
 }
 
 /// Repeats a request until it succeeds.
-async fn request(server: &Server, kind: &str, fields: Value) -> Value {
-    let client = client_options().connect(&server.url).await.unwrap();
-
-    until(kind, async || {
-        let reply = client.request(format!("request.{kind}"), fields.to_string().into()).await.ok()?;
-        serde_json::from_slice(&reply.payload).ok().filter(|reply: &Value| reply["type"] != "error")
-    })
-    .await
+async fn request(service: &Service, kind: &str, fields: Value) -> Value {
+    JsonClient::of(service).await.until_ok(None, kind, fields).await
 }
 
 fn files_of(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {

@@ -1,24 +1,43 @@
-//! Hosts, clients and operators, with a real `nats-server` on loopback. With the variable `TEST_NODE`, this program is a node.
+//! Hosts, clients and operators on loopback: with a real `nats-server`, and over the direct transport.
+//!
+//! With the variable `TEST_NODE`, this program is a node.
 
 #![allow(clippy::unwrap_used)]
 
 /// Lists the tests of a module.
+///
+/// A test that is marked `both` takes its transport, and runs a second time with the prefix `direct::`. With `both_in_soak`, that
+/// second run is left to `.ci/soak`.
 macro_rules! trials {
-    ($($test:ident),* $(,)?) => {
+    ($($test:ident $(: $mark:ident)?),* $(,)?) => {
         pub(crate) fn trials() -> Vec<libtest_mimic::Trial> {
-            vec![$(crate::trial(concat!(module_path!(), "::", stringify!($test)), || Box::pin($test()))),*]
+            let module = module_path!().trim_start_matches("nats::");
+            [$(trials!(@ format!("{module}::{}", stringify!($test)), $test $(, $mark)?)),*].into_iter().flatten().collect()
         }
+    };
+    (@ $name:expr, $test:ident) => {
+        vec![crate::trial($name, false, Box::new(|| Box::pin($test())))]
+    };
+    (@ $name:expr, $test:ident, both) => {
+        crate::over_both($name, false, |transport| Box::pin($test(transport)))
+    };
+    (@ $name:expr, $test:ident, both_in_soak) => {
+        crate::over_both($name, true, |transport| Box::pin($test(transport)))
     };
 }
 
 mod accounts;
 mod any_bytes;
+mod any_client;
 mod backups;
 mod clients;
 mod crashes;
 mod curl;
+mod direct;
 mod exits;
+mod folders;
 mod gateway;
+mod gossip;
 mod health;
 mod history;
 mod hosts;
@@ -27,6 +46,7 @@ mod last_disk;
 mod lin_kv;
 mod machines;
 mod metrics;
+mod network;
 mod nodes;
 mod operators;
 mod outages;
@@ -44,12 +64,25 @@ mod supervision;
 mod support;
 mod waits;
 
+use std::{
+    env,
+    path::Path,
+    process::{ExitCode, Termination},
+};
+
 use futures_util::future::LocalBoxFuture;
 use libtest_mimic::{Arguments, Trial};
 
-fn main() -> maelstrom::Result<()> {
-    if let Ok(node) = std::env::var(nodes::VARIABLE) {
-        return nodes::run(&node);
+use crate::network::Transport;
+
+type Test = LocalBoxFuture<'static, ()>;
+
+fn main() -> ExitCode {
+    if env::args_os().next().is_some_and(|program| Path::new(&program).ends_with(folders::PROGRAM_NAME)) {
+        return maelstrom_host::__private::main();
+    }
+    if let Ok(node) = env::var(nodes::VARIABLE) {
+        return nodes::run(&node).report();
     }
 
     let trials = [
@@ -58,8 +91,10 @@ fn main() -> maelstrom::Result<()> {
         backups::trials(),
         clients::trials(),
         crashes::trials(),
+        direct::trials(),
         exits::trials(),
         gateway::trials(),
+        gossip::trials(),
         health::trials(),
         hosts::trials(),
         interruptions::trials(),
@@ -82,11 +117,18 @@ fn main() -> maelstrom::Result<()> {
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()
 }
 
+fn over_both(name: String, is_direct_for_soak: bool, test: fn(Transport) -> Test) -> Vec<Trial> {
+    vec![
+        trial(name.clone(), false, Box::new(move || test(Transport::Nats))),
+        trial(format!("direct::{name}"), is_direct_for_soak, Box::new(move || test(Transport::Direct))),
+    ]
+}
+
 /// Those whose names begin with `soak_` take minutes, and `.ci/soak` runs them.
-fn trial(path: &str, test: fn() -> LocalBoxFuture<'static, ()>) -> Trial {
+fn trial(name: String, is_for_soak: bool, test: Box<dyn FnOnce() -> Test + Send>) -> Trial {
     let run = move || {
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(test());
         Ok(())
     };
-    Trial::test(path.trim_start_matches("nats::"), run).with_ignored_flag(path.contains("::soak_"))
+    Trial::test(&name, run).with_ignored_flag(is_for_soak || name.contains("::soak_"))
 }

@@ -1,15 +1,22 @@
-//! `host --metrics`.
+//! A host's `--metrics`.
 
 use std::{collections::BTreeMap, fs};
 
+use serde_json::json;
+
 use crate::{
+    any_client::JsonClient,
     curl::{curl, status_of},
+    network::{Network, Transport},
     nodes,
     service::{Service, THREE, increment, other_than},
-    support::{Program, Server, client_options, free_port, signal_process, until},
+    support::{Program, free_port, signal_process, until},
 };
 
-trials![members_show_their_roles_requests_and_failovers, a_plain_node_shows_its_types_syncs_and_restarts];
+trials![
+    members_show_their_roles_requests_and_failovers: both,
+    a_plain_node_shows_its_types_syncs_and_restarts: both_in_soak,
+];
 
 /// Starts a host, and returns the port of its metrics.
 pub(crate) fn start(service: &mut Service, id: &str, node_ids: &str) -> u16 {
@@ -47,9 +54,9 @@ pub(crate) async fn until_health(port: u16, status: u16) {
         .await;
 }
 
-async fn members_show_their_roles_requests_and_failovers() {
-    let server = Server::start("metrics");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn members_show_their_roles_requests_and_failovers(transport: Transport) {
+    let network = Network::start(transport, "metrics");
+    let mut service = Service::from(&network);
     let port_of = BTreeMap::from(THREE.map(|id| (id, start(&mut service, id, "n1,n2,n3"))));
     let ports = THREE.map(|id| port_of[id]);
 
@@ -75,24 +82,24 @@ async fn members_show_their_roles_requests_and_failovers() {
     let port = until_positive(&ports, "request_errors_total", r#"code="22",type="cas""#).await;
 
     // `.ci/run` gives this file to `promtool`.
-    fs::write(server.directory.join("scrape.txt"), curl(port, "/metrics", &[]).await.1).unwrap();
+    fs::write(network.directory.join("scrape.txt"), curl(port, "/metrics", &[]).await.1).unwrap();
 
     service.kill(other_than(&leader));
     until_health(port_of[service.hosts.keys().next().unwrap().as_str()], 503).await;
 }
 
-async fn a_plain_node_shows_its_types_syncs_and_restarts() {
-    let server = Server::start("plain-metrics");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn a_plain_node_shows_its_types_syncs_and_restarts(transport: Transport) {
+    let network = Network::start(transport, "plain-metrics");
+    let mut service = Service::from(&network);
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
 
     let port = start(&mut service, "n1", "n1");
     until_health(port, 200).await;
     let client = service.client().await;
 
-    let nats = client_options().request_timeout(None).connect(&server.url).await.unwrap();
+    let other = JsonClient::of(&service).await;
     for number in 0..300 {
-        nats.request(format!("request.junk{number}"), "{}".into()).await.unwrap();
+        other.request(&format!("junk{number}"), json!({})).await;
     }
 
     increment(&client).await;

@@ -27,6 +27,7 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "shop" => maelstrom::run::<Replicated<crate::outsiders::Shop>>(),
         "bare-shop" => maelstrom::run::<crate::outsiders::Shop>(),
         "bank" => maelstrom::run::<crate::outsiders::Bank>(),
+        "visits" => maelstrom::run::<crate::gossip::Visits>(),
         "courier" => maelstrom::run::<Courier>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
         _ => crate::slips::run_node(name),

@@ -7,17 +7,18 @@ use futures_util::StreamExt;
 use serde_json::Value;
 
 use crate::{
+    network::{Network, Transport},
     nodes,
     service::{Service, THREE, increment, other_than},
     support::{OPERATOR_PASSWORD, Server, signal_process, until_logged},
 };
 
 trials![
-    only_init_founds_a_cluster_and_only_once,
-    status_names_who_lags_and_who_is_silent,
-    status_never_succeeds_with_a_version_that_cannot_read_the_data,
-    a_member_is_replaced_by_another_name,
-    a_copy_of_a_directory_is_refused_until_it_is_emptied,
+    only_init_founds_a_cluster_and_only_once: both,
+    status_names_who_lags_and_who_is_silent: both,
+    status_never_succeeds_with_a_version_that_cannot_read_the_data: both_in_soak,
+    a_member_is_replaced_by_another_name: both,
+    a_copy_of_a_directory_is_refused_until_it_is_emptied: both_in_soak,
     two_services_share_a_server_without_hearing_each_other,
     two_clusters_under_one_name_take_no_requests,
     the_tools_of_nats_see_each_host_and_its_requests,
@@ -27,9 +28,9 @@ pub(crate) fn row<'s>(status: &'s Value, node: &str) -> &'s Value {
     status["nodes"].as_array().unwrap().iter().find(|row| row["node"] == node).unwrap_or(&Value::Null)
 }
 
-async fn only_init_founds_a_cluster_and_only_once() {
-    let server = Server::start("init");
-    let mut service = Service::unfounded(&server);
+async fn only_init_founds_a_cluster_and_only_once(transport: Transport) {
+    let network = Network::start(transport, "init");
+    let mut service = Service::unfounded(&network);
     let client = service.client().await;
 
     let refusal = client
@@ -48,9 +49,9 @@ async fn only_init_founds_a_cluster_and_only_once() {
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn status_names_who_lags_and_who_is_silent() {
-    let server = Server::start("status");
-    let mut service = Service::founded(&server).await;
+async fn status_names_who_lags_and_who_is_silent(transport: Transport) {
+    let network = Network::start(transport, "status");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
     let follower = other_than(&service.until_healthy().await);
 
@@ -83,9 +84,9 @@ async fn status_names_who_lags_and_who_is_silent() {
     assert!(table.contains(&format!("problem: {follower} does not answer")), "{table}");
 }
 
-async fn status_never_succeeds_with_a_version_that_cannot_read_the_data() {
-    let server = Server::start("unfit");
-    let mut service = Service::founded(&server).await;
+async fn status_never_succeeds_with_a_version_that_cannot_read_the_data(transport: Transport) {
+    let network = Network::start(transport, "unfit");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
 
     service.stop("n1").await;
@@ -100,13 +101,14 @@ async fn status_never_succeeds_with_a_version_that_cannot_read_the_data() {
     assert_eq!(increment(&client).await, 1);
 }
 
-async fn a_member_is_replaced_by_another_name() {
-    let server = Server::start("members");
-    let mut service = Service::founded(&server).await;
+async fn a_member_is_replaced_by_another_name(transport: Transport) {
+    let network = Network::start(transport, "members");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
     increment(&client).await;
 
     service.start("n4", "n2,n4");
+    service.set_addresses("n1,n2,n3,n4");
     let is_idle = |node| {
         move |status: &Value| {
             row(status, node)["role"] == "not_a_member" && row(status, node)["takes_requests"] == false
@@ -126,15 +128,15 @@ async fn a_member_is_replaced_by_another_name() {
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn a_copy_of_a_directory_is_refused_until_it_is_emptied() {
-    let server = Server::start("copy");
-    let mut service = Service::founded(&server).await;
+async fn a_copy_of_a_directory_is_refused_until_it_is_emptied(transport: Transport) {
+    let network = Network::start(transport, "copy");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
     let shell = |script: &str| {
         assert!(
             Command::new("sh")
                 .args(["-c", script])
-                .current_dir(&server.directory)
+                .current_dir(&network.directory)
                 .status()
                 .unwrap()
                 .success()

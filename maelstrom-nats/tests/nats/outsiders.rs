@@ -3,19 +3,20 @@
 use std::time::Duration;
 
 use maelstrom::{Context, DurableMap, ErrorCode, Handle, Result};
-use maelstrom_nats::Client;
 use tokio::select;
 
 use crate::{
+    any_client::Client,
+    network::{Network, Transport},
     nodes,
     service::Service,
-    support::{PATIENCE, Server, until},
+    support::{PATIENCE, until, until_logged},
 };
 
 trials![
-    a_call_to_an_outsider_is_refused_with_its_name,
-    an_unlisted_node_is_reached_and_is_no_outsider_while_it_is_down,
-    a_worker_connects_two_services,
+    a_call_to_an_outsider_is_refused_with_its_name: both,
+    an_unlisted_node_is_reached_and_is_no_outsider_while_it_is_down: both,
+    a_worker_connects_two_services: both,
 ];
 
 #[derive(Default)]
@@ -71,8 +72,8 @@ impl Bank {
 }
 
 /// Starts one host of a service that has the name of its program.
-async fn start(server: &Server, program: &str, id: &str) -> Service {
-    let mut service = Service::new(&server.url, &server.directory);
+async fn start(network: &Network, program: &str, id: &str) -> Service {
+    let mut service = Service::from(network);
     service.variables.extend([nodes::VARIABLE, "MAELSTROM_SERVICE"].map(|name| (name, program.to_owned())));
     service.start(id, id);
 
@@ -97,13 +98,13 @@ async fn work(shop: &Client<Shop>, bank: &Client<Bank>) -> Result<()> {
     }
 }
 
-async fn a_call_to_an_outsider_is_refused_with_its_name() {
-    let server = Server::start("outsiders");
-    let _bank = start(&server, "bank", "bank0").await;
+async fn a_call_to_an_outsider_is_refused_with_its_name(transport: Transport) {
+    let network = Network::start(transport, "outsiders");
+    let _bank = start(&network, "bank", "bank0").await;
 
     for (program, id) in [("bare-shop", "n1"), ("shop", "n2")] {
-        let service = start(&server, program, id).await;
-        let shop = Client::connect(service.options()).await.unwrap();
+        let service = start(&network, program, id).await;
+        let shop = Client::of(&service).await;
 
         for (to, bytes) in
             [("bank0", 0), ("bank0", 200_000), ("lin-kv", 0), ("n9", 0), ("a.b", 0), ("a *", 0)]
@@ -117,33 +118,37 @@ async fn a_call_to_an_outsider_is_refused_with_its_name() {
     }
 }
 
-async fn an_unlisted_node_is_reached_and_is_no_outsider_while_it_is_down() {
-    let server = Server::start("unlisted");
-    let mut service = start(&server, "bare-shop", "n1").await;
+async fn an_unlisted_node_is_reached_and_is_no_outsider_while_it_is_down(transport: Transport) {
+    let network = Network::start(transport, "unlisted");
+    let mut service = start(&network, "bare-shop", "n1").await;
     service.start("n2", "n2,n1");
     service.start("n3", "n3,n1");
+    for id in ["n2", "n3"] {
+        until_logged(&service.log(id), "started").await;
+    }
+    service.set_addresses("n1,n2,n3");
     service.until_healthy().await;
 
     // The other two do not list each other.
     service.stop("n1").await;
-    let shop = Client::connect(service.options()).await.unwrap();
+    let shop = Client::of(&service).await;
     for to in ["n2", "n3"].repeat(5) {
         relay(&shop, to, 0, PATIENCE).await.unwrap();
     }
 
     service.stop("n3").await;
-    let shop = Client::connect(service.options()).await.unwrap();
+    let shop = Client::of(&service).await;
     for to in ["n1", "n3"] {
         let error = relay(&shop, to, 0, Duration::from_millis(100)).await.unwrap_err();
         assert_eq!(error.code(), ErrorCode::Timeout, "{error}");
     }
 }
 
-async fn a_worker_connects_two_services() {
-    let server = Server::start("worker");
-    let services = [start(&server, "shop", "n1").await, start(&server, "bank", "bank0").await];
-    let shop = Client::<Shop>::connect(services[0].options()).await.unwrap();
-    let bank = Client::<Bank>::connect(services[1].options()).await.unwrap();
+async fn a_worker_connects_two_services(transport: Transport) {
+    let network = Network::start(transport, "worker");
+    let services = [start(&network, "shop", "n1").await, start(&network, "bank", "bank0").await];
+    let shop = Client::<Shop>::of(&services[0]).await;
+    let bank = Client::<Bank>::of(&services[1]).await;
 
     for order in 1..=3 {
         shop.call(async move |shop| shop.buy(order, 100).await).await.unwrap();

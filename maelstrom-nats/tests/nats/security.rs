@@ -161,7 +161,7 @@ async fn tls_works_and_a_wrong_authority_is_refused() {
     service.init().await;
 
     let options = service.options().ca(&ca).certificate(&certificate, &key);
-    assert_eq!(increment(&Client::connect(options).await.unwrap()).await, 1);
+    assert_eq!(increment(&Client::connect(options).await.unwrap().into()).await, 1);
 
     assert!(service.operate(&["status", "--tlsca", &wrong_ca]).await.unwrap_err().contains("certificate"));
     assert!(Client::<Store>::connect(service.options().ca(&ca)).await.is_err());
@@ -213,7 +213,7 @@ async fn a_file_of_credentials_works() {
     service.init().await;
 
     assert_eq!(
-        increment(&Client::connect(Options::new(&server.url).credentials(file)).await.unwrap()).await,
+        increment(&Client::connect(Options::new(&server.url).credentials(file)).await.unwrap().into()).await,
         1
     );
     assert!(Client::<Store>::connect(Options::new(&server.url)).await.is_err());
@@ -272,7 +272,7 @@ async fn a_host_goes_on_with_an_advertised_server_over_tls() {
 
     drop(first);
     service.until_healthy().await;
-    assert_eq!(increment(&Client::connect(service.options().ca(ca)).await.unwrap()).await, 1);
+    assert_eq!(increment(&Client::connect(service.options().ca(ca)).await.unwrap().into()).await, 1);
 }
 
 async fn a_host_leaves_a_server_in_lame_duck_mode() {

@@ -1,21 +1,26 @@
-//! The hosts of a service, and its operator, through the program `maelstrom-nats`.
+//! The hosts of a service, and its operator, through the program `maelstrom-nats` or `maelstrom-host`.
 
 use std::{
     collections::BTreeMap,
     env,
+    net::SocketAddr,
     path::{Path, PathBuf},
     process::Command,
+    rc::Rc,
 };
 
-use maelstrom_nats::{Client, Options};
+use maelstrom_nats::Options;
 use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::{
+    any_client::Client,
+    folders::Folders,
     nodes::{self, Store},
+    slow_link::Link,
     support::{
-        CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to,
-        command, until,
+        CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, PATIENCE, PROGRAM, Program, after_shell,
+        append_to, command, until,
     },
 };
 
@@ -31,31 +36,51 @@ pub(crate) struct Service {
     /// The programs of the hosts and nodes that start from now on.
     pub(crate) host_program: PathBuf,
     pub(crate) node_program: PathBuf,
+    /// The limit of open files of those hosts.
+    pub(crate) max_files: Option<usize>,
+    /// Only the direct transport has them.
+    folders: Option<Rc<Folders>>,
 }
 
 impl Service {
     pub(crate) fn new(url: &str, directory: &Path) -> Self {
-        let variables = [("NATS_URL", url.to_owned()), (nodes::VARIABLE, "replicated".to_owned())].into();
+        let mut service = Self::without_transport(directory);
+
+        service.variables.insert("NATS_URL", url.to_owned());
+        service
+    }
+
+    pub(crate) fn direct(folders: Rc<Folders>, directory: &Path) -> Self {
+        Self {
+            host_program: folders.program.clone(),
+            folders: Some(folders),
+            ..Self::without_transport(directory)
+        }
+    }
+
+    fn without_transport(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
-            variables,
+            variables: [(nodes::VARIABLE, "replicated".to_owned())].into(),
             hosts: BTreeMap::new(),
             has_machines: false,
             host_program: PROGRAM.into(),
             node_program: env::current_exe().unwrap(),
+            max_files: None,
+            folders: None,
         }
     }
 
     /// Returns three empty members.
-    pub(crate) fn unfounded(server: &Server) -> Self {
-        let mut service = Self::new(&server.url, &server.directory);
+    pub(crate) fn unfounded(network: impl Into<Self>) -> Self {
+        let mut service = network.into();
 
         service.start_three();
         service
     }
 
-    pub(crate) async fn founded(server: &Server) -> Self {
-        let service = Self::unfounded(server);
+    pub(crate) async fn founded(network: impl Into<Self>) -> Self {
+        let service = Self::unfounded(network);
 
         service.init().await;
         service
@@ -85,8 +110,18 @@ impl Service {
             host.args(["netns", "exec", id, program]);
         }
 
-        host.args(["host", id, node_ids]).arg(self.directory.join(name)).arg(&self.node_program);
-        host.env("NATS_PASSWORD", NODE_PASSWORD).envs(&self.variables).stderr(append_to(&self.log(name)));
+        if let Some(folders) = &self.folders {
+            folders.install(self.name(), id, node_ids, &self.copied_folder(name));
+            host.arg("run").arg(self.copied_folder(name)).args(self.address_flags(folders, id)).arg("--data");
+        } else {
+            host.args(["host", id, node_ids]).env("NATS_PASSWORD", NODE_PASSWORD);
+        }
+        host.arg(self.directory.join(name)).arg(&self.node_program).envs(&self.variables);
+
+        if let Some(files) = self.max_files {
+            host = after_shell(&format!("ulimit -n {files}"), &host);
+        }
+        host.stderr(append_to(&self.log(name)));
         host
     }
 
@@ -110,13 +145,14 @@ impl Service {
     }
 
     pub(crate) fn operator(&self, arguments: &[&str]) -> Command {
-        let mut operator = command(PROGRAM);
+        let program = self.folders.as_ref().map_or(PROGRAM, |folders| folders.program.to_str().unwrap());
+        let mut operator = command(program);
 
-        operator
-            .args(arguments)
-            .env("NATS_PASSWORD", OPERATOR_PASSWORD)
-            .envs(&self.variables)
-            .current_dir(&self.directory);
+        match self.folder("operator") {
+            Some(folder) => operator.envs(folder.exists().then_some(("MAELSTROM_OPERATOR", folder))),
+            None => operator.env("NATS_PASSWORD", OPERATOR_PASSWORD),
+        };
+        operator.args(arguments).envs(&self.variables).current_dir(&self.directory);
         operator
     }
 
@@ -150,7 +186,61 @@ impl Service {
     }
 
     pub(crate) async fn client(&self) -> Client<Store> {
-        Client::connect(self.options()).await.unwrap()
+        Client::of(self).await
+    }
+
+    /// Puts the hosts that are new from now on behind a link. Over NATS, that also holds for clients and operators.
+    pub(crate) fn slow_down(&mut self, link: Link) {
+        match &self.folders {
+            Some(folders) => folders.link.set(Some(link)),
+            None => _ = self.variables.insert("NATS_URL", link.to(&self.variables["NATS_URL"])),
+        }
+    }
+}
+
+// Only the direct transport has folders and addresses. Over NATS, these do nothing.
+impl Service {
+    pub(crate) fn folder(&self, name: &str) -> Option<PathBuf> {
+        Some(self.folders.as_ref()?.original(self.name(), name))
+    }
+
+    pub(crate) fn http_address(&self, id: &str) -> Option<SocketAddr> {
+        Some(self.folders.as_ref()?.addresses(self.name(), id).http)
+    }
+
+    pub(crate) fn set_addresses(&self, node_ids: &str) {
+        if let Some(folders) = &self.folders {
+            self.change_folders("set-addresses", &folders.entries(self.name(), node_ids));
+        }
+    }
+
+    /// Runs a command on the directory of `setup`, and copies the folders of the running hosts.
+    pub(crate) fn change_folders(&self, command: &str, arguments: &[String]) {
+        let Some(folders) = &self.folders else { return };
+        folders.run(command, self.name(), arguments.iter().map(String::as_str));
+
+        for id in self.hosts.keys() {
+            folders.copy(self.name(), id, &self.copied_folder(id));
+        }
+    }
+
+    fn name(&self) -> &str {
+        self.variables.get("MAELSTROM_SERVICE").map_or("maelstrom", String::as_str)
+    }
+
+    fn copied_folder(&self, name: &str) -> PathBuf {
+        self.directory.join(format!("{name}.folder"))
+    }
+
+    fn address_flags(&self, folders: &Folders, id: &str) -> Vec<String> {
+        // A second host with this id stands for one on another machine.
+        if self.hosts.contains_key(id) {
+            return vec!["--http=127.0.0.1:0".to_owned(), "--listen=127.0.0.1:0".to_owned()];
+        }
+
+        let addresses = folders.addresses(self.name(), id);
+        let listen = (addresses.own != addresses.listed).then(|| format!("--listen={}", addresses.own));
+        listen.into_iter().chain([format!("--http={}", addresses.http)]).collect()
     }
 }
 

@@ -7,6 +7,7 @@ use maelstrom_replicated::Replicated;
 use serde_json::{Value, json};
 
 use crate::{
+    network::{Network, Transport},
     nodes,
     operators::row,
     service::{Service, THREE, increment, other_than},
@@ -14,17 +15,17 @@ use crate::{
 };
 
 trials![
-    a_directory_refuses_another_service_and_id_until_it_is_renamed,
+    a_directory_refuses_another_service_and_id_until_it_is_renamed: both,
     a_host_of_a_drill_is_refused_and_the_service_goes_on,
-    a_wrong_program_fails_status_until_it_is_exchanged,
-    a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fields,
-    status_notices_data_that_a_running_member_can_no_longer_read,
-    deleted_directories_take_no_writes_and_their_data_can_be_saved,
-    the_deleted_storage_of_a_plain_node_can_be_saved,
-    ids_of_different_forms_are_refused_with_the_rule,
-    hosts_that_a_stray_member_has_recruited_can_start_over,
-    a_member_that_was_removed_in_its_absence_can_be_added_again,
-    a_change_without_a_majority_says_why_it_waits_and_ends,
+    a_wrong_program_fails_status_until_it_is_exchanged: both_in_soak,
+    a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fields: both,
+    status_notices_data_that_a_running_member_can_no_longer_read: both_in_soak,
+    deleted_directories_take_no_writes_and_their_data_can_be_saved: both_in_soak,
+    the_deleted_storage_of_a_plain_node_can_be_saved: both,
+    ids_of_different_forms_are_refused_with_the_rule: both_in_soak,
+    hosts_that_a_stray_member_has_recruited_can_start_over: both,
+    a_member_that_was_removed_in_its_absence_can_be_added_again: both,
+    a_change_without_a_majority_says_why_it_waits_and_ends: both_in_soak,
 ];
 
 pub(crate) fn run_node(name: &str) -> Result<()> {
@@ -101,8 +102,8 @@ fn start_as(service: &mut Service, id: &str, node_ids: &str, node: &str) {
 }
 
 /// Returns a service whose one member has counted to 1.
-async fn sole_member(server: &Server) -> Service {
-    let mut service = Service::new(&server.url, &server.directory);
+async fn sole_member(network: &Network) -> Service {
+    let mut service = Service::from(network);
 
     service.start("n1", "n1");
     service.operate(&["init"]).await.unwrap();
@@ -115,12 +116,12 @@ async fn until_adopted(service: &Service, id: &str) {
     until_logged(&service.directory.join(id).join("host.identity"), id).await;
 }
 
-async fn a_directory_refuses_another_service_and_id_until_it_is_renamed() {
+async fn a_directory_refuses_another_service_and_id_until_it_is_renamed(transport: Transport) {
     // Under `nohup`, the host would otherwise inherit that the signal is ignored.
     let _hangups = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).unwrap();
 
-    let server = Server::start("slip-identity");
-    let mut service = sole_member(&server).await;
+    let network = Network::start(transport, "slip-identity");
+    let mut service = sole_member(&network).await;
 
     service.hosts["n1"].signal("HUP");
     assert!(service.hosts.remove("n1").unwrap().exit().await.success());
@@ -162,9 +163,9 @@ async fn a_host_of_a_drill_is_refused_and_the_service_goes_on() {
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn a_wrong_program_fails_status_until_it_is_exchanged() {
-    let server = Server::start("slip-program");
-    let mut service = Service::founded(&server).await;
+async fn a_wrong_program_fails_status_until_it_is_exchanged(transport: Transport) {
+    let network = Network::start(transport, "slip-program");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
     let directory = service.directory.join("n3");
     service.stop("n3").await;
@@ -197,9 +198,9 @@ async fn a_wrong_program_fails_status_until_it_is_exchanged() {
     assert_eq!(json!(shown), json!(["Store", 0, 0]));
 }
 
-async fn a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fields() {
-    let server = Server::start("slip-sole");
-    let mut service = sole_member(&server).await;
+async fn a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fields(transport: Transport) {
+    let network = Network::start(transport, "slip-sole");
+    let mut service = sole_member(&network).await;
 
     // The second start would find any field that the first has added.
     for _ in 0..2 {
@@ -219,9 +220,9 @@ async fn a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fiel
     assert_eq!(increment(&service.client().await).await, 2);
 }
 
-async fn status_notices_data_that_a_running_member_can_no_longer_read() {
-    let server = Server::start("slip-unreadable");
-    let mut service = Service::founded(&server).await;
+async fn status_notices_data_that_a_running_member_can_no_longer_read(transport: Transport) {
+    let network = Network::start(transport, "slip-unreadable");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
 
     // On a busy machine, the narrow member may win an election, and then fail the write.
@@ -241,10 +242,10 @@ async fn status_notices_data_that_a_running_member_can_no_longer_read() {
     service.until_healthy().await;
 }
 
-async fn deleted_directories_take_no_writes_and_their_data_can_be_saved() {
-    let server = Server::start("slip-deleted");
-    let mut service = Service::founded(&server).await;
-    let path = |name: &str| server.directory.join(name);
+async fn deleted_directories_take_no_writes_and_their_data_can_be_saved(transport: Transport) {
+    let network = Network::start(transport, "slip-deleted");
+    let mut service = Service::founded(&network).await;
+    let path = |name: &str| network.directory.join(name);
     increment(&service.client().await).await;
 
     fs::rename(path("n1"), path("moved")).unwrap();
@@ -275,10 +276,10 @@ async fn deleted_directories_take_no_writes_and_their_data_can_be_saved() {
     assert_eq!(increment(&service.client().await).await, 2);
 }
 
-async fn the_deleted_storage_of_a_plain_node_can_be_saved() {
-    let server = Server::start("slip-deleted-plain");
-    let mut service = Service::new(&server.url, &server.directory);
-    let storage = server.directory.join("n1/storage.wal");
+async fn the_deleted_storage_of_a_plain_node_can_be_saved(transport: Transport) {
+    let network = Network::start(transport, "slip-deleted-plain");
+    let mut service = Service::from(&network);
+    let storage = network.directory.join("n1/storage.wal");
     start_as(&mut service, "n1", "n1", "bare");
     service.until_healthy().await;
     increment(&service.client().await).await;
@@ -307,11 +308,11 @@ async fn the_deleted_storage_of_a_plain_node_can_be_saved() {
     assert_eq!(increment(&service.client().await).await, 2);
 }
 
-async fn hosts_that_a_stray_member_has_recruited_can_start_over() {
-    let server = Server::start("slip-recruited");
-    let mut service = Service::founded(&server).await;
+async fn hosts_that_a_stray_member_has_recruited_can_start_over(transport: Transport) {
+    let network = Network::start(transport, "slip-recruited");
+    let mut service = Service::founded(&network).await;
     let move_aside =
-        |id: &str, name| fs::rename(server.directory.join(id), server.directory.join(name)).unwrap();
+        |id: &str, name| fs::rename(network.directory.join(id), network.directory.join(name)).unwrap();
     for id in THREE {
         service.stop(id).await;
     }
@@ -329,11 +330,11 @@ async fn hosts_that_a_stray_member_has_recruited_can_start_over() {
     service.operate(&["init"]).await.unwrap();
 }
 
-async fn ids_of_different_forms_are_refused_with_the_rule() {
+async fn ids_of_different_forms_are_refused_with_the_rule(transport: Transport) {
     for (number, ids) in ["east1,west1", "east1,east2,west1,west2", "a.example,b.example"].iter().enumerate()
     {
-        let server = Server::start(&format!("slip-ids-{number}"));
-        let mut service = Service::new(&server.url, &server.directory);
+        let network = Network::start(transport, &format!("slip-ids-{number}"));
+        let mut service = Service::from(&network);
         for id in ids.split(',') {
             service.start(id, ids);
         }
@@ -343,9 +344,9 @@ async fn ids_of_different_forms_are_refused_with_the_rule() {
     }
 }
 
-async fn a_member_that_was_removed_in_its_absence_can_be_added_again() {
-    let server = Server::start("slip-removed");
-    let mut service = Service::founded(&server).await;
+async fn a_member_that_was_removed_in_its_absence_can_be_added_again(transport: Transport) {
+    let network = Network::start(transport, "slip-removed");
+    let mut service = Service::founded(&network).await;
 
     service.stop("n3").await;
     service.operate(&["remove-member", "n3"]).await.unwrap();
@@ -362,9 +363,9 @@ async fn a_member_that_was_removed_in_its_absence_can_be_added_again() {
     service.until_healthy().await;
 }
 
-async fn a_change_without_a_majority_says_why_it_waits_and_ends() {
-    let server = Server::start("slip-minority");
-    let mut service = Service::founded(&server).await;
+async fn a_change_without_a_majority_says_why_it_waits_and_ends(transport: Transport) {
+    let network = Network::start(transport, "slip-minority");
+    let mut service = Service::founded(&network).await;
 
     service.kill("n2");
     service.kill("n3");

@@ -1,6 +1,6 @@
-//! A way to a server on loopback that has a speed and a delay.
+//! A way to a server or a host on loopback that has a speed and a delay.
 
-use std::time::Duration;
+use std::{net::SocketAddr, time::Duration};
 
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -12,8 +12,6 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use crate::support::Server;
-
 /// Both figures hold for each connection and direction.
 #[derive(Clone, Copy)]
 pub(crate) struct Link {
@@ -22,22 +20,30 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// Returns a URL that leads to the server until the test ends.
-    pub(crate) async fn to(self, server: &Server) -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("nats://{}", listener.local_addr().unwrap());
-        let address = server.url.replace("nats://", "");
+    /// Returns a URL that leads to a NATS server.
+    pub(crate) fn to(self, url: &str) -> String {
+        format!("nats://{}", self.to_address(url.trim_start_matches("nats://").parse().unwrap()))
+    }
+
+    /// Returns an address that leads to this one until the test ends.
+    pub(crate) fn to_address(self, address: SocketAddr) -> SocketAddr {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        listener.set_nonblocking(true).unwrap();
+
+        let entrance = listener.local_addr().unwrap();
+        let listener = TcpListener::from_std(listener).unwrap();
 
         tokio::spawn(async move {
             while let Ok((near, _)) = listener.accept().await {
+                let Ok(far) = TcpStream::connect(address).await else { continue };
                 let (from_near, to_near) = near.into_split();
-                let (from_far, to_far) = TcpStream::connect(&address).await.unwrap().into_split();
+                let (from_far, to_far) = far.into_split();
 
                 tokio::spawn(self.carry(from_near, to_far));
                 tokio::spawn(self.carry(from_far, to_near));
             }
         });
-        url
+        entrance
     }
 
     async fn carry(self, mut source: OwnedReadHalf, mut sink: OwnedWriteHalf) {

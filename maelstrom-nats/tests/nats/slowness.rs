@@ -3,6 +3,7 @@
 use std::{fs, time::Duration};
 
 use crate::{
+    network::{Network, Transport},
     nodes,
     service::{Service, increment, other_than},
     slow_link::Link,
@@ -10,32 +11,33 @@ use crate::{
 };
 
 trials![
-    a_service_starts_fails_over_and_serves_with_round_trips_of_a_second,
-    a_member_joins_over_a_slow_link,
-    a_large_write_completes_over_slow_links,
-    a_handler_may_block_its_member_for_seconds,
-    a_reply_may_take_seconds_to_arrive,
+    a_service_starts_fails_over_and_serves_with_round_trips_of_a_second: both_in_soak,
+    a_member_joins_over_a_slow_link: both_in_soak,
+    a_large_write_completes_over_slow_links: both_in_soak,
+    a_handler_may_block_its_member_for_seconds: both_in_soak,
+    a_reply_may_take_seconds_to_arrive: both,
     a_host_leaves_a_silent_server,
-    status_names_whom_a_restarted_member_waits_for,
-    times_reach_the_node_only_if_they_are_given_and_valid,
+    status_names_whom_a_restarted_member_waits_for: both_in_soak,
+    times_reach_the_node_only_if_they_are_given_and_valid: both,
 ];
 
 const NARROW: Link = Link { bytes_per_s: 400_000, delay: Duration::ZERO };
 const FAST_ETHERNET: Link = Link { bytes_per_s: 12_500_000, delay: Duration::ZERO };
 
-async fn founded_behind(link: Link, server: &Server) -> Service {
-    let mut service = Service::new(&link.to(server).await, &server.directory);
+async fn founded_behind(link: Link, network: &Network) -> Service {
+    let mut service = Service::from(network);
+    service.slow_down(link);
 
     service.start_three();
     service.init().await;
     service
 }
 
-async fn a_service_starts_fails_over_and_serves_with_round_trips_of_a_second() {
-    let server = Server::start("distant");
-    // A round trip between two hosts passes four times through a link.
-    let mut service =
-        founded_behind(Link { delay: Duration::from_millis(250), ..FAST_ETHERNET }, &server).await;
+async fn a_service_starts_fails_over_and_serves_with_round_trips_of_a_second(transport: Transport) {
+    let network = Network::start(transport, "distant");
+    // A round trip between two hosts passes four times through a link over NATS, and otherwise twice.
+    let delay = Duration::from_millis(if transport == Transport::Nats { 250 } else { 500 });
+    let mut service = founded_behind(Link { delay, ..FAST_ETHERNET }, &network).await;
     let client = service.client().await;
     assert_eq!(increment(&client).await, 1);
     assert_eq!(client.call(async |store| store.total().read_only().await).await.unwrap(), 1);
@@ -45,19 +47,20 @@ async fn a_service_starts_fails_over_and_serves_with_round_trips_of_a_second() {
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn a_member_joins_over_a_slow_link() {
-    let server = Server::start("narrow");
-    let mut service = Service::founded(&server).await;
+async fn a_member_joins_over_a_slow_link(transport: Transport) {
+    let network = Network::start(transport, "narrow");
+    let mut service = Service::founded(&network).await;
     service.client().await.call(async |store| store.fill(1, 3_000_000).await).await.unwrap();
 
-    service.variables.insert("NATS_URL", NARROW.to(&server).await);
+    service.slow_down(NARROW);
     service.start("n4", "n1,n4");
+    service.set_addresses("n1,n2,n3,n4");
     assert_eq!(service.operate(&["add-member", "n4"]).await.unwrap(), "The members are n1, n2, n3, n4.\n");
 }
 
-async fn a_large_write_completes_over_slow_links() {
-    let server = Server::start("large-write");
-    let service = founded_behind(FAST_ETHERNET, &server).await;
+async fn a_large_write_completes_over_slow_links(transport: Transport) {
+    let network = Network::start(transport, "large-write");
+    let service = founded_behind(FAST_ETHERNET, &network).await;
     let client = service.client().await;
 
     // Unoptimised members on a busy machine may need longer than one call waits.
@@ -69,24 +72,30 @@ async fn a_large_write_completes_over_slow_links() {
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), 12_000_000);
 }
 
-async fn a_handler_may_block_its_member_for_seconds() {
-    let server = Server::start("blocking");
-    let service = Service::founded(&server).await;
+async fn a_handler_may_block_its_member_for_seconds(transport: Transport) {
+    let network = Network::start(transport, "blocking");
+    let service = Service::founded(&network).await;
     let client = service.client().await;
 
     assert_eq!(client.call(async |store| store.increment_busily(3_000).await).await.unwrap(), 1);
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn a_reply_may_take_seconds_to_arrive() {
-    let server = Server::start("long-reply");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn a_reply_may_take_seconds_to_arrive(transport: Transport) {
+    let network = Network::start(transport, "long-reply");
+    let mut service = Service::from(&network);
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
-    service.start("n1", "n1");
 
-    service
-        .variables
-        .insert("NATS_URL", Link { delay: Duration::from_millis(500), ..NARROW }.to(&server).await);
+    // Only the client is behind the link.
+    let link = Link { delay: Duration::from_millis(500), ..NARROW };
+    if transport == Transport::Nats {
+        service.start("n1", "n1");
+        service.slow_down(link);
+    } else {
+        service.slow_down(link);
+        service.start("n1", "n1");
+    }
+
     let client = service.client().await;
     let text = client.call(async |store| {
         store.fill(1, 2_500_000).timeout(PATIENCE).await?;
@@ -106,9 +115,9 @@ async fn a_host_leaves_a_silent_server() {
     service.until_healthy().await;
 }
 
-async fn status_names_whom_a_restarted_member_waits_for() {
-    let server = Server::start("startup-wait");
-    let mut service = Service::founded(&server).await;
+async fn status_names_whom_a_restarted_member_waits_for(transport: Transport) {
+    let network = Network::start(transport, "startup-wait");
+    let mut service = Service::founded(&network).await;
     let leader = service.until_healthy().await;
     let silent = other_than(&leader);
 
@@ -121,10 +130,10 @@ async fn status_names_whom_a_restarted_member_waits_for() {
     service.operate(&["backup", "file"]).await.unwrap();
 }
 
-async fn times_reach_the_node_only_if_they_are_given_and_valid() {
-    let server = Server::start("times");
-    let mut service = Service::new(&server.url, &server.directory);
-    service.node_program = server.script("exec cat 3>&1 >&2");
+async fn times_reach_the_node_only_if_they_are_given_and_valid(transport: Transport) {
+    let network = Network::start(transport, "times");
+    let mut service = Service::from(&network);
+    service.node_program = network.script("exec cat 3>&1 >&2");
 
     for (flags, variable, expected) in [
         ("", "", r#""$deployment":{"is_copy":false,"wants_types":true}"#),

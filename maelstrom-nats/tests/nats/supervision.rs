@@ -11,22 +11,26 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
+    network::{Network, Transport},
     raw_client::{Publication, RawClient},
     service::Service,
     slow_link::Link,
-    support::{CLIENT_PASSWORD, NODE_PASSWORD, Program, Server, append_to, command, until, until_logged},
+    support::{
+        CLIENT_PASSWORD, NODE_PASSWORD, Program, Server, after_shell, append_to, until, until_logged,
+        write_script,
+    },
 };
 
 trials![
-    a_node_is_restarted_whoever_keeps_its_pipes,
-    the_children_of_a_node_end_with_it,
-    a_host_reaps_children_that_it_has_not_started,
+    a_node_is_restarted_whoever_keeps_its_pipes: both,
+    the_children_of_a_node_end_with_it: both,
+    a_host_reaps_children_that_it_has_not_started: both,
     the_output_that_waits_for_the_network_is_bounded,
     one_way_messages_take_no_room_and_still_get_their_errors,
     a_request_that_comes_while_the_node_stops_is_refused,
     a_message_that_reaches_no_client_is_logged,
     a_node_gets_only_a_login_that_is_meant_for_it,
-    only_a_new_directory_is_made_private,
+    only_a_new_directory_is_made_private: both,
     variables_may_have_blanks_and_carriage_returns,
     the_help_names_variables_without_their_values,
 ];
@@ -37,9 +41,9 @@ const ACCEPT_INIT: &str =
 const IDLE: &str = r#"sh -c "while kill -0 $PPID 2>/dev/null; do sleep 1; done""#;
 
 /// Returns a service whose node is a shell script, and the path of the log of `n1`.
-fn scripted(server: &Server, script: &str) -> (Service, PathBuf) {
-    let mut service = Service::new(&server.url, &server.directory);
-    service.node_program = server.script(&format!("{ACCEPT_INIT}\n{script}"));
+fn scripted(network: impl Into<Service>, script: &str) -> (Service, PathBuf) {
+    let mut service = network.into();
+    service.node_program = write_script(&service.directory, &format!("{ACCEPT_INIT}\n{script}"));
 
     let log = service.log("n1");
     (service, log)
@@ -55,38 +59,33 @@ fn state_of(process: &str) -> Option<u8> {
     Command::new("ps").args(["-o", "state=", "-p", process]).output().unwrap().stdout.first().copied()
 }
 
-async fn a_node_is_restarted_whoever_keeps_its_pipes() {
+async fn a_node_is_restarted_whoever_keeps_its_pipes(transport: Transport) {
     for child in [IDLE, &format!("setsid {IDLE}"), "setsid yes"] {
-        let server = Server::start("kept-pipes");
-        let (mut service, log) = scripted(&server, &format!("{child} &\nexit 3"));
+        let network = Network::start(transport, "kept-pipes");
+        let (mut service, log) = scripted(&network, &format!("{child} &\nexit 3"));
 
         service.start("n1", "n1");
         until_logged(&log, "ended (exit status: 3)").await;
     }
 }
 
-async fn the_children_of_a_node_end_with_it() {
-    let server = Server::start("children");
-    let (mut service, log) = scripted(&server, &format!("{IDLE} &\necho child=$! >&2"));
+async fn the_children_of_a_node_end_with_it(transport: Transport) {
+    let network = Network::start(transport, "children");
+    let (mut service, log) = scripted(&network, &format!("{IDLE} &\necho child=$! >&2"));
     service.start("n1", "n1");
 
     let child = logged_value(&log, "child=").await;
     until("the child ends", async || matches!(state_of(&child), None | Some(b'Z')).then_some(())).await;
 }
 
-async fn a_host_reaps_children_that_it_has_not_started() {
-    let server = Server::start("orphans");
-    let (service, log) = scripted(&server, "cat >/dev/null");
+async fn a_host_reaps_children_that_it_has_not_started(transport: Transport) {
+    let network = Network::start(transport, "orphans");
+    let (service, log) = scripted(&network, "cat >/dev/null");
     let host = service.host("n1", "n1", "n1");
 
     // The host takes over the shell's child, as the first process of a container takes over an orphan.
-    let mut shell = command("sh");
-    shell
-        .args(["-c", r#"sleep 2 & echo child=$! >&2; exec "$0" "$@""#])
-        .arg(host.get_program())
-        .args(host.get_args());
-    shell.env("NATS_URL", &server.url).env("NATS_PASSWORD", NODE_PASSWORD).stderr(append_to(&log));
-    let _host = Program::start(&mut shell);
+    let mut shell = after_shell("sleep 2 & echo child=$! >&2", &host);
+    let _host = Program::start(shell.stderr(append_to(&log)));
 
     let child = logged_value(&log, "child=").await;
     until("the child is reaped", async || state_of(&child).is_none().then_some(())).await;
@@ -103,7 +102,7 @@ async fn the_output_that_waits_for_the_network_is_bounded() {
         let (mut service, log) = scripted(&server, &script);
 
         let link = Link { bytes_per_s: 2_000_000, delay: Duration::ZERO };
-        service.variables.insert("NATS_URL", link.to(&server).await);
+        service.slow_down(link);
         service.start("n1", "n1,n2");
         until_logged(&log, limit).await;
     }
@@ -194,18 +193,18 @@ async fn a_node_gets_only_a_login_that_is_meant_for_it() {
     }
 }
 
-async fn only_a_new_directory_is_made_private() {
-    let server = Server::start("modes");
-    let (mut service, _) = scripted(&server, "echo running >&2; cat >/dev/null");
+async fn only_a_new_directory_is_made_private(transport: Transport) {
+    let network = Network::start(transport, "modes");
+    let (mut service, _) = scripted(&network, "echo running >&2; cat >/dev/null");
 
-    fs::create_dir(server.directory.join("n2")).unwrap();
-    fs::set_permissions(server.directory.join("n2"), PermissionsExt::from_mode(0o750)).unwrap();
+    fs::create_dir(network.directory.join("n2")).unwrap();
+    fs::set_permissions(network.directory.join("n2"), PermissionsExt::from_mode(0o750)).unwrap();
 
     for (id, mode) in [("n1", 0o700), ("n2", 0o750)] {
         service.start(id, "n1,n2");
         until_logged(&service.log(id), "Z running").await;
 
-        assert_eq!(fs::metadata(server.directory.join(id)).unwrap().permissions().mode() & 0o777, mode);
+        assert_eq!(fs::metadata(network.directory.join(id)).unwrap().permissions().mode() & 0o777, mode);
     }
 }
 

@@ -78,7 +78,7 @@ impl Server {
 
     /// Returns a server that does not notice a silent host, because it pings only once an hour.
     pub(crate) fn with_rare_pings(test: &str) -> Self {
-        Self::with_configuration(test, &CONFIGURATION.replace("\"1s\"", "\"1h\""))
+        Self::with_configuration(test, &rare_pings())
     }
 
     pub(crate) fn with_configuration(test: &str, configuration: &str) -> Self {
@@ -128,18 +128,26 @@ impl Server {
         command
     }
 
-    /// Writes a node that is a shell script.
     pub(crate) fn script(&self, text: &str) -> PathBuf {
-        let path = self.directory.join("script");
-
-        fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
-        fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
-        path
+        write_script(&self.directory, text)
     }
 
     pub(crate) fn client_options(&self) -> Options {
         Options::new(&self.url).user("client", CLIENT_PASSWORD)
     }
+}
+
+pub(crate) fn rare_pings() -> String {
+    CONFIGURATION.replace("\"1s\"", "\"1h\"")
+}
+
+/// Writes a node that is a shell script.
+pub(crate) fn write_script(directory: &Path, text: &str) -> PathBuf {
+    let path = directory.join("script");
+
+    fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
+    fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
+    path
 }
 
 pub(crate) fn client_options() -> ConnectOptions {
@@ -156,6 +164,18 @@ pub(crate) fn command(program: &str) -> Command {
         command.env_remove(name);
     }
     command
+}
+
+/// Returns a command that runs a line of the shell, and then becomes this program.
+pub(crate) fn after_shell(line: &str, program: &Command) -> Command {
+    let mut shell = command("sh");
+
+    shell
+        .args(["-c", &format!(r#"{line}; exec "$0" "$@""#)])
+        .arg(program.get_program())
+        .args(program.get_args());
+    shell.envs(program.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    shell
 }
 
 pub(crate) fn with_passwords(server: &mut Command) -> &mut Command {

@@ -4,7 +4,6 @@ use std::{future::pending, time::Duration};
 
 use futures_util::{FutureExt, future::join_all};
 use maelstrom::{DurableMap, Handle};
-use maelstrom_nats::Client;
 use tokio::{
     join,
     task::unconstrained,
@@ -12,17 +11,19 @@ use tokio::{
 };
 
 use crate::{
+    any_client::Client,
+    network::{Network, Transport},
     nodes,
     service::Service,
-    support::{PATIENCE, Server, signal_process},
+    support::{PATIENCE, signal_process},
 };
 
 trials![
-    waits_continue_after_a_failover_without_their_timeout,
-    unfinished_calls_leave_room_for_another_function,
-    soak_more_waits_than_a_client_runs_leave_room_for_its_write,
-    soak_a_wait_of_30_s_ends_with_the_defaults,
-    soak_a_wait_of_30_s_ends_after_a_late_crash,
+    waits_continue_after_a_failover_without_their_timeout: both,
+    unfinished_calls_leave_room_for_another_function: both_in_soak,
+    soak_more_waits_than_a_client_runs_leave_room_for_its_write: both,
+    soak_a_wait_of_30_s_ends_with_the_defaults: both,
+    soak_a_wait_of_30_s_ends_after_a_late_crash: both,
 ];
 
 const WAIT: Duration = Duration::from_secs(30);
@@ -51,21 +52,21 @@ impl Mailboxes {
     }
 }
 
-async fn start(server: &Server) -> (Service, Client<Mailboxes>) {
-    let mut service = Service::new(&server.url, &server.directory);
+async fn start(network: &Network) -> (Service, Client<Mailboxes>) {
+    let mut service = Service::from(network);
     service.variables.insert(nodes::VARIABLE, "mailboxes".to_owned());
     service.start_three();
     service.init().await;
 
-    let client = Client::connect(service.options()).await.unwrap();
+    let client = Client::of(&service).await;
     (service, client)
 }
 
-async fn waits_continue_after_a_failover_without_their_timeout() {
+async fn waits_continue_after_a_failover_without_their_timeout(transport: Transport) {
     const WAITERS: u64 = 200;
 
-    let server = Server::start("waits");
-    let (mut service, client) = start(&server).await;
+    let network = Network::start(transport, "waits");
+    let (mut service, client) = start(&network).await;
 
     let collect = |_| client.call(async |node| node.collect(FOR_EVER).timeout(FOR_EVER).await);
     let post = async {
@@ -79,9 +80,9 @@ async fn waits_continue_after_a_failover_without_their_timeout() {
     assert_eq!(letters, (0..WAITERS).collect::<Vec<_>>());
 }
 
-async fn unfinished_calls_leave_room_for_another_function() {
-    let server = Server::start("unfinished-calls");
-    let (_service, client) = start(&server).await;
+async fn unfinished_calls_leave_room_for_another_function(transport: Transport) {
+    let network = Network::start(transport, "unfinished-calls");
+    let (_service, client) = start(&network).await;
 
     for _ in 0..MANY {
         let call = client.call(async |_| pending::<maelstrom::Result<()>>().await);
@@ -92,9 +93,9 @@ async fn unfinished_calls_leave_room_for_another_function() {
     timeout(PATIENCE, post).await.unwrap().unwrap();
 }
 
-async fn soak_more_waits_than_a_client_runs_leave_room_for_its_write() {
-    let server = Server::start("many-waits");
-    let (_service, client) = start(&server).await;
+async fn soak_more_waits_than_a_client_runs_leave_room_for_its_write(transport: Transport) {
+    let network = Network::start(transport, "many-waits");
+    let (_service, client) = start(&network).await;
 
     // One poll takes a place in the client. Tokio's budget would put that off for most calls.
     let collect = |_| client.call(async |node| node.collect(FOR_EVER).timeout(FOR_EVER).await);
@@ -108,17 +109,17 @@ async fn soak_more_waits_than_a_client_runs_leave_room_for_its_write() {
     assert!(letters.into_iter().all(|letter| letter.unwrap().is_some()));
 }
 
-async fn soak_a_wait_of_30_s_ends_with_the_defaults() {
-    let server = Server::start("default-wait");
-    let (_service, client) = start(&server).await;
+async fn soak_a_wait_of_30_s_ends_with_the_defaults(transport: Transport) {
+    let network = Network::start(transport, "default-wait");
+    let (_service, client) = start(&network).await;
 
     assert_eq!(client.call(async |node| node.collect(WAIT).await).await.unwrap(), None);
 }
 
 /// The host survives its node, and still has to know the request.
-async fn soak_a_wait_of_30_s_ends_after_a_late_crash() {
-    let server = Server::start("late-crash");
-    let (service, client) = start(&server).await;
+async fn soak_a_wait_of_30_s_ends_after_a_late_crash(transport: Transport) {
+    let network = Network::start(transport, "late-crash");
+    let (service, client) = start(&network).await;
 
     let collect = client.call(async |node| node.collect(WAIT).timeout(FOR_EVER).await);
     let crash = async {

@@ -8,24 +8,26 @@ use std::{
 
 use serde_json::json;
 
-use super::{assert_has, connect, deployment_of, released_file, request};
+use super::{assert_has, deployment_over, released_file};
 use crate::{
+    any_client::JsonClient,
+    network::Transport,
     service::{Service, THREE},
-    support::{CLIENT_PASSWORD, Server, until_logged},
+    support::until_logged,
 };
 
 const RELEASES: [&str; 2] = ["4a5c8abb", "084aa5e1"];
 
 trials![
-    directories_are_served_in_place,
-    a_copied_directory_is_served_once_its_stamp_is_removed,
-    the_backup_is_restored,
-    each_directory_yields_the_records_of_the_backup,
+    directories_are_served_in_place: both,
+    a_copied_directory_is_served_once_its_stamp_is_removed: both_in_soak,
+    the_backup_is_restored: both,
+    each_directory_yields_the_records_of_the_backup: both,
 ];
 
-async fn directories_are_served_in_place() {
+async fn directories_are_served_in_place(transport: Transport) {
     for release in RELEASES {
-        let (server, mut service) = deployment_of(release, "in-place");
+        let (_network, mut service) = deployment_over(transport, release, "in-place");
         copy_directories(release, &service);
 
         // A stamp can't be copied, so it is written as the release did.
@@ -38,7 +40,7 @@ async fn directories_are_served_in_place() {
         // The second start finds whatever the first has rewritten.
         for _ in 0..2 {
             service.start_three();
-            assert_whole(&server, &service).await;
+            assert_whole(&service).await;
 
             for id in THREE {
                 service.stop(id).await;
@@ -47,9 +49,9 @@ async fn directories_are_served_in_place() {
     }
 }
 
-async fn a_copied_directory_is_served_once_its_stamp_is_removed() {
+async fn a_copied_directory_is_served_once_its_stamp_is_removed(transport: Transport) {
     for release in RELEASES {
-        let (server, mut service) = deployment_of(release, "copied");
+        let (_network, mut service) = deployment_over(transport, release, "copied");
         copy_directories(release, &service);
 
         for id in THREE {
@@ -61,24 +63,24 @@ async fn a_copied_directory_is_served_once_its_stamp_is_removed() {
         }
 
         service.start_three();
-        assert_whole(&server, &service).await;
+        assert_whole(&service).await;
     }
 }
 
-async fn the_backup_is_restored() {
+async fn the_backup_is_restored(transport: Transport) {
     for release in RELEASES {
-        let (server, mut service) = deployment_of(release, "backup");
+        let (_network, mut service) = deployment_over(transport, release, "backup");
         service.start_three();
 
         service.operate(&["restore", released_file(release, "kv.backup").to_str().unwrap()]).await.unwrap();
 
-        assert_whole(&server, &service).await;
+        assert_whole(&service).await;
     }
 }
 
-async fn each_directory_yields_the_records_of_the_backup() {
+async fn each_directory_yields_the_records_of_the_backup(transport: Transport) {
     for release in RELEASES {
-        let (_server, service) = deployment_of(release, "released-directories");
+        let (_network, service) = deployment_over(transport, release, "released-directories");
         let records = |backup: &str| backup.lines().filter(|line| line.starts_with('[')).collect::<String>();
         let expected = records(&fs::read_to_string(released_file(release, "kv.backup")).unwrap());
 
@@ -100,13 +102,13 @@ fn copy_directories(release: &str, service: &Service) {
     }
 }
 
-pub(super) async fn assert_whole(server: &Server, service: &Service) {
+pub(super) async fn assert_whole(service: &Service) {
     service.until_healthy().await;
-    let client = connect(server, "client", CLIENT_PASSWORD).await;
+    let client = JsonClient::of(service).await;
 
-    assert_has(&request(&client, "request.read", r#"{"key":1}"#).await, json!({"value": 42}));
+    assert_has(&client.until_ok(None, "read", json!({"key": 1})).await, json!({"value": 42}));
 
     // It would fail if it ran again.
-    let repeated = r#"{"key":"order-17","request":{"type":"cas","key":1,"from":41,"to":42}}"#;
-    assert_has(&request(&client, "request.$once", repeated).await, json!({"type": "cas_ok"}));
+    let repeated = client.until_ok(Some("order-17"), "cas", json!({"key": 1, "from": 41, "to": 42})).await;
+    assert_has(&repeated, json!({"type": "cas_ok"}));
 }

@@ -27,6 +27,7 @@ use maelstrom_replicated::Replicated;
 use serde_json::Value;
 
 use crate::{
+    network::{Network, Transport},
     nodes,
     service::Service,
     support::{Server, until},
@@ -70,10 +71,26 @@ fn deployment_of(release: &str, test: &str) -> (Server, Service) {
     let configuration = fs::read_to_string(released_file(release, "nats.conf")).unwrap();
     let server = Server::with_configuration(&format!("released-{release}-{test}"), &configuration);
 
-    let mut service = Service::new(&server.url, &server.directory);
+    let service = service_of(release, &server);
+    (server, service)
+}
+
+/// The same over either transport.
+fn deployment_over(transport: Transport, release: &str, test: &str) -> (Network, Service) {
+    let configuration = fs::read_to_string(released_file(release, "nats.conf")).unwrap();
+    let network =
+        Network::with_configuration(transport, &format!("released-{release}-{test}"), &configuration);
+
+    let service = service_of(release, &network);
+    (network, service)
+}
+
+fn service_of(release: &str, network: impl Into<Service>) -> Service {
+    let mut service = network.into();
+
     service.variables.remove(nodes::VARIABLE);
     service.variables.insert(NODE_VARIABLE, release.to_owned());
-    (server, service)
+    service
 }
 
 async fn connect(server: &Server, user: &str, password: &str) -> Client {

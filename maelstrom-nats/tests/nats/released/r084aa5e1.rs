@@ -32,14 +32,14 @@ trials![
 ];
 
 async fn the_backup_of_a_member_is_checked_restored_from_stdin_and_taken_again() {
-    let (server, mut service) = deployment_of(RELEASE, "member-backup");
+    let (_server, mut service) = deployment_of(RELEASE, "member-backup");
     let file = released_file(RELEASE, "n2.backup");
     service.start("n1", "n1");
     service.operate(&["restore", file.to_str().unwrap(), "--dry-run"]).await.unwrap();
 
     let restored = service.operator(&["restore", "-"]).stdin(File::open(file).unwrap()).output().unwrap();
     assert!(restored.status.success(), "{restored:?}");
-    assert_whole(&server, &service).await;
+    assert_whole(&service).await;
 
     let backup = service.operate(&["backup", "-", "--member", "n1"]).await.unwrap();
     assert!(backup.contains(r#"["put","$map/\"values\"/1",42]"#), "{backup}");

@@ -7,7 +7,7 @@ pub const INBOX: &str = "_INBOX.";
 /// or with this if NATS has passed the request from one account to another.
 pub const FOREIGN_INBOX: &str = "_R_.";
 /// What people see of a service without a name.
-const UNNAMED: &str = "maelstrom";
+pub(crate) const UNNAMED: &str = "maelstrom";
 
 /// The inverse of [`service_name`].
 pub(crate) fn given_name(name: &str) -> Option<&str> {

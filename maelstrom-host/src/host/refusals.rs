@@ -3,7 +3,7 @@
 use maelstrom::Error;
 
 use super::{Hosting, directory::replacement_mark};
-use crate::{identity::Identity, rules::Refusal};
+use crate::{identity::Identity, names::UNNAMED, rules::Refusal};
 
 impl Hosting {
     pub(super) fn explain(&self, refusal: &Refusal) -> Error {
@@ -11,15 +11,21 @@ impl Hosting {
 
         Error::precondition_failed(match refusal {
             Refusal::OtherService(service) => {
-                let owner_and_step = match service {
-                    Some(name) => format!("`{name}`: start this host with `--service {name}`"),
-                    None => {
-                        "without a name: start this host without `--service` and MAELSTROM_SERVICE".to_owned()
-                    }
+                let (owner, flags) = match service {
+                    Some(name) => (
+                        format!("`{name}`"),
+                        format!("`--service {name}`, which `maelstrom-host` takes at `setup`"),
+                    ),
+                    None => (
+                        "without a name".to_owned(),
+                        format!(
+                            "`maelstrom-host setup --service {UNNAMED}`, or over NATS no `--service` and no MAELSTROM_SERVICE"
+                        ),
+                    ),
                 };
                 format!(
-                    "{data} belongs to the service {owner_and_step}, or in another directory. To rename that service, stop all its \
-                     hosts, and remove {} on each machine",
+                    "{data} belongs to the service {owner}: start this host in another directory, or for that service ({flags}). \
+                     To rename that service, stop all its hosts, and remove {} on each machine",
                     Identity::path(&self.data).display()
                 )
             }
@@ -34,7 +40,7 @@ impl Hosting {
                 replacement_mark(&self.data).display()
             ),
             Refusal::OtherCluster(other) => format!(
-                "{other} serves another cluster under this service's name, so {id} does not run: check `--service` and the directory. \
+                "{other} serves another cluster under this service's name, so {id} does not run: check that name and the directory. \
                  If {data} has the right data, stop the hosts of that other cluster first"
             ),
             Refusal::OtherProgram(other) => format!(
@@ -43,7 +49,9 @@ impl Hosting {
                 self.program.display()
             ),
             Refusal::SameId => {
-                format!("another host already runs {id}: stop it, or give this one its own id or `--service`")
+                format!(
+                    "another host already runs {id}: stop it, or start this one as another node or for another service"
+                )
             }
         })
     }

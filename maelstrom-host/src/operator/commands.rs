@@ -114,6 +114,8 @@ async fn restore<T: OperatorTransport>(
     service: Option<&str>,
     connect: impl AsyncFn() -> Result<Operator<T>>,
 ) -> Result<()> {
+    // A dry run needs no operator's folder, and then does not know its target.
+    let is_target_known = service.is_some() || !dry_run;
     let service = service_name(service)?;
     let backup = CheckedBackup::read(&file)?;
     let records = backup.summary.records;
@@ -123,8 +125,13 @@ async fn restore<T: OperatorTransport>(
     describe(backup.header.to_string());
 
     if backup.header.service != service {
+        let warning = if is_target_known {
+            format!("warning: the target is another service, `{service}`. It")
+        } else {
+            "If the target is another service, it".to_owned()
+        };
         describe(format!(
-            "warning: the target is another service, `{service}`. It becomes a separate copy, and does not replace `{}`.",
+            "{warning} becomes a separate copy, and does not replace `{}`.",
             backup.header.service.escape_debug()
         ));
     }

@@ -306,13 +306,13 @@ impl fmt::Display for Obstacle {
             Self::Rival(node) => {
                 write!(f, "{node} serves another cluster as the same service: stop the hosts of one")
             }
-            Self::NotReplicated => {
-                f.write_str("it is not replicated, and the service is: check its program and its `--service`")
-            }
+            Self::NotReplicated => f.write_str(
+                "it is not replicated, and the service is: check its program and its service's name",
+            ),
             Self::PlainService(node) => {
                 write!(
                     f,
-                    "{node} serves on its own, without replication: check the program, the ids and the `--service` of both"
+                    "{node} serves on its own, without replication: check the program, the list of members and the service's name of both"
                 )
             }
             Self::LostDirectory => f.write_str(

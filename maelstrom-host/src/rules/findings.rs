@@ -133,7 +133,7 @@ impl fmt::Display for Problem {
             ),
             Self::LastServer(missing) => missing.fmt(f),
             Self::Unreachable { who, failure } => write!(f, "{who} can't reach {failure}"),
-            Self::WrongFolder { node, failure } => write!(f, "{node} would not start again, so copy its folder anew: {failure}"),
+            Self::WrongFolder { node, failure } => write!(f, "{node} would not start again with its present folder: {failure}"),
             Self::NoFitMember => f.write_str(
                 "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
                  stop all hosts, move their directories aside, start them again, and `restore` the right one",
@@ -149,7 +149,7 @@ impl fmt::Display for Problem {
             Self::TwoServices { plain, other } => write!(
                 f,
                 "{plain} serves without replication, and does not share its data with {other}: stop the host that does not belong \
-                 here, and check its `--service`, its ids and its program"
+                 here, and check its service's name, its list of members and its program"
             ),
             Self::Node(node, fault) => write!(f, "{node} {}", fault.describe(node)),
         }
@@ -163,7 +163,7 @@ impl Fault {
             Self::Silent => "does not answer: start its host, or see its log; if it runs, check the network",
             Self::SameId => "is the id of two hosts: stop the one that does not belong here",
             Self::OtherCluster => {
-                "has the data of another cluster: stop its host, and check its `--service` and its directory"
+                "has the data of another cluster: stop its host, and check its service's name and its directory"
             }
             Self::NotReplicated => {
                 "is not replicated, unlike the service: stop its host, move its directory aside, and start it with the members' program"

@@ -104,7 +104,7 @@ impl Roll {
 
         if let Some(Report { node, .. }) = self.0.iter().find(|report| report.cluster_id().is_some()) {
             return Err(refusal(&format!(
-                "{node} already belongs to a cluster. Check `--service`. To replace that cluster, stop all hosts, move their \
+                "{node} already belongs to a cluster. Check that this is the right service. To replace that cluster, stop all hosts, move their \
                  directories aside and keep them, and start the hosts again"
             )));
         }
@@ -143,7 +143,7 @@ impl Roll {
             }
             if let Some(missing) = founders.iter().find(|name| !node_ids.contains(name)) {
                 return Some(format!(
-                    "the host of {node} does not list {missing}: start all hosts with the same ids"
+                    "the host of {node} does not list {missing}: restart all hosts with the same list of members"
                 ));
             }
 

@@ -94,7 +94,8 @@ fn service_of(directory: &Path, service: Option<&str>) -> Result<String> {
             }
             if service.is_none() {
                 note(
-                    "The directory does not name its service. If that has a name, take the backup with `--service NAME`.",
+                    "The directory does not name its service. If that has a name, take the backup with its `--operator FOLDER`, \
+                     or over NATS with `--service NAME`.",
                 );
             }
             service.map(str::to_owned)

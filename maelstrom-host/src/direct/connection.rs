@@ -16,8 +16,8 @@ use maelstrom::{Error, Result};
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadHalf, WriteHalf, split},
     select,
-    sync::mpsc,
-    task::coop::consume_budget,
+    sync::{Mutex, mpsc},
+    task::yield_now,
     time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout},
 };
 use tokio_util::codec::{FramedRead, LengthDelimitedCodec, LengthDelimitedCodecError};
@@ -40,6 +40,8 @@ pub(super) const SHORT_BYTES: usize = 64 << 10;
 const MAX_UNSENT_SHORT_BYTES: usize = 16 << 20;
 const MAX_UNSENT_LONG_BYTES: usize = 64 << 20;
 const MAX_HELLO_BYTES: usize = 4 << 10;
+/// A connection that has read this many frames within a tick waits for its next turn.
+const FRAMES_PER_TURN: usize = 64;
 const FRAMES_PER_FLUSH: usize = 256;
 const FLUSH_TIME: Duration = Duration::from_secs(2);
 const FLUSH_INTERVAL: Duration = Duration::from_millis(1);
@@ -80,6 +82,7 @@ struct Unsent {
 pub(super) struct Queue<T> {
     frames: mpsc::UnboundedSender<(T, Frame, Reservation)>,
     budget: Budget,
+    turn: Mutex<()>,
 }
 
 pub(super) type Received<T> = mpsc::UnboundedReceiver<(T, Frame, Reservation)>;
@@ -87,7 +90,13 @@ pub(super) type Received<T> = mpsc::UnboundedReceiver<(T, Frame, Reservation)>;
 impl<T> Queue<T> {
     pub(super) fn new(max_bytes: usize) -> (Arc<Self>, Received<T>) {
         let (frames, received) = mpsc::unbounded_channel();
-        (Arc::new(Self { frames, budget: Budget::new(max_bytes) }), received)
+        (Arc::new(Self { frames, budget: Budget::new(max_bytes), turn: Mutex::new(()) }), received)
+    }
+
+    /// Lets one busy connection go on in each round of the runtime. A heartbeat would otherwise wait for all of them.
+    async fn wait_for_turn(&self) {
+        let _turn = self.turn.lock().await;
+        yield_now().await;
     }
 }
 
@@ -170,8 +179,8 @@ impl Input {
     ) -> Result<Infallible> {
         let mut ticks = ticks();
         let mut clock = Clock::start();
-        let mut last_turn = Duration::ZERO;
-        let (mut silent_ticks, mut buffered) = (0, 0);
+        let mut last_event = Duration::ZERO;
+        let (mut silent_ticks, mut buffered, mut frames_in_turn) = (0, 0, 0);
 
         loop {
             let frame = select! {
@@ -180,7 +189,7 @@ impl Input {
             };
 
             let now = clock.now();
-            if now > std::mem::replace(&mut last_turn, now) + MAX_DELAY {
+            if now > std::mem::replace(&mut last_event, now) + MAX_DELAY {
                 return Err(Error::temporarily_unavailable("this side has stalled"));
             }
 
@@ -192,15 +201,22 @@ impl Input {
                 return Err(Error::temporarily_unavailable("it has fallen silent"));
             }
 
-            match frame {
-                Some(frame) if frame.kind != Kind::Ping && check(&frame)? => {
-                    sender.unqueued.fetch_add(frame.payload.len(), Ordering::Relaxed);
+            let Some(frame) = frame else {
+                frames_in_turn = 0;
+                continue;
+            };
 
-                    let reservation = queue.budget.reserve(frame.payload.len()).await;
-                    queue.frames.send((source.clone(), frame, reservation)).ok();
-                }
-                // One read can bring thousands of pings, and other connections need their turn.
-                _ => consume_budget().await,
+            if frame.kind != Kind::Ping && check(&frame)? {
+                sender.unqueued.fetch_add(frame.payload.len(), Ordering::Relaxed);
+
+                let reservation = queue.budget.reserve(frame.payload.len()).await;
+                queue.frames.send((source.clone(), frame, reservation)).ok();
+            }
+
+            frames_in_turn += 1;
+            if frames_in_turn == FRAMES_PER_TURN {
+                queue.wait_for_turn().await;
+                frames_in_turn = 0;
             }
         }
     }
@@ -283,7 +299,7 @@ impl Sender {
     /// Waits a while for the queued frames to leave the process.
     pub(super) async fn flush(&self) {
         let end = Instant::now() + FLUSH_TIME;
-        tokio::task::yield_now().await;
+        yield_now().await;
 
         while self.short.used() + self.long.used() > 0 && Instant::now() < end {
             sleep(FLUSH_INTERVAL).await;
@@ -307,4 +323,38 @@ async fn in_time(write: impl Future<Output = std::io::Result<()>>) -> Result<()>
         .await
         .map_err(|_| Error::temporarily_unavailable("it has stopped reading"))?;
     outcome.map_err(super::handshake::explain)
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::duplex;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_flood_on_many_connections_leaves_other_tasks_their_turns() -> Result<()> {
+        const CONNECTIONS: usize = 30;
+        const TURNS: usize = 10;
+
+        let flood = Frame::new(Kind::Request, 0, "").head()?.repeat(TURNS * FRAMES_PER_TURN);
+        let (queue, received) = Queue::new(64 << 20);
+        let mut clients = Vec::new();
+
+        for _ in 0..CONNECTIONS {
+            let (mut client, host) = duplex(flood.len());
+            client.write_all(&flood).await?;
+
+            tokio::spawn(Connection::new(host).open(0, Arc::clone(&queue), (), |_| Ok(true)).1);
+            clients.push(client);
+        }
+
+        let mut rounds = 0;
+        while received.len() < CONNECTIONS * TURNS * FRAMES_PER_TURN {
+            yield_now().await;
+            rounds += 1;
+        }
+
+        assert!(rounds > CONNECTIONS * TURNS / 3, "{rounds}");
+        Ok(())
+    }
 }

@@ -32,7 +32,8 @@ use super::{
 use crate::host::Rare;
 
 const MAX_UNREAD_BYTES_OF_MEMBERS: usize = 128 << 20;
-const MAX_UNREAD_BYTES_OF_CLIENTS: usize = 16 << 20;
+/// It is small, since a request waits behind all that a flood has put there.
+const MAX_UNREAD_BYTES_OF_CLIENTS: usize = 1 << 20;
 /// An error such as a lack of files would otherwise repeat at once.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 

@@ -1,6 +1,7 @@
 //! A host's transport.
 //!
-//! It has two links to each other member. One is only for short frames, so that no snapshot or large write holds up a heartbeat.
+//! It has two links to each other member. One carries the node's lines, in their order: a member takes a message for lost once a later
+//! one is answered, and on a slow network would send it again for ever. The other carries roll calls, which must not wait behind those.
 //!
 //! It also has links to its own listed address, so that its roll call finds another host there. Their failure means nothing, since not
 //! every machine can reach its public address.
@@ -19,7 +20,7 @@ use tokio::{join, select, sync::mpsc, time::timeout};
 use tracing::{info, warn};
 
 use super::{
-    connection::{Received, SHORT_BYTES},
+    connection::Received,
     folder::Folder,
     frame::{Frame, Kind},
     handshake::{Hello, Purpose},
@@ -47,8 +48,8 @@ pub(crate) struct Transport {
     run: String,
     opened: Instant,
     listener: Listener,
-    short: Links,
-    long: Links,
+    for_roll_calls: Links,
+    for_lines: Links,
     reports: Received<(NodeId, u32)>,
     /// The node's lines to itself, and the notices of lines without a receiver.
     to_self: mpsc::UnboundedSender<(FromMember, Reservation)>,
@@ -65,8 +66,8 @@ impl Transport {
         let routes = Routes { folder: port.network.as_ref().map(|(_, folder)| folder.clone()), own: None };
         let hello = Hello { purpose: Purpose::Lines, run: run.to_owned() };
 
-        let (short, reports) = Links::open(routes.clone(), hello.clone());
-        let (long, _) = Links::open(routes, hello);
+        let (for_roll_calls, reports) = Links::open(routes.clone(), hello.clone());
+        let (for_lines, _) = Links::open(routes, hello);
         let (to_self, from_self) = mpsc::unbounded_channel();
 
         Self {
@@ -75,8 +76,8 @@ impl Transport {
             node: node.clone(),
             run: run.to_owned(),
             opened: Instant::now(),
-            short,
-            long,
+            for_roll_calls,
+            for_lines,
             reports,
             to_self,
             from_self,
@@ -131,7 +132,7 @@ impl Transport {
     }
 
     fn log_links(&mut self) {
-        for (member, state) in self.short.states().filter(|(member, _)| **member != self.node) {
+        for (member, state) in self.for_roll_calls.states().filter(|(member, _)| **member != self.node) {
             match &*state {
                 State::Up { .. } if self.logged.remove(member).is_some() => info!("connected to {member}"),
                 State::Down(error) => {
@@ -175,11 +176,11 @@ impl HostTransport for Transport {
     }
 
     fn tick(&mut self) {
-        self.short.follow_folder();
-        self.long.follow_folder();
+        self.for_roll_calls.follow_folder();
+        self.for_lines.follow_folder();
         self.log_links();
 
-        let mut links = self.short.watch();
+        let mut links = self.for_roll_calls.watch();
         links.remove(&self.node);
         self.listener.tick(links);
     }
@@ -193,7 +194,11 @@ impl HostTransport for Transport {
         timeout(LAST_REQUESTS_TIME, self.refuse_requests()).await.ok();
 
         let accepted = self.listener.senders();
-        join!(self.short.flush(), self.long.flush(), join_all(accepted.iter().map(|sender| sender.flush())));
+        join!(
+            self.for_roll_calls.flush(),
+            self.for_lines.flush(),
+            join_all(accepted.iter().map(|sender| sender.flush()))
+        );
     }
 
     fn is_up(&self) -> bool {
@@ -203,8 +208,8 @@ impl HostTransport for Transport {
     fn network(&self) -> Option<Network> {
         let folder = self.folder()?;
 
-        let mut links = self.long.failures();
-        links.extend(self.short.failures().into_iter().filter(|(_, failure)| failure.is_some()));
+        let mut links = self.for_lines.failures();
+        links.extend(self.for_roll_calls.failures().into_iter().filter(|(_, failure)| failure.is_some()));
         links.remove(&self.node);
 
         let mut certificates = self.listener.certificates();
@@ -213,15 +218,13 @@ impl HostTransport for Transport {
         Some(Network { links, certificates, folder_failure: folder.failure() })
     }
 
-    async fn send_to_node(&self, ToNode { receiver, line, number, is_replicated }: ToNode<'_>) -> Result<()> {
+    async fn send_to_node(&self, ToNode { receiver, line, number, .. }: ToNode<'_>) -> Result<()> {
         let bytes = line.len();
         if receiver == self.node.as_str() {
             return self.send_to_self(FromMember::Line(line), bytes);
         }
 
-        // Any other node keeps the order of its lines, as over NATS.
-        let links = if is_replicated && bytes <= SHORT_BYTES { &self.short } else { &self.long };
-        let Some(link) = links.get(receiver) else {
+        let Some(link) = self.for_lines.get(receiver) else {
             return self.send_to_self(
                 FromMember::NoReceiver { receiver: receiver.to_owned(), number },
                 receiver.len(),
@@ -236,12 +239,12 @@ impl HostTransport for Transport {
     }
 
     async fn call_the_roll(&self) -> Result<()> {
-        let is_connecting = self.short.states().any(|(_, state)| matches!(*state, State::New));
+        let is_connecting = self.for_roll_calls.states().any(|(_, state)| matches!(*state, State::New));
         if is_connecting && self.opened.elapsed() < FIRST_CONTACT_TIME {
             return Err(Error::temporarily_unavailable("the host is still connecting"));
         }
 
-        self.short.send_to_all(&Frame::new(Kind::RollCall, 0, ""));
+        self.for_roll_calls.send_to_all(&Frame::new(Kind::RollCall, 0, ""));
         Ok(())
     }
 
@@ -266,7 +269,7 @@ impl HostTransport for Transport {
 
         // Another host has taken the request, and its node has passed that on.
         if read_inbox(inbox).is_some_and(|(connection, _)| !self.listener.has_accepted(connection)) {
-            self.long.send_to_all(&Frame::new(Kind::Relay, 0, body).named(inbox));
+            self.for_lines.send_to_all(&Frame::new(Kind::Relay, 0, body).named(inbox));
             return Ok(());
         }
         self.reply(inbox, body, true)

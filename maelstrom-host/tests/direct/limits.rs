@@ -1,13 +1,13 @@
 //! Whatever one caller sends, or fails to send or read, is bounded and disturbs no other.
 
-use std::iter::repeat_with;
+use std::{io, iter::repeat_with};
 
 use fastrand::Rng;
 use futures_util::future::join_all;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
-    try_join,
+    select, try_join,
 };
 
 use crate::{
@@ -25,7 +25,7 @@ trials![
     unfinished_requests_and_unread_replies_share_one_limit,
     a_client_that_does_not_read_loses_its_connection,
     both_sides_notice_silence,
-    a_long_line_holds_up_no_short_one,
+    a_long_line_is_not_overtaken_and_holds_up_nothing_else,
 ];
 
 async fn generated_bytes_at_each_port_disturb_no_other_caller() {
@@ -199,25 +199,43 @@ async fn both_sides_notice_silence() {
     Wire::accept_lines(&listener, &service.path("shop/n2")).await;
 }
 
-async fn a_long_line_holds_up_no_short_one() {
-    let service = Service::new(2).await;
-    let listener = TcpListener::bind(("127.0.0.1", service.ports[1])).await.unwrap();
+async fn a_long_line_is_not_overtaken_and_holds_up_nothing_else() {
+    let service = Service::new(3).await;
+    let n2 = TcpListener::bind(("127.0.0.1", service.ports[1])).await.unwrap();
+    let n3 = TcpListener::bind(("127.0.0.1", service.ports[2])).await.unwrap();
     let host = service.start("n1", "talker");
 
+    let accept = async |listener, folder| {
+        let folder = service.path(folder);
+        [Wire::accept_lines(listener, &folder).await, Wire::accept_lines(listener, &folder).await]
+    };
+
     // This node never tells its status, so its host starts all over after a while.
-    let (one, other) = until("both lines", async || {
-        let mut one = Wire::accept_lines(&listener, &service.path("shop/n2")).await;
-        let mut other = Wire::accept_lines(&listener, &service.path("shop/n2")).await;
+    let [first, second] = until("all lines", async || {
+        let (mut to_n2, mut to_n3) = (accept(&n2, "shop/n2").await, accept(&n3, "shop/n3").await);
         host.until_logged("started n1").await;
 
         let wire = service.connect("shop/n2", "lines").await.ok()?;
         wire.send(LINE, 0, "", r#"{"src":"n2","dest":"n1","body":{"type":"talk"}}"#).await;
 
-        try_join!(one.until_line(), other.until_line()).ok()
+        // The long line is still unread.
+        let ((link, first), _) = try_join!(next_line(&mut to_n2), next_line(&mut to_n3)).ok()?;
+        while to_n2[1 - link].next().await.ok()?.0.kind != ROLL_CALL {}
+
+        to_n2[link].read(first).await.ok()?;
+        Some([first, to_n2[link].until_line().await.ok()?])
     })
     .await;
 
-    assert!(one.min(other) < 100 && one.max(other) > LONG_BYTES, "{one}, {other}");
+    assert!(first > LONG_BYTES && second < 100, "{first}, {second}");
+}
+
+/// Returns the position of the link on which a line begins, and that line's length.
+async fn next_line([one, other]: &mut [Wire; 2]) -> io::Result<(usize, usize)> {
+    select! {
+        bytes = one.until_line() => Ok((0, bytes?)),
+        bytes = other.until_line() => Ok((1, bytes?)),
+    }
 }
 
 async fn assert_all_are_served(service: &Service) {

@@ -49,7 +49,11 @@ fn run_by_hand(is_replicated: bool) -> Result<()> {
                 send(json!({"type": "init_ok", "in_reply_to": 1, REPLICATED: is_replicated}).to_string())
             }
             Some("text") => send(text(serde_json::from_value(body["bytes"].clone())?)),
-            Some("talk") => [text(LONG_BYTES), text(1)].into_iter().for_each(send),
+            Some("talk") => {
+                send(text(LONG_BYTES));
+                send(text(1));
+                println!("{}", json!({"src": "n1", "dest": "n3", "body": {"type": "any"}}));
+            }
             _ => {}
         }
     }

@@ -165,7 +165,7 @@ impl Wire {
         Ok(Head { kind, id, payload_bytes: length - 10 - name_bytes })
     }
 
-    async fn read(&mut self, length: usize) -> io::Result<Vec<u8>> {
+    pub(crate) async fn read(&mut self, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
 
         self.input.read_exact(&mut bytes).await?;

@@ -31,7 +31,7 @@ pub(crate) struct Routes {
 
 /// A link to each member. They end when this is dropped.
 pub(super) struct Links {
-    links: BTreeMap<NodeId, watch::Receiver<State>>,
+    by_member: BTreeMap<NodeId, watch::Receiver<State>>,
     routes: Routes,
     hello: Hello,
     /// With the number of each reply's connection.
@@ -66,7 +66,7 @@ impl Links {
     /// Connects in the background.
     pub(super) fn open(routes: Routes, hello: Hello) -> (Self, Received<(NodeId, u32)>) {
         let (replies, received) = Queue::new(MAX_UNREAD_BYTES);
-        let mut links = Self { links: BTreeMap::new(), routes, hello, replies };
+        let mut links = Self { by_member: BTreeMap::new(), routes, hello, replies };
 
         links.follow_folder();
         (links, received)
@@ -75,10 +75,10 @@ impl Links {
     /// Adds and drops links, if the list of members has changed.
     pub(super) fn follow_folder(&mut self) {
         let members = self.routes.members();
-        self.links.retain(|id, _| members.contains(id));
+        self.by_member.retain(|id, _| members.contains(id));
 
         for member in members {
-            self.links.entry(member.clone()).or_insert_with(|| {
+            self.by_member.entry(member.clone()).or_insert_with(|| {
                 let (state, watched) = watch::channel(State::New);
                 let (routes, hello, replies) =
                     (self.routes.clone(), self.hello.clone(), Arc::clone(&self.replies));
@@ -90,15 +90,15 @@ impl Links {
     }
 
     pub(super) fn get(&self, member: &str) -> Option<&watch::Receiver<State>> {
-        self.links.get(member)
+        self.by_member.get(member)
     }
 
     pub(super) fn watch(&self) -> BTreeMap<NodeId, watch::Receiver<State>> {
-        self.links.clone()
+        self.by_member.clone()
     }
 
     pub(super) fn states(&self) -> impl Iterator<Item = (&NodeId, watch::Ref<'_, State>)> {
-        self.links.iter().map(|(member, state)| (member, state.borrow()))
+        self.by_member.iter().map(|(member, state)| (member, state.borrow()))
     }
 
     /// Returns the senders of the links that are up.

@@ -46,7 +46,7 @@ fn run_by_hand(is_replicated: bool) -> Result<()> {
         }
         match body["type"].as_str() {
             Some("init") => {
-                send(json!({"type": "init_ok", "in_reply_to": 1, REPLICATED: is_replicated}).to_string())
+                send(json!({"type": "init_ok", "in_reply_to": 1, REPLICATED: is_replicated}).to_string());
             }
             Some("text") => send(text(serde_json::from_value(body["bytes"].clone())?)),
             Some("talk") => {

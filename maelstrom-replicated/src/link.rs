@@ -80,7 +80,7 @@ impl Link {
             None => {
                 return Err(Error::crash(
                     "the stored data belongs to a node that is not replicated: keep this directory, save its data with \
-                     `maelstrom-nats backup FILE --directory DIR`, start the members on new directories, and `restore` that file",
+                     the host's `backup FILE --directory DIR`, start the members on new directories, and `restore` that file",
                 ));
             }
         }
@@ -96,7 +96,7 @@ impl Link {
             return Err(Error::precondition_failed(
                 "the data directory is a copy, so it may lack votes and writes that this member has acknowledged: \
                  if the other members serve, move it aside and keep it, and this member gets the data from them; \
-                 if their data is lost, save this copy with `maelstrom-nats backup FILE --directory DIR`, and `restore` that file",
+                 if their data is lost, save this copy with the host's `backup FILE --directory DIR`, and `restore` that file",
             ));
         }
 

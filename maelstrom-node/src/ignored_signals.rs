@@ -29,7 +29,8 @@ fn is_survived_by_a_child(signal: i32) -> bool {
     shell.status().is_ok_and(|status| status.success())
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(target_os = "linux")]
+#[cfg(test)]
 mod tests {
     use super::*;
 

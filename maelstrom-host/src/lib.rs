@@ -64,9 +64,16 @@ pub use self::typed_client::Client;
 pub mod __private {
     #[cfg(feature = "cli")]
     pub use crate::program::main;
-    #[cfg(feature = "hosting")]
     pub use crate::{
         budget::{Budget, Reservation},
+        client::Client,
+        environment::variable,
+        names::{FOREIGN_INBOX, INBOX, is_inbox, is_printable, service_name},
+        offer::{Offer, PROBE},
+        transport::*,
+    };
+    #[cfg(feature = "hosting")]
+    pub use crate::{
         command_line::{block_on, parse, resolve, split, trim},
         exit_status::{of as exit_status_of, of_command as exit_status_of_command},
         gateway::Socket as GatewaySocket,
@@ -74,12 +81,5 @@ pub mod __private {
         logging::init as init_logging,
         operator::{OperatorCommand, operate},
         report::{Report, Servers},
-    };
-    pub use crate::{
-        client::Client,
-        environment::variable,
-        names::{FOREIGN_INBOX, INBOX, is_inbox, is_printable, service_name},
-        offer::{Offer, PROBE},
-        transport::*,
     };
 }

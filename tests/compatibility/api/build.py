@@ -139,4 +139,8 @@ def source_arguments(artifact: Json) -> list[str]:
 
 def package_variables(artifact: Json) -> dict[str, str]:
     """Returns the variables of cargo that our libraries read with `env!`. No value shows in an API."""
-    return {"CARGO_MANIFEST_DIR": str(Path(artifact["manifest_path"]).parent), "CARGO_PKG_VERSION": "0.0.0"}
+    return {
+        "CARGO_CRATE_NAME": artifact["target"]["name"],
+        "CARGO_MANIFEST_DIR": str(Path(artifact["manifest_path"]).parent),
+        "CARGO_PKG_VERSION": "0.0.0",
+    }

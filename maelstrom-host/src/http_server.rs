@@ -2,7 +2,7 @@
 
 mod socket;
 
-use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
+use std::{convert::Infallible, fmt, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http_body_util::Full;
@@ -141,6 +141,14 @@ pub(crate) fn response(status: StatusCode, content_type: &'static str, body: imp
     head.header(X_CONTENT_TYPE_OPTIONS, "nosniff")
         .body(Full::new(body.into()))
         .expect("the headers are valid")
+}
+
+/// Answers `GET /healthz`. The error says what is wrong.
+pub(crate) fn health_response(health: Result<(), impl fmt::Display>) -> Response {
+    match health {
+        Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
+        Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
+    }
 }
 
 pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {

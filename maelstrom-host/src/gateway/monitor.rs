@@ -18,7 +18,7 @@ use tracing::{info, warn};
 use super::health::Health;
 use crate::{
     client::raw::{Finding, RawClient},
-    http_server::{Request, Response, Site, TEXT, response},
+    http_server::{Request, Response, Site, TEXT, health_response, response},
 };
 
 const PROBE_PAUSE: Duration = Duration::from_millis(250);
@@ -81,10 +81,7 @@ impl Monitor {
     }
 
     pub(super) fn healthz(&self) -> Response {
-        match self.state().health.check() {
-            Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
-            Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
-        }
+        health_response(self.state().health.check())
     }
 
     /// A service's name needs no escapes.

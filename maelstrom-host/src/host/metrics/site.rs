@@ -4,7 +4,7 @@ use hyper::{Method, StatusCode};
 use prometheus::{Registry, TEXT_FORMAT, TextEncoder};
 use tokio::sync::watch;
 
-use crate::http_server::{Request, Response, Site, TEXT, response};
+use crate::http_server::{Request, Response, Site, TEXT, health_response, response};
 
 /// The error says what is wrong.
 pub(super) type Health = Result<(), String>;
@@ -23,10 +23,7 @@ impl Site for MetricsSite {
                     Err(error) => response(StatusCode::INTERNAL_SERVER_ERROR, TEXT, format!("{error}\n")),
                 }
             }
-            (&Method::GET | &Method::HEAD, "/healthz") => match &*self.health.borrow() {
-                Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
-                Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
-            },
+            (&Method::GET | &Method::HEAD, "/healthz") => health_response(self.health.borrow().clone()),
             _ => response(StatusCode::NOT_FOUND, TEXT, "a host serves GET /metrics and GET /healthz\n"),
         }
     }

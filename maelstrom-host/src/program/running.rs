@@ -154,7 +154,7 @@ async fn run(hosting: Hosting, http: SocketAddr, network: Option<(TcpListener, F
     timeout(GATEWAY_STOP_TIME, gateway).await.unwrap_or(Ok(()))
 }
 
-/// It has a thread of its own, so a flood of HTTP holds up no heartbeat.
+/// It has a thread of its own, so reading HTTP takes no time from the loop that carries heartbeats.
 async fn run_gateway(address: SocketAddr, service: String, routes: Routes) -> Result<()> {
     let (ending, ended) = oneshot::channel();
 

@@ -129,19 +129,18 @@ impl Site {
             outages.push(self.silence(machine, load).await);
         }
 
+        for is_leader in [true, false] {
+            let leader = self.calm(if is_leader { "the leader freezes" } else { "a follower freezes" }).await;
+            let machine = if is_leader { &leader } else { other_than(&leader) };
+            outages.push(self.freeze(machine, load).await);
+        }
+
         let leader = self.calm("no member hears the leader").await;
         drop_packets(|from, _| from == leader, load).await;
         let leader = self.calm("the leader hears no member").await;
         drop_packets(|_, to| to == leader, load).await;
         let leader = self.calm("one follower does not hear the leader").await;
         drop_packets(|from, to| from == leader && to == other_than(&leader), load).await;
-
-        // A member takes a freeze for a slow step, and lengthens the election timeout. So no measured failover comes after one.
-        for is_leader in [true, false] {
-            let leader = self.calm(if is_leader { "the leader freezes" } else { "a follower freezes" }).await;
-            let machine = if is_leader { &leader } else { other_than(&leader) };
-            outages.push(self.freeze(machine, load).await);
-        }
 
         if self.transport == Transport::Direct {
             outages.push(self.renew_certificates(load).await);

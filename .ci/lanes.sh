@@ -85,6 +85,17 @@ report() {
     printf '== %s\n\n' "$(result_of "$1")"
 }
 
+summarize_failure() {
+    local log=$logs/$1.log
+
+    printf '\n== the failure of %s\n' "$1"
+    {
+        grep -A 2 'panicked' "$log" | tail -n 24 || true
+        grep -E '^error|\.\.\. +FAILED$' "$log" | tail -n 12 || true
+        tail -n 6 "$log"
+    } | cut -c 1-300
+}
+
 result_of() {
     cat "$logs/$1.result" 2>/dev/null || echo "NOT DONE $1"
 }
@@ -96,6 +107,11 @@ finish() {
     # After a timeout, these logs show what has hung.
     for step in "${selected[@]}"; do
         if [ -e "$logs/$step.log" ] && ! [ -e "$logs/$step.result" ]; then report "$step"; fi
+    done
+
+    # A CI service may keep only the end of the output.
+    for step in "${selected[@]}"; do
+        if grep -qs ^FAILED "$logs/$step.result"; then summarize_failure "$step"; fi
     done
 
     echo "== all steps"

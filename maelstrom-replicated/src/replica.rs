@@ -17,7 +17,7 @@ use maelstrom::{
 use serde::Serialize;
 
 use crate::{
-    format::{Copies, Effect, Entry, Header, LOG, LogId, name_of_copy},
+    format::{Copies, Effect, Entry, Header, LOG, LogId, OwnBatch, Raw, Seal, name_of_copy},
     limits::Limits,
     wire::{Chunk, Transfer},
 };
@@ -26,6 +26,8 @@ pub(crate) struct Replica {
     node: Rc<Outer>,
     pub(crate) limits: Limits,
     header: RefCell<Header>,
+    /// The batch that this member has proposed, until the next entry is applied.
+    own_batch: Cell<Option<OwnBatch>>,
     /// Applied batches that only the log has so far. Storing each at once would cost every write another sync.
     unstored: RefCell<Vec<Batch>>,
     unstored_bytes: Cell<usize>,
@@ -62,6 +64,7 @@ impl Replica {
             header: RefCell::new(storage.get("header")?.unwrap_or_default()),
             copies: RefCell::new(storage.get("copies")?.unwrap_or_default()),
             has_diverged: Cell::new(storage.get("diverged")?.unwrap_or_default()),
+            own_batch: Cell::default(),
             highest_logged: Cell::default(),
             highest_inherited: Cell::default(),
             unstored: RefCell::default(),
@@ -161,13 +164,22 @@ impl Replica {
         Ok(())
     }
 
+    /// Returns the seal of the next batch.
+    pub(crate) fn seal(&self, records: &Raw, nonce: impl FnOnce() -> u32) -> Seal {
+        let batch = self.header().seal(records.clone(), nonce);
+        let seal = batch.seal();
+
+        self.own_batch.set(Some(batch));
+        seal
+    }
+
     pub(crate) fn apply(&self, entry: Entry) -> Result<()> {
         if self.has_diverged() {
             return Ok(());
         }
 
         self.unstored_bytes.set(self.unstored_bytes.get() + entry.bytes());
-        let effect = entry.apply_to(&mut self.header.borrow_mut())?;
+        let effect = entry.apply_to(&mut self.header.borrow_mut(), self.own_batch.take().as_ref())?;
 
         match effect {
             Effect::Nothing => {}

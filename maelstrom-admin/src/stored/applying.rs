@@ -2,7 +2,7 @@
 
 use maelstrom::{Result, storage::Batch};
 
-use super::{Command, Content, Entry, Header};
+use super::{Command, Content, Entry, Header, OwnBatch};
 
 /// What an entry does to the service's storage.
 #[derive(Debug)]
@@ -15,7 +15,7 @@ pub enum Effect {
 
 impl Entry {
     /// Advances a header by this entry, which is the next one.
-    pub fn apply_to(self, header: &mut Header) -> Result<Effect> {
+    pub fn apply_to(self, header: &mut Header, own: Option<&OwnBatch>) -> Result<Effect> {
         let mut effect = Effect::Nothing;
 
         match self.content {
@@ -27,7 +27,7 @@ impl Entry {
             Content::Command(Command::Write { instance, number, records, seal }) => {
                 // Any other batch was computed from a state that is not this one.
                 if header.instance() == Some(instance) && header.batches == number {
-                    if !header.fits(&records, seal) {
+                    if !header.fits(&records, seal, own) {
                         return Ok(Effect::Diverged);
                     }
 

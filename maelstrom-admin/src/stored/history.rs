@@ -25,6 +25,19 @@ pub struct History {
     instances: Vec<InstanceSummary>,
 }
 
+/// A batch that this member has sealed itself. Comparing its text is faster than computing its checksum again.
+#[derive(Debug)]
+pub struct OwnBatch {
+    records: Raw,
+    seal: Seal,
+}
+
+impl OwnBatch {
+    pub fn seal(&self) -> Seal {
+        self.seal
+    }
+}
+
 impl History {
     /// Whether neither of the two is a beginning of the other.
     pub fn contradicts(&self, other: &Self) -> bool {
@@ -68,20 +81,24 @@ impl Header {
         self.nonce = None;
     }
 
-    /// Returns the seal of the next batch.
-    pub fn seal(&self, records: &Raw, nonce: impl FnOnce() -> u32) -> Seal {
-        Seal {
+    /// Seals the next batch.
+    pub fn seal(&self, records: Raw, nonce: impl FnOnce() -> u32) -> OwnBatch {
+        let seal = Seal {
             before: self.checksum,
-            after: checksum(self.checksum, records),
+            after: checksum(self.checksum, &records),
             nonce: (self.batches == 0).then(nonce),
-        }
+        };
+        OwnBatch { records, seal }
     }
 
     /// Whether a batch was computed from this state, and has arrived unchanged.
-    pub(super) fn fits(&self, records: &Raw, seal: Option<Seal>) -> bool {
-        seal.is_none_or(|seal| {
-            !differ(self.checksum, seal.before) && checksum(seal.before, records) == seal.after
-        })
+    pub(super) fn fits(&self, records: &Raw, seal: Option<Seal>, own: Option<&OwnBatch>) -> bool {
+        let Some(seal) = seal else { return true };
+
+        let same = own.filter(|own| own.seal.before == seal.before && own.records.get() == records.get());
+        let after = same.map_or_else(|| checksum(seal.before, records), |own| own.seal.after);
+
+        !differ(self.checksum, seal.before) && after == seal.after
     }
 
     pub(super) fn count_batch(&mut self, seal: Option<Seal>) {
@@ -102,4 +119,30 @@ impl Header {
 
 fn differ(one: Option<u32>, other: Option<u32>) -> bool {
     one.zip(other).is_some_and(|(one, other)| one != other)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::value::to_raw_value;
+
+    use super::*;
+
+    #[test]
+    fn an_own_batch_never_changes_whether_a_batch_fits() {
+        let headers = [None, Some(1), Some(2)].map(|checksum| Header { checksum, ..Header::default() });
+        let texts = ["a", "b"].map(|text| to_raw_value(text).unwrap());
+        let pairs = || headers.iter().flat_map(|header| texts.iter().map(move |records| (header, records)));
+        let batches: Vec<_> = pairs().map(|(header, records)| header.seal(records.clone(), || 0)).collect();
+
+        for (header, records) in pairs() {
+            for batch in &batches {
+                let fits =
+                    records.get() == batch.records.get() && !differ(header.checksum, batch.seal.before);
+
+                for own in batches.iter().map(Some).chain([None]) {
+                    assert_eq!(header.fits(records, Some(batch.seal), own), fits);
+                }
+            }
+        }
+    }
 }

@@ -36,7 +36,7 @@ impl LocalCopy {
         for entry in unapplied(disk.part(LOG), &header) {
             let entry: Entry = entry.read().map_err(|error| error.context("reading the member's log"))?;
 
-            match entry.apply_to(&mut header)? {
+            match entry.apply_to(&mut header, None)? {
                 Effect::Nothing => {}
                 Effect::Write(batch) => {
                     data.apply(&batch);

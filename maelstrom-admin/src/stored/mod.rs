@@ -14,4 +14,9 @@ mod format;
 mod history;
 mod local_copy;
 
-pub use self::{applying::Effect, format::*, history::History, local_copy::LocalCopy};
+pub use self::{
+    applying::Effect,
+    format::*,
+    history::{History, OwnBatch},
+    local_copy::LocalCopy,
+};

@@ -171,7 +171,7 @@ impl Member {
     async fn commit(&self, instance: InstanceId, batch: Held) -> Result<Held> {
         let number = self.replica.header().batches;
         let nonce = || self.node.rng().next_u32();
-        let seal = batch.records.as_ref().map(|records| self.replica.header().seal(records, nonce));
+        let seal = batch.records.as_ref().map(|records| self.replica.seal(records, nonce));
 
         loop {
             // A failed attempt may still commit, but then its repetition does not count.

@@ -156,7 +156,7 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
         Mistake::RestartedLeaderDisownsEntries,
         &[Edit { right: "self.replica.note_inherited(last)", wrong: "()" }],
     ),
-    (Mistake::SealIsNotChecked, &[Edit { right: "header.fits(&records, seal)", wrong: "true" }]),
+    (Mistake::SealIsNotChecked, &[Edit { right: "header.fits(&records, seal, own)", wrong: "true" }]),
     (
         Mistake::SnapshotReplacesAnyHistory,
         &[Edit { right: "self.disk.contradicts(&install.header.history())", wrong: "false" }],

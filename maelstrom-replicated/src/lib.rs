@@ -10,6 +10,7 @@
 // `safety.rs` says why this is correct. The test program `tests/mistakes` plants mistakes in a copy of this source.
 
 mod disk_check;
+mod entry_cache;
 mod format;
 mod limits;
 mod link;

@@ -17,6 +17,7 @@ use maelstrom::{
 use serde::Serialize;
 
 use crate::{
+    entry_cache::EntryCache,
     format::{Copies, Effect, Entry, Header, LOG, LogId, OwnBatch, Raw, Seal, name_of_copy},
     limits::Limits,
     wire::{Chunk, Transfer},
@@ -26,6 +27,7 @@ pub(crate) struct Replica {
     node: Rc<Outer>,
     pub(crate) limits: Limits,
     header: RefCell<Header>,
+    cache: EntryCache,
     /// The batch that this member has proposed, until the next entry is applied.
     own_batch: Cell<Option<OwnBatch>>,
     /// Applied batches that only the log has so far. Storing each at once would cost every write another sync.
@@ -64,6 +66,7 @@ impl Replica {
             header: RefCell::new(storage.get("header")?.unwrap_or_default()),
             copies: RefCell::new(storage.get("copies")?.unwrap_or_default()),
             has_diverged: Cell::new(storage.get("diverged")?.unwrap_or_default()),
+            cache: EntryCache::new(limits.message_bytes),
             own_batch: Cell::default(),
             highest_logged: Cell::default(),
             highest_inherited: Cell::default(),
@@ -112,7 +115,11 @@ impl Replica {
     }
 
     pub(crate) fn entry(&self, index: u64) -> Result<Option<Entry>> {
-        self.node.storage().part(LOG).entry(index)
+        self.cache.read(self.node.storage().part(LOG), index)
+    }
+
+    pub(crate) fn append(&self, entry: Entry) -> Result<()> {
+        self.cache.append(self.node.storage().part(LOG), entry)
     }
 
     /// Returns as many of these entries of the log as go into one message.

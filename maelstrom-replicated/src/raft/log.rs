@@ -1,6 +1,10 @@
 //! Raft's log and vote, in the member's storage.
 
-use std::{io, ops::RangeBounds, rc::Rc};
+use std::{
+    io,
+    ops::{Bound, RangeBounds},
+    rc::Rc,
+};
 
 use maelstrom::{
     __private::wrapper::{Outer, REPLICATED},
@@ -46,7 +50,16 @@ impl RaftLogReader<Types> for Log {
         &mut self,
         range: R,
     ) -> io::Result<Vec<EntryOf<Types>>> {
-        self.entries().entries::<Entry>(range).map(convert_all).map_err(io::Error::other)
+        let start = match range.start_bound() {
+            Bound::Included(start) => *start,
+            Bound::Excluded(start) => start.saturating_add(1),
+            Bound::Unbounded => 0,
+        };
+
+        let indices = (start.max(self.entries().first_index())..).take_while(|index| range.contains(index));
+        let entries: io::Result<Vec<Entry>> =
+            indices.map_while(|index| self.entry(index).transpose()).collect();
+        entries.map(convert_all)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<EntryOf<Types>>> {
@@ -105,7 +118,7 @@ impl RaftLogStorage<Types> for Log {
                 self.replica.note_inherited(Some(at));
             }
 
-            log.append(&entry.convert::<Entry>()).map_err(io::Error::other)?;
+            self.replica.append(entry.convert()).map_err(io::Error::other)?;
         }
 
         // They are as good as durable, because no message leaves a node before its earlier writes are.

@@ -12,6 +12,11 @@ use crate::stored::LogId;
 #[derive(Debug, Serialize, Deserialize)]
 pub struct GetStatus {}
 
+impl GetStatus {
+    /// A host adds this field once after it has stood still itself. A member can't tell such a freeze from a slow handler.
+    pub const AFTER_FREEZE: &str = "after_freeze";
+}
+
 /// Asks the first founder by name to create a cluster.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Bootstrap {

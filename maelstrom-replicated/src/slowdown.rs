@@ -49,7 +49,7 @@ impl Slowdown {
         self.needs.iter().any(|need| need.is_held(now))
     }
 
-    /// Forgets its own measurements, because another leader would not have those delays.
+    /// Forgets its own measurements, because those delays will not recur.
     pub(crate) fn forget_needs(&mut self) {
         self.needs.clear();
     }

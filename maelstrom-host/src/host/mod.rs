@@ -64,6 +64,8 @@ const NOTICE_TIME: Duration = Duration::from_millis(600);
 const STOP_TIME: Duration = Duration::from_secs(2);
 /// A slow member gets longer, up to this.
 const MAX_STOP_TIME: Duration = Duration::from_secs(10);
+/// A host that stands still this long was frozen. Shorter pauses may come from a busy machine, for which its member should slow down.
+const FREEZE_TIME: Duration = Duration::from_secs(3);
 /// After a stall of this length, the requests that the host or its member holds could outlast their idempotency keys.
 const STALL_TIME: Duration = Duration::from_secs(20);
 
@@ -228,6 +230,9 @@ impl<T: HostTransport> Host<T> {
         let now = uptime();
         let gap = now.saturating_sub(std::mem::replace(&mut self.last_event, now));
 
+        if gap > FREEZE_TIME {
+            self.node.note_freeze();
+        }
         self.node.kind() == Kind::Replicated && gap.max(self.node.silence()) > STALL_TIME
     }
 

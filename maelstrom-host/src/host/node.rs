@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     future::pending,
+    mem::take,
     time::{Duration, Instant},
 };
 
@@ -64,6 +65,8 @@ struct Life {
     status: Option<Status>,
     /// When the host has asked for the status, if the answer is missing.
     asked: Option<Instant>,
+    /// Whether the host has stood still since it last asked for the status.
+    was_frozen: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -126,6 +129,7 @@ impl Node {
             kind: Kind::Unknown,
             status: None,
             asked: None,
+            was_frozen: false,
         });
         Ok(())
     }
@@ -239,12 +243,22 @@ impl Node {
         body["in_reply_to"] == 1
     }
 
+    pub(super) fn note_freeze(&mut self) {
+        if let Some(life) = &mut self.life {
+            life.was_frozen = true;
+        }
+    }
+
     /// Asks a replicated node for its status, unless an answer is still due.
     pub(super) fn ask_for_status(&mut self, id: &str) {
         if let Some(life) =
             self.life.as_mut().filter(|life| life.kind == Kind::Replicated && life.asked.is_none())
         {
-            let line = request_line(WATCHER, id, &format!("{PREFIX}{}", GetStatus::NAME), b"{}");
+            let fields =
+                if take(&mut life.was_frozen) { json!({GetStatus::AFTER_FREEZE: true}) } else { json!({}) };
+            let kind = format!("{PREFIX}{}", GetStatus::NAME);
+
+            let line = request_line(WATCHER, id, &kind, fields.to_string().as_bytes());
             life.asked = line.and_then(|line| life.process.send(line.into())).ok().map(|()| Instant::now());
         }
     }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use maelstrom::{__private::wrapper, Error, RawMessage, Result};
-use maelstrom_admin::{Operation, PREFIX};
+use maelstrom_admin::{GetStatus, Operation, PREFIX};
 use serde::Serialize;
 
 use super::Member;
@@ -25,6 +25,10 @@ impl Member {
         }
         if wrapper::refuse_client(&self.node, message) {
             return Ok(());
+        }
+
+        if message.body.payload.get(GetStatus::AFTER_FREEZE).is_some() {
+            self.clock.forget_delays();
         }
 
         match Operation::read(&message.body.payload)? {

@@ -78,6 +78,12 @@ impl Clock {
         self.slowdown.borrow_mut().need(factor, self.node.now());
     }
 
+    /// Forgets what this member has measured, also of the present step.
+    pub(crate) fn forget_delays(&self) {
+        self.step.set(None);
+        self.slowdown.borrow_mut().forget_needs();
+    }
+
     /// Notes that the present step does a leader's work, so that its time counts, with its sync.
     pub(crate) fn time_step(&self) {
         if self.step.get().is_none() {

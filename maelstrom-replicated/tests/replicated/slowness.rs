@@ -56,6 +56,26 @@ fn the_timeouts_return_to_normal() {
 }
 
 #[test]
+fn a_freeze_that_the_host_reports_does_not_delay_the_next_failover() {
+    for seed in 0..20 {
+        let mut machines = Machines::new(&THREE, FAST, seed).serving();
+        let [frozen, ..] = machines.roles::<3>();
+
+        machines.send(frozen, add(0));
+        machines.run(seed % 5);
+        machines.stall(frozen, 12_000);
+        machines.run(11_990 + seed * 5);
+
+        machines.call(frozen, json!({"type": "$replicated.status", "after_freeze": true}));
+        machines.run(3_000);
+
+        let [leader, follower, _] = machines.roles();
+        machines.kill(leader);
+        machines.retry(follower, &add(0), 4_000);
+    }
+}
+
+#[test]
 fn a_rare_but_regular_delay_stops_costing_elections() {
     for (sync, work) in [(1_000, 0), (0, 3_000)] {
         let mut machines = fast();

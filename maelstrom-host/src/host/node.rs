@@ -21,7 +21,7 @@ use tracing::warn;
 use super::{
     Hosting,
     lines::{STARTER, WATCHER, request_line},
-    process::{Activity, ActivityFile, Process},
+    process::{Activity, ActivityFile, Priority, Process},
     stamp,
 };
 use crate::{
@@ -118,7 +118,10 @@ impl Node {
             "node_ids": hosting.node_ids,
             "$deployment": deployment,
         });
-        process.send(json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into())?;
+        process.send(
+            Priority::High,
+            json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into(),
+        )?;
 
         let began = Instant::now();
         self.life = Some(Life {
@@ -223,9 +226,9 @@ impl Node {
     }
 
     /// After an error, the node never gets the line.
-    pub(super) fn send(&self, message: impl Into<Bytes>) -> Result<()> {
+    pub(super) fn send(&self, priority: Priority, message: impl Into<Bytes>) -> Result<()> {
         let life = self.life.as_ref().ok_or_else(|| Error::temporarily_unavailable("the node is down"))?;
-        life.process.send(message.into())
+        life.process.send(priority, message.into())
     }
 
     /// Takes a message to the sender of `init`. Returns whether it is the reply.
@@ -259,7 +262,10 @@ impl Node {
             let kind = format!("{PREFIX}{}", GetStatus::NAME);
 
             let line = request_line(WATCHER, id, &kind, fields.to_string().as_bytes());
-            life.asked = line.and_then(|line| life.process.send(line.into())).ok().map(|()| Instant::now());
+            life.asked = line
+                .and_then(|line| life.process.send(Priority::Low, line.into()))
+                .ok()
+                .map(|()| Instant::now());
         }
     }
 

@@ -12,6 +12,7 @@ use tracing::{info, warn};
 use super::{
     Host, TICK,
     lines::{PROBER, error_body, error_of, request_line},
+    process::Priority,
 };
 use crate::{rules::check_readiness, transport::HostTransport};
 
@@ -68,6 +69,6 @@ impl<T: HostTransport> Host<T> {
             self.probe.note_success();
             return Ok(());
         }
-        self.node.send(request_line(PROBER, &self.hosting.id, KEYED, b"")?)
+        self.node.send(Priority::Low, request_line(PROBER, &self.hosting.id, KEYED, b"")?)
     }
 }

@@ -9,7 +9,7 @@ use super::{
     conversion::Converted,
     lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line},
     node::Kind,
-    process::Activity,
+    process::{Activity, Priority},
 };
 use crate::{
     names::{FOREIGN_INBOX, check_id, is_inbox, is_printable},
@@ -106,7 +106,7 @@ impl<T: HostTransport> Host<T> {
         if !self.node.is_up() {
             return Ok(());
         }
-        self.node.send(line).map_err(|error| error.context("a message to it was dropped"))
+        self.node.send(Priority::High, line).map_err(|error| error.context("a message to it was dropped"))
     }
 
     fn receive_request(&mut self, inbox: &str, kind: &str, payload: &Bytes, is_welcome: bool) -> Result<()> {
@@ -131,7 +131,7 @@ impl<T: HostTransport> Host<T> {
             if has_key {
                 self.admit_key()?;
             }
-            self.node.send(line)
+            self.node.send(Priority::Low, line)
         });
 
         if let Err(error) = outcome {
@@ -204,7 +204,7 @@ impl<T: HostTransport> Host<T> {
             ),
         };
 
-        match line.and_then(|line| self.node.send(line)) {
+        match line.and_then(|line| self.node.send(Priority::Low, line)) {
             Ok(()) => Ok(()),
             Err(error) => self.transport.reply_to_operator(inbox, error_body(&error).into()).await,
         }
@@ -271,7 +271,7 @@ impl<T: HostTransport> Host<T> {
     }
 
     fn refuse_call(&mut self, number: u64) -> Result<()> {
-        self.outsiders.refuse(number).map_or(Ok(()), |reply| self.node.send(reply))
+        self.outsiders.refuse(number).map_or(Ok(()), |reply| self.node.send(Priority::Low, reply))
     }
 
     fn send_to_client(&mut self, inbox: &str, body: &str) {

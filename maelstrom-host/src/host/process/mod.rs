@@ -1,6 +1,7 @@
 //! One run of the node's program. Tasks serve its pipes, because a node does not read its input while its output is blocked.
 
 mod activity;
+mod input;
 mod pipes;
 
 use std::{
@@ -25,8 +26,14 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-pub(super) use self::activity::{Activity, ActivityFile};
-use self::pipes::{BYTES_PER_LINE, pass_on_log, read_output, write_input};
+pub(super) use self::{
+    activity::{Activity, ActivityFile},
+    input::Priority,
+};
+use self::{
+    input::{BYTES_PER_LINE, write_input},
+    pipes::{pass_on_log, read_output},
+};
 use super::{Hosting, private_directory::create_private_directory};
 use crate::budget::Reservation;
 
@@ -46,7 +53,7 @@ pub(super) struct Process {
     /// The node leads a process group with this id.
     pub(super) id: Pid,
     /// `None` once the input has ended.
-    input: Option<mpsc::UnboundedSender<Bytes>>,
+    input: Option<mpsc::UnboundedSender<(Priority, Bytes)>>,
     waiting_bytes: Arc<AtomicUsize>,
     output: mpsc::Receiver<(Bytes, Reservation)>,
     supervisor: JoinHandle<io::Result<ExitStatus>>,
@@ -105,11 +112,11 @@ impl Process {
     }
 
     /// After an error, the node never gets the line.
-    pub(super) fn send(&self, line: Bytes) -> Result<()> {
+    pub(super) fn send(&self, priority: Priority, line: Bytes) -> Result<()> {
         self.check_room(MAX_WAITING_BYTES)?;
 
         self.waiting_bytes.fetch_add(line.len() + BYTES_PER_LINE, Ordering::Relaxed);
-        let sent = self.input.as_ref().and_then(|input| input.send(line).ok());
+        let sent = self.input.as_ref().and_then(|input| input.send((priority, line)).ok());
         sent.ok_or_else(|| Error::temporarily_unavailable("the node is stopping"))
     }
 

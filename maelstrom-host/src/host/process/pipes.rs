@@ -1,17 +1,10 @@
-//! The tasks that serve a node's three pipes.
+//! The tasks that read a node's output and its log.
 
-use std::{
-    io,
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
-};
+use std::io;
 
 use bytes::Bytes;
 use tokio::{
-    io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader, BufWriter},
-    process::ChildStdin,
+    io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader},
     sync::mpsc,
 };
 
@@ -23,31 +16,9 @@ use crate::{
 
 /// Further output waits in the node.
 const MAX_UNREAD_BYTES: usize = 8 << 20;
-/// What a waiting line takes besides its text.
-pub(super) const BYTES_PER_LINE: usize = 256;
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
 /// As much as the runtime reads at once.
-const BUFFER_BYTES: usize = 64 << 10;
-
-pub(super) async fn write_input(
-    mut waiting: mpsc::UnboundedReceiver<Bytes>,
-    waiting_bytes: Arc<AtomicUsize>,
-    stdin: ChildStdin,
-) -> io::Result<()> {
-    let mut stdin = BufWriter::with_capacity(BUFFER_BYTES, stdin);
-    let mut lines = Vec::new();
-
-    // The node syncs its disk once for all lines that it reads together.
-    while waiting.recv_many(&mut lines, usize::MAX).await > 0 {
-        for line in lines.drain(..) {
-            stdin.write_all(&line).await?;
-            stdin.write_all(b"\n").await?;
-            waiting_bytes.fetch_sub(line.len() + BYTES_PER_LINE, Ordering::Relaxed);
-        }
-        stdin.flush().await?;
-    }
-    Ok(())
-}
+pub(super) const BUFFER_BYTES: usize = 64 << 10;
 
 pub(super) async fn read_output(
     stdout: impl AsyncRead + Unpin,

@@ -2,13 +2,13 @@
 
 use std::{fs, time::Duration};
 
-use crate::{Figures, Operation, System, etcd, measure, ours};
+use crate::{Figures, Operation, System, direct, etcd, measure};
 
 const INTERVALS: u32 = 5;
 const CLIENTS: usize = 64;
 
 pub(crate) async fn compare(interval: Duration) {
-    run(ours::Cluster::start(3, true).await, interval).await;
+    run(direct::Cluster::start().await, interval).await;
     run(etcd::Cluster::start().await, interval).await;
 }
 

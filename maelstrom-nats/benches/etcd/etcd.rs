@@ -6,11 +6,13 @@ use std::{
     process::Command,
 };
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
+use serde_json::{Value, json};
 use h2::client::SendRequest;
 
 use crate::{
-    Operation, System, VALUE_BYTES,
+    Operation, System, VALUE_BYTES, json_api::ServesJson,
     support::{Program, append_to, empty_directory, free_port, until},
 };
 
@@ -18,6 +20,7 @@ pub(crate) struct Cluster {
     members: Vec<Program>,
     /// The connection to the leader, which saves etcd the forwarding.
     leader: SendRequest<Bytes>,
+    port: u16,
 }
 
 impl Cluster {
@@ -45,7 +48,7 @@ impl Cluster {
 
         let (leader, connection) = h2::client::handshake(socket).await.unwrap();
         tokio::spawn(connection);
-        Self { members, leader }
+        Self { members, leader, port }
     }
 }
 
@@ -85,6 +88,21 @@ impl System for Cluster {
 
         assert_eq!(body.trailers().await.unwrap().unwrap()["grpc-status"], "0");
         assert!(operation == Operation::Write || bytes > VALUE_BYTES);
+    }
+}
+
+impl ServesJson for Cluster {
+    fn http_port(&self) -> u16 {
+        self.port
+    }
+
+    fn request(operation: Operation, key: String, value: String) -> (&'static str, Value) {
+        let key = BASE64_STANDARD.encode(key);
+
+        match operation {
+            Operation::Write => ("/v3/kv/put", json!({"key": key, "value": BASE64_STANDARD.encode(value)})),
+            Operation::Read => ("/v3/kv/range", json!({"key": key})),
+        }
     }
 }
 

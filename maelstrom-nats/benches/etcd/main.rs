@@ -7,18 +7,24 @@
 
 mod endurance;
 mod etcd;
-mod ours;
+mod direct;
+mod hosts;
+mod json_api;
+mod nats;
+mod store;
 #[allow(dead_code, reason = "the tests use the rest")]
 #[path = "../../tests/nats/support.rs"]
 mod support;
 
 use std::{
     cell::RefCell,
-    env, fs,
+    env, fs, path::Path, process::{ExitCode, Termination},
     time::{Duration, Instant},
 };
 
 use futures_util::future::join_all;
+
+use crate::json_api::{JsonApi, ServesJson};
 
 const KEYS: usize = 1_000;
 /// All values have this many bytes.
@@ -49,85 +55,64 @@ struct Figures {
     cpu_micros: f64,
 }
 
-fn main() -> maelstrom::Result<()> {
-    if env::var_os(ours::NODE_VARIABLE).is_some() {
-        return ours::run_node();
+fn main() -> ExitCode {
+    if env::args_os().next().is_some_and(|program| Path::new(&program).ends_with(direct::PROGRAM_NAME)) {
+        return maelstrom_host::__private::main();
+    }
+    if env::var_os(store::NODE_VARIABLE).is_some() {
+        return store::run_node().report();
     }
 
     // Cargo passes `--bench` for a measurement.
     let is_tiny = !env::args().any(|argument| argument == "--bench");
-    let (rounds, time) = if is_tiny { (1, Duration::from_millis(100)) } else { (3, Duration::from_secs(4)) };
+    let (rounds, time) = if is_tiny { (1, Duration::from_millis(100)) } else { (9, Duration::from_secs(2)) };
 
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let is_long = env::args().any(|argument| argument == "endurance");
 
     if !is_long {
         runtime.block_on(compare(rounds, time));
-        runtime.block_on(compare_clients(7 * rounds, time / 8));
     }
     if is_long || is_tiny {
         runtime.block_on(endurance::compare(if is_tiny { time } else { Duration::from_secs(60) }));
     }
-    Ok(())
+    ExitCode::SUCCESS
 }
 
-/// The systems take turns, and only one runs at a time.
+/// The systems take turns, and only one runs at a time. The machine's speed drifts, so each ratio is taken within a round.
 async fn compare(rounds: usize, time: Duration) {
     let mut all: Vec<Vec<(String, Vec<Figures>)>> = Vec::new();
 
     for _ in 0..rounds {
         let mut round = Vec::new();
 
-        round.push(measure_all(etcd::Cluster::start().await, time).await);
-        for (servers, has_keys) in [(3, false), (3, true), (1, false)] {
-            round.push(measure_all(ours::Cluster::start(servers, has_keys).await, time).await);
-        }
+        round.extend(measure_both_apis(etcd::Cluster::start().await, time).await);
+        round.extend(measure_both_apis(direct::Cluster::start().await, time).await);
+        round.push(measure_all(&nats::Cluster::start().await, time).await);
         all.push(round);
     }
 
     for (number, (operation, clients)) in loads().enumerate() {
-        let median = |system: usize, figure: fn(Figures) -> f64| {
-            let mut values: Vec<f64> = all.iter().map(|round| figure(round[system].1[number])).collect();
-            values.sort_by(f64::total_cmp);
-            values[values.len() / 2]
-        };
-
         println!("{operation:?}, {clients} clients (medians of {rounds} rounds)");
+
         for (system, (name, _)) in all[0].iter().enumerate() {
-            let rate = median(system, |figures| figures.per_second);
-            let ratio = rate / median(0, |figures| figures.per_second);
-            let (p99, cpu) =
-                (median(system, |figures| figures.p99_millis), median(system, |figures| figures.cpu_micros));
+            let quartiles = |figure: fn(Figures, Figures) -> f64| {
+                let mut values: Vec<f64> =
+                    all.iter().map(|round| figure(round[system].1[number], round[0].1[number])).collect();
+
+                values.sort_by(f64::total_cmp);
+                [1, 2, 3].map(|quarter| values[rounds * quarter / 4])
+            };
+
+            let [low, ratio, high] = quartiles(|own, etcd| own.per_second / etcd.per_second);
+            let [_, rate, _] = quartiles(|own, _| own.per_second);
+            let [_, p99, _] = quartiles(|own, _| own.p99_millis);
+            let [_, cpu, _] = quartiles(|own, _| own.cpu_micros);
 
             println!(
-                "  {name:36} {rate:6.0} per s, {ratio:4.2} times etcd; p99 {p99:5.1} ms; CPU {cpu:4.0} µs each"
+                "  {name:30} {rate:6.0} per s, {ratio:4.2} times etcd ({low:4.2} to {high:4.2}); p99 {p99:5.1} ms; CPU {cpu:4.0} µs each"
             );
         }
-    }
-}
-
-/// The machine's speed drifts by more than a key costs. So both clients take short turns at one cluster.
-async fn compare_clients(turns: usize, time: Duration) {
-    let mut cluster = ours::Cluster::start(3, true).await;
-    fill(&cluster).await;
-
-    println!("The default client against one without keys (quartiles of {turns} turns)");
-    for (operation, clients) in loads() {
-        let mut ratios = Vec::new();
-
-        for _ in 0..turns {
-            let mut rate = async |has_keys| {
-                cluster.has_keys = has_keys;
-                measure(&cluster, operation, clients, time).await.per_second
-            };
-            ratios.push(rate(true).await / rate(false).await);
-        }
-
-        ratios.sort_by(f64::total_cmp);
-        println!(
-            "  {operation:?}, {clients} clients: {:.2?}",
-            [1, 2, 3].map(|quarter| ratios[turns * quarter / 4])
-        );
     }
 }
 
@@ -142,12 +127,16 @@ async fn fill(system: &impl System) {
     }
 }
 
-async fn measure_all(system: impl System, time: Duration) -> (String, Vec<Figures>) {
-    fill(&system).await;
+async fn measure_both_apis(cluster: impl ServesJson, time: Duration) -> [(String, Vec<Figures>); 2] {
+    [measure_all(&cluster, time).await, measure_all(&JsonApi::of(cluster), time).await]
+}
+
+async fn measure_all(system: &impl System, time: Duration) -> (String, Vec<Figures>) {
+    fill(system).await;
 
     let mut figures = Vec::new();
     for (operation, clients) in loads() {
-        figures.push(measure(&system, operation, clients, time).await);
+        figures.push(measure(system, operation, clients, time).await);
     }
     (system.name(), figures)
 }

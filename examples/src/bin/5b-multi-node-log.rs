@@ -99,8 +99,8 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "run by `cargo deep-tests`"]
-    fn deep_logs_are_linearizable_in_every_order() {
+    #[ignore = "takes minutes; run by .ci/soak"]
+    fn logs_are_linearizable_in_every_order() {
         Simulation::<Logs>::model::<models::Logs>()
             .nodes(2)
             .load(|logs, random| match random.below(2) {

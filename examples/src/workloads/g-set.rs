@@ -102,8 +102,8 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "run by `cargo deep-tests`"]
-    fn deep_elements_reach_all_nodes_in_every_order() {
+    #[ignore = "takes minutes; run by .ci/soak"]
+    fn elements_reach_all_nodes_in_every_order() {
         Simulation::<GSet>::without_model()
             .nodes(2)
             .scenario(async |cluster| Ok(cluster.client("n0").add(1).await?))

@@ -109,8 +109,8 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "run by `cargo deep-tests`"]
-    fn deep_adds_reach_all_nodes_once_in_every_order() {
+    #[ignore = "takes minutes; run by .ci/soak"]
+    fn adds_reach_all_nodes_once_in_every_order() {
         Simulation::<PnCounter>::without_model()
             .nodes(2)
             .scenario(async |cluster| Ok(cluster.client("n0").add(3).await?))

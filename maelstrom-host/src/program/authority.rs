@@ -8,7 +8,7 @@ use std::{
 use maelstrom::{Error, Result};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
-    KeyPair, KeyUsagePurpose, PublicKeyData,
+    KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData,
 };
 use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject};
 use x509_parser::parse_x509_certificate;
@@ -34,7 +34,7 @@ pub(super) struct Authority {
 impl Authority {
     pub(super) fn create(service: &str) -> Result<Self> {
         let name = format!("authority {:016x}", rand::random::<u64>());
-        let key = KeyPair::generate().map_err(Error::crash)?;
+        let key = new_key()?;
         let certificate = own_parameters(service, &name).self_signed(&key).map_err(Error::crash)?.pem();
 
         Ok(Self { service: service.to_owned(), certificate, name, key })
@@ -85,7 +85,7 @@ impl Authority {
                 .push(rcgen::SanType::DnsName(MEMBER_NAME.try_into().map_err(Error::crash)?));
         }
 
-        let key = KeyPair::generate().map_err(Error::crash)?;
+        let key = new_key()?;
         let issuer = Issuer::new(own_parameters(&self.service, &self.name), &self.key);
 
         Ok(parameters.signed_by(&key, &issuer).map_err(Error::crash)?.pem() + &key.serialize_pem())
@@ -119,4 +119,9 @@ fn parameters(service: &str, role: &str, name: &str, lifetime: Duration) -> Cert
     parameters.not_before = (SystemTime::now() - DAY).into();
     parameters.not_after = (SystemTime::now() + lifetime).into();
     parameters
+}
+
+/// Handshakes share a thread with heartbeats, and with rcgen's default curve, P-384, each takes milliseconds.
+fn new_key() -> Result<KeyPair> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(Error::crash)
 }

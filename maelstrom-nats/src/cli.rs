@@ -41,11 +41,11 @@ enum Command {
         /// Its arguments, after `--`
         #[arg(last = true)]
         arguments: Vec<OsString>,
-        #[command(flatten)]
-        timing: Timing,
         /// Serve /metrics for Prometheus, and /healthz, on an address such as 0.0.0.0:9400
         #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
         metrics: Option<SocketAddr>,
+        #[command(flatten)]
+        timing: Timing,
     },
     /// Let programs call the service over HTTP, with POST /TYPE
     Gateway {

@@ -11,6 +11,7 @@ mod closed_pipes;
 mod example_run;
 mod format_versions;
 mod handler_coverage;
+mod help_text;
 mod history_files;
 mod input_files;
 mod input_limits;

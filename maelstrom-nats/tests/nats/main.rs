@@ -45,6 +45,7 @@ mod interruptions;
 mod last_disk;
 mod lin_kv;
 mod machines;
+mod manual;
 mod metrics;
 mod network;
 mod nodes;
@@ -101,6 +102,7 @@ fn main() -> ExitCode {
         last_disk::trials(),
         lin_kv::trials(),
         machines::trials(),
+        manual::trials(),
         metrics::trials(),
         operators::trials(),
         outsiders::trials(),

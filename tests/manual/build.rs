@@ -12,8 +12,41 @@ fn main() -> io::Result<()> {
         extract(&Path::new("../..").join(name), &Path::new(&output).join(name))?;
     }
 
+    write_shops(Path::new(&output))?;
+
     let readme = fs::read_to_string("../../README.md")?;
     fs::write(Path::new(&output).join("README-with-count.rs"), node_with_count(&readme))
+}
+
+/// Writes the `src/main.rs` that a reader of the service's tutorial has after each Rust block.
+fn write_shops(output: &Path) -> io::Result<()> {
+    const TEMPLATE: &str = include_str!("../../maelstrom-cli/templates/replicated.rs");
+    const PAGE: &str = "docs/service-tutorial.md";
+
+    let page = fs::read_to_string(Path::new("../..").join(PAGE))?;
+    let blocks: Vec<&str> = page.split("```").filter_map(|block| block.strip_prefix("rust\n")).collect();
+    let [node, invariant, remedy] = blocks[..] else { panic!("{PAGE} has other steps now") };
+
+    let main = TEMPLATE.find("fn main").expect("the template is a program");
+    let with_timer = [node, &TEMPLATE[main..]].join("\n");
+    let with_invariant = insert_below(&with_timer, "impl Shop {", invariant);
+    let mended = insert_below(&with_invariant, "fn reserve(", remedy);
+
+    for (index, source) in [&with_timer, &with_invariant, &mended].into_iter().enumerate() {
+        fs::write(output.join(format!("shop-{index}.rs")), source)?;
+    }
+
+    // Its tests have to fail, so they become plain functions.
+    fs::write(output.join("shop-with-bug.rs"), with_invariant.replace("#[test]", ""))?;
+    fs::write(output.join(PAGE), mended)
+}
+
+/// Inserts lines below the first line that has this text.
+fn insert_below(source: &str, text: &str, lines: &str) -> String {
+    let line = source.split_inclusive('\n').find(|line| line.contains(text));
+    let line = line.unwrap_or_else(|| panic!("the shop has no line with `{text}`"));
+
+    source.replacen(line, &[line, lines].concat(), 1)
 }
 
 /// Adds the README's method `count` to its first node, as a reader is told to.

@@ -67,6 +67,35 @@ mod tutorial {
     }
 }
 
+mod service_tutorial {
+    page!("docs/service-tutorial.md");
+
+    #[test]
+    fn a_refused_reservation_leaves_the_earlier_one_and_its_deadline() -> Result<()> {
+        let mut node = maelstrom::testing::TestNode::<Shop>::new("n1", ["n1"]);
+        node.run(async |shop| shop.restock("tea".into(), 1).await)?;
+        node.run(async |shop| shop.reserve("ada".into(), "tea".into(), 30).await)?;
+        assert!(node.run(async |shop| shop.reserve("ada".into(), "milk".into(), 5).await).is_err());
+
+        node.advance(Duration::from_secs(29));
+        assert_eq!(node.state().available("tea".into()), 0);
+
+        node.advance(Duration::from_secs(2));
+        assert_eq!(node.state().available("tea".into()), 1);
+        Ok(())
+    }
+}
+
+mod service_tutorial_with_bug {
+    page!("shop-with-bug.rs");
+
+    #[test]
+    fn the_derived_test_prints_the_failure_of_the_page() {
+        let panic = std::panic::catch_unwind(the_shop_is_sound).unwrap_err();
+        crate::service_tutorial::assert_shows_failure(panic.downcast_ref::<String>().unwrap());
+    }
+}
+
 mod gossip {
     page!("docs/guide/gossip.md");
 }

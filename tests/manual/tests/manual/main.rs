@@ -7,4 +7,5 @@ mod examples;
 mod excerpts;
 mod page;
 mod reference;
+mod service_tutorial;
 mod structure;

@@ -42,6 +42,8 @@ const MAX_SEND_DELAY: Duration = Duration::from_secs(20);
 const DISCOVERY_TIME: Duration = Duration::from_secs(10);
 /// How long a client that changes its connection waits for the replies on the old one, and then for a host on the new one.
 const MOVE_TIME: Duration = Duration::from_secs(1);
+/// The connections have their tasks on this thread. They get a turn after this many calls or attempts, or a burst would silence them.
+const BATCH: usize = 128;
 
 /// Starts the task of a call. Only the function is `Send`, since generated clients are not.
 pub(super) type Job = Box<dyn FnOnce(&Scope<'_>, Finished) + Send>;
@@ -172,16 +174,18 @@ impl<T: ClientTransport> Caller<T> {
             let due = self.engine.deadline().unwrap_or(Duration::MAX).min(self.next_round);
 
             select! {
-                count = queue.recv_many(&mut jobs, usize::MAX) => if count == 0 { return },
+                count = queue.recv_many(&mut jobs, BATCH) => if count == 0 { return },
                 event = self.transport.next() => self.receive(event),
                 () = self.woken.notified() => {}
                 () = sleep(due.saturating_sub(self.clock.now())), if is_watching => {}
             }
 
-            // Sending may have taken a while, and a call whose reply has come must not time out.
-            while let Some(event) = self.transport.next().now_or_never() {
-                self.receive(event);
+            if jobs.len() == BATCH {
+                yield_now().await;
             }
+
+            // Sending may have taken a while, and a call whose reply has come must not time out.
+            self.receive_waiting();
 
             if is_watching {
                 self.watch_hosts().await;
@@ -225,8 +229,12 @@ impl<T: ClientTransport> Caller<T> {
         self.next_round = now + ROUND;
 
         if !self.transport.is_congested() {
-            for (msg_id, error) in self.attempts.begin_round(now) {
+            for (count, (msg_id, error)) in (1..).zip(self.attempts.begin_round(now)) {
                 self.answer(msg_id, &error);
+
+                if count % BATCH == 0 {
+                    yield_now().await;
+                }
             }
 
             self.unserved_rounds += 1;
@@ -296,6 +304,12 @@ impl<T: ClientTransport> Caller<T> {
         }
     }
 
+    fn receive_waiting(&mut self) {
+        while let Some(event) = self.transport.next().now_or_never() {
+            self.receive(event);
+        }
+    }
+
     fn receive(&mut self, event: Event) {
         if let Event::Offer(offer) | Event::OfferOfAny(offer) = &event
             && self.attempts.hosts.is_ready(offer)
@@ -339,7 +353,14 @@ impl<T: ClientTransport> Caller<T> {
         while let Some(since) = self.output_since.take() {
             self.engine.take_output(&mut output);
 
-            for (_, line) in output.messages() {
+            for (count, (_, line)) in (1..).zip(output.messages()) {
+                // The offers would otherwise expire, and the next ones would wait behind all these attempts.
+                if count % BATCH == 0 {
+                    yield_now().await;
+                    self.receive_waiting();
+                    self.watch_hosts().await;
+                }
+
                 let Ok(RawMessage { body, .. }) = RawMessage::from_line(line) else { continue };
                 has_one_way |= body.msg_id.is_none();
 

@@ -1,9 +1,16 @@
 //! Whatever one caller sends, or fails to send or read, is bounded and disturbs no other.
 
-use std::{io, iter::repeat_with};
+use std::{
+    io,
+    iter::repeat_with,
+    sync::atomic::{AtomicU64, Ordering},
+    thread,
+    time::{Duration, Instant},
+};
 
 use fastrand::Rng;
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
+use maelstrom_host::Client;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
@@ -11,9 +18,9 @@ use tokio::{
 };
 
 use crate::{
-    nodes::LONG_BYTES,
+    nodes::{Counter, LONG_BYTES},
     service::Service,
-    support::{assert_says, http, until},
+    support::{PATIENCE, assert_says, http, until},
     wire::{CALL_FOR_OFFERS, HELLO, LINE, OPERATION, RELAY, REQUEST, ROLL_CALL, Wire, frame},
 };
 
@@ -25,6 +32,7 @@ trials![
     unfinished_requests_and_unread_replies_share_one_limit,
     a_client_that_does_not_read_loses_its_connection,
     both_sides_notice_silence,
+    a_client_does_not_fall_silent_during_a_burst_of_calls,
     a_long_line_is_not_overtaken_and_holds_up_nothing_else,
 ];
 
@@ -76,10 +84,9 @@ async fn generated_bytes_at_each_port_disturb_no_other_caller() {
 async fn idle_sockets_are_closed_and_keep_nobody_out() {
     let (service, host) = Service::with_one_host(2, "witness").await;
 
-    let mut idle = Vec::new();
-    for _ in 0..600 {
-        idle.push(TcpStream::connect(("127.0.0.1", service.ports[0])).await.unwrap());
-    }
+    // All at once, or the first ones could time out before there are too many.
+    let idle =
+        try_join_all((0..600).map(|_| TcpStream::connect(("127.0.0.1", service.ports[0])))).await.unwrap();
     let mut without_hello = service.secure(Some("client")).await;
 
     host.until_logged("too many handshakes").await;
@@ -197,6 +204,27 @@ async fn both_sides_notice_silence() {
     host.until_logged("it has fallen silent").await;
     assert!(idle.ask(CALL_FOR_OFFERS, "", "").await.is_some());
     Wire::accept_lines(&listener, &service.path("shop/n2")).await;
+}
+
+async fn a_client_does_not_fall_silent_during_a_burst_of_calls() {
+    static STARTED: AtomicU64 = AtomicU64::new(0);
+
+    let (service, host) = Service::with_one_host(1, "durable").await;
+    let client = Client::<Counter>::connect(service.path("client")).await.unwrap();
+
+    // Together they occupy the client's thread for 8 s. None is retried.
+    let began = Instant::now();
+    let calls = (0..2_000).map(|_| {
+        client.call(async move |counter| {
+            let end = Duration::from_millis(4 * STARTED.fetch_add(1, Ordering::Relaxed));
+            thread::sleep(end.saturating_sub(began.elapsed()));
+
+            counter.add(1).timeout(PATIENCE).await
+        })
+    });
+
+    try_join_all(calls).await.unwrap();
+    assert_eq!(host.add(0).await, 2_000);
 }
 
 async fn a_long_line_is_not_overtaken_and_holds_up_nothing_else() {

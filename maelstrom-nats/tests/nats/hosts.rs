@@ -7,7 +7,7 @@ use std::{
 };
 
 use async_nats::ConnectOptions;
-use futures_util::future::join_all;
+use futures_util::future::try_join_all;
 use tokio::time::sleep;
 
 use crate::{
@@ -202,7 +202,7 @@ async fn a_burst_of_requests_is_answered(transport: Transport) {
     let client = service.client().await;
 
     let call = || client.call(async |store| store.increment().timeout(Duration::from_secs(20)).await);
-    assert!(join_all((0..2_000).map(|_| call())).await.iter().all(Result::is_ok));
+    try_join_all((0..2_000).map(|_| call())).await.unwrap();
 
     // The data survives a stop of all members.
     for id in THREE {

@@ -20,7 +20,7 @@ use crate::{
 trials![
     a_typed_client_gets_values_and_errors: both,
     a_client_cannot_send_what_is_only_for_peers,
-    a_follower_that_missed_ten_megabytes_catches_up: both_in_soak,
+    soak_a_follower_that_missed_ten_megabytes_catches_up: both,
     soak_lin_kv_is_linearizable_as_a_service_while_nodes_are_killed: both,
 ];
 
@@ -118,7 +118,8 @@ async fn a_client_cannot_send_what_is_only_for_peers() {
     assert_eq!(client.until_ok(None, "read", json!({"key": "x"})).await["value"], 7);
 }
 
-async fn a_follower_that_missed_ten_megabytes_catches_up(transport: Transport) {
+/// It needs a quiet machine, since the example's election timeout is fixed. The example's own tests simulate the same.
+async fn soak_a_follower_that_missed_ten_megabytes_catches_up(transport: Transport) {
     let network = Network::start(transport, "catch-up");
     let (mut service, _) = start(&network).await;
     service.kill("n3");

@@ -126,7 +126,7 @@ fn over_both(name: String, is_direct_for_soak: bool, test: fn(Transport) -> Test
     ]
 }
 
-/// Those whose names begin with `soak_` take minutes, and `.ci/soak` runs them.
+/// Those whose names begin with `soak_` take minutes or need a quiet machine, and `.ci/soak` runs them.
 fn trial(name: String, is_for_soak: bool, test: Box<dyn FnOnce() -> Test + Send>) -> Trial {
     let run = move || {
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(test());

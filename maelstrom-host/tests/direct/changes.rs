@@ -39,7 +39,7 @@ async fn a_new_authority_locks_out_the_old_keys() {
     };
     service.under_load(&hosts[0], rotation).await;
 
-    assert_says(&hosts[0].log(), "closed the connection of the operator");
+    hosts[0].until_logged("closed the connection of the operator").await;
     assert_says(&service.connect("leaked", "operations").await.unwrap_err(), "UnknownCA");
 }
 

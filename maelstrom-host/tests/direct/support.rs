@@ -3,7 +3,6 @@
 use std::{
     env, fs,
     iter::repeat_with,
-    net::TcpListener,
     path::Path,
     sync::{
         LazyLock,
@@ -17,7 +16,7 @@ use serde_json::Value;
 use tempfile::{NamedTempFile, TempDir};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    net::TcpStream,
+    net::{TcpSocket, TcpStream},
     process::{Child, Command},
     time::sleep,
 };
@@ -151,7 +150,15 @@ pub(crate) fn free_port() -> u16 {
     static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| fastrand::u16(23_000..32_000).into());
 
     let mut ports = repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed));
-    ports.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
+    ports.find(|port| is_free(*port)).unwrap()
+}
+
+/// The socket does not listen. A process that another test is starting holds it for a moment, and would keep the port taken.
+fn is_free(port: u16) -> bool {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(true).unwrap();
+
+    socket.bind(([127, 0, 0, 1], port).into()).is_ok()
 }
 
 /// Repeats a check until it returns something.

@@ -10,6 +10,7 @@ use tokio::{
 
 use crate::{
     network::{Network, Transport},
+    operators::row,
     service::{Service, THREE, increment},
     support::{CONFIGURATION, Program, Server, append_to, until, until_logged},
 };
@@ -199,15 +200,14 @@ async fn a_restored_cluster_does_not_replace_a_later_one() {
     for (id, founding) in [("n1", &["restore", "backup"][..]), ("n2", &["init"])] {
         service.start(id, id);
         service.operate(founding).await.unwrap();
+        service.until_healthy().await;
         service.stop(id).await;
     }
 
-    for id in ["n1", "n2"] {
-        service.start(id, id);
-    }
-    for id in ["n1", "n2"] {
-        until_logged(&service.log(id), "serves another cluster").await;
-    }
+    service.start_rivals(["n1", "n2"]).await;
+    service
+        .until_status("both lead", |status| ["n1", "n2"].iter().all(|id| row(status, id)["role"] == "leader"))
+        .await;
 
     service.stop("n1").await;
     assert_eq!(increment(&service.client().await).await, 1);

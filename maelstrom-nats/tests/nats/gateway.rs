@@ -124,7 +124,7 @@ pub(crate) fn service_of(network: impl Into<Service>, node: &str) -> Service {
 }
 
 /// Starts one node if its name begins with `bare`, and otherwise three members.
-async fn start(network: &Network, node: &str) -> (Service, Gateway) {
+async fn start(network: impl Into<Service>, node: &str) -> (Service, Gateway) {
     let mut service = service_of(network, node);
     // A host leaves half of them to its gateway.
     service.max_files = Some(2 * FILES);
@@ -206,7 +206,12 @@ async fn count_through_kills(transport: Transport, node: &str) {
 async fn bodies_statuses_and_keys_are_those_of_run(transport: Transport) {
     for node in ["bare", "replicated"] {
         let network = Network::start(transport, &format!("gateway-{node}"));
-        let (service, gateway) = start(&network, node).await;
+
+        // An election would lose the one-way message, and end the slow handler.
+        let mut service = Service::from(&network);
+        service.variables.insert("MAELSTROM_ELECTION_TIMEOUT", "7s".to_owned());
+
+        let (service, gateway) = start(service, node).await;
         let other = Gateway::start_another(&service).await;
 
         let wide = u128::MAX.to_string();
@@ -418,7 +423,9 @@ async fn a_stopping_gateway_answers_its_open_requests(transport: Transport) {
     };
     let ((status, body), ()) = join!(gateway.post("/increment_slowly", r#"{"millis":3600000}"#), stop);
 
-    assert!(status == 504 && body.contains("the gateway has stopped"), "{body}");
+    // A host gives up the request at about the same time as the gateway within it.
+    let is_from_host = transport == Transport::Direct && body.contains("the node has ended");
+    assert!(status == 504 && (is_from_host || body.contains("the gateway has stopped")), "{body}");
     assert!(program.exit().await.success());
 }
 

@@ -3,10 +3,11 @@
 use std::{fs, time::Duration};
 
 use futures_util::future::join_all;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use crate::{
+    any_client::JsonClient,
     metrics::{start, sum, until_health},
     nodes,
     raw_client::{Publication, RawClient},
@@ -85,6 +86,8 @@ async fn each_wrong_permission_shows_until_it_is_corrected() {
 
         server.reload(CONFIGURATION);
         service.until_healthy().await;
+        until_health(port, 200).await;
+
         assert_eq!(increment(&service.client().await).await, total);
         assert_eq!(request(&server, "request.total").await["total"], total);
     }
@@ -170,7 +173,10 @@ async fn a_host_leaves_a_server_without_routes_and_reports_missing_ones() {
         &lonely.url.replace("nats://", "2 of 3 NATS servers: check the routes of "),
     )
     .await;
-    assert_eq!(request(&others[0], "request.total").await["total"], 0);
+
+    // The connection for clients follows that of the members.
+    let client = JsonClient::of(&Service::from(&others[0])).await;
+    assert_eq!(client.until_ok(None, "total", json!({})).await["total"], 0);
 
     // The operator begins at any of the three.
     for _ in 0..6 {
@@ -180,7 +186,7 @@ async fn a_host_leaves_a_server_without_routes_and_reports_missing_ones() {
 }
 
 async fn a_silent_server_does_not_count_against_the_others() {
-    let directory = empty_directory("silent-server");
+    let directory = empty_directory("silent-server-of-three");
     let ports = [free_port(), free_port(), free_port()];
     let servers = ports.map(|port| Server::in_directory(directory.clone(), &with_routes(port, &ports)));
     let (service, _) = single(&servers.each_ref().map(|server| &*server.url).join(","), &servers[0]).await;
@@ -209,7 +215,8 @@ async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
         )
     });
 
-    let link = Link { bytes_per_s: 10_000_000, delay: Duration::from_millis(20) };
+    // Within this delay, the servers have to pass on the host's new subscription.
+    let link = Link { bytes_per_s: 10_000_000, delay: Duration::from_millis(200) };
     let (mut service, _) = single(&link.to(&first.url), &first).await;
     service.variables.insert("NATS_URL", second.url.clone());
     service.until_healthy().await;

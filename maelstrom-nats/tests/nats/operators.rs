@@ -10,7 +10,7 @@ use crate::{
     network::{Network, Transport},
     nodes,
     service::{Service, THREE, increment, other_than},
-    support::{OPERATOR_PASSWORD, Server, signal_process, until_logged},
+    support::{OPERATOR_PASSWORD, Server, signal_process, until, until_logged},
 };
 
 trials![
@@ -36,7 +36,12 @@ async fn only_init_founds_a_cluster_and_only_once(transport: Transport) {
     let refusal = client
         .call(async |store| store.increment().timeout(std::time::Duration::from_secs(60)).retries(0).await);
     assert!(refusal.await.unwrap_err().text().contains("waits for its operator"));
-    assert!(service.operate(&["status"]).await.unwrap_err().contains("run `init`, or `restore`"));
+
+    // The other hosts may still be starting.
+    until("`status` names the next step", async || {
+        service.operate(&["status"]).await.unwrap_err().contains("run `init`, or `restore`").then_some(())
+    })
+    .await;
 
     service.init().await;
     assert_eq!(increment(&client).await, 1);
@@ -210,11 +215,10 @@ async fn two_clusters_under_one_name_take_no_requests() {
     for id in ["n1", "n2"] {
         service.start(id, id);
         service.operate(&["init"]).await.unwrap();
+        service.until_healthy().await;
         service.stop(id).await;
     }
-    for id in ["n1", "n2"] {
-        service.start(id, id);
-    }
+    service.start_rivals(["n1", "n2"]).await;
 
     let is_idle = |status: &Value, id| {
         row(status, id)["role"] == "leader" && row(status, id)["takes_requests"] == false

@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
+use futures_util::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
 use maelstrom::{DurableMap, Error, Handle, Result};
 use maelstrom_nats::Client;
 use serde_json::{Value, json};
@@ -143,10 +143,12 @@ async fn run(name: &str, server_count: usize, is_replicated: bool, seed: u64) {
     let rounds = async {
         for (round, fault) in faults.into_iter().enumerate() {
             let case = format!("{name}, seed {seed}, round {round}, {fault:?}");
-            let polls = join_all(POLLS.map(|poll| site.poll(poll, round)));
+            let ended = Cell::new(0);
+            let polls =
+                join_all(POLLS.map(|poll| site.poll(poll, round).inspect(|_| ended.set(ended.get() + 1))));
 
             let disturbance = async {
-                site.until_polled(round).await;
+                site.until_polled(round, &ended).await;
                 let began = Instant::now();
 
                 servers.begin(fault, random.usize(..server_count));
@@ -280,7 +282,9 @@ impl Site {
 
     /// Returns whether a lasting fault is an outage.
     async fn watch(&self, fault: Fault, case: &str) -> bool {
+        // On a busy machine, the calls before the fault may have been too slow to count.
         let began = Instant::now();
+        self.last_served.set(began);
 
         // A health that comes and goes shows only in several checks.
         while self.last_served.get().elapsed() < FAILOVER + FAILOVER / 3 {
@@ -312,7 +316,13 @@ impl Site {
         let (status, healthz) =
             join!(self.service.operate(&["status"]), status_of(self.gateway.port, "/healthz", &[]));
 
-        if self.last_served.get() + FAILOVER < began {
+        // The outage may have ended during this check, which only the next call shows.
+        let is_unserved = || self.last_served.get() + FAILOVER < began;
+        if is_unserved() && (status.is_ok() && !fault.is_of_one_client() || healthz == 200) {
+            sleep(FAILOVER / 4).await;
+        }
+
+        if is_unserved() {
             assert!(status.is_err() || fault.is_of_one_client(), "{case}: nobody is served: {status:?}");
             assert_eq!(healthz, 503, "{case}: nobody is served");
         }
@@ -338,10 +348,11 @@ impl Site {
         Ok(serde_json::from_value(reply.parse::<Value>().unwrap()["job"].take()).unwrap())
     }
 
-    async fn until_polled(&self, round: usize) {
+    /// A poll that can't be repeated may end without arriving, if a connection still changes after the last fault.
+    async fn until_polled(&self, round: usize, ended: &Cell<usize>) {
         until("all polls have arrived", async || {
             let count = self.client.call(async move |jobs| jobs.count_polls(round).await).await;
-            count.ok().filter(|count| *count >= POLLS.len())
+            count.ok().filter(|count| count + ended.get() >= POLLS.len())
         })
         .await;
     }

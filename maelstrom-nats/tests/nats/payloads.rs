@@ -53,7 +53,7 @@ struct Service {
 
 impl Service {
     async fn start(test: &str) -> Self {
-        Self::behind(Server::start(test)).await
+        Self::behind(Server::with_rare_pings(test)).await
     }
 
     async fn behind(server: Server) -> Self {
@@ -74,7 +74,7 @@ impl Service {
 
     async fn request(&self, payload: impl AsRef<[u8]>) -> String {
         let request = Request::new().payload(payload.as_ref().to_vec().into());
-        let request = request.timeout(Some(Duration::from_secs(60)));
+        let request = request.timeout(Some(PATIENCE));
 
         let reply = self.client.send_request("request.write", request).await.unwrap();
         String::from_utf8(reply.payload.to_vec()).unwrap()

@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeMap,
-    env,
+    env, fs,
     net::SocketAddr,
     path::{Path, PathBuf},
     process::Command,
@@ -20,7 +20,7 @@ use crate::{
     slow_link::Link,
     support::{
         CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, PATIENCE, PROGRAM, Program, after_shell,
-        append_to, command, until,
+        append_to, command, until, until_logged, write_script,
     },
 };
 
@@ -100,6 +100,22 @@ impl Service {
     pub(crate) fn start(&mut self, id: &str, node_ids: &str) {
         let host = Program::start(&mut self.host(id, node_ids, id));
         self.hosts.insert(id.to_owned(), host);
+    }
+
+    /// Starts the sole members of two clusters. Their nodes wait until each host knows the other, or the faster one would expel that.
+    pub(crate) async fn start_rivals(&mut self, ids: [&str; 2]) {
+        let wait = r#"until [ -e "$0.go" ]; do kill -0 $PPID || exit; sleep 0.1; done"#;
+        let script = format!("{wait}; exec '{}'", self.node_program.display());
+        self.node_program = write_script(&self.directory, &script);
+
+        for id in ids {
+            self.start(id, id);
+        }
+        for id in ids {
+            until_logged(&self.log(id), "serves another cluster").await;
+        }
+
+        fs::write(self.node_program.with_extension("go"), "").unwrap();
     }
 
     /// `name` is that of its directory and its log.

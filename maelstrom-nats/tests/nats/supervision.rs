@@ -161,7 +161,7 @@ async fn a_request_that_comes_while_the_node_stops_is_refused() {
 }
 
 async fn a_message_that_reaches_no_client_is_logged() {
-    let server = Server::with_rare_pings("undelivered");
+    let server = Server::with_rare_pings("reaching-no-client");
     let script = r#"read -r line; rest=${line#'{"src":'}; client=${rest%%,*}
         printf '{"src":"n1","dest":%s,"body":{"type":"news"}}\n' "$client" '"c1"'
         read -r line

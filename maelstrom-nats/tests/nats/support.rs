@@ -4,8 +4,7 @@ use std::{
     env,
     fs::{self, File},
     iter,
-    net::{TcpListener, TcpStream},
-    os::unix::fs::PermissionsExt,
+    net::TcpStream,
     path::{Path, PathBuf},
     process::{Child, Command, ExitStatus},
     sync::{
@@ -18,7 +17,7 @@ use std::{
 
 use async_nats::ConnectOptions;
 use maelstrom_nats::Options;
-use tokio::time::sleep;
+use tokio::{net::TcpSocket, time::sleep};
 
 pub(crate) const CONFIGURATION: &str = include_str!("../../nats.conf");
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_maelstrom-nats");
@@ -145,8 +144,10 @@ pub(crate) fn rare_pings() -> String {
 pub(crate) fn write_script(directory: &Path, text: &str) -> PathBuf {
     let path = directory.join("script");
 
-    fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
-    fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
+    // A file that is open for writing can't run, and a process that another test is starting would inherit it from this one.
+    let write = r#"printf '#!/bin/sh\n%s\n' "$1" >"$0" && chmod 755 "$0""#;
+    assert!(Command::new("sh").args(["-c", write]).arg(&path).arg(text).status().unwrap().success());
+
     path
 }
 
@@ -197,7 +198,15 @@ pub(crate) fn free_port() -> u16 {
     static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| fastrand::u16(10_000..20_000).into());
 
     let mut ports = iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed));
-    ports.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
+    ports.find(|port| is_free(*port)).unwrap()
+}
+
+/// The socket does not listen. A process that another test is starting holds it for a moment, and would keep the port taken.
+fn is_free(port: u16) -> bool {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(true).unwrap();
+
+    socket.bind(([127, 0, 0, 1], port).into()).is_ok()
 }
 
 pub(crate) fn empty_directory(test: &str) -> PathBuf {
@@ -222,7 +231,9 @@ pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<
         }
 
         assert!(began.elapsed() < PATIENCE, "it never happens that {what}");
-        sleep(Duration::from_millis(50)).await;
+
+        // Many checks start a process.
+        sleep((began.elapsed() / 8).clamp(Duration::from_millis(50), Duration::from_millis(250))).await;
     }
 }
 

@@ -1,7 +1,22 @@
-//! How a node finds its cluster, by exchanging hellos with all nodes that it knows.
+//! How a node finds its cluster, by exchanging hellos with all nodes that it knows. This is rule 5 of [`safety`](crate::safety).
 //!
-//! A node without a cluster takes the first one that it hears of. Only if *all* founders answer that they have none, the first of
-//! them bootstraps one. Nodes that have all lost their disks look like new ones, so on real machines an operator has to ask for that.
+//! # The phases
+//! `Member::enrol` goes through these in order:
+//!
+//! 1. **It waits** until it may write to other nodes. A sole founder also waits to be called: it may have lost its disk, and
+//!    then only the members that have joined it know of the cluster.
+//! 2. **Without a cluster,** it greets all nodes, and takes the first cluster that any hello names. That choice is stored, and final.
+//! 3. **With a cluster,** it greets them only while it is joining or misses its leader. A leader takes a hello as an application.
+//!
+//! # Who bootstraps a cluster
+//! A second cluster would be a second service, so a node in phase 2 creates one only if all of these hold:
+//!
+//! - **All other founders have just answered without a cluster.** A silent one may have the service's data.
+//! - **They all list the same founders, and this node is the first.** Otherwise two nodes could each create one.
+//! - **Nobody else has called it.** Such a caller is a member of an existing cluster.
+//! - **Its operator has asked for it,** if it has one. Nodes that have all lost their disks look like new ones.
+//!
+//! It stores the cluster, greets the others so that they take it too, and then writes the first entry of the log.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,6 +42,17 @@ use crate::{
 
 /// How long a member is without a leader before it asks around. It may have been replaced meanwhile.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often a member checks whether it has to ask around.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// How often a node greets the others while it waits for its operator.
+const GREETING_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a founder's hello counts for a bootstrap without an operator.
+const HELLO_LIFE: Duration = Duration::from_secs(1);
+/// How long a sole founder waits to be called: the time for a message, and a few heartbeats.
+const SOLE_FOUNDER_WAIT: Duration = RPC_TIMEOUT.saturating_add(HEARTBEAT_INTERVAL.saturating_mul(3));
+
+/// For this long after its start, a founder does not log what keeps it from a bootstrap.
+const QUIET_TIME: Duration = Duration::from_secs(5);
 /// How often the same trouble is logged.
 const COMPLAINT_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -77,21 +103,31 @@ impl Contacts {
 }
 
 impl Member {
+    /// Runs for as long as the member does.
     pub(super) async fn enrol(self: &Rc<Self>) {
+        self.wait_for_others().await;
+        self.find_cluster().await;
+        self.stay_known().await;
+    }
+
+    async fn wait_for_others(&self) {
         while !self.node.is_cluster_up() {
             self.node.sleep(POLL_INTERVAL).await;
         }
+
         // A sole founder has nobody to ask, but members that have joined it are calling.
         if self.contacts.borrow().others.is_empty() {
-            self.node.sleep(RPC_TIMEOUT + 3 * HEARTBEAT_INTERVAL).await;
+            self.node.sleep(SOLE_FOUNDER_WAIT).await;
         }
+    }
 
+    async fn find_cluster(self: &Rc<Self>) {
         while self.link.cluster().is_none() {
             self.greet_all().await;
-            let hellos = self.hellos_since(self.node.now().saturating_sub(LEADERLESS_TIMEOUT));
+            let hellos = self.hellos_since(self.node.now().saturating_sub(HELLO_LIFE));
 
             if self.has_operator() {
-                self.node.sleep(LEADERLESS_TIMEOUT / 4).await;
+                self.node.sleep(GREETING_INTERVAL).await;
                 continue;
             }
             if self.may_bootstrap(&hellos) {
@@ -99,12 +135,14 @@ impl Member {
             }
             self.node.sleep(RETRY_DELAY).await;
         }
+    }
 
+    async fn stay_known(self: &Rc<Self>) {
         loop {
             if self.raft.role() == Role::Joining || self.raft.silence() > LEADERLESS_TIMEOUT {
                 self.greet_all().await;
             }
-            self.node.sleep(LEADERLESS_TIMEOUT / 2).await;
+            self.node.sleep(CHECK_INTERVAL).await;
 
             // The first founder may have failed before it has passed on the first entry.
             self.bootstrap_log().await;
@@ -154,6 +192,7 @@ impl Member {
         Hello { id: self.link.id, cluster: self.link.cluster().cloned(), names }
     }
 
+    /// Takes the cluster and the names in a hello, whether that is a request or a reply.
     pub(super) fn meet(&self, name: &NodeId, hello: &Hello) {
         let Some(cluster) = &hello.cluster else { return };
         if name.role() != self.node.id().role() || !self.link.adopt(cluster) {
@@ -215,13 +254,14 @@ impl Member {
         self.known_names().iter().map(|name| (name.clone(), hello_of(name))).collect()
     }
 
+    /// For a node without an operator. Nobody gets an error there, so it logs the obstacles.
     fn may_bootstrap(&self, hellos: &Hellos) -> bool {
         if self.link.cluster().is_some() || self.contacts.borrow().founders.is_empty() || self.is_called() {
             return false;
         }
 
         let obstacles = self.obstacles(hellos);
-        if self.node.now() > 5 * LEADERLESS_TIMEOUT {
+        if self.node.now() > QUIET_TIME {
             for (name, obstacle) in &obstacles {
                 self.complain_of(name, &format!("it {obstacle}"));
             }
@@ -272,6 +312,8 @@ impl Member {
             return;
         }
 
+        // openraft would give each founder's entry another id, so only the first founder lets it write one, and the others copy that.
+        // openraft then campaigns at once, which has to wait until the member trusts its disk.
         if *first != self.link.id {
             self.raft.accept_bootstrap(cluster, *first).await.ok();
         } else if !self.disk.is_recovering() {

@@ -36,8 +36,8 @@ use crate::{
     runtime::Clock,
     timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
     wire::{
-        APPEND, Envelope, HELLO, Hello, MEASURE, Measurement, PRE_VOTE, PaddedPing, Report, Route, Ticket,
-        VOTE, VoteRequest, VoteResponse,
+        APPEND, Envelope, HELLO, Hello, MEASURE, Measurement, PING, PRE_VOTE, PaddedPing, REPORT, Report,
+        Route, Ticket, VOTE, VoteRequest, VoteResponse,
     },
 };
 
@@ -198,7 +198,7 @@ impl Link {
     /// Returns a member's vote, the end of its log and its report. A loss goes unnoticed for long, so ask again without waiting.
     pub(crate) async fn exchange_reports(&self, to: &Peer, own: Report) -> Result<VoteResponse> {
         let request = VoteRequest { report: Some(own), ..VoteRequest::default() };
-        self.exchange(to, PRE_VOTE, &request, REPLY_TIMEOUT).await
+        self.exchange(to, REPORT, &request, REPLY_TIMEOUT).await
     }
 
     /// The member may wait for others this long before it answers.
@@ -212,7 +212,7 @@ impl Link {
     }
 
     pub(crate) fn send_report(&self, to: &Peer, own: Report) {
-        self.send(to, PRE_VOTE, &VoteRequest { report: Some(own), ..VoteRequest::default() });
+        self.send(to, REPORT, &VoteRequest { report: Some(own), ..VoteRequest::default() });
     }
 
     /// Waits until a member answers. Fails if it refuses.
@@ -225,7 +225,7 @@ impl Link {
         let request = PaddedPing { request: VoteRequest::default(), padding };
 
         loop {
-            let reply = self.call::<IgnoredAny>(to, PRE_VOTE, &request, padding.len()).await;
+            let reply = self.call::<IgnoredAny>(to, PING, &request, padding.len()).await;
             if !is_timeout(&reply) {
                 return reply.map(drop);
             }
@@ -294,7 +294,7 @@ impl Link {
         let mut probes = FuturesUnordered::new();
 
         loop {
-            probes.push(self.exchange::<IgnoredAny>(to, PRE_VOTE, &probe, REPLY_TIMEOUT));
+            probes.push(self.exchange::<IgnoredAny>(to, PING, &probe, REPLY_TIMEOUT));
             let mut answers = probes.by_ref().filter(|reply| ready(!is_timeout(reply))).chain(pending());
 
             if let Either::Left((Some(reply), _)) =

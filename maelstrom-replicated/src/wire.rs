@@ -18,6 +18,10 @@ use crate::format::{
 
 /// Counts the releases that have added types of messages. A member is sent only the types that its [`Report::revision`] has.
 pub(crate) const REVISION: u32 = 1;
+/// The first revision that has [`FETCH_ENTRIES`].
+pub(crate) const FETCH_ENTRIES_REVISION: u32 = 1;
+/// The first revision that has [`MEASURE`].
+pub(crate) const MEASURE_REVISION: u32 = 1;
 
 pub(crate) const OK: &str = "$replicated.ok";
 
@@ -27,16 +31,19 @@ pub(crate) const HELLO: &str = "$replicated.hello";
 pub(crate) const APPEND: &str = "$replicated.append";
 /// A [`VoteRequest`], answered with a [`VoteResponse`].
 pub(crate) const VOTE: &str = "$replicated.vote";
-/// Raft's pre-vote, with the types of a vote. It changes nothing and every release answers it, so it also carries pings and reports.
-/// Only `Link` sends it, with a method for each use.
+/// Raft's pre-vote: asks whether the receiver would grant a [`VOTE`], and has the same types.
 pub(crate) const PRE_VOTE: &str = "$replicated.pre_vote";
+/// Asks for any answer. On the wire it is a pre-vote without a candidate, which changes nothing, and which every release answers.
+pub(crate) const PING: &str = PRE_VOTE;
+/// A [`PING`] with the sender's [`Report`], answered with the receiver's vote, the end of its log and its report.
+pub(crate) const REPORT: &str = PRE_VOTE;
 /// A [`Chunk`], answered with `null`.
 pub(crate) const CHUNK: &str = "$replicated.chunk";
 /// An [`Install`], answered with the receiver's [`Vote`].
 pub(crate) const INSTALL: &str = "$replicated.install";
-/// A [`FetchEntries`], answered with [`Entries`]. It needs revision 1.
+/// A [`FetchEntries`], answered with [`Entries`].
 pub(crate) const FETCH_ENTRIES: &str = "$replicated.fetch_entries";
-/// A number of bytes, answered with a [`Measurement`]. It needs revision 1.
+/// A number of bytes, answered with a [`Measurement`].
 pub(crate) const MEASURE: &str = "$replicated.measure";
 /// A [`Handover`], one-way.
 pub(crate) const HANDOVER: &str = "$replicated.handover";
@@ -97,7 +104,7 @@ pub(crate) enum Appended {
     HigherVote(Vote),
 }
 
-/// The default names no candidate, so as a pre-vote it only asks for the receiver's state.
+/// The default names no candidate, and is the content of a [`PING`].
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct VoteRequest {
     pub(crate) vote: Vote,

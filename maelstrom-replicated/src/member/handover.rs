@@ -21,6 +21,7 @@ use crate::{
     slowdown::factor_for,
     succession::{Reason, tolerated_time},
     timing::{ELECTION_TIMEOUT, POLL_INTERVAL, RPC_TIMEOUT},
+    wire::MEASURE_REVISION,
 };
 
 /// How often a leader looks for a reason to hand over.
@@ -142,7 +143,7 @@ impl Member {
 
                 match known.measured_since(began).and_then(|measurement| measurement.commit_time) {
                     Some(time) => measured.push((time, peer)),
-                    None if known.revision >= 1 => self.ask_for_measurement(peer, bytes),
+                    None if known.revision >= MEASURE_REVISION => self.ask_for_measurement(peer, bytes),
                     // An earlier release can't measure. An append includes its sync, but also the delays of this leader.
                     None if reason == Reason::Slow => {}
                     None => measured.push((self.link.answers(peer.id).append_time, peer)),

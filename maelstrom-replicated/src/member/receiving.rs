@@ -142,6 +142,7 @@ impl Member {
         self.raft.on_vote(request).await
     }
 
+    /// Also answers a [`PING`](crate::wire::PING) and a [`REPORT`](crate::wire::REPORT).
     async fn pre_vote(&self, sender: &Peer, request: VoteRequest) -> Result<VoteResponse> {
         self.disk.learn(request.report.as_ref());
         if request.report.as_ref().is_some_and(|report| report.program.is_some()) {

@@ -1,12 +1,24 @@
 //! Asks other members how far they are: all of them during a [recovery](crate::disk_check), and afterwards the leader, whose
 //! [history](crate::history) has to be this member's. These are rules 8 and 9 of [`safety`](crate::safety).
 //!
-//! A recovery has three phases:
+//! # The phases of a recovery
+//! The *witnesses* are the other voters. Each promise that this disk may have forgotten is known to one of them.
 //!
 //! 1. The member asks its witnesses, until each has answered or is excused. Meanwhile it neither votes nor follows.
 //! 2. It follows a leader, or votes for a candidate, that is as far as the answers demand. Without either, it
 //!    [catches up](super::catching_up) from the witnesses.
 //! 3. Once it is that far itself, it trusts its disk. A proof that the disk is old begins another recovery.
+//!
+//! [`Recovery`] has the state, and decides. `Member::recover` only repeats the same steps in all phases: it reads how far the member is,
+//! ends the recovery if it can, and otherwise catches up and asks again. Each question has its own task, so a silent witness holds up no other.
+//!
+//! # What an answer means
+//! `Member::hear_witness` takes the first of these that applies:
+//!
+//! 1. **A leader that it would follow has another history.** This member has diverged, and stops before that leader changes its copy.
+//! 2. **It was not recovering when it asked.** It only learns the sender's marks and program. A mark can begin a recovery.
+//! 3. **Another witness has another history.** Its vote counts, but not its log, which no leader of this history could ever have.
+//! 4. **Otherwise** its vote and its log count. If they show a vote or an entry of this member that the disk lacks, the disk is old.
 
 use std::{rc::Rc, time::Duration};
 
@@ -18,7 +30,7 @@ use crate::{
     format::{LogId, Members},
     link::{Peer, is_timeout},
     timing::{POLL_INTERVAL, RPC_TIMEOUT},
-    wire::{Append, Report, VoteResponse},
+    wire::{Append, FETCH_ENTRIES_REVISION, Report, VoteResponse},
 };
 
 /// How long a member on a real machine waits for a silent witness. It ends well before a typed client gives up.
@@ -31,6 +43,7 @@ const ANSWER_TIME: Duration = Duration::from_millis(700);
 const COMPARISON_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Member {
+    /// Recovers whenever that is due, and in between compares its history with the leader's. Returns only if Raft has stopped.
     pub(super) async fn check_disk(self: &Rc<Self>) {
         self.disk.check_own_mark();
 
@@ -57,11 +70,16 @@ impl Member {
     /// the leader's entry is still wrong if its term is later than the term of the last applied entry.
     pub(super) fn compare_log(&self, append: &Append) -> Result<()> {
         let Some(applied) = self.replica.header().applied else { return Ok(()) };
-        let own = |index| Some(self.replica.entry(index).ok()??.at);
         let differs = |at: &LogId| {
-            at.index <= applied.index
-                && at.leader_id() != applied.leader_id()
-                && own(at.index).map_or(*at > applied, |own| own != *at)
+            // A later entry may still be replaced, and one leader never contradicts itself.
+            if at.index > applied.index || at.leader_id() == applied.leader_id() {
+                return false;
+            }
+
+            match self.replica.entry(at.index) {
+                Ok(Some(own)) => own.at != *at,
+                _ => *at > applied,
+            }
         };
 
         let mut log_ids = append.previous.iter().chain(append.entries.iter().map(|entry| &entry.at));
@@ -152,7 +170,7 @@ impl Member {
             return Ok(());
         }
 
-        // No leader of this history could ever have the entries of another. A majority decides between the two.
+        // A majority decides between the two histories.
         if has_other_history {
             self.note_answer(&witness, Progress::new(vote, None), None);
             return Ok(());
@@ -168,7 +186,7 @@ impl Member {
         self.note_answer(&witness, progress, report.as_ref());
 
         match last {
-            Some(last) if report.is_some_and(|report| report.revision >= 1) => {
+            Some(last) if report.is_some_and(|report| report.revision >= FETCH_ENTRIES_REVISION) => {
                 self.catch_up_with_log(&witness, last).await
             }
             _ => Ok(()),
@@ -207,6 +225,7 @@ impl Member {
                 return answer;
             }
         }
+        // The name is new, or its node has refused the id, as it does with another disk.
         ask(self.greet(&name).await?.id).await
     }
 

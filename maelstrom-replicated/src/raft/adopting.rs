@@ -27,7 +27,7 @@ impl Consensus {
 
     /// Raises its vote, so that it follows no earlier leader. Fails if its vote is higher, or if its log grows meanwhile.
     pub(crate) async fn adopt_vote(&self, (term, leader): LeaderId) -> Result<()> {
-        let own = self.on_pre_vote(VoteRequest::default()).await?;
+        let own = self.own_state().await?;
         let vote = Vote { term, leader, is_won: false };
 
         // Only a handover overrides the lease of a leader.

@@ -98,10 +98,15 @@ impl Consensus {
         self.0.metrics().borrow_watched().vote.into()
     }
 
-    /// Returns its vote and the end of its log. openraft's metrics lack the id of the last entry, but the answer to a pre-vote has it.
+    /// Returns its vote and the end of its log.
     pub(crate) async fn progress(&self) -> Result<Progress> {
-        let own = self.on_pre_vote(VoteRequest::default()).await?;
+        let own = self.own_state().await?;
         Ok(Progress::new(own.vote, own.last))
+    }
+
+    /// openraft's metrics lack the id of the last entry, but the answer to a pre-vote without a candidate has it.
+    async fn own_state(&self) -> Result<VoteResponse> {
+        self.on_pre_vote(VoteRequest::default()).await
     }
 
     /// Returns the term in which this member leads.

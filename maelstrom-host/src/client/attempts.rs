@@ -1,7 +1,13 @@
 //! The attempts that have no reply yet, and when they count as lost. A long poll would otherwise notice that only at its timeout.
 //!
-//! An attempt is *in doubt* once its way back may be gone: the client or the host has a new connection, or the host has fallen silent.
-//! Only progress depends on this. Its call gets an indefinite error, and decides whether a retry is safe.
+//! An attempt goes through these states, and never back. A reply ends it in either of the first two.
+//!
+//! 1. **Open:** it has been sent. Time alone does not change that, since its handler may wait.
+//! 2. **In doubt:** its way back may be gone. The client or the host has a new connection, or the host has fallen silent.
+//! 3. **Lost:** its call gets an indefinite error. If the attempt can be repeated, that happens once a host is ready for the retry, or
+//!    after [`MAX_DOUBT_TIME`]. Otherwise its reply gets [`GRACE_TIME`] to arrive.
+//!
+//! Only progress depends on this. Nothing here sends a request again: the call decides whether a retry is safe.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -161,7 +161,10 @@ impl Hosts {
 
     /// Fails if members answer, and none of them has a cluster.
     pub(super) fn require_cluster(&self) -> Result<()> {
-        if self.offers().filter_map(|offer| offer.has_cluster).max() == Some(false) {
+        let has_any_with_cluster = self.offers().any(|offer| offer.has_cluster == Some(true));
+        let has_any_without = self.offers().any(|offer| offer.has_cluster == Some(false));
+
+        if has_any_without && !has_any_with_cluster {
             return Err(Error::temporarily_unavailable(
                 "the service has no cluster yet, and waits for its operator's `init` or `restore`",
             ));

@@ -2,6 +2,8 @@
 //!
 //! It can't tell a long poll from a request that was lost without a sign. So it repeats each request from time to time, and its earlier
 //! attempts stay open. Once the key could expire on the way, it sends only [follow-ups](maelstrom::__private::once::Key::FollowUp).
+//!
+//! A typed call does not use these rules: the runtime retries it with its caller's timeout and backoff, as in a simulation.
 
 use std::time::Duration;
 

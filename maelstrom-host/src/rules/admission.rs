@@ -1,4 +1,34 @@
-//! Whether a host may run its node, and take requests.
+//! Whether a host may run its node, and take requests. An operator's slip must neither lose a write nor stop a healthy majority, which
+//! `tests/slips.rs` checks on generated histories.
+//!
+//! A host first listens to the others for [`PROBATION`], and then starts its node. It takes requests while it has no *obstacle*, and its
+//! node is of use. A *refusal* stops it, at any time.
+//!
+//! # Refusals
+//! The first that applies counts. The first three need only the directory, and so come before any report.
+//!
+//! | [`Refusal`] | The operator has |
+//! | --- | --- |
+//! | `OtherService` | forgotten the service's name, or given another service's directory |
+//! | `OtherNode` | mixed up the ids or the directories of two nodes |
+//! | `Replaced` | restored a backup, and kept a host of the earlier cluster; a mark in the directory says so, or else the reports |
+//! | `OtherCluster` | started another cluster's data under this name, such as a staging copy; [`clusters`](super::clusters) says which gives way |
+//! | `SameId` | started one node twice |
+//! | `OtherProgram` | deployed another service's program, which could convert the data for good if it led |
+//!
+//! The cluster comes before the id, because two clusters often use the same ids, and the host that has started first may be the stranger.
+//!
+//! # Obstacles
+//! The host runs on and reports, but takes no requests. Again the first that applies counts. A *plain* node is one that is not replicated.
+//!
+//! | [`Obstacle`] | Of | The operator has |
+//! | --- | --- | --- |
+//! | `LostDirectory` | any node | deleted or moved the directory of this running node, or those of a majority |
+//! | `NotReplicated` | a plain node | deployed a program without `Replicated` to a replicated service |
+//! | `Rival` | a member | started two clusters, of which this one does not go first |
+//! | `PlainService` | any node | started a stray member, or an unrelated plain node, under the name of a plain service |
+//!
+//! In each case, the node would acknowledge writes that the service does not keep.
 
 use std::{fmt, time::Duration};
 
@@ -133,6 +163,7 @@ impl Admission {
     fn remember(&mut self, own: &Report, neighbours: &Neighbours, now: Duration) {
         if let Some(member) = &own.member {
             match (self.claim.cluster, member.cluster) {
+                // A member without a cluster has no data that could be another service's.
                 (_, None) => self.claim = Claim { is_verified: true, ..Claim::default() },
                 // The storage was exchanged, so what the directory has said is void.
                 (Some(stated), Some(found)) if stated.id != found => self.claim = Claim::default(),
@@ -246,9 +277,10 @@ impl<'r> View<'r> {
 
     fn obstacle(&self, has_seen_members_serve: bool) -> Option<Obstacle> {
         let fellows = self.cluster.iter().flat_map(|cluster| &cluster.hosts);
-        if self.own.has_lost_directory
-            || self.is_majority(fellows.filter(|host| host.has_lost_directory).count())
-        {
+        let lost_directories = fellows.filter(|host| host.has_lost_directory).count();
+
+        // Such a majority could commit a write without this member.
+        if self.own.has_lost_directory || self.is_majority(lost_directories) {
             return Some(Obstacle::LostDirectory);
         }
 
@@ -259,12 +291,20 @@ impl<'r> View<'r> {
             return Some(Obstacle::Rival(rival.hosts[0].node.clone()));
         }
 
-        let is_at_home =
-            |cluster: &Cluster<'_>| cluster.is_verified() || cluster.has_served() || cluster.hosts.len() > 1;
-        let may_be_stray = self.own.is_replicated() && !self.cluster.as_ref().is_some_and(is_at_home);
-        let plain =
-            self.others.iter().find(|other| may_be_stray && other.is_plain() && other.takes_requests)?;
+        if !self.may_be_stray_member() {
+            return None;
+        }
+        let plain = self.others.iter().find(|other| other.is_plain() && other.takes_requests)?;
         Some(Obstacle::PlainService(plain.node.clone()))
+    }
+
+    /// Whether nothing shows that this member belongs under the service's name: no directory, no served request, and no second host.
+    /// Only such a member gives way to a plain node, or else one wrong program could stop a cluster.
+    fn may_be_stray_member(&self) -> bool {
+        let belongs_here =
+            |cluster: &Cluster<'_>| cluster.is_verified() || cluster.has_served() || cluster.hosts.len() > 1;
+
+        self.own.is_replicated() && !self.cluster.as_ref().is_some_and(belongs_here)
     }
 
     fn obstacle_of_plain_node(&self, has_seen_members_serve: bool) -> Option<Obstacle> {
@@ -286,17 +326,21 @@ impl<'r> View<'r> {
         });
         let has_plain_served = plain.iter().any(|host| host.claim().has_served);
 
-        self.cluster.is_some()
-            || listed_members.count() >= plain.len()
-            || !self.other_clusters.is_empty() && !has_plain_served
+        let has_directory_of_member = self.cluster.is_some();
+        let are_half_replicated = listed_members.count() >= plain.len();
+        let is_new_beside_cluster = !self.other_clusters.is_empty() && !has_plain_served;
+
+        has_directory_of_member || are_half_replicated || is_new_beside_cluster
     }
 
     fn with_same_id(&self) -> impl Iterator<Item = &'r Report> {
         self.others.iter().copied().filter(|other| other.node == self.own.node)
     }
 
+    /// False while this node knows no members.
     fn is_majority(&self, count: usize) -> bool {
-        self.own.member.as_ref().is_some_and(|member| (1..2 * count).contains(&member.members.len()))
+        let members = self.own.member.as_ref().map_or(0, |member| member.members.len());
+        members > 0 && count > members / 2
     }
 }
 

@@ -1,9 +1,26 @@
-//! The client's [`ClientTransport`] over NATS.
+//! The client's [`ClientTransport`] over NATS. It sends each attempt; `client/attempts.rs` of `maelstrom-host` follows it from there.
 //!
+//! # The subjects of an attempt
 //! The queue group would do, except that a server keeps a silent host in it for seconds, and `nats-server` 2.9 for as long as it has
 //! something to send there. It also knows no leader, to which a follower has to forward each request.
 //!
-//! So a request has several possible subjects, and takes the first that the server permits.
+//! So an attempt takes the first of these that the server permits, without the `direct` ones if the client has chosen no host:
+//!
+//! 1. `direct.HOST.$once`, then `request.$once`, if it has a key. These come first, because earlier hosts know only `$once`.
+//! 2. `direct.HOST.TYPE`, then `request.TYPE`. `$once` carries any type, so not every user may send it. A key then goes into the payload.
+//!
+//! # Why that runs no request twice
+//! A server delivers no message that it refuses, and an attempt goes on to the next subject only after a refusal. Each subject has one
+//! of three [states](Permission):
+//!
+//! - **Unknown:** the attempt is published, and then waits for its refusal. That names only the subject, so no other attempt may leave
+//!   meanwhile, which the `&mut self` of `send` ensures. Without a refusal, the attempt counts as sent, and the subject as assumed.
+//! - **Assumed:** the attempt is published, and counts as sent. If a refusal comes after all, the attempt is lost, and is not repeated here.
+//! - **Refused:** the subject is skipped. After a while it is unknown again, since permissions can change.
+//!
+//! # What serves only earlier releases
+//! Their hosts make no offers, and their configurations of the server let a client publish only requests. So while no offers come, the
+//! client also sends [`DISCOVERY`] to the queue group. Any answer shows that some host takes requests.
 
 use std::{mem::replace, sync::Arc, time::Duration};
 
@@ -114,7 +131,7 @@ impl ClientTransport for Transport {
             return Err(self.refusal(payload.kind()));
         }
 
-        // `$once` comes first, because earlier hosts know only that. But it carries any type, so not every user may send it.
+        // The server refuses `$once`, but may permit the type within.
         let (key, request): (Value, RawPayload<'_>) = (payload.field("key")?, payload.field("request")?);
         let sent = self.send_if_permitted(host, request.kind(), &(key, &request), &inbox).await?;
         sent.ok_or_else(|| self.refusal(request.kind()))
@@ -123,8 +140,9 @@ impl ClientTransport for Transport {
     async fn ask_for_offers(&mut self) {
         self.ask(self.subjects.hosts(), OF_OFFER).await;
 
-        // An earlier configuration of the server lets a client publish only requests.
-        if self.unanswered_questions % DISCOVERY_PERIOD == 1 {
+        // Not with the first question, so a client that gets its offers never sends this.
+        let is_discovery_due = self.unanswered_questions % DISCOVERY_PERIOD == 1;
+        if is_discovery_due {
             self.ask(self.subjects.request(DISCOVERY), OF_DISCOVERY).await;
         }
         self.unanswered_questions += 1;
@@ -155,8 +173,9 @@ impl ClientTransport for Transport {
     fn is_congested(&mut self) -> bool {
         let bytes = self.link.connection.received_bytes();
         let is_receiving = bytes > replace(&mut self.received_bytes, bytes) + CONGESTION_BYTES;
+        let has_whole_message = replace(&mut self.has_received, false);
 
-        !replace(&mut self.has_received, false) && (is_receiving || self.link.connection.is_sending())
+        !has_whole_message && (is_receiving || self.link.connection.is_sending())
     }
 
     fn why_silent(&self) -> Error {
@@ -300,8 +319,9 @@ impl Transport {
         Ok(None)
     }
 
-    /// Returns whether the server refuses the first message on a subject. A refusal names only the subject, so no other message may
-    /// leave meanwhile. The server works in order: once a later question has its answer, no refusal comes any more.
+    /// Returns whether the server refuses the first message on a subject.
+    ///
+    /// The server works in order: once a later question has its answer, no refusal comes any more.
     async fn wait_for_refusal(&self, subject: &str) -> bool {
         let round_trip = async {
             let question =

@@ -8,7 +8,7 @@ use std::{
 
 use futures_util::{FutureExt, StreamExt, stream::FuturesUnordered};
 use maelstrom::{
-    __private::once::{KEYED, Key, REFUSALS, RETRY_TIME, Session, Sessions},
+    __private::once::{KEYED, Key, RETRY_TIME, Session, Sessions},
     Context, Error, ErrorCode, Result,
     testing::Participant,
 };
@@ -57,12 +57,8 @@ impl KeyedCall<'_> {
         let key = session.as_ref().map_or_else(new_name, |session| session.key().plain_form());
         let outcome = self.run(&key, &mut session, self.retries(RETRY_TIME)).await;
 
-        let code = outcome.as_ref().err().map(Error::code);
-        if was_numbered && code.is_none_or(|code| code != ErrorCode::Timeout && !REFUSALS.contains(&code)) {
-            match session {
-                Some(session) => sessions.give_back(session),
-                None => sessions.note_refusal(self.ctx.now()),
-            }
+        if was_numbered {
+            sessions.end_call(self.ctx.now(), session, outcome.as_ref().err());
         }
         outcome
     }

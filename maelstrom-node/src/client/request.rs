@@ -236,11 +236,9 @@ impl Request {
             }
         };
 
-        if was_numbered && is_answer(&outcome) {
-            match numbering {
-                Some(numbering) => self.runtime.keys.sessions.give_back(numbering.session),
-                None => self.runtime.keys.sessions.note_refusal(self.runtime.now()),
-            }
+        if was_numbered {
+            let session = numbering.map(|numbering| numbering.session);
+            self.runtime.keys.sessions.end_call(self.runtime.now(), session, outcome.as_ref().err());
         }
 
         outcome.map_err(|error| {
@@ -307,14 +305,6 @@ impl Request {
         }
         Ok(reply)
     }
-}
-
-/// Whether the handler of a keyed call has ended, so that the caller needs its stored reply no more.
-fn is_answer(outcome: &Result<Box<str>>) -> bool {
-    outcome
-        .as_ref()
-        .err()
-        .is_none_or(|error| error.code() != ErrorCode::Timeout && !REFUSALS.contains(&error.code()))
 }
 
 fn is_transient(error: &Error) -> bool {

@@ -26,10 +26,10 @@ pub(crate) use self::{
     digest::Digest,
     ledger::{Found, Ledger, Place, Request},
     table::{Entry, Outcome},
-    wire::{KeyedRequest, is_unavailable},
+    wire::{KeyedRequest, check_key, is_unavailable},
 };
 pub use self::{
     ledger::RETRY_TIME,
     sessions::{Session, Sessions},
-    wire::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, check_key},
+    wire::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS},
 };

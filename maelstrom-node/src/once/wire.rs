@@ -67,7 +67,7 @@ pub enum Key<'k> {
 ///
 /// # Errors
 /// Code 12 if it is empty or too long.
-pub fn check_key(key: &str) -> Result<()> {
+pub(crate) fn check_key(key: &str) -> Result<()> {
     match key.len() {
         1..=MAX_KEY_BYTES => Ok(()),
         bytes => Err(Error::malformed_request(format_args!(

@@ -17,7 +17,8 @@ use std::{
     time::Duration,
 };
 
-use super::Key;
+use super::{Key, REFUSALS};
+use crate::error::{Error, ErrorCode};
 
 /// After a service has refused numbered keys, a caller makes plain ones for this long.
 const PLAIN_TIME: Duration = Duration::from_secs(10);
@@ -46,14 +47,19 @@ impl Sessions {
         Some(self.idle.borrow_mut().pop().unwrap_or_else(|| Session { name: new_name(), number: 0 }))
     }
 
-    /// Takes back the session of a call that has been answered.
-    pub fn give_back(&self, session: Session) {
-        self.idle.borrow_mut().push(Session { number: session.number + 1, ..session });
-    }
+    /// Ends a call that has taken a session. The call has dropped that session if its key had to take the plain form.
+    pub fn end_call(&self, now: Duration, session: Option<Session>, error: Option<&Error>) {
+        // After a timeout or a refusal the handler may still run, so its entry has to stay.
+        let is_answered =
+            error.map(Error::code).is_none_or(|code| code != ErrorCode::Timeout && !REFUSALS.contains(&code));
+        if !is_answered {
+            return;
+        }
 
-    /// Notes that the service has refused a numbered key, and taken its plain form.
-    pub fn note_refusal(&self, now: Duration) {
-        self.plain_until.set(now + PLAIN_TIME);
+        match session {
+            Some(session) => self.idle.borrow_mut().push(Session { number: session.number + 1, ..session }),
+            None => self.plain_until.set(now + PLAIN_TIME),
+        }
     }
 }
 

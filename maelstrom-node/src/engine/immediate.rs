@@ -34,9 +34,9 @@ impl AnyEngine {
 
             // An event holds no message, so a full backlog must not refuse it.
             let line = self.runtime().input.line.take();
-            for immediate in self.timers.take_immediate() {
+            for immediate in self.timers().take_immediate() {
                 if self.admit_to_round(&immediate, round)
-                    && let Some(event) = self.timers.pop(immediate.key)
+                    && let Some(event) = self.timers().pop(immediate.key)
                 {
                     self.run_event_handler(event, None);
                 }
@@ -48,7 +48,7 @@ impl AnyEngine {
     /// The events of `#[init]` wait for the state. Handlers still reply while the node shuts down, so their events run too.
     #[inline]
     pub(super) fn has_immediate_events(&self) -> bool {
-        self.timers.has_immediate()
+        self.timers().has_immediate()
             && self.outcome.is_none()
             && matches!(self.phase, Phase::Running | Phase::ShuttingDown { .. })
     }

@@ -68,7 +68,7 @@ impl AnyEngine {
 
         let mut deadlines = observation.earlier_deadlines.borrow_mut();
         deadlines.clear();
-        self.timers.list_deadlines(&mut deadlines);
+        self.timers().list_deadlines(&mut deadlines);
         self.runtime().sleepers.list_deadlines(&mut deadlines);
         self.runtime().links.list_deadlines(&mut deadlines);
         self.shared.whole.durable.schedule.list_deadlines(self.runtime(), &mut deadlines);
@@ -144,7 +144,7 @@ impl AnyEngine {
         let fingerprints = runtime.fingerprints()?;
 
         let mut hasher = StableHasher::default();
-        self.timers.hash_pending(now, &mut hasher);
+        self.timers().hash_pending(now, &mut hasher);
         if runtime.observed.is_time_frozen.get() {
             runtime.sleepers.hash_unordered(now, &mut hasher);
         } else {
@@ -182,7 +182,7 @@ impl AnyEngine {
         let (runtime, fingerprints) = (self.runtime(), self.runtime().fingerprints()?);
         let mut hasher = HashWriter::default();
         state.hash(&mut hasher.0);
-        self.timers.describe(&mut hasher).ok()?;
+        self.timers().describe(&mut hasher).ok()?;
         runtime.sleepers.describe(runtime.now(), &mut hasher).ok()?;
         write!(hasher, "{:?}", runtime.store.snapshot()).ok()?;
         runtime.links.hash_pending(runtime.now(), &mut hasher.0);

@@ -50,9 +50,9 @@ impl AnyEngine {
     pub fn restart_recurring_timers(&mut self) {
         let Some(node) = &self.state else { return };
 
-        self.timers.stop_recurring();
+        self.timers().stop_recurring();
         // It fails only for an interval that has become zero, with which the copy would not have started.
-        self.timers.start(node.timers()).ok();
+        self.timers().start(node.timers()).ok();
     }
 
     /// Returns the time of the last step.

@@ -7,13 +7,13 @@ mod requests;
 mod status;
 pub mod stored;
 
-use maelstrom::{Error, RawPayload, Result};
+use maelstrom::{__private::wrapper::REPLICATION_PREFIX, Error, RawPayload, Result};
 use serde::{Serialize, de::DeserializeOwned};
 
 pub use self::{requests::*, status::*};
 
 /// The beginning of each message type that is for a member, and not for its service.
-pub const PREFIX: &str = "$replicated.";
+pub const PREFIX: &str = REPLICATION_PREFIX;
 
 /// The fields of a request.
 pub trait Request: Serialize + DeserializeOwned {

@@ -25,7 +25,7 @@ pub use crate::{
         catalog::{Names, StoredFields, version_set_by},
         version::{Versions, nested_version, program_versions},
     },
-    runtime::{identity::Deployment, undelivered::undelivered},
+    runtime::{identity::Deployment, payload_check::REPLICATION_PREFIX, undelivered::undelivered},
     storage::{
         nested::{Nested, chunks, nested_snapshot, part_bytes},
         offline::{StoredData, read_directory},

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// What the types begin with that only the members and the operator of a replicated service send.
-const REPLICATION_PREFIX: &str = "$replicated.";
+pub const REPLICATION_PREFIX: &str = "$replicated.";
 
 #[derive(Clone, Copy)]
 pub(crate) struct PayloadCheck {

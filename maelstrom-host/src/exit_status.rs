@@ -1,12 +1,11 @@
 //! The exit status of a host or a gateway, which tells its supervisor whether to start it again.
 
-use std::{
-    io::{self, Write},
-    process::ExitCode,
-};
+use std::process::ExitCode;
 
 use maelstrom::{Error, ErrorCode, Result};
 use tracing::error;
+
+use crate::console::note;
 
 /// The failure lasts until an operator acts.
 const LASTING: u8 = 1;
@@ -28,7 +27,7 @@ pub fn of(settings: Result<()>, run: impl FnOnce() -> Result<()>) -> ExitCode {
 /// Prints the error of a command that a person has typed.
 pub fn of_command(outcome: Result<ExitCode>) -> ExitCode {
     outcome.unwrap_or_else(|error| {
-        writeln!(io::stderr(), "error: {}", error.text()).ok();
+        note(format_args!("error: {}", error.text()));
         ExitCode::FAILURE
     })
 }

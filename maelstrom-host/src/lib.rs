@@ -25,6 +25,8 @@ mod transport;
 #[cfg(feature = "hosting")]
 mod command_line;
 #[cfg(feature = "hosting")]
+mod console;
+#[cfg(feature = "hosting")]
 mod crashes;
 #[cfg(feature = "hosting")]
 mod exit_status;

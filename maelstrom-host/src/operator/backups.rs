@@ -16,9 +16,12 @@ pub(super) use self::{checked::CheckedBackup, destination::Destination, director
 use super::{
     Operator, RETRY_TIMEOUT,
     backup_file::{Header, Source, Summary},
-    commands::note,
 };
-use crate::{names::check_id, transport::OperatorTransport};
+use crate::{
+    console::{note, warn},
+    names::check_id,
+    transport::OperatorTransport,
+};
 
 /// How long a named member may take to appear. The name may be misspelt, so this is short.
 const START_TIME: Duration = Duration::from_secs(3);
@@ -52,7 +55,7 @@ impl<T: OperatorTransport> Operator<T> {
 
         let ranking = self.rank_members(&roll).await;
         if let Some((best, _)) = ranking.first().filter(|(_, end)| !ranking.contains(&(member, *end))) {
-            note(format_args!("warning: the most advanced member that answers is {best}, not {member}."));
+            warn(format_args!("the most advanced member that answers is {best}, not {member}."));
         }
 
         let begun = self.retry(RETRY_TIMEOUT, async || self.call(member, &BeginLocalBackup {}).await).await;

@@ -1,11 +1,6 @@
 //! The command line of each of an operator's commands, and what it prints.
 
-use std::{
-    fmt,
-    io::{self, Write},
-    path::PathBuf,
-    process::ExitCode,
-};
+use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Args, Subcommand};
 use maelstrom::{NodeId, Result};
@@ -14,7 +9,11 @@ use super::{
     Operator,
     backups::{CheckedBackup, Destination, back_up_directory},
 };
-use crate::{names::service_name, transport::OperatorTransport};
+use crate::{
+    console::{note, print},
+    names::service_name,
+    transport::OperatorTransport,
+};
 
 #[derive(Subcommand)]
 pub enum OperatorCommand {
@@ -151,14 +150,4 @@ fn print_members(members: &[NodeId]) {
         "The members are {}.",
         members.iter().map(NodeId::as_str).collect::<Vec<_>>().join(", ")
     ));
-}
-
-/// Unlike `println!`, it does not panic if stdout is closed.
-fn print(line: impl fmt::Display) {
-    writeln!(io::stdout(), "{line}").ok();
-}
-
-/// Prints a remark on stderr, because stdout may carry a backup.
-pub(super) fn note(line: impl fmt::Display) {
-    writeln!(io::stderr(), "{line}").ok();
 }

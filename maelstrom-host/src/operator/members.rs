@@ -137,22 +137,6 @@ impl<T: OperatorTransport> Operator<T> {
     }
 }
 
-/// Waits for a single node, and bootstraps its cluster if it is replicated and has none.
-pub(crate) async fn init_if_new<T: OperatorTransport>(
-    service: Option<&str>,
-    connect: impl AsyncFn() -> Result<T>,
-) -> Result<()> {
-    let operator = Operator::connect(service, connect).await?;
-
-    loop {
-        match operator.call_the_roll().await.ok().and_then(|mut roll| roll.0.pop()) {
-            Some(report) if report.is_plain() || report.cluster_id().is_some() => return Ok(()),
-            Some(report) if report.is_replicated() => return operator.init().await.map(drop),
-            _ => sleep(PAUSE).await,
-        }
-    }
-}
-
 fn voters(membership: Membership) -> Vec<NodeId> {
     membership.voters.into_iter().map(NodeId::from).collect()
 }

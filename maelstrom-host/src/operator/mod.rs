@@ -5,6 +5,8 @@ mod backups;
 mod commands;
 mod members;
 mod progress;
+#[cfg(feature = "cli")]
+mod single;
 mod status;
 
 use std::{
@@ -18,9 +20,9 @@ use maelstrom_admin::Request;
 use tokio::time::{sleep, timeout};
 
 pub use self::commands::{OperatorCommand, operate};
-#[cfg(feature = "cli")]
-pub(crate) use self::members::init_if_new;
 use self::progress::{Progress, QUIET_TIME};
+#[cfg(feature = "cli")]
+pub(crate) use self::single::operate_single;
 use crate::{
     names::service_name,
     report::Report,
@@ -188,6 +190,7 @@ impl<T: OperatorTransport> Operator<T> {
     }
 }
 
+/// Waits for a server that is starting. Unlike [`Operator::retry`], it counts from the first attempt, and gives up after a timeout.
 async fn open_connection<T>(connect: impl AsyncFn() -> Result<T>) -> Result<T> {
     let began = Instant::now();
 

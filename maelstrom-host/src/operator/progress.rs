@@ -3,12 +3,13 @@
 use std::{
     cell::Cell,
     fmt,
-    io::{self, Write},
     pin::pin,
     time::{Duration, Instant},
 };
 
 use tokio::time::timeout;
+
+use crate::console::note;
 
 /// A shorter wait is not worth a line.
 pub(super) const QUIET_TIME: Duration = Duration::from_secs(3);
@@ -27,7 +28,7 @@ impl Progress {
 
         if is_new || self.last_line.get().is_none_or(|time| time.elapsed() >= LINE_INTERVAL) {
             self.last_line.set(Some(Instant::now()));
-            writeln!(io::stderr(), "waiting: {cause}").ok();
+            note(format_args!("waiting: {cause}"));
         }
     }
 

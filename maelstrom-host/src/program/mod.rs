@@ -7,7 +7,6 @@ mod templates;
 
 use std::{
     env,
-    io::{self, Write},
     net::SocketAddr,
     path::{Path, PathBuf},
     process::ExitCode,
@@ -23,10 +22,12 @@ use self::{
 };
 use crate::{
     command_line::{block_on, parse, resolve},
+    console::{print, warn},
     direct::{certificate::Role, folder::Folder, links::Routes, members::Members, operator::Transport},
     exit_status, logging,
     names::given_name,
     operator::{OperatorCommand, operate},
+    rules::ID_RULE,
 };
 
 const COPY: &str = "Copy the folders to their machines again. No program needs a restart.";
@@ -157,7 +158,7 @@ pub fn main() -> ExitCode {
             exit_status::of(Ok(()), || block_on(run_member(&folder, data, listen, node)))
         }
         Command::Folders(command) => exit_status::of_command(change_folders(command).map(|next_step| {
-            writeln!(io::stdout(), "{next_step}").ok();
+            print(next_step);
             ExitCode::SUCCESS
         })),
         Command::Operator(command) => {
@@ -223,28 +224,22 @@ fn warn_of_ids(members: &Members) {
     if let Some((one, other)) =
         members.ids().zip(members.ids().skip(1)).find(|(one, other)| one.role() != other.role())
     {
-        warn(&format!(
-            "{one} and {other} can't be members of one replicated service, whose ids may differ only in a number at their end"
-        ));
+        warn(format_args!("{one} and {other} can't be members of one replicated service, because {ID_RULE}"));
     }
 }
 
 fn warn_of_changes(former: &Members, members: &Members) {
     for (id, old) in former.ids().zip(former.addresses()) {
         match members.address_of(id) {
-            None => warn(&format!(
+            None => warn(format_args!(
                 "{id} is no longer listed, so the new folders lock it out. If it is still a member, run this again with all members"
             )),
             Some(new) if (new.port, new.loopback()) != (old.port, old.loopback()) => {
-                warn(&format!("the host of {id} listens at {new} only from its next start"));
+                warn(format_args!("the host of {id} listens at {new} only from its next start"));
             }
             Some(_) => {}
         }
     }
-}
-
-fn warn(text: &str) {
-    writeln!(io::stderr(), "warning: {text}").ok();
 }
 
 async fn run_operator(command: OperatorCommand, path: Option<&Path>) -> Result<ExitCode> {

@@ -11,13 +11,13 @@ use std::{
 };
 
 use clap::Args;
-use futures_util::{FutureExt, StreamExt, future::FusedFuture};
+use futures_util::{FutureExt, future::FusedFuture};
 use maelstrom::{Error, NodeId, Result};
 use tokio::{
     net::TcpListener,
     select,
     sync::{Mutex, mpsc, oneshot},
-    time::{sleep, timeout},
+    time::timeout,
 };
 use tracing::info;
 
@@ -37,14 +37,11 @@ use crate::{
     http_server::listen,
     identity::Identity,
     names::{given_name, service_name},
-    operator::init_if_new,
-    report::Report,
-    transport::OperatorTransport,
+    operator::operate_single,
 };
 
 /// Longer than a gateway takes to stop. One that was still starting has missed the signal.
 const GATEWAY_STOP_TIME: Duration = Duration::from_secs(7);
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Args)]
 pub(super) struct NodeArguments {
@@ -139,13 +136,14 @@ async fn run(hosting: Hosting, http: SocketAddr, network: Option<(TcpListener, F
     let mut gateway =
         pin!(run_gateway(http, service_name(service.as_deref())?.to_owned(), routes.clone()).fuse());
     let host = host::run(hosting, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
+    let connect = || direct::operator::Transport::connect(routes.clone());
 
     // The host comes first, so no signal can stop only the gateway.
     select! {
         biased;
         outcome = Box::pin(host) => outcome?,
         Err(error) = &mut gateway => return Err(error),
-        Err(error) = Box::pin(operate_single(service.as_deref(), &routes)), if routes.folder.is_none() => return Err(error),
+        Err(error) = Box::pin(operate_single(service.as_deref(), connect)), if routes.folder.is_none() => return Err(error),
     }
 
     if gateway.is_terminated() {
@@ -165,30 +163,6 @@ async fn run_gateway(address: SocketAddr, service: String, routes: Routes) -> Re
     thread::Builder::new().name("maelstrom-gateway".to_owned()).spawn(|| ending.send(block_on(serve())))?;
 
     ended.await.unwrap_or_else(|_| Err(Error::crash("the gateway has panicked")))
-}
-
-/// Founds the cluster of a single member, which has nobody whose data it could miss. Fails for one of several, which could never serve.
-async fn operate_single(service: Option<&str>, routes: &Routes) -> Result<()> {
-    let connect = || direct::operator::Transport::connect(routes.clone());
-    init_if_new(service, connect).await?;
-
-    let transport = connect().await?;
-    loop {
-        let answer = transport.call_the_roll().await?.next().await;
-
-        match answer.and_then(|answer| serde_json::from_slice::<Report>(&answer).ok()) {
-            Some(report) if report.is_plain() || report.has_leader() => return Ok(()),
-            Some(Report { node, member: Some(member), .. })
-                if member.members.keys().any(|id| *id != node) =>
-            {
-                return Err(Error::precondition_failed(format_args!(
-                    "the directory belongs to {node}, which is one of several members: start it with `run`. If the others are lost, \
-                     save its data with `backup FILE --directory DIR`, and `restore` that"
-                )));
-            }
-            _ => sleep(POLL_INTERVAL).await,
-        }
-    }
 }
 
 /// Listens on all interfaces, since the listed address may be that of a router. An address of loopback stays on loopback.

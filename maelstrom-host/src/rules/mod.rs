@@ -21,6 +21,8 @@ mod serving;
 #[cfg(test)]
 mod tests;
 
+#[cfg(feature = "cli")]
+pub(crate) use self::roll::ID_RULE;
 pub(crate) use self::{
     admission::{Admission, Contents, Decision, Refusal},
     health::{Checks, Health},

@@ -11,7 +11,7 @@ use crate::report::{NodeState, Report, slowdown};
 /// The least slowdown while a member is too busy to report one, or sits out its startup wait.
 const BUSY_SLOWDOWN: u32 = 3;
 
-pub(super) const ID_RULE: &str =
+pub(crate) const ID_RULE: &str =
     "the ids of a service's members may differ only in a number at their end, such as n1,n2,n3";
 
 /// The reports, sorted by the names of their nodes.

@@ -11,12 +11,10 @@ use maelstrom_admin::stored::LocalCopy;
 
 use super::Destination;
 use crate::{
+    console::{note, warn},
     identity::Identity,
     names::service_name,
-    operator::{
-        backup_file::{Header, Source, Summary},
-        commands::note,
-    },
+    operator::backup_file::{Header, Source, Summary},
 };
 
 pub(in crate::operator) fn back_up_directory(
@@ -90,7 +88,7 @@ fn service_of(directory: &Path, service: Option<&str>) -> Result<String> {
         unknown => {
             // A damaged name must not keep the data in, and the medium may be read-only.
             if let Err(error) = unknown {
-                note(format_args!("warning: {}", error.text()));
+                warn(error.text());
             }
             if service.is_none() {
                 note(

@@ -90,8 +90,8 @@ impl Finding {
         Warning { text: self.to_string(), kind: WarningKind::UnseenError }
     }
 
-    fn remedy(&self) -> &'static str {
-        match (&self.flaw, &self.subject) {
+    fn remedy(&self) -> String {
+        let advice = match (&self.flaw, &self.subject) {
             (flaw, Subject::Delta { .. }) if flaw.is_addition() => {
                 "the node keeps it and passes it on, but sees it only in a version that can read it"
             }
@@ -129,6 +129,13 @@ impl Finding {
                 "keep the type of a field, and add another one with a `default`; or read both forms, with \
                  `deserialize_with`"
             }
+        };
+
+        match self.subject {
+            Subject::Stored { before: Some(_), .. } => {
+                format!("{advice}; a conversion has to read old data with its old type")
+            }
+            _ => advice.to_owned(),
         }
     }
 }
@@ -160,11 +167,6 @@ impl fmt::Display for Finding {
         if self.is_refusal() && self.weight == Weight::Problem {
             f.write_str(", and the sender passed that error on to a client")?;
         }
-        write!(f, "\n{}", self.remedy())?;
-
-        if let Subject::Stored { before: Some(_), .. } = self.subject {
-            f.write_str("; a conversion has to read old data with its old type")?;
-        }
-        Ok(())
+        write!(f, "\n{}", self.remedy())
     }
 }

@@ -195,7 +195,7 @@ impl Sample {
 
         for _ in 0..self.operations {
             let client = random.index(SAMPLED_CLIENTS);
-            clients[client].push(nodes[random.index(nodes.len())]);
+            clients[client].push(random.one_of(nodes));
         }
         clients
     }

@@ -84,6 +84,11 @@ impl Stream {
         usize::try_from(self.below(len as u64)).expect("it is below a length")
     }
 
+    /// Draws one of these values, of which there must be at least one.
+    pub(crate) fn one_of<T: Clone>(&mut self, values: &[T]) -> T {
+        values[self.index(values.len())].clone()
+    }
+
     /// Draws a number from 0 (inclusive) to 1 (exclusive).
     pub fn fraction(&mut self) -> f64 {
         #[expect(clippy::cast_precision_loss, reason = "53 bits are what a float has")]

@@ -10,7 +10,7 @@ use super::{
     memory::{Known, Memory},
     name::{Name, Words},
     shape::{Shape, key_of},
-    style::{Style, pick, weighted},
+    style::{Style, weighted},
 };
 use crate::{Value, base::random::Stream};
 
@@ -87,7 +87,7 @@ impl<'a> Arguments<'a> {
             Shape::Unknown | Shape::Integer(_) | Shape::Text(_) => self.leaf(name, shape),
             Shape::Exactly(value) => value.clone(),
             Shape::Given(values) => {
-                let value = pick(self.random, values).clone();
+                let value = self.random.one_of(values);
                 self.note(name, value, None)
             }
             Shape::OneOf(shapes) => {
@@ -112,7 +112,7 @@ impl<'a> Arguments<'a> {
     }
 
     fn length(&mut self, depth: usize) -> usize {
-        *pick(self.random, if depth < DEEP { &[0, 1, 1, 1, 1, 2, 2, 2, 3, 5] } else { &[0, 1] })
+        self.random.one_of(if depth < DEEP { &[0, 1, 1, 1, 1, 2, 2, 2, 3, 5] } else { &[0, 1] })
     }
 
     fn leaf(&mut self, name: Name, shape: &Shape) -> Value {
@@ -158,7 +158,7 @@ impl<'a> Arguments<'a> {
             (Value::String(text), 0) => text.to_uppercase().into(),
             (Value::String(text), 1) => format!("{text}a").into(),
             (Value::String(text), _) => format!("{text}/a").into(),
-            _ => value.as_i64().unwrap_or_default().saturating_add(*pick(self.random, &[-1, 1])).into(),
+            _ => value.as_i64().unwrap_or_default().saturating_add(self.random.one_of(&[-1, 1])).into(),
         }
     }
 
@@ -196,8 +196,8 @@ impl<'a> Arguments<'a> {
             prefer(&mut candidates, &|(_, call)| call.iter().any(is_drawn));
         }
 
-        let recent = *pick(self.random, &[1, 3, 8, usize::MAX]);
-        let (known, call) = *pick(self.random, &candidates[candidates.len().saturating_sub(recent)..]);
+        let recent = self.random.one_of(&[1, 3, 8, usize::MAX]);
+        let (known, call) = self.random.one_of(&candidates[candidates.len().saturating_sub(recent)..]);
         if !self.is_follow_up {
             self.source = Some(call);
         }

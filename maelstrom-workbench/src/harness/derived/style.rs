@@ -39,13 +39,13 @@ impl Style {
     pub(super) fn draw(random: &mut Stream, suggested: &[Format]) -> Self {
         Self {
             salt: random.below(u64::MAX),
-            pool: *pick(random, &[1, 2, 2, 3, 3, 4, 12]),
+            pool: random.one_of(&[1, 2, 2, 3, 3, 4, 12]),
             has_one_scale: random.coin(),
-            boundaries: *pick(random, &[0.0, 0.04, 0.2]),
-            extremes: *pick(random, &[0.0, 0.0, 0.0, 0.1]),
-            novelty: *pick(random, &[1.0, 2.0, 5.0]),
-            follow_ups: *pick(random, &[0.0, 0.5, 0.75]),
-            common_format: (!suggested.is_empty() && random.coin()).then(|| *pick(random, suggested)),
+            boundaries: random.one_of(&[0.0, 0.04, 0.2]),
+            extremes: random.one_of(&[0.0, 0.0, 0.0, 0.1]),
+            novelty: random.one_of(&[1.0, 2.0, 5.0]),
+            follow_ups: random.one_of(&[0.0, 0.5, 0.75]),
+            common_format: (!suggested.is_empty() && random.coin()).then(|| random.one_of(suggested)),
         }
     }
 
@@ -59,14 +59,14 @@ impl Style {
     pub(super) fn boundary(&self, shape: &Shape, random: &mut Stream) -> Option<Value> {
         match *shape {
             Shape::Integer(Integers { min, max }) if random.fraction() < self.extremes => {
-                Some((*pick(random, &[max, max, max - 1, max / 2 + 1, min])).into())
+                Some(random.one_of(&[max, max, max - 1, max / 2 + 1, min]).into())
             }
             Shape::Integer(integers) if random.fraction() < self.boundaries => {
-                Some(integers.nearest(*pick(random, &[0, 0, -1, -5])).into())
+                Some(integers.nearest(random.one_of(&[0, 0, -1, -5])).into())
             }
             Shape::Text(_) if random.fraction() < self.boundaries => {
                 let long = format!("a{}", "é".repeat(150));
-                Some((*pick(random, &["", "", "A", "A", "ab", " a", "a/b", "a:b", "é", "é", &long])).into())
+                Some(random.one_of(&["", "", "A", "A", "ab", " a", "a/b", "a:b", "é", "é", &long]).into())
             }
             _ => None,
         }
@@ -87,8 +87,8 @@ impl Style {
             0..=3 => 1 + random.below(3),
             4 => 1 + random.below(10),
             5 => 1 + random.below(100),
-            6 => *pick(random, &[10, 50, 100, 500]),
-            _ => *pick(random, &[1_000, 2_000, 10_000, 60_000]),
+            6 => random.one_of(&[10, 50, 100, 500]),
+            _ => random.one_of(&[1_000, 2_000, 10_000, 60_000]),
         });
 
         if name.is_in_milliseconds && number < 1_000 && random.fraction() < 0.7 {
@@ -113,19 +113,15 @@ impl Style {
         let suggested = name.format.filter(|_| self.choice("formats", 5) > 0).or(self.common_format);
 
         let format = match suggested {
-            _ if is_refused && random.coin() => *pick(random, readable),
+            _ if is_refused && random.coin() => random.one_of(readable),
             Some(format) if readable.contains(&format) => format,
             _ if readable[0] == Format::LETTER => Format::LETTER,
             _ => readable[self.choice("readable", readable.len())],
         };
 
-        let pattern = *pick(random, format.patterns());
+        let pattern = random.one_of(format.patterns());
         formats::fill(pattern, || random.index(self.pool))
     }
-}
-
-pub(super) fn pick<'l, T>(random: &mut Stream, list: &'l [T]) -> &'l T {
-    &list[random.index(list.len())]
 }
 
 /// Returns an index with a probability in proportion to its weight.

@@ -121,7 +121,7 @@ fn grown_ring(n: usize, random: &mut Stream) -> BlockedLinks {
             break;
         }
         let candidates: Vec<usize> = (0..n).filter(|node| degree[*node] == least).collect();
-        let a = candidates[random.index(candidates.len())];
+        let a = random.one_of(&candidates);
         let mut others: Vec<usize> = (0..n).filter(|node| !connected[a][*node]).collect();
         random.shuffle(&mut others);
         let b = others

@@ -98,8 +98,8 @@ impl TimeJump {
 impl DrawnJumps {
     pub(super) fn new(random: &mut Stream) -> Self {
         Self {
-            interval_factor: INTERVAL_FACTORS[random.index(INTERVAL_FACTORS.len())],
-            longest_s: LONGEST_JUMPS[random.index(LONGEST_JUMPS.len())],
+            interval_factor: random.one_of(&INTERVAL_FACTORS),
+            longest_s: random.one_of(&LONGEST_JUMPS),
             total_s: 0,
         }
     }

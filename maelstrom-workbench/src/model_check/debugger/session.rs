@@ -122,7 +122,7 @@ impl ByHand {
                 (false, _) => deliveries,
             };
 
-            at = self.choose(at, *candidates[random.index(candidates.len())]);
+            at = self.choose(at, *random.one_of(&candidates));
             if self.is_invalid(at) {
                 break;
             }

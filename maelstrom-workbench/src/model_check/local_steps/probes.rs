@@ -84,7 +84,7 @@ impl Probes {
             }
             self.next += 1;
         }
-        (!merges.is_empty()).then(|| merges[self.random.index(merges.len())])
+        (!merges.is_empty()).then(|| self.random.one_of(merges))
     }
 
     /// Prefers merges that no probe has taken.

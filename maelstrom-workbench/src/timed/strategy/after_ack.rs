@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Conditions, Controls, Named, Stimulus, Strategy, Test, one_of};
+use super::{Conditions, Controls, Named, Stimulus, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const AFTER_ACK: &Named = &Named { name: "after-ack", lack: Test::lack_for_cuts, draw };
@@ -25,12 +25,12 @@ struct AfterAck {
 
 fn draw(random: &mut Stream) -> Box<dyn Strategy> {
     Box::new(AfterAck {
-        probability: one_of(random, &[0.05, 0.2]),
-        max_cut: Duration::from_millis(one_of(random, &[1_400, 6_000])),
-        kind_of_cut: one_of(random, &[FaultKind::Hold, FaultKind::Partition]),
-        crash_probability: one_of(random, &[0.0, 0.5, 1.0]),
+        probability: random.one_of(&[0.05, 0.2]),
+        max_cut: Duration::from_millis(random.one_of(&[1_400, 6_000])),
+        kind_of_cut: random.one_of(&[FaultKind::Hold, FaultKind::Partition]),
+        crash_probability: random.one_of(&[0.0, 0.5, 1.0]),
         crashes_all: random.coin(),
-        share_of_writes: one_of(random, &[0.2, 1.0]),
+        share_of_writes: random.one_of(&[0.2, 1.0]),
     })
 }
 
@@ -78,7 +78,7 @@ impl AfterAck {
 
             let last = &messages[messages.len().saturating_sub(LAST_WORDS)..];
             if !last.is_empty() {
-                let (place, _) = last[controls.random().index(last.len())];
+                let (place, _) = controls.random().one_of(last);
                 controls.copy(node, place, Duration::from_micros(1));
             }
         }

@@ -1,6 +1,6 @@
 //! Kills between a write and its reply: does a retry take effect a second time?
 
-use super::{Conditions, Controls, Named, Stimulus, Strategy, Test, one_of};
+use super::{Conditions, Controls, Named, Stimulus, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const BEFORE_REPLY: &Named = &Named { name: "before-reply", lack, draw };
@@ -26,8 +26,8 @@ fn lack(test: &Test) -> Option<&'static str> {
 
 fn draw(random: &mut Stream) -> Box<dyn Strategy> {
     Box::new(BeforeReply {
-        with_reply: one_of(random, &[0.3, 0.7]),
-        without_reply: one_of(random, &[0.02, 0.3]),
+        with_reply: random.one_of(&[0.3, 0.7]),
+        without_reply: random.one_of(&[0.02, 0.3]),
     })
 }
 

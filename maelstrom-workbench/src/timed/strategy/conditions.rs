@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Named, Steering, one_of};
+use super::{Named, Steering};
 use crate::{
     base::random::Stream,
     harness::{
@@ -67,8 +67,8 @@ impl Test {
         };
 
         let mut conditions = self.under_strategy(strategy);
-        let share = one_of(random, &[0.0, 0.0, 0.5]);
-        let interval = Duration::from_millis(one_of(random, &[150, 600, 2_500]));
+        let share = random.one_of(&[0.0, 0.0, 0.5]);
+        let interval = Duration::from_millis(random.one_of(&[150, 600, 2_500]));
         for fault in self.tolerance.faults().iter().filter(|fault| !is_controlled(fault)) {
             if random.fraction() < share {
                 conditions.set(fault.interval_at_most(interval));
@@ -104,13 +104,13 @@ impl Conditions {
     /// Draws the rate, the length and the latency. Operations overlap more if they follow each other sooner, and if they
     /// take longer.
     pub(super) fn vary_load(&mut self, tolerance: &Tolerance, random: &mut Stream) {
-        let seconds = self.time_limit.as_secs().div_ceil(one_of(random, &[1, 3, 5, 10])).max(1);
-        let operations = self.rate * self.time_limit.as_secs_f64() * one_of(random, &[0.25, 1.0, 2.0]);
+        let seconds = self.time_limit.as_secs().div_ceil(random.one_of(&[1, 3, 5, 10])).max(1);
+        let operations = self.rate * self.time_limit.as_secs_f64() * random.one_of(&[0.25, 1.0, 2.0]);
 
         self.time_limit = Duration::from_secs(seconds).min(self.time_limit);
         self.rate = (operations / self.time_limit.as_secs_f64()).ceil().clamp(1.0, MAX_RATE);
 
-        let further = Duration::from_millis(one_of(random, &[0, 5, 25]));
+        let further = Duration::from_millis(random.one_of(&[0, 5, 25]));
         if tolerance.allows_more_latency() {
             self.latency += further;
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Conditions, Controls, Named, Stimulus, Strategy, Test, one_of};
+use super::{Conditions, Controls, Named, Stimulus, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const LATE_COPIES: &Named = &Named { name: "late-copies", lack, draw };
@@ -31,7 +31,7 @@ fn lack(test: &Test) -> Option<&'static str> {
 }
 
 fn draw(random: &mut Stream) -> Box<dyn Strategy> {
-    Box::new(LateCopies { length: one_of(random, &[16, 64]) })
+    Box::new(LateCopies { length: random.one_of(&[16, 64]) })
 }
 
 impl Strategy for LateCopies {

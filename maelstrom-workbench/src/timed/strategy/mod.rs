@@ -156,8 +156,3 @@ pub(crate) const ALL: [&Named; 14] = [
 pub(crate) fn named(name: &str) -> Option<&'static Named> {
     ALL.into_iter().find(|strategy| strategy.name == name)
 }
-
-/// Draws one of these values.
-fn one_of<T: Copy>(random: &mut Stream, values: &[T]) -> T {
-    values[random.index(values.len())]
-}

@@ -10,7 +10,6 @@ use super::{
     Conditions, Controls, Named, Offer, Stimulus, Strategy, Test,
     controls::DOWNTIME,
     news::{News, Sighting},
-    one_of,
 };
 use crate::{
     base::random::Stream,
@@ -58,9 +57,9 @@ enum Stage {
 
 fn draw(random: &mut Stream) -> Box<dyn Strategy> {
     Box::new(Priorities {
-        depth: one_of(random, &[3, 5]),
-        restarts: one_of(random, &[0.0, 0.5]),
-        patience: Duration::from_millis(one_of(random, &[1_500, 3_000])),
+        depth: random.one_of(&[3, 5]),
+        restarts: random.one_of(&[0.0, 0.5]),
+        patience: Duration::from_millis(random.one_of(&[1_500, 3_000])),
         ..Priorities::default()
     })
 }
@@ -133,7 +132,7 @@ impl Priorities {
 
         match &mut self.stage {
             Stage::Exchange(0) => {
-                self.lower(one_of(controls.random(), &[message.peer, message.node]));
+                self.lower(controls.random().one_of(&[message.peer, message.node]));
                 self.begin(Stage::Write, controls);
 
                 if controls.chance(self.restarts) {

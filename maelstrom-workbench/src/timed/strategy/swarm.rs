@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Conditions, Named, Strategy, Test, one_of};
+use super::{Conditions, Named, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::Nemesis};
 
 pub(crate) const SWARM: &Named = &Named { name: "swarm", lack: |_| None, draw: |_| Box::new(Swarm) };
@@ -24,7 +24,7 @@ impl Strategy for Swarm {
             _ => all.collect(),
         };
 
-        let interval = Duration::from_millis(one_of(random, &[30, 150, 600, 2_500]));
+        let interval = Duration::from_millis(random.one_of(&[30, 150, 600, 2_500]));
         let mut conditions = Conditions { nemeses: Vec::new(), steering: None, ..test.given };
         for fault in faults {
             conditions.set(fault.interval_at_most(interval));

@@ -32,7 +32,6 @@ use super::{
     Conditions, Controls, Offer, Stimulus, Strategy, Test,
     controls::DOWNTIME,
     news::{News, Sighting},
-    one_of,
 };
 use crate::{
     base::random::Stream,
@@ -122,7 +121,7 @@ impl Handover {
     fn new(style: Style, random: &mut Stream) -> Self {
         Self {
             style,
-            patience: Duration::from_millis(one_of(random, &[1_500, 3_000, 6_000])),
+            patience: Duration::from_millis(random.one_of(&[1_500, 3_000, 6_000])),
             sent: News::default(),
             arrived: News::default(),
             last_sent: None,
@@ -173,7 +172,7 @@ impl Handover {
             return;
         }
 
-        let asked = one_of(controls.random(), &times);
+        let asked = controls.random().one_of(&times);
         let answered = asked..asked + 2 * controls.round_trip();
         for reply in self.arrived.at(message.node).filter(|reply| answered.contains(&reply.time)) {
             controls.copy_arrival(message.node, reply.time);
@@ -301,7 +300,7 @@ impl Handover {
 
     /// Takes the victim and the bystanders away, as far as the nodes tolerate it.
     fn cut(&mut self, victim: Option<usize>, controls: &mut Controls<'_>) {
-        let wanted = one_of(controls.random(), self.style.cuts);
+        let wanted = controls.random().one_of(self.style.cuts);
         let kinds = [wanted, FaultKind::Partition, FaultKind::Hold];
         let bystanders = std::mem::take(&mut self.away);
 

@@ -2,7 +2,7 @@
 //! their runs, so what they draw must not change.
 
 use super::{
-    super::{Named, Strategy, Test, one_of},
+    super::{Named, Strategy, Test},
     style::{Glitch, Party, Restart, Style, Victims},
 };
 use crate::{
@@ -19,7 +19,7 @@ pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cu
 fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
         glitch: Some(Glitch::Drop),
-        victims: one_of(random, &[Victims::Leaders(1.0), Victims::Leaders(1.0), Victims::Leaders(0.5)]),
+        victims: random.one_of(&[Victims::Leaders(1.0), Victims::Leaders(1.0), Victims::Leaders(0.5)]),
         ..Style::basic(LOST_MESSAGE, random)
     };
     style.into_strategy(random)
@@ -38,18 +38,18 @@ fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
 
 /// For the bugs that fit no theme.
 fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
-    let of = one_of(random, &[Party::Victim, Party::Witness, Party::Returner]);
+    let of = random.one_of(&[Party::Victim, Party::Witness, Party::Returner]);
     let restart = Restart { of, interrupts: random.coin() };
 
     let style = Style {
-        cuts: one_of(random, &[&[Partition][..], &[Partition, Hold], &[Partition, Hold, Pause, Kill]]),
-        victims: one_of(random, &[Victims::Leaders(0.4), Victims::Leaders(0.8), Victims::InRotation]),
-        reunions: one_of(random, &[0.0, 0.25]),
-        writes: one_of(random, &[0.5, 1.0]),
-        lone_writes: one_of(random, &[0, 1, 3]),
+        cuts: random.one_of(&[&[Partition][..], &[Partition, Hold], &[Partition, Hold, Pause, Kill]]),
+        victims: random.one_of(&[Victims::Leaders(0.4), Victims::Leaders(0.8), Victims::InRotation]),
+        reunions: random.one_of(&[0.0, 0.25]),
+        writes: random.one_of(&[0.5, 1.0]),
+        lone_writes: random.one_of(&[0, 1, 3]),
         is_eager: random.below(3) == 0,
         restart: random.coin().then_some(restart),
-        glitch: one_of(random, &[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
+        glitch: random.one_of(&[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
         copies: random.coin(),
         leaves_gaps: random.below(4) == 0,
         ..Style::basic(MIXED, random)

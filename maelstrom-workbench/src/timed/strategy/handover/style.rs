@@ -4,7 +4,7 @@
 //! seldom all fit. So each strategy keeps to one theme. Some settings serve only the [retired](super::retired) ones.
 
 use super::{
-    super::{Named, Strategy, Test, one_of},
+    super::{Named, Strategy, Test},
     Handover,
 };
 use crate::{
@@ -92,7 +92,7 @@ impl Style {
             cuts: &[Partition],
             victims: Victims::Leaders(1.0),
             reunions: 0.0,
-            interruptions: one_of(random, &[0.5, 0.8]),
+            interruptions: random.one_of(&[0.5, 0.8]),
             writes: 0.9,
             lone_writes: 0,
             is_eager: false,
@@ -101,7 +101,7 @@ impl Style {
             copies: false,
             leaves_gaps: false,
             has_minority: random.coin(),
-            shifts: one_of(random, &[0.0, 0.7]),
+            shifts: random.one_of(&[0.0, 0.7]),
         }
     }
 
@@ -125,10 +125,10 @@ fn lack_for_kills(test: &Test) -> Option<&'static str> {
 /// What was meant for one attempt arrives during a later one.
 fn late_message(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
-        cuts: one_of(random, &[&[Hold][..], &[Hold], &[Hold, Partition]]),
-        glitch: one_of(random, &[None, None, Some(Glitch::Hold(2)), Some(Glitch::Hold(8))]),
+        cuts: random.one_of(&[&[Hold][..], &[Hold], &[Hold, Partition]]),
+        glitch: random.one_of(&[None, None, Some(Glitch::Hold(2)), Some(Glitch::Hold(8))]),
         copies: true,
-        lone_writes: one_of(random, &[0, 0, 1]),
+        lone_writes: random.one_of(&[0, 0, 1]),
         ..Style::basic(LATE_MESSAGE, random)
     };
     style.into_strategy(random)
@@ -137,10 +137,10 @@ fn late_message(random: &mut Stream) -> Box<dyn Strategy> {
 /// Leaders have writes that nobody else has, and few others cover these up. The restart ends the retries of a returner.
 fn lone_writes(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
-        cuts: one_of(random, &[&[Partition][..], &[Hold]]),
+        cuts: random.one_of(&[&[Partition][..], &[Hold]]),
         interruptions: 0.45,
-        writes: one_of(random, &[0.0, 0.0, 0.3]),
-        lone_writes: one_of(random, &[1, 1, 2]),
+        writes: random.one_of(&[0.0, 0.0, 0.3]),
+        lone_writes: random.one_of(&[1, 1, 2]),
         restart: Some(Restart { of: Party::Returner, interrupts: random.coin() }),
         ..Style::basic(LONE_WRITES, random)
     };

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{
-    super::{Controls, Offer, one_of},
+    super::{Controls, Offer},
     gap::Gap,
     style::Style,
 };
@@ -58,7 +58,7 @@ impl Turn {
             (true, false) => &[1, 3],
             (false, _) => &[1, 2],
         };
-        let reads = one_of(random, reads);
+        let reads = random.one_of(reads);
         Self { interruption, glitch, reads, awaits_write, lone_writes: style.lone_writes, ..Self::default() }
     }
 

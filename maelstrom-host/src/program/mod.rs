@@ -59,7 +59,7 @@ enum Command {
         #[arg(long, value_name = "DIR", help = "The directory of the node's storage [default: FOLDER/data]")]
         data: Option<PathBuf>,
         #[arg(
-            help = "Where to accept members, clients and operators [default: the member's port, on all interfaces]"
+            help = "Where to accept members, clients and operators [default: the member's port, on all interfaces unless its address is on loopback]"
         )]
         #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
         listen: Option<SocketAddr>,

@@ -24,6 +24,7 @@ mod new;
 mod origin;
 #[cfg(test)]
 mod released_arguments;
+mod repeated_panics;
 mod run;
 mod serve;
 mod step;

@@ -21,7 +21,7 @@ use std::{
 use maelstrom_workbench::{__private::harmless, process};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-use crate::style::Style;
+use crate::{repeated_panics::PanicFilter, style::Style};
 
 macro_rules! print {
     ($($text:tt)*) => { $crate::output::write($crate::output::Stream::Stdout, format_args!($($text)*)) };
@@ -68,6 +68,7 @@ struct RelayBuffer {
     bytes: Vec<u8>,
     /// The length of what it begins with: the end of the last read, if that may be half a character or half a line break.
     kept: usize,
+    panics: PanicFilter,
 }
 
 pub(crate) fn write(stream: Stream, text: fmt::Arguments<'_>) {
@@ -125,7 +126,9 @@ pub(crate) fn is_cut_short() -> bool {
 
 /// Writes what is left. Fails if output was lost that a reader still wanted, as on a full disk.
 pub(crate) fn finish() -> Result<(), String> {
-    relay_pending();
+    if let Some(Some(relay)) = RELAY.get() {
+        relay.finish();
+    }
     note(Stream::Stdout, io::stdout().flush());
 
     match ERROR.get().filter(|(_, error)| error.kind() != ErrorKind::BrokenPipe) {
@@ -163,16 +166,26 @@ impl Relay {
                 }
             }
         })?;
-        Ok(Self { writer, reader, buffer: Mutex::new(RelayBuffer { bytes: vec![0; PIPE_BYTES], kept: 0 }) })
+
+        let buffer = RelayBuffer { bytes: vec![0; PIPE_BYTES], kept: 0, panics: PanicFilter::default() };
+        Ok(Self { writer, reader, buffer: Mutex::new(buffer) })
     }
 
     fn is_readable(&self, timeout: Option<&Timespec>) -> bool {
         poll(&mut [PollFd::new(&self.reader, PollFlags::IN)], timeout).is_ok_and(|ready| ready > 0)
     }
 
+    fn finish(&self) {
+        self.copy();
+
+        let rest = self.buffer.lock().unwrap_or_else(PoisonError::into_inner).panics.take_held();
+        note(Stream::Stderr, io::stderr().write_all(harmless(&rest).as_bytes()));
+    }
+
     /// Copies what the pipe has now.
     fn copy(&self) {
-        let RelayBuffer { bytes, kept } = &mut *self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
+        let RelayBuffer { bytes, kept, panics } =
+            &mut *self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
 
         if self.is_readable(Some(&Timespec::default()))
             && let Ok(length) = (&self.reader).read(&mut bytes[*kept..])
@@ -180,7 +193,7 @@ impl Relay {
             let end = *kept + length;
             *kept = unfinished_end(&bytes[..end]);
 
-            let text = String::from_utf8_lossy(&bytes[..end - *kept]);
+            let text = panics.filter(&String::from_utf8_lossy(&bytes[..end - *kept]));
             note(Stream::Stderr, io::stderr().write_all(harmless(&text).as_bytes()));
             bytes.copy_within(end - *kept..end, 0);
         }

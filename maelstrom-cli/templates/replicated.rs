@@ -9,7 +9,8 @@ struct Shop {
 }
 
 // With `atomic`, an error or a panic undoes what its handler has done. List each field in `durable`.
-#[maelstrom::node(atomic, durable(stock))]
+// With `deny_unknown_fields`, a request with a misspelt field is refused.
+#[maelstrom::node(atomic, deny_unknown_fields, durable(stock))]
 impl Shop {
     #[rpc(reply(left))]
     fn restock(&mut self, item: String, count: u64) -> Result<u64> {

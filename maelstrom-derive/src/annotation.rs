@@ -47,6 +47,8 @@ pub(crate) struct MessageOptions {
     pub(crate) reliable: Option<Ident>,
     /// The word `peers_only`.
     pub(crate) peers_only: Option<Ident>,
+    /// The word `deny_unknown_fields`.
+    pub(crate) deny_unknown_fields: Option<Ident>,
     /// `overrides = part`
     pub(crate) overrides: Option<Ident>,
     /// `None` for `#[message]`.
@@ -129,13 +131,13 @@ pub(crate) fn parse_method(attr: &Attribute, name: &str, errors: &mut Errors) ->
 
 fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
     const RPC: Options = Options {
-        names: &["name", "alias", "reply", "typed_error", "peers_only", "overrides"],
+        names: &["name", "alias", "reply", "typed_error", "peers_only", "deny_unknown_fields", "overrides"],
         syntax: "`name = \"…\"`, `alias = \"…\"`, `reply = \"…\"` for the type of the reply, `reply(a, b)` \
-                 for the names of its fields, `typed_error`, `peers_only`, and `overrides = part`",
+                 for the names of its fields, `typed_error`, `peers_only`, `deny_unknown_fields`, and `overrides = part`",
     };
     const MESSAGE: Options = Options {
-        names: &["name", "alias", "optional", "reliable", "peers_only", "overrides"],
-        syntax: "`name = \"…\"`, `alias = \"…\"`, `optional`, `reliable`, `peers_only`, and `overrides = part`",
+        names: &["name", "alias", "optional", "reliable", "peers_only", "deny_unknown_fields", "overrides"],
+        syntax: "`name = \"…\"`, `alias = \"…\"`, `optional`, `reliable`, `peers_only`, `deny_unknown_fields`, and `overrides = part`",
     };
     let options = if is_rpc { RPC } else { MESSAGE };
     let mut given = MessageOptions { reply: is_rpc.then(ReplyOptions::default), ..MessageOptions::default() };
@@ -145,6 +147,7 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
             ("alias", _) => given.aliases.push(wire_name(word, input)?),
             ("overrides", _) => set(&mut given.overrides, word, overridden_part(word, input)?, errors),
             ("peers_only", _) => set(&mut given.peers_only, word, word.clone(), errors),
+            ("deny_unknown_fields", _) => set(&mut given.deny_unknown_fields, word, word.clone(), errors),
             ("optional", None) => set(&mut given.optional, word, word.clone(), errors),
             ("optional", Some(_)) => {
                 let message = "a request can't be ignored: handle the error `not-supported` of a node that \

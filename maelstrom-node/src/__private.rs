@@ -138,8 +138,8 @@ pub mod gossip {
 /// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
 pub mod steps {
     use super::notice::{DataName, Notice, Ownership};
-    pub use crate::context::in_next_step;
     use crate::{context::Context, node::Node};
+    pub use crate::{context::in_next_step, part::UnstartedGossip};
 
     /// Notes that the running handler has had an effect.
     pub fn note_effect<N: Node>(ctx: &Context<N>) {
@@ -314,6 +314,12 @@ pub fn status_text(status: &impl Status) -> String {
 #[inline]
 pub fn handler_runs<N: Node>(ctx: &Context<N>, method: &str) {
     ctx.any.handler_runs(method);
+}
+
+/// Called after the handler of a `#[message]` has succeeded.
+#[inline]
+pub fn one_way_handled<N: Node>(ctx: &Context<N>, kind: &'static str) {
+    ctx.any.one_way_handled(kind);
 }
 
 /// `Part<N>`, if `N` is a node. If not, rustc reports only that.

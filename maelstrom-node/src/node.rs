@@ -150,7 +150,8 @@ impl<T> fmt::Debug for MaybeFuture<T> {
 #[diagnostic::on_unimplemented(
     message = "the `#[init]` handler of this node needs a configuration of type `{Self}`",
     label = "no configuration is given",
-    note = "use `maelstrom::run_with` and pass the configuration"
+    note = "for the names of this node and of all nodes, take `ctx: &Context<Self>`, and call `ctx.id()` and `ctx.node_ids()`",
+    note = "for any other value, use `maelstrom::run_with` and pass the configuration"
 )]
 pub trait NoConfig {
     /// Returns the empty configuration.

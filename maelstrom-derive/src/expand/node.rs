@@ -154,7 +154,7 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     });
 
     let body = match reply {
-        None => quote!(#call;),
+        None => reply::omit(&call, handler, model, names),
         Some(reply) => reply::send(&call, reply, handler, model, names),
     };
     let body = run(callee, &message.wire.value(), model, names, body);

@@ -126,7 +126,7 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
         value = quote!(#result?);
     }
     let reply = handler.reply.as_ref().map(|reply| reply::send(&value, reply, handler, model, names));
-    let respond = reply.unwrap_or_else(|| quote!(let () = #value;));
+    let respond = reply.unwrap_or_else(|| reply::omit(&quote!(let () = #value), handler, model, names));
 
     let (variant, pattern) = (&message.variant, payload::contents(message, &names.reply));
     let fields = message.fields.iter().map(|field| &field.ident);

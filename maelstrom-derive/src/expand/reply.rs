@@ -83,3 +83,13 @@ fn pattern(reply: &Message, local: &Ident) -> TokenStream {
         (None, _) => quote!((#(#idents),*)),
     }
 }
+
+/// Generates the call of a `#[message]` handler, and the hint for a sender that expects a reply.
+pub(super) fn omit(call: &TokenStream, handler: &Handler, model: &Model, names: &Names) -> TokenStream {
+    let (krate, ctx, kind) = (&model.krate, &names.ctx, handler.message.wire.value());
+
+    quote! {
+        #call;
+        #krate::__private::one_way_handled(#ctx, #kind);
+    }
+}

@@ -28,6 +28,12 @@ pub(crate) fn implementation(
                        as in `#[maelstrom::node(protocols(Kv), peers_only(kv))]`";
         errors.add(word, message);
     }
+    if let Some(word) = &arguments.deny_unknown_fields {
+        errors.add(
+            word,
+            "move `deny_unknown_fields` to `#[maelstrom::node(…)]` or `#[maelstrom::protocol(…)]`",
+        );
+    }
     if let Some((word, _)) = &arguments.rename_all {
         errors.add(word, "the protocol names its fields: move `rename_all` to `#[maelstrom::protocol(…)]`");
     }

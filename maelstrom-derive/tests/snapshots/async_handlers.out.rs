@@ -243,6 +243,7 @@ impl ::maelstrom::Node for Counter {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -259,6 +260,7 @@ impl ::maelstrom::Node for Counter {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -277,6 +279,7 @@ impl ::maelstrom::Node for Counter {
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -289,6 +292,7 @@ impl ::maelstrom::Node for Counter {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -307,6 +311,7 @@ impl ::maelstrom::Node for Counter {
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<BTreeMap<NodeId, u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -319,6 +324,7 @@ impl ::maelstrom::Node for Counter {
                     is_reliable: false,
                     is_read: true,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 #[cfg(feature = "gossip")]
@@ -336,6 +342,7 @@ impl ::maelstrom::Node for Counter {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     Vec<u64>,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<Vec<u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -349,11 +356,13 @@ impl ::maelstrom::Node for Counter {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[],
             handlers: ::core::option::Option::Some(
                 &[
@@ -500,6 +509,7 @@ impl ::maelstrom::Node for Counter {
                     async move |ctx: &::maelstrom::Context<Self>| {
                         ::maelstrom::__private::handler_runs(ctx, "gossip");
                         Self::gossip(&node, totals).await;
+                        ::maelstrom::__private::one_way_handled(ctx, "gossip");
                         ::core::result::Result::Ok(())
                     },
                 );

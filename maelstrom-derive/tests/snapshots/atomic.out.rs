@@ -170,6 +170,7 @@ impl ::maelstrom::Node for Locks {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -187,6 +188,7 @@ impl ::maelstrom::Node for Locks {
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<bool>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -199,11 +201,13 @@ impl ::maelstrom::Node for Locks {
                     is_reliable: false,
                     is_read: true,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[],
             handlers: ::core::option::Option::Some(&["is_held", "expire"]),
             embedded: ::core::option::Option::None,

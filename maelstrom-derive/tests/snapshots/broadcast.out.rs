@@ -240,6 +240,7 @@ impl ::maelstrom::Node for Broadcast {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -256,6 +257,7 @@ impl ::maelstrom::Node for Broadcast {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -276,6 +278,7 @@ impl ::maelstrom::Node for Broadcast {
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<BTreeSet<u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -288,6 +291,7 @@ impl ::maelstrom::Node for Broadcast {
                     is_reliable: false,
                     is_read: true,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -304,6 +308,7 @@ impl ::maelstrom::Node for Broadcast {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >,
@@ -322,6 +327,7 @@ impl ::maelstrom::Node for Broadcast {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -338,6 +344,7 @@ impl ::maelstrom::Node for Broadcast {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     [u64],
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<[u64]>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -351,11 +358,13 @@ impl ::maelstrom::Node for Broadcast {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[],
             handlers: ::core::option::Option::Some(
                 &["broadcast", "read", "topology", "gossip", "spread"],
@@ -463,6 +472,7 @@ impl ::maelstrom::Node for Broadcast {
             BroadcastPayload::Gossip { seen } => {
                 ::maelstrom::__private::handler_runs(ctx, "gossip");
                 Self::gossip(state, ctx, &seen);
+                ::maelstrom::__private::one_way_handled(ctx, "gossip");
             }
             _ => {}
         }

@@ -148,6 +148,7 @@ impl ::maelstrom::Node for Shop {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -164,11 +165,13 @@ impl ::maelstrom::Node for Shop {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[],
             handlers: ::core::option::Option::Some(&["restock"]),
             embedded: ::core::option::Option::None,

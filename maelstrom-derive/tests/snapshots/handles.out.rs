@@ -174,6 +174,7 @@ impl ::maelstrom::Node for Counter {
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -186,6 +187,7 @@ impl ::maelstrom::Node for Counter {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -202,6 +204,7 @@ impl ::maelstrom::Node for Counter {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     NodeId,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<NodeId>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -218,11 +221,13 @@ impl ::maelstrom::Node for Counter {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[],
             handlers: ::core::option::Option::Some(&["take", "collect"]),
             embedded: ::core::option::Option::None,

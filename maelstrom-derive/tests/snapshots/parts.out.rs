@@ -189,6 +189,7 @@ impl ::maelstrom::Node for Bank {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -203,6 +204,7 @@ impl ::maelstrom::Node for Bank {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -217,6 +219,7 @@ impl ::maelstrom::Node for Bank {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -233,11 +236,13 @@ impl ::maelstrom::Node for Bank {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[
                 ::maelstrom::__private::PartMessages {
                     name: "raft",

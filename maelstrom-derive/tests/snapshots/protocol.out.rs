@@ -44,6 +44,7 @@ pub trait Kv {
                         (key, value),
                         |ctx, returned: ()| {
                             let () = returned;
+                            ::maelstrom::__private::one_way_handled(ctx, "put");
                             ::core::result::Result::Ok(())
                         },
                     )
@@ -84,6 +85,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -101,6 +103,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -113,6 +116,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     is_reliable: false,
                     is_read: true,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -129,6 +133,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -143,6 +148,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::PRESENCE,
+                                inner_names: ::maelstrom::__private::declared::NO_NAMES,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -156,11 +162,13 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     is_reliable: false,
                     is_read: false,
                     is_peers_only: false,
+                    denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
             is_peers_only: false,
+            denies_unknown_fields: false,
             parts: &[],
             handlers: ::core::option::Option::Some(&["get", "put"]),
             embedded: ::core::option::Option::None,

@@ -15,8 +15,10 @@ use std::{
 
 use super::{
     Request,
+    detached::{self, Detach},
     reply::{self, Expected},
     request::Key,
+    unsent::Unsent,
 };
 use crate::{
     error::{Error, Result},
@@ -29,6 +31,9 @@ use crate::{
 /// An error reply is an `Err` with its code, text and further fields. No reply within the [`timeout`](Self::timeout) is
 /// an error with code 0: the request may have been served. A dropped call is cancelled; late and duplicate replies are
 /// ignored.
+///
+/// To send it without waiting, use [`send_detached`](crate::send_detached). A call that is dropped before it was sent is logged, once
+/// for each message type.
 ///
 /// The [guide](crate::guide::async_handlers) has more about requests, time-outs and retries.
 ///
@@ -58,12 +63,14 @@ use crate::{
 /// node.answer(&request, json!({"type": "term_ok", "term": 9}));
 /// assert_eq!(node.reply(reply).unwrap().unwrap(), json!({"type": "term_of_ok", "term": 9}));
 /// ```
-#[must_use = "a call is sent when it is awaited"]
+#[must_use = "a call is sent when it is awaited, so `let _ =` sends nothing. In a handler that is not `async`, pass it to \
+              `maelstrom::send_detached`, await it in `ctx.spawn`, or make its handler a one-way `#[message]`"]
 pub struct Call<T: ?Sized, S = reply::Flat, E = Error> {
     runtime: Rc<Runtime>,
     to: NodeId,
     /// `None` when it has been sent.
     pub(super) request: Option<Request>,
+    unsent: Unsent,
     reply: Option<BoxFuture<Result<Box<str>>>>,
     expected: Expected<S>,
     value: PhantomData<fn() -> T>,
@@ -76,6 +83,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         Self {
             runtime,
             to,
+            unsent: request.unsent(),
             request: Some(request),
             reply: None,
             expected,
@@ -130,6 +138,14 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         self.with(|request| request.deadline = Some(time))
     }
 
+    /// Turns the request into the future of its reply, unless that has happened.
+    fn begin(&mut self) {
+        if let Some(request) = self.request.take() {
+            self.unsent.disarm();
+            self.reply = Some(Box::pin(request.send(self.to.clone())));
+        }
+    }
+
     fn with(mut self, set: impl FnOnce(&mut Request)) -> Self {
         if let Some(request) = &mut self.request {
             set(request);
@@ -143,13 +159,18 @@ impl<T, S: reply::Shape<T> + Unpin, E: From<Error>> Future for Call<T, S, E> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<T, E>> {
         let call = self.get_mut();
-        if let Some(request) = call.request.take() {
-            call.reply = Some(Box::pin(request.send(call.to.clone())));
-        }
+        call.begin();
 
         let reply = call.reply.as_mut().expect("the request has been sent");
         let line = ready!(reply.as_mut().poll(cx));
         Poll::Ready(call.expected.result(&call.runtime, &call.to, line))
+    }
+}
+
+impl<T: ?Sized, S, E> Detach for Call<T, S, E> {
+    fn detach(mut self) {
+        self.begin();
+        detached::start(&self.runtime, self.to, self.reply.expect("the call has begun"));
     }
 }
 

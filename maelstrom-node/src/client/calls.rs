@@ -14,8 +14,10 @@ use futures_util::{FutureExt, Stream, StreamExt, stream::FuturesUnordered};
 
 use super::{
     Request,
+    detached::{self, Detach},
     reply::{self, Expected, Shape},
     request::Key,
+    unsent::Unsent,
 };
 use crate::{
     error::{Error, Result},
@@ -25,7 +27,7 @@ use crate::{
 
 /// A request to several nodes, made by the client of [`Context::peers`](crate::Context::peers). It is sent to
 /// all of them when a [`quorum`](Self::quorum), [`all`](Self::all), or the first of the
-/// [`replies`](Self::replies) is awaited.
+/// [`replies`](Self::replies) is awaited, or by [`send_detached`](crate::send_detached).
 ///
 /// Each node has its own time-out and retries, as in a [`Call`](crate::Call). A node that is listed twice is
 /// asked and counted once.
@@ -53,9 +55,12 @@ use crate::{
 ///     }
 /// }
 /// ```
-#[must_use = "the requests are sent when `.quorum(n)`, `.all()` or `.replies().next()` is awaited"]
+#[must_use = "the requests are sent when `.quorum(n)`, `.all()` or `.replies().next()` is awaited, so `let _ =` sends nothing. \
+              In a handler that is not `async`, pass them to `maelstrom::send_detached`, await them in `ctx.spawn`, or make their \
+              handler a one-way `#[message]`"]
 pub struct Calls<T: ?Sized, S = reply::Flat, E = Error> {
     request: Request,
+    unsent: Unsent,
     to: Vec<NodeId>,
     expected: Expected<S>,
     result: PhantomData<fn(&T) -> E>,
@@ -67,6 +72,7 @@ pub struct Calls<T: ?Sized, S = reply::Flat, E = Error> {
 #[must_use = "the requests are sent when `.next()` is awaited"]
 pub struct Replies<T, S = reply::Flat, E = Error> {
     runtime: Rc<Runtime>,
+    unsent: Unsent,
     pending: FuturesUnordered<BoxFuture<Completed>>,
     expected: Expected<S>,
     result: PhantomData<fn(&T) -> E>,
@@ -83,7 +89,7 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
         let mut listed = BTreeSet::new();
         let to = to.iter().filter(|node| listed.insert(*node)).cloned().collect();
 
-        Self { request, to, expected, result: PhantomData }
+        Self { unsent: request.unsent(), request, to, expected, result: PhantomData }
     }
 
     /// Sets how long to wait for each node, per attempt. The default is 1 s.
@@ -165,10 +171,12 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
     /// See [`quorum`](Self::quorum). A value that does not count is like error 14 from a node that has served
     /// the request.
     pub async fn quorum_where(
-        self,
+        mut self,
         size: usize,
         mut counts: impl FnMut(&T) -> bool,
     ) -> Result<Vec<(NodeId, T)>> {
+        self.unsent.disarm();
+
         let asked = self.to.len();
         if size > asked {
             return Err(Error::abort(format_args!("a quorum of {size} needs more nodes than {asked}")));
@@ -220,7 +228,13 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
         };
         let pending = self.to.into_iter().map(call).collect();
 
-        Replies { runtime: self.request.runtime, pending, expected: self.expected, result: PhantomData }
+        Replies {
+            runtime: self.request.runtime,
+            unsent: self.unsent,
+            pending,
+            expected: self.expected,
+            result: PhantomData,
+        }
     }
 }
 
@@ -235,12 +249,25 @@ impl<T, S: Shape<T> + Unpin, E: From<Error>> Stream for Replies<T, S, E> {
     type Item = (NodeId, Result<T, E>);
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        self.unsent.disarm();
+
         let Some(Completed { node, line }) = ready!(self.pending.poll_next_unpin(cx)) else {
             return Poll::Ready(None);
         };
 
         let result = self.expected.result(&self.runtime, &node, line);
         Poll::Ready(Some((node, result)))
+    }
+}
+
+impl<T: ?Sized, S, E> Detach for Calls<T, S, E> {
+    fn detach(mut self) {
+        self.unsent.disarm();
+
+        for node in self.to {
+            let reply = Box::pin(self.request.clone().send(node.clone()));
+            detached::start(&self.request.runtime, node, reply);
+        }
     }
 }
 

@@ -3,16 +3,19 @@
 mod call;
 mod call_error;
 mod calls;
+mod detached;
 mod patience;
 mod peer_handle;
 pub mod reply;
 mod request;
 mod services;
+mod unsent;
 
 pub use self::{
     call::Call,
     call_error::{CallError, HandlerError},
     calls::{Calls, Replies},
+    detached::send_detached,
     patience::Patience,
     peer_handle::{CallTarget, PeerHandle, Recipients},
     services::{KeyValue, Timestamps},

@@ -13,7 +13,8 @@ use crate::{
 #[diagnostic::on_unimplemented(
     message = "`{T}` cannot be deserialized from a reply",
     label = "this call returns a `{T}`",
-    note = "to await a reply, derive or implement `serde::Deserialize` for its type, without lifetimes"
+    note = "if that type is `!`, the call needs a type annotation, as in `let sum: u64 = …` or `read::<u64>(key)`",
+    note = "otherwise derive or implement `serde::Deserialize` for its type, without lifetimes"
 )]
 pub trait Shape<T> {
     /// Reads the value.

@@ -15,6 +15,7 @@ use futures_util::{
 use serde::Serialize;
 use smol_str::format_smolstr;
 
+use super::unsent::{Subject, Unsent};
 use crate::{
     error::{Error, ErrorCode, Result},
     once::{self, REFUSALS, RETRY_TIME, Session},
@@ -94,6 +95,13 @@ impl Request {
 
     pub(super) fn prefix(self, prefix: &str) -> Self {
         Self { prefix: prefix.into(), ..self }
+    }
+
+    /// Returns the guard for a call of this request.
+    pub(super) fn unsent(&self) -> Unsent {
+        let subject =
+            self.payload.clone().map_or(Subject::Name("an unserializable request"), Subject::Payload);
+        Unsent::new(&self.runtime, subject)
     }
 
     pub(super) fn set_timeout(&mut self, time: Duration) {

@@ -9,6 +9,7 @@ use super::{
     Call, Request,
     reply::{Empty, Expected, Field, Shape},
     timeout,
+    unsent::{Subject, Unsent},
 };
 use crate::{
     error::{Error, ErrorCode, Result},
@@ -147,7 +148,11 @@ impl KeyValue {
     {
         let store = self.clone();
         let idempotent = self.clone().retries(u32::MAX);
+        let mut unsent = Unsent::new(&self.runtime, Subject::Name("update"));
+
         async move {
+            unsent.disarm();
+
             let limit = store.timeout.unwrap_or(UPDATE_TIMEOUT);
             let attempts = async {
                 let default_backoff =

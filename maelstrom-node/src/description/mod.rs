@@ -56,6 +56,9 @@ struct Entry {
     handled: &'static Handled,
     docs: Docs,
     is_peers_only: bool,
+    /// `None` if unknown fields are ignored.
+    #[cfg(feature = "schemars")]
+    allowed_fields: Option<Vec<&'static str>>,
 }
 
 impl Description {
@@ -79,7 +82,14 @@ impl Description {
             match self.entries.iter_mut().find(|entry| entry.kind == kind) {
                 Some(of_owner) if of_owner.docs.is_empty() => of_owner.docs = handled.docs,
                 Some(_) => {}
-                None => self.entries.push(Entry { kind, handled, docs: handled.docs, is_peers_only }),
+                None => self.entries.push(Entry {
+                    #[cfg(feature = "schemars")]
+                    allowed_fields: node.allowed_fields(&kind).map(|names| names.to_vec()),
+                    kind,
+                    handled,
+                    docs: handled.docs,
+                    is_peers_only,
+                }),
             }
         }
 

@@ -123,6 +123,9 @@ impl Entry {
 
         let mut message = declared_body(&self.kind, handled.message.fields, &mut generators.of_messages);
         add_docs(&mut message, self.docs);
+        if let Some(allowed) = &self.allowed_fields {
+            deny_other_fields(&mut message, allowed);
+        }
         if self.is_peers_only {
             message = for_peers(message);
         }
@@ -152,6 +155,20 @@ fn body(kind: &str, mut properties: Value, required: &[&str]) -> Value {
     properties["in_reply_to"] = id;
 
     json!({"title": kind, "type": "object", "properties": properties, "required": ([&["type"], required].concat())})
+}
+
+/// Limits a body to these fields, and to those of the runtime.
+fn deny_other_fields(body: &mut Value, allowed: &[&str]) {
+    // `additionalProperties` does not see the fields of flattened values, which are in `allOf`.
+    for name in allowed {
+        let property = &mut body["properties"][name];
+        if property.is_null() {
+            *property = true.into();
+        }
+    }
+
+    body["patternProperties"] = json!({r"^\$": true});
+    body["additionalProperties"] = false.into();
 }
 
 /// Adds the keyword for a message that is only for peers. Validators ignore it.

@@ -13,6 +13,7 @@ mod replicable;
 mod start;
 mod state;
 pub(crate) mod text;
+mod unknown_fields;
 mod unlisted;
 
 use std::{
@@ -29,6 +30,7 @@ pub use self::{
     messages::{Messages, PartKind, PartMessages},
     owner::BoundPart,
     state::NodeState,
+    unlisted::UnstartedGossip,
 };
 pub(crate) use self::{
     kept::KeptParts,

@@ -20,6 +20,10 @@ pub(crate) fn receive<N: Node>(
     ctx: &Context<N>,
     message: &mut RawMessage<'_>,
 ) -> Result<()> {
+    if const { N::MESSAGES.denies_unknown_fields_anywhere() } {
+        N::MESSAGES.check_fields(&message.body.payload)?;
+    }
+
     if !N::MESSAGES.parts.is_empty()
         && let Some(part) = N::MESSAGES.part_for(message.kind())
     {

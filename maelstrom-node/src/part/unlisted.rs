@@ -1,11 +1,19 @@
-//! Finds the parts that an `#[init]` makes, but that no `parts(…)` lists.
+//! Finds the parts and the gossiping fields that an `#[init]` makes, but that no `parts(…)` or `gossip(…)` lists.
 //!
 //! The macro does not see the fields of a node, and `Part::new` gets no context. So the thread collects them.
 
-use std::{any::type_name, cell::RefCell, mem, rc::Weak};
+use std::{
+    any::type_name,
+    cell::RefCell,
+    mem,
+    rc::{Rc, Weak},
+};
 
 use super::Inner;
-use crate::{node::Node, runtime::Runtime};
+use crate::{
+    node::Node,
+    runtime::{Runtime, hints::Hint},
+};
 
 thread_local! {
     /// `None` unless an `#[init]` is running.
@@ -17,9 +25,12 @@ thread_local! {
 pub(super) struct MadeParts(Vec<Weak<dyn AnyPart>>);
 
 pub(super) trait AnyPart {
-    /// Returns the name of its type, unless it has started.
-    fn unstarted(&self) -> Option<&'static str>;
+    fn warn_if_unstarted(&self, owner: &'static str, runtime: &Runtime);
 }
+
+/// What a `Gossip` holds until it gets its part: the name of its state's type.
+#[derive(Debug)]
+pub struct UnstartedGossip(&'static str);
 
 /// Ends a collection, also after a panic.
 struct Collecting<'p> {
@@ -45,19 +56,37 @@ impl MadeParts {
     }
 
     /// Logs those that still exist, and have not started.
-    pub(super) fn warn_of_unstarted(&self, owner: &str, runtime: &Runtime) {
-        for part in self.0.iter().filter_map(|part| part.upgrade()?.unstarted()) {
-            runtime.log(format_args!(
-                "a part never starts: `{owner}` has a `Part<{part}>` that is not listed in \
-                 `#[maelstrom::node(parts(field: Type))]`"
-            ));
+    pub(super) fn warn_of_unstarted(&self, owner: &'static str, runtime: &Runtime) {
+        for part in self.0.iter().filter_map(Weak::upgrade) {
+            part.warn_if_unstarted(owner, runtime);
         }
     }
 }
 
 impl<P: Node> AnyPart for Inner<P> {
-    fn unstarted(&self) -> Option<&'static str> {
-        self.running.get().is_none().then(type_name::<P>)
+    fn warn_if_unstarted(&self, owner: &'static str, runtime: &Runtime) {
+        if self.running.get().is_none() {
+            runtime.log(format_args!(
+                "a part never starts: `{owner}` has a `Part<{}>` that is not listed in \
+                 `#[maelstrom::node(parts(field: Type))]`",
+                type_name::<P>()
+            ));
+        }
+    }
+}
+
+impl UnstartedGossip {
+    /// Notes a new field. It is reported if the result still exists when its node has started.
+    pub fn note(state: &'static str) -> Rc<Self> {
+        let field = Rc::new(Self(state));
+        MadeParts::note(Rc::<Self>::downgrade(&field));
+        field
+    }
+}
+
+impl AnyPart for UnstartedGossip {
+    fn warn_if_unstarted(&self, owner: &'static str, runtime: &Runtime) {
+        runtime.hint(&Hint::UnlistedGossip { owner, state: self.0 });
     }
 }
 

@@ -20,7 +20,7 @@ impl Identity {
     /// Returns whether a name is that of a client. All others are peers: a node is not told of the members that join after
     /// its `init`, nor of their roles, so only clients can be known by their names.
     pub(crate) fn is_client(&self, name: &NodeId) -> bool {
-        let has_form = name.role() == "c" || REPLY_SUBJECTS.iter().any(|prefix| name.starts_with(prefix));
+        let has_form = name.role() == "c" || is_reply_subject(name);
         // It may go on with a client's request, such as `topology`.
         let is_starter = *name == self.starter && *name != self.id;
 
@@ -41,6 +41,11 @@ impl Runtime {
         };
         self.reply(&self.identity().id, client, id, &Refusal(error));
     }
+}
+
+/// Returns whether a name is that of a client whose messages come through a machine's host.
+pub(crate) fn is_reply_subject(name: &NodeId) -> bool {
+    REPLY_SUBJECTS.iter().any(|prefix| name.starts_with(prefix))
 }
 
 impl Serialize for Refusal {

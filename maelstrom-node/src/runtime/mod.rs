@@ -4,9 +4,10 @@
 
 pub(crate) mod backlog;
 mod backoff;
-mod clients;
+pub(crate) mod clients;
 pub(crate) mod cluster_startup;
 pub(crate) mod embedded;
+pub(crate) mod hints;
 pub(crate) mod identity;
 pub(crate) mod keys;
 pub(crate) mod links;
@@ -35,8 +36,8 @@ use std::{
 use rand::{SeedableRng, rngs::ChaCha8Rng};
 
 use self::{
-    backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, identity::Identity, keys::Keys,
-    links::Links, log::Log, observed::Observed, output::Output, pending_calls::PendingCalls,
+    backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, hints::Hints, identity::Identity,
+    keys::Keys, links::Links, log::Log, observed::Observed, output::Output, pending_calls::PendingCalls,
     sending::Sending, sleep::Sleepers, supervision::Supervision, tasks::Tasks, time_jumps::TimeJumps,
     transactions::Transactions, waiters::Waiters,
 };
@@ -64,6 +65,7 @@ pub(crate) struct Runtime {
     sending: Sending,
     pub(crate) startup: ClusterStartup,
     log: Log,
+    pub(crate) hints: Hints,
     pub(crate) supervision: Supervision,
 
     // The storage, and the protocols that keep their state there.
@@ -125,6 +127,7 @@ impl Runtime {
             sending: Sending::default(),
             startup: ClusterStartup::new(options.starts_with_cluster, options.stored.is_some()),
             log: Log { host_epoch: options.unix_epoch, ..options.log },
+            hints: Hints::default(),
             supervision: options.supervision,
             store: Store::new(options.stored.unwrap_or_default(), options.storage_file),
             transactions: Transactions::default(),

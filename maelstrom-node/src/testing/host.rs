@@ -54,7 +54,7 @@ impl Host {
         }
 
         Self {
-            engine: AnyEngine::new(node, options(seed)),
+            engine: engine(node, options(seed)),
             seed,
             next_msg_id: 1,
             output: Output::default(),
@@ -75,7 +75,7 @@ impl Host {
         // With the same seed, the node would draw the same ids again.
         self.seed = self.seed.wrapping_add(1);
         let options = options(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
-        self.engine = AnyEngine::new(node, options);
+        self.engine = engine(node, options);
         if let Some((id, node_ids)) = identity {
             self.init(&id, node_ids);
         }
@@ -135,7 +135,7 @@ impl Host {
         if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
             panic!("the node has stopped, so `restart` it: {error}");
         }
-        reply.expect("no reply yet: use `start_request` and `reply` for a handler that waits")
+        reply.expect("no reply yet: use `start_request` and `reply` for a handler that waits, and `send` for a `#[message]`")
     }
 
     pub(super) fn start_request(&mut self, from: NodeId, payload: impl Serialize) -> RequestId {
@@ -274,4 +274,10 @@ impl Host {
 
 fn options(seed: u64) -> EngineOptions {
     EngineOptions::new(seed).checked_rules(Some(CheckedRules::default()))
+}
+
+fn engine(node: UnstartedNode, options: EngineOptions) -> AnyEngine {
+    let engine = AnyEngine::new(node, options);
+    engine.runtime().hints.go_to_stderr.set(true);
+    engine
 }

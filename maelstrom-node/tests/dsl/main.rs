@@ -14,6 +14,7 @@ mod protocols;
 mod rename_all;
 mod retries;
 mod round_trip;
+mod unknown_fields;
 mod versions;
 mod without_self;
 

@@ -16,13 +16,17 @@ use crate::{
 };
 
 /// How the runtime's log lines about such errors begin.
-const BEGINNINGS: [&str; 10] = [
+const BEGINNINGS: [&str; 14] = [
     "failed while handling ",
     "a spawned task failed: ",
     "could not send a request to ",
     "invalid reply from ",
     "ignored a line that ",
     "refused `",
+    "a detached call to ",
+    "a call was never sent: ",
+    "a request gets no reply: ",
+    "a field never gossips: ",
     "a part never starts: ",
     "a durable value is not stored: ",
     "stored data has no owner: ",

@@ -391,3 +391,26 @@ fn the_text_has_each_message_with_its_comments() {
         A value without fields, such as a unit variant, is in one field instead: `$value` in a reply, or `$` and its parameter's name."#]]
     .assert_eq(&describe::<Stock>().to_string());
 }
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+struct Window {
+    limit: Option<u8>,
+}
+
+#[maelstrom::protocol(deny_unknown_fields)]
+trait Strict {
+    #[rpc]
+    fn list(&self, #[field(alias = "from")] start: Option<u8>, #[field(flatten)] window: Window);
+}
+
+#[test]
+fn the_schema_denies_unknown_fields_if_the_node_does() {
+    let validator = validator(&describe::<dyn Strict>().json_schema());
+
+    for name in ["start", "from", "limit", "msg_id", "$optional"] {
+        assert!(validator.is_valid(&json!({"type": "list", name: 1})), "{name}");
+    }
+    assert!(!validator.is_valid(&json!({"type": "list", "limt": 1})));
+    assert!(!validator.is_valid(&json!({"type": "list", "limit": "one"})));
+    assert!(validator.is_valid(&json!({"type": "list_ok", "more": 1})));
+}

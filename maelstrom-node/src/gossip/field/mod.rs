@@ -18,7 +18,10 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{__private::steps::note_effect, Context, NodeId, Part, Result};
+use maelstrom::{
+    __private::steps::{UnstartedGossip, note_effect},
+    Context, NodeId, Part, Result,
+};
 
 use self::options::Options;
 use crate::gossip::{
@@ -70,6 +73,8 @@ pub struct Gossip<T> {
     state: OnceCell<Rc<T>>,
     /// `None` until the node's `#[init]` has returned.
     part: Option<Rc<Part<Gossiper>>>,
+    /// `None` from then on.
+    unstarted: Option<Rc<UnstartedGossip>>,
     first_edit: Option<FirstEdit>,
 }
 
@@ -216,6 +221,7 @@ impl<T: 'static> Gossip<T> {
         let setup = Setup { view, options, on_change, first_edit: self.first_edit.take() };
 
         self.part = Some(Rc::new(Part::new(setup)));
+        self.unstarted = None;
     }
 
     #[track_caller]
@@ -273,7 +279,8 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
 
 impl<T: Default> Default for Gossip<T> {
     fn default() -> Self {
-        Self { state: OnceCell::from(Rc::default()), part: None, first_edit: None }
+        let unstarted = Some(UnstartedGossip::note(type_name::<T>()));
+        Self { state: OnceCell::from(Rc::default()), part: None, unstarted, first_edit: None }
     }
 }
 

@@ -10,4 +10,5 @@ mod schedule_files;
 mod shown_states;
 mod single_messages;
 mod stories;
+mod unknown_fields;
 mod unseen_errors;

@@ -18,16 +18,22 @@ enum Mishap {
     Request,
     Reply,
     Unsent,
+    Dropped,
+    Detached,
+    Unanswered,
 }
 
 /// Each with what a failure says of it.
-const MISHAPS: [(Mishap, &str); 6] = [
+const MISHAPS: [(Mishap, &str); 9] = [
     (Mishap::Timer, "error at n0: failed while handling "),
     (Mishap::Task, "error at n0: a spawned task failed: abort (14): out of luck"),
     (Mishap::OneWay, "error at n1: failed while handling `note` from n0: malformed-request (12): `note`: "),
     (Mishap::Request, "error at n1: refused a request from n0: malformed-request (12): `ask`: "),
     (Mishap::Reply, "error at n0: invalid reply from n1: "),
     (Mishap::Unsent, "error at n0: could not send a request to n1: "),
+    (Mishap::Dropped, "error at n0: a call was never sent: `ask` "),
+    (Mishap::Detached, "error at n0: a detached call to lin-kv failed: key-does-not-exist (20)"),
+    (Mishap::Unanswered, "error at n1: a request gets no reply: `note` "),
 ];
 
 /// n0 has its mishap after `poke`, and ignores it.
@@ -58,6 +64,11 @@ impl Unlucky {
                 drop(ctx.rpc::<BTreeMap<u64, u64>, _>("n1", &request).await);
             }
             Mishap::Unsent => drop(ctx.peer("n1").ask(BTreeMap::from([((1, 2), 3)])).await),
+            Mishap::Dropped => drop(ctx.peer("n1").ask(BTreeMap::new())),
+            Mishap::Detached => maelstrom::send_detached(ctx.lin_kv().read::<u64>("absent")),
+            Mishap::Unanswered => {
+                maelstrom::send_detached(ctx.rpc::<(), _>("n1", &json!({"type": "note", "number": 1})));
+            }
         }
     }
 

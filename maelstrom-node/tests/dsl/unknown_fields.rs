@@ -1,0 +1,151 @@
+//! `deny_unknown_fields`.
+
+use std::collections::BTreeMap;
+
+use maelstrom::{ErrorCode, Part, RawMessage};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::start;
+
+#[derive(Serialize, Deserialize)]
+struct Page {
+    #[serde(alias = "max")]
+    limit: Option<u64>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "by", deny_unknown_fields)]
+enum Order {
+    Age { limit: Option<u64> },
+}
+
+#[maelstrom::protocol]
+trait Audit {
+    #[rpc]
+    fn audit(&self, year: Option<u64>);
+}
+
+#[derive(Default)]
+struct Ledger;
+
+#[maelstrom::node]
+impl Ledger {
+    #[rpc]
+    fn book(_cents: Option<u64>) {}
+
+    #[rpc(deny_unknown_fields)]
+    fn close(_year: Option<u64>) {}
+}
+
+#[derive(Default)]
+struct Till {
+    ledger: Part<Ledger>,
+    runs: usize,
+}
+
+#[maelstrom::node(deny_unknown_fields, rename_all = "camelCase", parts(ledger: Ledger as "ledger."), protocols(Audit))]
+impl Till {
+    #[rpc(alias = "take")]
+    fn capture(
+        &mut self,
+        _hold_id: Option<u64>,
+        #[field(rename = "cents", alias = "sum")] _amount: Option<u64>,
+    ) {
+        self.runs += 1;
+    }
+
+    #[rpc]
+    fn list(_year: Option<u64>, #[field(flatten)] _page: Page) {}
+
+    #[rpc]
+    fn label(#[field(flatten)] _labels: BTreeMap<String, u64>) {}
+
+    #[rpc]
+    fn sort(#[field(flatten)] _order: Order) {}
+
+    #[rpc(overrides = ledger)]
+    fn close() {}
+
+    #[message(optional)]
+    fn beep(&mut self) {
+        self.runs += 1;
+    }
+
+    #[fallback]
+    fn other(&mut self, _message: &RawMessage<'_>) {
+        self.runs += 1;
+    }
+}
+
+#[maelstrom::handlers]
+impl Audit for Till {
+    fn audit(&self, _year: Option<u64>) {}
+}
+
+#[test]
+fn each_handler_accepts_exactly_its_own_names() {
+    let names = ["holdId", "hold_id", "cents", "sum", "amount", "year", "limit", "max", "page", ""];
+    let accepted: [(&str, &[&str]); 7] = [
+        ("capture", &["holdId", "cents", "sum"]),
+        ("take", &["holdId", "cents", "sum"]),
+        ("list", &["year", "limit", "max"]),
+        ("label", &names),
+        ("audit", &["year"]),
+        ("ledger.book", &["cents"]),
+        ("ledger.close", &["year"]),
+    ];
+    let mut node = start::<Till>();
+
+    for (kind, own) in accepted {
+        for name in names {
+            let plain = json!({"type": kind, name: 5});
+            let keyed =
+                json!({"type": "$once", "key": plain.to_string(), "generated": true, "request": plain});
+            let expected = (!own.contains(&name)).then_some(ErrorCode::MalformedRequest);
+
+            for request in [plain, keyed] {
+                assert_eq!(node.request(&request).err().map(|error| error.code()), expected, "{request}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_error_names_the_field_and_the_known_ones() {
+    let mut node = start::<Till>();
+    let mut refusal = |request: Value| node.request(request).unwrap_err().text().to_owned();
+
+    assert_eq!(
+        refusal(json!({"type": "capture", "cent": 5})),
+        "`capture`: unknown field `cent`, expected one of `cents`, `holdId`, `sum`"
+    );
+    assert_eq!(refusal(json!({"type": "audit", "yr": 5})), "`audit`: unknown field `yr`, expected `year`");
+    assert_eq!(refusal(json!({"type": "beep", "hz": 5})), "`beep`: unknown field `hz`, there are no fields");
+    assert_eq!(node.state().runs, 0);
+}
+
+#[test]
+fn a_flattened_value_that_gets_all_fields_decides_itself() {
+    let mut node = start::<Till>();
+
+    node.request(json!({"type": "sort", "by": "Age", "limit": 5})).unwrap();
+    node.request(json!({"type": "sort", "by": "Age", "limt": 5})).unwrap_err();
+}
+
+#[test]
+fn the_fields_of_the_runtime_and_of_a_fallback_are_accepted() {
+    let mut node = start::<Till>();
+    node.run(async |till| till.beep());
+    node.send("c1", json!({"type": "anything", "at": "all"}));
+
+    assert_eq!(node.state().runs, 2);
+}
+
+#[test]
+fn the_option_of_one_handler_leaves_the_others_alone() {
+    let mut node = start::<Ledger>();
+
+    node.request(json!({"type": "book", "cent": 5})).unwrap();
+    node.request(json!({"type": "close", "cent": 5})).unwrap_err();
+}

@@ -1,0 +1,162 @@
+//! Hints about likely mistakes are logged once, and not for correct code.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use maelstrom::{Context, Gossip, future::FutureExt, testing::TestNode};
+use serde_json::{Value, json};
+
+use crate::support::Host;
+
+#[maelstrom::protocol]
+trait Bell {
+    #[message]
+    fn ring(&self);
+}
+
+#[derive(Default)]
+struct Learner;
+
+#[maelstrom::node(protocols(Bell))]
+impl Learner {
+    #[rpc]
+    fn share() {}
+
+    #[rpc]
+    fn discard(ctx: &Context<Self>, what: &str) {
+        let calls = || ctx.peers(ctx.others()).share();
+
+        match what {
+            "call" => drop(ctx.peer("n2").share().retries(1)),
+            "calls" => drop(calls()),
+            "all" => drop(calls().all()),
+            "replies" => drop(calls().replies()),
+            "untyped" => drop(ctx.rpc::<Value, _>("n2", &json!({"a": 1, "type": "share"}))),
+            "read" => drop(ctx.seq_kv().read_or("sum", 0)),
+            "update" => drop(ctx.seq_kv().update("sum", 0, |sum: u64| sum + 1)),
+            _ => unreachable!(),
+        }
+    }
+
+    #[rpc]
+    fn cancel(ctx: &Context<Self>) {
+        ctx.peer("n2").share().now_or_never();
+        ctx.peers(ctx.others()).share().replies().next().now_or_never();
+        ctx.seq_kv().update("sum", 0, |sum: u64| sum + 1).now_or_never();
+
+        for size in 0..4 {
+            ctx.peers(ctx.others()).share().quorum(size).now_or_never();
+        }
+    }
+
+    #[rpc]
+    async fn prepare(ctx: &Context<Self>, panics: bool) -> maelstrom::Result<()> {
+        let call = ctx.peer("n2").share();
+        assert!(!panics);
+
+        ctx.sleep(Duration::from_secs(60)).await;
+        call.await
+    }
+
+    #[message]
+    fn note() {}
+
+    #[message]
+    async fn note_later(ctx: &Context<Self>) {
+        ctx.sleep(Duration::ZERO).await;
+    }
+
+    #[message]
+    fn answer(ctx: &Context<Self>) {
+        ctx.reply(&json!({"type": "answer_ok"}));
+    }
+}
+
+#[maelstrom::handlers]
+impl Bell for Learner {
+    fn ring(&self) {}
+}
+
+/// Returns what a new node logs when it gets a message twice.
+fn logged(sender: &str, body: &Value) -> Vec<String> {
+    let mut host = Host::<Learner>::ready();
+    let line = json!({"src": sender, "dest": "n1", "body": body}).to_string();
+
+    host.engine.receive(Duration::ZERO, line.as_bytes());
+    host.engine.receive(Duration::ZERO, line.as_bytes());
+    host.at(1);
+    host.logs().into_iter().map(str::to_owned).collect()
+}
+
+#[test]
+fn each_kind_of_unsent_call_is_named_once() {
+    let of_peers = ["call", "calls", "all", "replies", "untyped"].map(|what| (what, "share"));
+
+    for (what, kind) in of_peers.into_iter().chain([("read", "read"), ("update", "update")]) {
+        let logs = logged("c1", &json!({"type": "discard", "what": what}));
+
+        assert_eq!(logs.len(), 1, "{what}: {logs:?}");
+        assert!(logs[0].starts_with(&format!("a call was never sent: `{kind}` ")), "{logs:?}");
+    }
+}
+
+#[test]
+fn a_call_that_has_begun_may_be_dropped() {
+    assert_eq!(logged("c1", &json!({"type": "cancel"})), [""; 0]);
+}
+
+#[test]
+fn a_panic_or_a_stop_may_drop_a_call() {
+    let logs = logged("c1", &json!({"type": "prepare", "panics": true}));
+    assert!(!logs.concat().contains("never sent"), "{logs:?}");
+
+    let mut host = Host::<Learner>::ready();
+    host.body(r#"{"type":"prepare","panics":false}"#);
+    host.engine.shutdown(Duration::ZERO);
+    host.at(2_000);
+
+    assert!(host.engine.outcome().is_some());
+    assert!(!host.logs().concat().contains("never sent"), "{:?}", host.logs());
+}
+
+#[test]
+fn a_request_to_a_one_way_handler_is_named_once() {
+    for kind in ["note", "note_later", "ring"] {
+        let logs = logged("c1", &json!({"type": kind, "msg_id": 2}));
+
+        assert_eq!(logs.len(), 1, "{kind}: {logs:?}");
+        assert!(logs[0].starts_with(&format!("a request gets no reply: `{kind}` ")), "{logs:?}");
+    }
+}
+
+#[test]
+fn a_sender_that_does_not_wait_causes_no_hint() {
+    assert_eq!(logged("c1", &json!({"type": "note"})), [""; 0]);
+    assert_eq!(logged("c1", &json!({"type": "answer", "msg_id": 2})), [""; 0]);
+    assert_eq!(logged("_INBOX.7", &json!({"type": "note", "msg_id": 2})), [""; 0]);
+}
+
+#[test]
+fn the_log_of_a_unit_test_has_no_hints() {
+    let mut node = TestNode::<Learner>::new("n1", ["n1", "n2"]);
+    node.request(json!({"type": "discard", "what": "call"})).unwrap();
+
+    assert_eq!(node.logs(), [""; 0]);
+}
+
+#[derive(Default)]
+struct Sets {
+    listed: Gossip<BTreeSet<u8>>,
+    _unlisted: Gossip<BTreeSet<u64>>,
+}
+
+#[maelstrom::node(gossip(listed))]
+impl Sets {}
+
+#[test]
+fn an_unlisted_gossip_is_named_at_the_start() {
+    let mut host = Host::<Sets>::new();
+    host.line(crate::support::INIT);
+
+    let [line] = host.logs()[..] else { panic!("{:?}", host.logs()) };
+    assert!(line.starts_with("a field never gossips: ") && line.contains("BTreeSet<u64>"), "{line}");
+}

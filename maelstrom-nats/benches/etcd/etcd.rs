@@ -8,11 +8,12 @@ use std::{
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
-use serde_json::{Value, json};
 use h2::client::SendRequest;
+use serde_json::{Value, json};
 
 use crate::{
-    Operation, System, VALUE_BYTES, json_api::ServesJson,
+    Operation, System, VALUE_BYTES,
+    json_api::ServesJson,
     support::{Program, append_to, empty_directory, free_port, until},
 };
 

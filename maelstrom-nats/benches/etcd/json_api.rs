@@ -52,7 +52,10 @@ impl<S: ServesJson> System for JsonApi<S> {
     async fn call(&self, operation: Operation, key: String, value: String) {
         let (path, body) = S::request(operation, key, value);
         let body = body.to_string();
-        let request = format!("POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        let request = format!(
+            "POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: {}\r\n\r\n{body}",
+            body.len()
+        );
 
         let mut connection = self.connection().await;
         connection.write_all(request.as_bytes()).await.unwrap();

@@ -5,9 +5,9 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod direct;
 mod endurance;
 mod etcd;
-mod direct;
 mod hosts;
 mod json_api;
 mod nats;
@@ -18,7 +18,9 @@ mod support;
 
 use std::{
     cell::RefCell,
-    env, fs, path::Path, process::{ExitCode, Termination},
+    env, fs,
+    path::Path,
+    process::{ExitCode, Termination},
     time::{Duration, Instant},
 };
 

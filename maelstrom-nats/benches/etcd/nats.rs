@@ -5,7 +5,8 @@ use std::env;
 use maelstrom_nats::{Client, Options};
 
 use crate::{
-    Operation, System, hosts, store::{self, NODE_VARIABLE, Store},
+    Operation, System, hosts,
+    store::{self, NODE_VARIABLE, Store},
     support::{
         CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OPERATOR_PASSWORD, PROGRAM, Program, Server,
         append_to, command, empty_directory, free_port,
@@ -44,9 +45,11 @@ impl Cluster {
         };
         let hosts = (0..3).map(host).collect();
 
-        let leader = hosts::init(PROGRAM, &[("NATS_URL", url(0)), ("NATS_PASSWORD", OPERATOR_PASSWORD)]).await;
+        let leader =
+            hosts::init(PROGRAM, &[("NATS_URL", url(0)), ("NATS_PASSWORD", OPERATOR_PASSWORD)]).await;
 
-        let client = Client::connect(Options::new(url(leader)).user("client", CLIENT_PASSWORD)).await.unwrap();
+        let client =
+            Client::connect(Options::new(url(leader)).user("client", CLIENT_PASSWORD)).await.unwrap();
         Self { client, hosts, servers }
     }
 }

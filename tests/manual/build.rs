@@ -37,7 +37,7 @@ fn write_shops(output: &Path) -> io::Result<()> {
     }
 
     // Its tests have to fail, so they become plain functions.
-    fs::write(output.join("shop-with-bug.rs"), with_invariant.replace("#[test]", ""))?;
+    fs::write(output.join("shop-with-bug.rs"), with_invariant.replace("#[test]\n", ""))?;
     fs::write(output.join(PAGE), mended)
 }
 

@@ -203,7 +203,7 @@ async fn a_silent_server_does_not_count_against_the_others() {
 }
 
 async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
-    const REQUESTS: u64 = 400;
+    const REQUESTS: u64 = 600;
 
     let directory = empty_directory("lame-duck-load");
     let ports = [free_port(), free_port()];
@@ -215,8 +215,7 @@ async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
         )
     });
 
-    // Within this delay, the servers have to pass on the host's new subscription.
-    let link = Link { bytes_per_s: 10_000_000, delay: Duration::from_millis(200) };
+    let link = Link { bytes_per_s: 10_000_000, delay: Duration::from_millis(20) };
     let (mut service, _) = single(&link.to(&first.url), &first).await;
     service.variables.insert("NATS_URL", second.url.clone());
     service.until_healthy().await;

@@ -1,6 +1,6 @@
 //! Keeps the clients' connection open, subscribed, and at the server of the members' one.
 //!
-//! When the host leaves a server that still runs, the former connection serves until the new one is up, and is then drained.
+//! When the host leaves a server that still runs, the former connection serves until the new one has been up for a while, and is then drained.
 
 use std::{
     cell::Cell,
@@ -25,6 +25,8 @@ use crate::{
 
 /// The least time between two attempts to connect, or to learn the server's `max_payload`.
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
+/// Both connections are in the queue group for this long. No server confirms that the others have heard of a subscription.
+const OVERLAP_TIME: Duration = Duration::from_secs(1);
 /// A former connection gets this long for its drain.
 const DRAIN_TIME: Duration = Duration::from_secs(2);
 
@@ -48,6 +50,8 @@ struct Link {
     subscriptions: Vec<ClientMail>,
     access: Access,
     is_leaving: bool,
+    /// Since when the connection that replaces this one is up.
+    overlapping_since: Option<Instant>,
     draining_since: Option<Instant>,
 }
 
@@ -107,6 +111,7 @@ impl Clients {
             subscriptions: Vec::new(),
             access: Access::new(self.probe_subject.clone()),
             is_leaving: false,
+            overlapping_since: None,
             draining_since: None,
         });
 
@@ -261,8 +266,14 @@ impl Clients {
     fn drain_former_if_due(&mut self) {
         let Some(former) = &mut self.former else { return };
 
+        let has_successor = self.current.as_ref().is_some_and(|link| link.connection.is_up());
+        former.overlapping_since =
+            has_successor.then(|| former.overlapping_since.unwrap_or_else(Instant::now));
+
         match former.draining_since {
-            None if self.current.as_ref().is_some_and(|link| link.connection.is_up()) => former.drain(),
+            None if former.overlapping_since.is_some_and(|time| time.elapsed() > OVERLAP_TIME) => {
+                former.drain()
+            }
             Some(time) if time.elapsed() > DRAIN_TIME => self.take_over(),
             _ => {}
         }

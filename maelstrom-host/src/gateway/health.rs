@@ -60,6 +60,10 @@ impl Health {
         }
     }
 
+    pub(super) fn has_served(&self) -> bool {
+        self.last_served.is_some()
+    }
+
     pub(super) fn is_outage_long(&self) -> bool {
         self.outage.as_ref().is_some_and(|outage| outage.is_long)
     }

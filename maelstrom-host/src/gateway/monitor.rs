@@ -97,6 +97,7 @@ impl Monitor {
 
     fn update(&self, change: impl FnOnce(&mut Health, Duration)) {
         let State { health, logged_causes } = &mut *self.state();
+        let had_served = health.has_served();
         change(health, self.started.elapsed());
 
         match health.outage() {
@@ -104,14 +105,17 @@ impl Monitor {
                 if logged_causes.len() < MAX_LOGGED_CAUSES
                     && logged_causes.iter().all(|logged| logged != cause) =>
             {
-                let news =
-                    if logged_causes.is_empty() { "an outage has begun" } else { "the outage goes on" };
+                let news = match (had_served, logged_causes.is_empty()) {
+                    (false, _) => "the service is not ready yet",
+                    (true, true) => "an outage has begun",
+                    (true, false) => "the outage goes on",
+                };
 
                 warn!("{news}: {cause}; the gateway keeps trying");
                 logged_causes.push(cause.to_owned());
             }
             None if !logged_causes.is_empty() => {
-                info!("the outage has ended");
+                info!("{}", if had_served { "the outage has ended" } else { "the service is ready" });
                 logged_causes.clear();
                 self.outage_ended.notify_waiters();
             }

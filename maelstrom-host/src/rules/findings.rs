@@ -30,6 +30,8 @@ pub(crate) enum Problem {
     },
     Restoring,
     NoLeader,
+    /// A majority of the members runs.
+    NoLeaderYet,
     LostMajority,
     LastServer(MissingServers),
     Unreachable {
@@ -66,6 +68,7 @@ pub(crate) enum Fault {
     Recovering(Option<Recovery>),
     Inactive,
     Joining,
+    OutOfContact,
     Behind,
     Idle,
 }
@@ -126,6 +129,10 @@ impl fmt::Display for Problem {
             ),
             Self::NoLeader => f.write_str(
                 "no leader runs the service: bring back a majority of the members; if their hosts run, check the network between them",
+            ),
+            Self::NoLeaderYet => f.write_str(
+                "no leader runs the service yet: wait until one is elected and has loaded the data; if this lasts, check the members' \
+                 logs and the network between them",
             ),
             Self::LostMajority => f.write_str(
                 "no leader runs the service, since too many members have no data: start them with their directories; if those are \
@@ -199,6 +206,7 @@ impl Fault {
             Self::Recovering(Some(recovery)) => &format!("{recovery}: {}", step_of_recovery(recovery)),
             Self::Inactive => "takes no part: see its log",
             Self::Joining => "has no vote yet: once the service has a leader, wait while it copies the data",
+            Self::OutOfContact => "has not heard from the leader lately: wait, or check its network",
             Self::Behind => "has not caught up with the leader: wait, or check its network",
             Self::Idle => "takes no requests: see its log",
         };

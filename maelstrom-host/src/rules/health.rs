@@ -117,8 +117,14 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
         .filter(|member| member.members.is_empty());
     let has_no_data = all_members(|member| member.members.is_empty());
 
+    let running = members
+        .iter()
+        .filter_map(|name| roll.of(name)?.member.as_ref())
+        .filter(|member| !member.members.is_empty());
+    let usual = if 2 * running.count() > members.len() { Problem::NoLeaderYet } else { Problem::NoLeader };
+
     if !roll.is_complete() {
-        return if has_no_data { Problem::NoDataInSight } else { Problem::NoLeader };
+        return if has_no_data { Problem::NoDataInSight } else { usual };
     }
 
     if all_members(|member| member.is_fit == Some(false)) {
@@ -128,7 +134,7 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
     } else if 2 * empty.count() >= members.len() {
         Problem::LostMajority
     } else {
-        Problem::NoLeader
+        usual
     }
 }
 
@@ -218,8 +224,8 @@ fn fault_of_member(
         Role::Other | Role::Stopped => Fault::Inactive,
         Role::New | Role::Joining | Role::NotAMember if seat.is_some() => Fault::Joining,
         _ if seat.is_some_and(|seat| !seat.is_voter) => Fault::Joining,
-        _ if leader.is_some() && !member.has_leader => Fault::Behind,
         _ if roll.lag_of(&report.node) > Some(USUAL_LAG) => Fault::Behind,
+        _ if leader.is_some() && !member.has_leader => Fault::OutOfContact,
         _ if is_fit.is_none() && member.has_leader => Fault::Unchecked,
         _ => return None,
     })

@@ -250,6 +250,15 @@ fn a_follower_that_is_far_behind_is_a_problem() {
 }
 
 #[test]
+fn a_running_majority_without_a_ready_leader_is_told_to_wait() {
+    let (problems, _) = findings(|[leader, member]| (leader.has_leader, member.has_leader) = (false, false));
+    assert!(problems.starts_with("no leader runs the service yet: wait"), "{problems}");
+
+    let (problems, _) = findings(|[_, member]| member.has_leader = false);
+    assert!(problems.starts_with("n2 has not heard from the leader"), "{problems}");
+}
+
+#[test]
 fn a_member_of_an_earlier_release_is_a_note_until_the_data_is_converted() {
     let with_version =
         |version| findings(|[leader, member]| (leader.data_version, member.program) = (Some(version), None));

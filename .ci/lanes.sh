@@ -90,9 +90,9 @@ summarize_failure() {
 
     printf '\n== the failure of %s\n' "$1"
     {
-        grep -A 2 'panicked' "$log" | tail -n 24 || true
-        grep -E '^error|\.\.\. +FAILED$' "$log" | tail -n 12 || true
-        tail -n 6 "$log"
+        tail -n 4 "$log"
+        grep -A 1 'panicked' "$log" | grep -vE '^(--)?$' | tail -n 12 || true
+        grep -E '^error|\.\.\. +FAILED$' "$log" | tail -n 10 || true
     } | cut -c 1-300
 }
 
@@ -109,15 +109,15 @@ finish() {
         if [ -e "$logs/$step.log" ] && ! [ -e "$logs/$step.result" ]; then report "$step"; fi
     done
 
-    # A CI service may keep only the end of the output.
-    for step in "${selected[@]}"; do
-        if grep -qs ^FAILED "$logs/$step.result"; then summarize_failure "$step"; fi
-    done
-
     echo "== all steps"
     for step in "${selected[@]}"; do
         result_of "$step"
         grep -qs ^passed "$logs/$step.result" || status=1
+    done
+
+    # A CI service may keep only the last 30 lines of the output.
+    for step in "${selected[@]}"; do
+        if grep -qs ^FAILED "$logs/$step.result"; then summarize_failure "$step"; fi
     done
 
     local result=FAILED

@@ -1,4 +1,6 @@
 //! Reports a call that is dropped before its first poll, and so was never sent.
+//!
+//! A drop can't tell `let _ = call` from an early return that rightly abandons a call. So this is only a hint, which no valid run warns of.
 
 use std::{rc::Rc, thread};
 

@@ -59,8 +59,8 @@ impl fmt::Display for Hint {
         match self {
             Self::UnsentCall { kind } => write!(
                 f,
-                "a call was never sent: `{kind}` was dropped before it was awaited. Await it, in `ctx.spawn` if the handler is not \
-                 `async`, or pass a request to `maelstrom::send_detached`"
+                "a call was never sent: `{kind}` was dropped before it was awaited. If you meant to send it, await it, in `ctx.spawn` \
+                 if the handler is not `async`, or pass a request to `maelstrom::send_detached`"
             ),
             Self::RequestToMessage { kind } => write!(
                 f,

@@ -19,12 +19,13 @@ enum Mishap {
     Reply,
     Unsent,
     Dropped,
+    Abandoned,
     Detached,
     Unanswered,
 }
 
 /// Each with what a failure says of it.
-const MISHAPS: [(Mishap, &str); 9] = [
+const MISHAPS: [(Mishap, &str); 10] = [
     (Mishap::Timer, "error at n0: failed while handling "),
     (Mishap::Task, "error at n0: a spawned task failed: abort (14): out of luck"),
     (Mishap::OneWay, "error at n1: failed while handling `note` from n0: malformed-request (12): `note`: "),
@@ -32,6 +33,7 @@ const MISHAPS: [(Mishap, &str); 9] = [
     (Mishap::Reply, "error at n0: invalid reply from n1: "),
     (Mishap::Unsent, "error at n0: could not send a request to n1: "),
     (Mishap::Dropped, "error at n0: a call was never sent: `ask` "),
+    (Mishap::Abandoned, "error at n0: a call was never sent: `ask` "),
     (Mishap::Detached, "error at n0: a detached call to lin-kv failed: key-does-not-exist (20)"),
     (Mishap::Unanswered, "error at n1: a request gets no reply: `note` "),
 ];
@@ -65,6 +67,7 @@ impl Unlucky {
             }
             Mishap::Unsent => drop(ctx.peer("n1").ask(BTreeMap::from([((1, 2), 3)])).await),
             Mishap::Dropped => drop(ctx.peer("n1").ask(BTreeMap::new())),
+            Mishap::Abandoned => drop(ask_if_allowed(ctx).await),
             Mishap::Detached => maelstrom::send_detached(ctx.lin_kv().read::<u64>("absent")),
             Mishap::Unanswered => {
                 maelstrom::send_detached(ctx.rpc::<(), _>("n1", &json!({"type": "note", "number": 1})));
@@ -89,6 +92,13 @@ impl Unlucky {
             _ => Ok(()),
         }
     }
+}
+
+/// It is correct, although `?` drops a call.
+async fn ask_if_allowed(ctx: &Context<Unlucky>) -> Result<usize> {
+    let call = ctx.peer("n1").ask(BTreeMap::new());
+    ctx.lin_kv().read::<u64>("allowed").await?;
+    call.await
 }
 
 fn poked(mishap: Mishap) -> Simulation<Unlucky> {
@@ -140,5 +150,15 @@ fn a_valid_run_does_not() {
     for (mishap, _) in MISHAPS {
         let run = poked(mishap).eventually("always", |_| true).run_seed(0);
         assert_eq!(run.warnings, [""; 0], "{mishap:?}");
+    }
+}
+
+#[test]
+fn a_valid_search_does_not() {
+    for (mishap, expected) in MISHAPS {
+        let result = poked(mishap).every_order(Bounds::default().timers(1).kills(0).losses(0).duplicates(0));
+
+        result.assert_valid();
+        assert!(!result.to_string().contains(expected), "{mishap:?}: {result}");
     }
 }

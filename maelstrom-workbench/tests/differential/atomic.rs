@@ -45,7 +45,7 @@ macro_rules! version {
                 timers: DurableTimers<(HandlerId, u8)>,
             }
 
-            #[maelstrom::node(atomic, version = $version, $(idempotency_ttl = $ttl,)? durable(stored, timers(on_due = due)), volatile(state))]
+            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, $(idempotency_ttl = $ttl,)? durable(stored, timers(on_due = due)), volatile(state))]
             impl Generated {
                 #[init]
                 fn new(config: Config) -> Self {
@@ -73,7 +73,7 @@ macro_rules! version {
                 }
 
                 #[rpc(reply(value))]
-                async fn run(node: &Handle<Self>, ctx: &Context<Self>, handler: HandlerId, value: u8) -> Result<u8> {
+                async fn run(node: &Handle<Self>, ctx: &Context<Self>, handler: HandlerId, value: u8, _stamp: Duration) -> Result<u8> {
                     let state = node.with(|node| Rc::clone(&node.state));
                     let mut value = value;
 
@@ -93,20 +93,20 @@ macro_rules! version {
                 fn confide() {}
 
                 #[message(peers_only)]
-                fn tell(&mut self, ctx: &Context<Self>, handler: HandlerId, value: u8) {
+                fn tell(&mut self, ctx: &Context<Self>, handler: HandlerId, value: u8, _stamp: Duration) {
                     self.run_event(ctx, &self.state.protocol().handlers[handler], value);
                 }
 
                 #[event]
                 fn called_back(&mut self, ctx: &Context<Self>, handler: HandlerId, value: u8) {
-                    self.tell(ctx, handler, value);
+                    self.tell(ctx, handler, value, Duration::ZERO);
                 }
 
                 #[event]
                 fn due(&mut self, ctx: &Context<Self>, key: (HandlerId, u8)) {
                     self.state.witness().note(Feature::DurableTimer);
                     self.state.witness().runtime_timer_used();
-                    self.tell(ctx, key.0, key.1);
+                    self.tell(ctx, key.0, key.1, Duration::ZERO);
                 }
 
                 /// Nobody would get an error, so a failure only ends the handler.

@@ -363,7 +363,7 @@ impl Generator<'_> {
 
         // Otherwise most of the protocols that are small enough would be those whose nodes never talk.
         let talks = |instruction: &Instruction| {
-            matches!(instruction, Send(..) | SendReliably(_) | Broadcast(_) | Call(..))
+            matches!(instruction, Send(..) | SendReliably(_) | SendDetached(..) | Broadcast(_) | Call(..))
         };
         if !handlers[0].iter().any(talks) {
             self.first_target = 1;
@@ -478,8 +478,15 @@ impl Generator<'_> {
         }
 
         // A protocol would do little if its first handler were refused.
-        let is_marked = handler > 0 && self.random.below(5) == 0;
-        if is_marked { Request::Confide(handler) } else { Request::Run(handler) }
+        if handler == 0 {
+            return Request::Run(handler);
+        }
+
+        match self.random.below(5) {
+            0 => Request::Confide(handler),
+            1 => Request::Misspelt(handler),
+            _ => Request::Run(handler),
+        }
     }
 
     fn place(&mut self) -> Place {
@@ -547,8 +554,12 @@ fn send(generator: &mut Generator<'_>) -> Handler {
         return generator.stamped(SendReliably(target));
     }
 
-    let is_broadcast = generator.random.below(4) == 0;
-    let instruction = if is_broadcast { Broadcast(target) } else { Send(generator.peer(), target) };
+    let instruction = match generator.random.below(4) {
+        0 => Broadcast(target),
+        // The witness would not see a tie between its time-out and a timer that resends.
+        1 if !generator.has(Theme::Reliability) => SendDetached(generator.peer(), target),
+        _ => Send(generator.peer(), target),
+    };
     generator.stamped(instruction)
 }
 

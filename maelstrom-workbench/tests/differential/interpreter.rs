@@ -10,15 +10,16 @@ use std::{
 };
 
 use maelstrom::{
-    Context, ErrorCode, Gossip, Later, Node, NodeId, Reply, Result, Task,
+    Call, Context, ErrorCode, Gossip, Later, Node, NodeId, Reply, Result, Task,
     future::FutureExt,
     lock::{Mutex, MutexGuard},
+    reply::Field,
 };
 
 use crate::{
     coverage::Feature,
     durable::DurableFields,
-    nodes::AnyNode,
+    nodes::{AnyNode, Misspelling},
     observation::NodeView,
     protocol::{
         Clock, Grains, HandlerId, Instruction, KeyOperation, Keys, Peer, Place, Protocol, Request,
@@ -293,6 +294,7 @@ impl<'f, N: Interpreter> Frame<'f, N> {
                 let sent = ctx.peer_as::<AnyNode>(self.peer(Peer::Next)).insist(handler, value, stamp);
                 sent.expect("the queue has room");
             }
+            Instruction::SendDetached(peer, handler) => self.send_detached(peer, handler),
             Instruction::Broadcast(handler) => {
                 self.note_sent(Feature::Message);
                 for other in ctx.others() {
@@ -436,11 +438,28 @@ impl<'f, N: Interpreter> Frame<'f, N> {
         let is_marked = matches!(request, Request::Confide(_));
         self.note_sent(if is_marked { Feature::CallOnlyForPeers } else { Feature::Call });
 
+        self.add_result(self.prepare(peer, request)).await;
+    }
+
+    fn send_detached(&self, peer: Peer, handler: HandlerId) {
+        let is_atomic = self.state.program.protocol.node_type.is_atomic;
+        self.note_sent(if is_atomic { Feature::DetachedCallInTransaction } else { Feature::DetachedCall });
+
+        // Nobody sees the call end, so a timed run counts only until a later timer fires.
+        self.witness().timer_set(|| self.ctx.now(), CALL_TIMEOUT);
+        maelstrom::send_detached(self.prepare(peer, Request::Run(handler)));
+    }
+
+    fn prepare(&self, peer: Peer, request: Request) -> Call<u8, Field> {
         let Locals { value, stamp } = self.locals;
-        let peer = self.ctx.peer_as::<AnyNode>(self.peer(peer));
+        let id = self.peer(peer);
+        let peer = self.ctx.peer_as::<AnyNode>(id.clone());
         let call = match request {
             Request::Run(handler) => peer.run(handler, value, stamp),
             Request::Confide(handler) => peer.confide(handler, value, stamp),
+            Request::Misspelt(handler) => {
+                self.ctx.peer_as::<Misspelling>(id).run(handler, value, stamp, true)
+            }
             Request::Defer => peer.defer(value, stamp),
         };
         let call = match self.state.program.protocol.keys {
@@ -448,7 +467,7 @@ impl<'f, N: Interpreter> Frame<'f, N> {
             Some(Keys::Made) => call.at_most_once(),
             Some(Keys::Given) => call.idempotency_key(request.key(value)),
         };
-        self.add_result(call.timeout(duration(CALL_TIMEOUT))).await;
+        call.timeout(duration(CALL_TIMEOUT))
     }
 
     async fn sleep(&mut self, time: Grains) {

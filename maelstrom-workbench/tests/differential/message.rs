@@ -46,6 +46,10 @@ impl Body {
         body
     }
 
+    pub(crate) fn is_malformed(&self) -> bool {
+        self.code == Some(12)
+    }
+
     pub(crate) fn has_failed(&self) -> bool {
         self.code == Some(22)
     }
@@ -69,7 +73,7 @@ impl Message {
         }
 
         let client = dest.trim_start_matches('c').parse().expect("all other receivers are clients");
-        let is_refused = body.peers_only || body.has_failed() || body.is_cut_short();
+        let is_refused = body.peers_only || body.is_malformed() || body.has_failed() || body.is_cut_short();
         let value = if is_refused { Some(REFUSED) } else { body.value };
         let value = value.unwrap_or_else(|| panic!("a client got no value: {line}"));
         Self::ToClient { client, value }
@@ -80,6 +84,7 @@ impl Message {
         let kind = match call.request {
             Request::Run(handler) => format!(r#""type":"run","handler":{handler}"#),
             Request::Confide(handler) => format!(r#""type":"confide","handler":{handler}"#),
+            Request::Misspelt(handler) => format!(r#""type":"run","handler":{handler},"unknown":true"#),
             Request::Defer => r#""type":"defer""#.to_owned(),
         };
         let value = call.value_after(replies);

@@ -24,6 +24,18 @@ const GOSSIP_TIMEOUT: Grains = 2 * 17;
 #[derive(Default)]
 pub(crate) struct Omitted(Cell<u8>);
 
+/// Only its client is used, whose `run` has a field that the other types don't know.
+#[derive(Default)]
+pub(crate) struct Misspelling;
+
+#[maelstrom::node]
+impl Misspelling {
+    #[rpc(reply(value))]
+    pub(crate) fn run(_handler: HandlerId, value: u8, _stamp: Duration, _unknown: bool) -> u8 {
+        value
+    }
+}
+
 /// Completes a handler's future, in an async method or in a sync one.
 macro_rules! complete {
     (async $future:expr) => {
@@ -75,8 +87,8 @@ macro_rules! node_types {
             }
 
             #[cfg_attr(not(any($gossips, $durable)), maelstrom::node)]
-            #[cfg_attr($durable, maelstrom::node(idempotency_ttl = 1h, durable(low, high(rename = "bits")), volatile(state)))]
-            #[cfg_attr($gossips, maelstrom::node(gossip(spread(
+            #[cfg_attr($durable, maelstrom::node(deny_unknown_fields, idempotency_ttl = 1h, durable(low, high(rename = "bits")), volatile(state)))]
+            #[cfg_attr($gossips, maelstrom::node(deny_unknown_fields, gossip(spread(
                 interval = duration(GOSSIP_INTERVAL),
                 timeout = duration(GOSSIP_TIMEOUT),
                 durable = self.state.is_gossip_durable(),

@@ -7,7 +7,8 @@ use maelstrom_workbench::Bounds;
 /// The number of different values. It is small, so that different traces often lead to states that look equal.
 pub(crate) const VALUES: u8 = 4;
 
-/// The value that a client takes for the refusal of a request that is only for peers, that fails, or whose first attempt was cut short.
+/// The value that a client takes for the refusal of a request that is only for peers, that is misspelt, that fails, or whose
+/// first attempt was cut short.
 pub(crate) const REFUSED: u8 = VALUES - 1;
 
 /// The number of keys in each key-value service.
@@ -131,6 +132,8 @@ pub(crate) enum Request {
     Run(HandlerId),
     /// The same, but only for peers. A client goes on with [`REFUSED`].
     Confide(HandlerId),
+    /// A `Run` with an unknown field, which [some nodes](NodeType::denies_unknown_fields) refuse.
+    Misspelt(HandlerId),
     /// Replies at an [`Instruction::Release`].
     Defer,
 }
@@ -149,6 +152,8 @@ pub(crate) enum Instruction {
     ReturnIf(u8),
     Send(Peer, HandlerId),
     SendReliably(HandlerId),
+    /// Sends a [`Request::Run`], and does not wait for the reply.
+    SendDetached(Peer, HandlerId),
     Broadcast(HandlerId),
     /// Inserts the value into the set that gossips.
     Spread,
@@ -233,6 +238,13 @@ impl Protocol {
     /// Returns the interval of a node's recurring timer. They differ, so that a recovery has few ties between nodes.
     pub(crate) fn interval_of(&self, node: usize) -> Grains {
         self.interval + 4 * node as Grains
+    }
+}
+
+impl NodeType {
+    /// Further types would cost compile time, so these have the option too.
+    pub(crate) fn denies_unknown_fields(self) -> bool {
+        self.is_durable || self.gossips
     }
 }
 

@@ -175,6 +175,17 @@ impl Replica {
         self.engine.receive(self.now, line);
         self.finish_step();
         self.note_retry(line);
+        self.note_unknown_field(line);
+    }
+
+    /// No handler sees the field, so no witness does.
+    fn note_unknown_field(&self, line: &str) {
+        let Some(findings) = self.config.findings.as_ref().filter(|_| line.contains(r#""unknown":"#)) else {
+            return;
+        };
+
+        let is_denied = self.sent.iter().any(|(_, reply)| reply.contains(r#""code":12"#));
+        findings.note(if is_denied { Feature::DeniedField } else { Feature::IgnoredField });
     }
 
     /// No handler sees a retry, so no witness does. It is a keyed request that stores nothing.
@@ -186,7 +197,7 @@ impl Replica {
         }
 
         match self.sent.first().map(|(_, reply)| Body::of(reply)) {
-            Some(reply) if reply.peers_only => {}
+            Some(reply) if reply.peers_only || reply.is_malformed() => {}
             Some(reply) if reply.is_cut_short() => findings.note(Feature::CutShortAttempt),
             Some(_) => findings.note(Feature::StoredReply),
             None => findings.note(Feature::WaitingRetry),

@@ -11,7 +11,7 @@ use maelstrom_workbench::{ClusterView, Exploration, ScenarioError, Simulation, T
 use crate::{
     atomic::new::Generated as Upgraded,
     interpreter::{Config, Interpreter},
-    nodes::AnyNode,
+    nodes::{AnyNode, Misspelling},
     observation::{NodeView, Observation},
     protocol::{NODE_NAMES, NodeType, Protocol, REFUSED, Request, duration},
     replica::AnyEngine,
@@ -136,6 +136,12 @@ async fn run_client<N: Interpreter>(
 
         let mut request = match call.request {
             Request::Run(handler) => node.run(handler, value, Duration::ZERO),
+            Request::Misspelt(handler) => cluster.client_as::<Misspelling>(NODE_NAMES[call.node]).run(
+                handler,
+                value,
+                Duration::ZERO,
+                true,
+            ),
             Request::Defer => node.defer(value, Duration::ZERO),
             Request::Confide(handler) => node.confide(handler, value, Duration::ZERO),
         };
@@ -145,10 +151,14 @@ async fn run_client<N: Interpreter>(
         }
 
         let is_for_peers = matches!(call.request, Request::Confide(_));
+        let is_denied =
+            matches!(call.request, Request::Misspelt(_)) && test.protocol.node_type.denies_unknown_fields();
         let may_fail = test.protocol.node_type.is_atomic;
         let reply = match request.await {
             Ok(_) if is_for_peers => panic!("a client's request for peers was served"),
             Err(error) if is_for_peers && error.code() == ErrorCode::NotSupported => REFUSED,
+            Ok(_) if is_denied => panic!("a request with an unknown field was served"),
+            Err(error) if is_denied && error.code() == ErrorCode::MalformedRequest => REFUSED,
             Err(error) if has_key && error.code() == ErrorCode::Crash => REFUSED,
             Err(error)
                 if may_fail && matches!(error.code(), ErrorCode::PreconditionFailed | ErrorCode::Crash) =>

@@ -210,9 +210,11 @@ Call one of them, from another terminal:
 
   curl 127.0.0.1:8080/n1/restock -d '{{"item": "tea", "count": 3}}'
 
-Run its test, which simulates partitions and kills:
+Run its tests, which simulate partitions and kills:
 
   cargo test
+
+To add a timer, find a bug and run it on three machines, follow docs/service-tutorial.md.
 "#,
         name = files.name,
         directory = quoted(directory),

@@ -15,6 +15,7 @@ macro_rules! trials {
 mod changes;
 mod limits;
 mod nodes;
+mod ports;
 mod roles;
 mod service;
 mod setup;

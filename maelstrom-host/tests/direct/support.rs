@@ -2,12 +2,7 @@
 
 use std::{
     env, fs,
-    iter::repeat_with,
     path::Path,
-    sync::{
-        LazyLock,
-        atomic::{AtomicU16, Ordering},
-    },
     time::{Duration, Instant},
 };
 
@@ -16,12 +11,13 @@ use serde_json::Value;
 use tempfile::{NamedTempFile, TempDir};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpSocket, TcpStream},
+    net::TcpStream,
     process::{Child, Command},
     time::sleep,
 };
 
 use crate::nodes;
+pub(crate) use crate::ports::free_port;
 
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
@@ -143,22 +139,6 @@ pub(crate) async fn http(port: u16, request: &str, body: &str) -> Result<String,
         Some((head, body)) if head.contains(" 200 OK") => Ok(body.to_owned()),
         _ => Err(response),
     }
-}
-
-/// Returns a port below those that the system gives out, so that no connection takes it while its host restarts.
-pub(crate) fn free_port() -> u16 {
-    static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| fastrand::u16(23_000..32_000).into());
-
-    let mut ports = repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed));
-    ports.find(|port| is_free(*port)).unwrap()
-}
-
-/// The socket does not listen. A process that another test is starting holds it for a moment, and would keep the port taken.
-fn is_free(port: u16) -> bool {
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(true).unwrap();
-
-    socket.bind(([127, 0, 0, 1], port).into()).is_ok()
 }
 
 /// Repeats a check until it returns something.

@@ -197,6 +197,13 @@ async fn without_a_majority_it_gets_a_definite_error(transport: Transport) {
         })
         .await;
 
+    // The survivor may still pass a request on to its former leader, and then can't know the outcome.
+    until("the survivor has noticed", async || {
+        let read = client.call(async |store| store.total().timeout(Duration::from_secs(60)).retries(0).await);
+        read.await.unwrap_err().is_definite().then_some(())
+    })
+    .await;
+
     let patient =
         client.call(async |store| store.increment().timeout(Duration::from_secs(60)).retries(1).await);
     assert_eq!(patient.await.unwrap_err().code(), ErrorCode::TemporarilyUnavailable);

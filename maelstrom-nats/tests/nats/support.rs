@@ -1,23 +1,23 @@
 //! A NATS server on loopback, and programs that connect to it.
 
+#[path = "../../../maelstrom-host/tests/direct/ports.rs"]
+mod ports;
+
 use std::{
     env,
     fs::{self, File},
-    iter,
     net::TcpStream,
     path::{Path, PathBuf},
     process::{Child, Command, ExitStatus},
-    sync::{
-        LazyLock,
-        atomic::{AtomicU16, Ordering},
-    },
     thread,
     time::{Duration, Instant},
 };
 
 use async_nats::ConnectOptions;
 use maelstrom_nats::Options;
-use tokio::{net::TcpSocket, time::sleep};
+use tokio::time::sleep;
+
+pub(crate) use self::ports::free_port;
 
 pub(crate) const CONFIGURATION: &str = include_str!("../../nats.conf");
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_maelstrom-nats");
@@ -95,23 +95,43 @@ impl Server {
 
     /// Returns once it listens.
     pub(crate) fn restart(&mut self) {
-        let file = |extension| self.directory.join(format!("nats-{}.{extension}", self.port));
         let mut command = Command::new("nats-server");
-        command.args(["--addr", "127.0.0.1", "--port", &self.port.to_string(), "--config"]).arg(file("conf"));
+        command
+            .args(["--addr", "127.0.0.1", "--port", &self.port.to_string(), "--config"])
+            .arg(self.file("conf"));
 
         self.program = None;
-        let mut program = Program::start(with_passwords(&mut command).stderr(append_to(&file("log"))));
+        let mut program = Program::start(with_passwords(&mut command).stderr(append_to(&self.file("log"))));
 
         while TcpStream::connect(("127.0.0.1", self.port)).is_err() {
-            assert_eq!(program.0.try_wait().unwrap(), None, "{}", fs::read_to_string(file("log")).unwrap());
+            assert_eq!(
+                program.0.try_wait().unwrap(),
+                None,
+                "{}",
+                fs::read_to_string(self.file("log")).unwrap()
+            );
             thread::sleep(Duration::from_millis(10));
         }
         self.program = Some(program);
     }
 
+    /// Returns once it is done, because a reload refuses each client that is in the middle of its login.
     pub(crate) fn reload(&self, configuration: &str) {
-        fs::write(self.directory.join(format!("nats-{}.conf", self.port)), configuration).unwrap();
+        let log = || fs::read_to_string(self.file("log")).unwrap();
+        let reloads = || log().matches("Reloaded server configuration").count();
+        let (before, began) = (reloads(), Instant::now());
+
+        fs::write(self.file("conf"), configuration).unwrap();
         self.program.as_ref().unwrap().signal("HUP");
+
+        while reloads() == before {
+            assert!(began.elapsed() < PATIENCE, "{}", log());
+            thread::sleep(Duration::from_millis(10));
+        }
+    }
+
+    fn file(&self, extension: &str) -> PathBuf {
+        self.directory.join(format!("nats-{}.{extension}", self.port))
     }
 
     /// Returns the released command of a host, for one of the nodes `n1`, `n2` and `n3`.
@@ -191,22 +211,6 @@ pub(crate) fn with_passwords(server: &mut Command) -> &mut Command {
 
 pub(crate) fn signal_process(id: &str, signal: &str) {
     assert!(Command::new("sh").args(["-c", &format!("kill -s {signal} {id}")]).status().unwrap().success());
-}
-
-/// Returns a port below those that the system gives out, so that no connection takes it while its server restarts.
-pub(crate) fn free_port() -> u16 {
-    static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| fastrand::u16(10_000..20_000).into());
-
-    let mut ports = iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed));
-    ports.find(|port| is_free(*port)).unwrap()
-}
-
-/// The socket does not listen. A process that another test is starting holds it for a moment, and would keep the port taken.
-fn is_free(port: u16) -> bool {
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(true).unwrap();
-
-    socket.bind(([127, 0, 0, 1], port).into()).is_ok()
 }
 
 pub(crate) fn empty_directory(test: &str) -> PathBuf {

@@ -5,7 +5,7 @@ use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
 use maelstrom_check::__private::{CompactSort, client_names, sent_requests};
 
 use super::{
-    Reason, RunRecord,
+    ProblemKind, Reason, RunRecord,
     reasons::{lines_of, suspicion},
 };
 use crate::{
@@ -149,11 +149,24 @@ impl RunRecord {
 
         let step = |&(position, invocation): &(usize, &Operation)| {
             let client = history.describe_process(invocation.process);
-            let outcome = self.outcome(invocation, history.completion(invocation).as_deref());
-            let text = format!("{client}: {}{} → {outcome}", invocation.f, value_of(invocation));
+            let completion = history.completion(invocation);
+            let outcome = self.outcome(invocation, completion.as_deref());
+            let mark = if self.is_open_at_broken_rule(completion.as_deref()) {
+                " (open at the failure)"
+            } else {
+                ""
+            };
+
+            let text = format!("{client}: {}{} → {outcome}{mark}", invocation.f, value_of(invocation));
             ToldStep { time: invocation.time, position, text }
         };
         (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))
+    }
+
+    /// The operation that breaks a rule gets its usual reply, and need not be the last to begin. So nothing else points to it.
+    fn is_open_at_broken_rule(&self, completion: Option<&Operation>) -> bool {
+        self.problems.first().is_some_and(|problem| matches!(problem.kind, ProblemKind::BrokenRule(_)))
+            && completion.is_none_or(|completion| completion.time >= self.time_of_failure())
     }
 
     /// Returns the last steps of faults, and the number of the others. Those of single messages are left out first.

@@ -99,6 +99,18 @@ fn a_failure_shrinks_whatever_its_values_and_replays() {
 }
 
 #[test]
+fn the_steps_of_a_failure_mark_the_operation_that_was_open() {
+    for seed in 0..5 {
+        let test = Stack::test(false).concurrency(1).latency(Duration::from_millis(5));
+        let story = test.shrink(seed).expect("it fails").to_string();
+
+        let pushes = story.lines().filter(|line| line.contains(": push"));
+        let marks: Vec<bool> = pushes.map(|line| line.ends_with("(open at the failure)")).collect();
+        assert_eq!(marks, [false, false, true], "{story}");
+    }
+}
+
+#[test]
 fn before_adds_no_state_to_a_model_check() {
     let checked = Stack::test(true).always("runs", |_| true).every_order(bounds());
     let unchecked = Unchecked::test(true).always("runs", |_| true).every_order(bounds());

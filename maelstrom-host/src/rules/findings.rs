@@ -143,11 +143,11 @@ impl fmt::Display for Problem {
             Self::WrongFolder { node, failure } => write!(f, "{node} would not start again with its present folder: {failure}"),
             Self::NoFitMember => f.write_str(
                 "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
-                 stop all hosts, move their directories aside, start them again, and `restore` the right one",
+                 stop all hosts, move their data directories aside, start them again, and `restore` the right one",
             ),
             Self::NoData => f.write_str(
                 "the hosts have joined a cluster, but none has its data: start a member that has it; or else stop all hosts, move \
-                 their directories aside, start them again, and run `init` or `restore`",
+                 their data directories aside, start them again, and run `init` or `restore`",
             ),
             Self::NoDataInSight => f.write_str(
                 "the hosts that answer have joined a cluster, but none has its data: bring back a member that has it; if they have \
@@ -173,7 +173,7 @@ impl Fault {
                 "has the data of another cluster: stop its host, and check its service's name and its directory"
             }
             Self::NotReplicated => {
-                "is not replicated, unlike the service: stop its host, move its directory aside, and start it with the members' program"
+                "is not replicated, unlike the service: stop its host, move its data directory aside, and start it with the members' program"
             }
             Self::OtherProgram => {
                 "runs the program of another service: restart its host with the members' program"
@@ -190,7 +190,7 @@ impl Fault {
             }
             Self::Diverged => {
                 "has applied other writes than another member: start all members; if the others then serve without it, stop its \
-                 host, move its directory aside, and start it empty; keep that directory, since it may hold acknowledged writes that \
+                 host, move its data directory aside, and start it empty; keep that directory, since it may hold acknowledged writes that \
                  the others lack"
             }
             Self::Crashed => "has crashed, and waits for its restart: see its log",
@@ -261,7 +261,7 @@ impl fmt::Display for Note {
                 )
             }
             Self::CheckedEarlier { node, age_s } => {
-                write!(f, "{node} has checked {age_s} s ago that it can read the data")
+                write!(f, "{node} can read the data as of {age_s} s ago, and has not repeated that check yet")
             }
             Self::Slow { node, timeout_ms } => write!(
                 f,

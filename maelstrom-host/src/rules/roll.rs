@@ -105,7 +105,7 @@ impl Roll {
         if let Some(Report { node, .. }) = self.0.iter().find(|report| report.cluster_id().is_some()) {
             return Err(refusal(&format!(
                 "{node} already belongs to a cluster. Check that this is the right service. To replace that cluster, stop all hosts, move their \
-                 directories aside and keep them, and start the hosts again"
+                 data directories aside and keep them, and start the hosts again"
             )));
         }
         if let Some(reason) = self.mismatch_of_founders() {

@@ -106,6 +106,10 @@ async fn what_has_no_data_is_refused(transport: Transport) {
     for directory in ["n1", "missing"] {
         assert!(refusal(&service, "--directory", directory).await.contains("no data"));
     }
+
+    fs::create_dir_all(service.directory.join("folder/data")).unwrap();
+    assert!(refusal(&service, "--directory", "folder").await.contains("did you mean folder/data?"));
+
     assert!(["file", "missing"].iter().all(|name| !service.directory.join(name).exists()));
 }
 

@@ -43,8 +43,20 @@ pub(in crate::operator) fn back_up_directory(
     Ok(summary)
 }
 
+/// A member's folder is the only path that its operator may ever have typed.
+fn point_to_data(directory: &Path, error: Error) -> Error {
+    let data = directory.join("data");
+
+    if data.is_dir() {
+        Error::new(error.code(), format_args!("{}; did you mean {}?", error.text(), data.display()))
+    } else {
+        error
+    }
+}
+
 fn read(directory: &Path, service: Option<&str>) -> Result<(Header, Snapshot)> {
-    let StoredData { snapshot, incomplete_bytes } = wrapper::read_directory(directory)?;
+    let StoredData { snapshot, incomplete_bytes } =
+        wrapper::read_directory(directory).map_err(|error| point_to_data(directory, error))?;
     if incomplete_bytes > 0 {
         note(format_args!(
             "The storage ends with an incomplete write of {incomplete_bytes} bytes, which is left out. \

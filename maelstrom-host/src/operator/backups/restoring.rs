@@ -11,7 +11,7 @@ use crate::{
 };
 
 const HOW_TO_START_OVER: &str =
-    "stop all hosts, move their directories aside and keep them, and start the hosts again";
+    "stop all hosts, move their data directories aside and keep them, and start the hosts again";
 
 impl<T: OperatorTransport> Operator<T> {
     /// Bootstraps a cluster with the data of a backup, or goes on with an interrupted restoration of it. Returns the members.

@@ -225,7 +225,7 @@ fn a_member_that_takes_no_part_is_a_problem_with_advice() {
         (Role::Recovering, waiting(Some(2_000), false), "n3 for 2 s more: start those members, or wait"),
         (Role::Recovering, waiting(None, true), "n3: start those members, or check the network"),
         (Role::Follower, waiting(None, true), "n2 has an old disk"),
-        (Role::Diverged, None, "move its directory aside"),
+        (Role::Diverged, None, "move its data directory aside"),
         (Role::Other, None, "n2 takes no part"),
     ] {
         let (problems, _) = findings(|[_, member]| (member.role, member.recovery) = (role, recovery.clone()));

@@ -272,7 +272,7 @@ impl Clients {
 
         match former.draining_since {
             None if former.overlapping_since.is_some_and(|time| time.elapsed() > OVERLAP_TIME) => {
-                former.drain()
+                former.drain();
             }
             Some(time) if time.elapsed() > DRAIN_TIME => self.take_over(),
             _ => {}

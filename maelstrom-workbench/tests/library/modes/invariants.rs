@@ -1,6 +1,10 @@
 //! `#[invariant]` in each mode of testing.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::BTreeSet,
+    panic::{AssertUnwindSafe, catch_unwind},
+    time::Duration,
+};
 
 use maelstrom::{Context, Durable, Gossip, NodeId, with_values};
 use maelstrom_workbench::{Bounds, Report, Simulation, nemesis::Nemesis};
@@ -102,9 +106,11 @@ fn a_failure_shrinks_whatever_its_values_and_replays() {
 fn the_steps_of_a_failure_mark_the_operation_that_was_open() {
     for seed in 0..5 {
         let test = Stack::test(false).concurrency(1).latency(Duration::from_millis(5));
-        let story = test.shrink(seed).expect("it fails").to_string();
+        let report = test.seeds(seed..seed + 1).run();
+        let panic = catch_unwind(AssertUnwindSafe(|| report.assert_valid())).unwrap_err();
+        let story = panic.downcast::<String>().unwrap();
 
-        let pushes = story.lines().filter(|line| line.contains(": push"));
+        let pushes = story.lines().filter(|line| line.contains(" s  process 0 (at n0): push"));
         let marks: Vec<bool> = pushes.map(|line| line.ends_with("(open at the failure)")).collect();
         assert_eq!(marks, [false, false, true], "{story}");
     }

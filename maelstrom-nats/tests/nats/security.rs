@@ -299,11 +299,7 @@ async fn a_host_leaves_a_server_in_lame_duck_mode() {
     .await;
 
     service.until_healthy().await;
-
-    // The host's own subject has no subscription at the moment when it moves.
-    let client = service.client().await;
-    let call = client.call(async |store| store.increment().at_most_once().retries(20).await);
-    assert_eq!(call.await.unwrap(), 1);
+    assert_eq!(increment(&service.client().await).await, 1);
 }
 
 async fn a_host_logs_a_refused_connection_for_clients_and_tries_again() {

@@ -184,7 +184,8 @@ impl Replica {
             return;
         };
 
-        let is_denied = self.sent.iter().any(|(_, reply)| reply.contains(r#""code":12"#));
+        let mut to_clients = self.sent.iter().filter(|(dest, _)| dest.starts_with('c'));
+        let is_denied = to_clients.any(|(_, reply)| Body::of(reply).is_malformed());
         findings.note(if is_denied { Feature::DeniedField } else { Feature::IgnoredField });
     }
 

@@ -5,12 +5,11 @@ mod presets;
 mod stalls;
 mod types;
 
-use std::{
-    collections::BTreeSet,
-    panic::{AssertUnwindSafe, catch_unwind},
-};
+use std::collections::BTreeSet;
 
 use maelstrom_workbench::{Report, Value, history::Kind};
+
+use crate::support::panics::panic_of;
 
 /// Returns the values of all requests of a type.
 fn requests(report: &Report, f: &str) -> Vec<Value> {
@@ -26,12 +25,4 @@ fn sent(report: &Report, f: &str, field: &str) -> String {
     let values: BTreeSet<_> =
         requests(report, f).iter().map(|it| it.get(field).unwrap().to_string()).collect();
     Vec::from_iter(values).join(" ")
-}
-
-fn panic_of<T>(work: impl FnOnce() -> T) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(work)).err().expect("it panics");
-    panic
-        .downcast_ref::<String>()
-        .cloned()
-        .unwrap_or_else(|| (*panic.downcast_ref::<&str>().unwrap()).to_owned())
 }

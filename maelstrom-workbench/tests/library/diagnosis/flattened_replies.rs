@@ -1,9 +1,6 @@
 //! A handler that lacks `reply(…)`: the test names the fix where that can be the cause.
 
-use std::{
-    collections::BTreeMap,
-    panic::{AssertUnwindSafe, catch_unwind},
-};
+use std::collections::BTreeMap;
 
 use maelstrom_workbench::{
     Bounds, Simulation, Value,
@@ -12,6 +9,7 @@ use maelstrom_workbench::{
 };
 
 use crate::support::counterexample::assert_fails;
+use crate::support::panics::panic_of;
 
 type Offsets = BTreeMap<String, usize>;
 
@@ -60,8 +58,7 @@ fn each_mode_names_the_fix() {
     let test = Simulation::<Logs>::new(Kafka::default()).nodes(1);
 
     for report in [test.run(), test.find(3)] {
-        let panic = catch_unwind(AssertUnwindSafe(|| report.assert_valid())).unwrap_err();
-        let message = panic.downcast::<String>().unwrap();
+        let message = panic_of(|| report.assert_valid());
 
         assert_eq!(report.verdict(), Verdict::Invalid, "{message}");
         assert!(message.contains(FIX), "{message}");

@@ -2,7 +2,6 @@
 
 use std::{
     collections::{BTreeMap, HashSet},
-    panic::{AssertUnwindSafe, catch_unwind},
     process::Command,
     time::Duration,
 };
@@ -18,6 +17,8 @@ use maelstrom_workbench::{
     run_report::{ReportData, RunInfo},
     with_values,
 };
+
+use crate::support::panics::panic_of;
 
 #[derive(Debug, Default, Hash)]
 struct Branch {
@@ -85,10 +86,6 @@ fn one_charge() -> Simulation<Branch> {
     branches().scenario(async |cluster| Ok(cluster.client("n0").charge().await?))
 }
 
-fn message_of(assertion: impl FnOnce()) -> String {
-    *catch_unwind(AssertUnwindSafe(assertion)).unwrap_err().downcast().unwrap()
-}
-
 /// The scenario is the oracle. Many of its steps are at the same time.
 #[test]
 fn the_steps_are_what_a_scenario_did_in_its_order() {
@@ -123,7 +120,7 @@ fn the_steps_are_what_a_scenario_did_in_its_order() {
             panic!("the end");
         });
 
-        let said = message_of(|| test.run().assert_valid());
+        let said = panic_of(|| test.run().assert_valid());
         let told: Vec<&str> = said.lines().filter_map(|line| Some(line.split_once(" s  ")?.1)).collect();
         assert_eq!(told.len(), script.len(), "{said}");
         assert!(told.iter().zip(&script).all(|(line, step)| line.contains(step)), "{script:?}\n{said}");
@@ -191,9 +188,9 @@ fn a_property_shows_its_own_values_in_every_mode() {
 
     for test in [test().always("no debts", holds), test().eventually("no debts", holds)] {
         let texts = [
-            message_of(|| test.run().assert_valid()),
-            message_of(|| test.find(3).assert_valid()),
-            message_of(|| test.every_order(Bounds::default()).assert_valid()),
+            panic_of(|| test.run().assert_valid()),
+            panic_of(|| test.find(3).assert_valid()),
+            panic_of(|| test.every_order(Bounds::default()).assert_valid()),
         ];
         for said in texts {
             assert_eq!(said.matches("values: (-3, {").count(), 1, "{said}");

@@ -1,14 +1,12 @@
 //! A test that fails names the errors within nodes that no client has seen, whatever it fails by.
 
-use std::{
-    collections::BTreeMap,
-    panic::{AssertUnwindSafe, catch_unwind},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{Bounds, Simulation};
 use serde_json::json;
+
+use crate::support::panics::panic_of;
 
 #[derive(Clone, Copy, Debug)]
 enum Mishap {
@@ -109,14 +107,10 @@ fn poked(mishap: Mishap) -> Simulation<Unlucky> {
         .scenario(async |cluster| Ok(cluster.client("n0").poke().await?))
 }
 
-fn message(assert: impl FnOnce()) -> String {
-    *catch_unwind(AssertUnwindSafe(assert)).unwrap_err().downcast::<String>().unwrap()
-}
-
 #[test]
 fn a_run_that_fails_by_liveness_alone_names_them() {
     for (mishap, expected) in MISHAPS {
-        let printed = message(|| poked(mishap).eventually("never", |_| false).run().assert_valid());
+        let printed = panic_of(|| poked(mishap).eventually("never", |_| false).run().assert_valid());
         assert!(printed.contains(expected), "{mishap:?}: {printed}");
     }
 }
@@ -138,7 +132,7 @@ fn a_test_that_does_not_reach_a_property_names_them() {
     let (mishap, expected) = MISHAPS[1];
     let test = poked(mishap).sometimes("never", |_| false);
 
-    let printed = message(|| test.run().assert_valid());
+    let printed = panic_of(|| test.run().assert_valid());
     assert!(printed.contains(expected), "{printed}");
 
     let result = test.every_order(Bounds::default().timers(0).kills(0));

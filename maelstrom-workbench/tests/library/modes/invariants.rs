@@ -1,15 +1,11 @@
 //! `#[invariant]` in each mode of testing.
 
-use std::{
-    collections::BTreeSet,
-    panic::{AssertUnwindSafe, catch_unwind},
-    time::Duration,
-};
+use std::{collections::BTreeSet, time::Duration};
 
 use maelstrom::{Context, Durable, Gossip, NodeId, with_values};
 use maelstrom_workbench::{Bounds, Report, Simulation, nemesis::Nemesis};
 
-use crate::support::counterexample::assert_fails;
+use crate::support::{counterexample::assert_fails, panics::panic_of};
 
 /// Defines a stack that is wrong if it is not `capped`, with this attribute on its conditions.
 macro_rules! stack {
@@ -107,8 +103,7 @@ fn the_steps_of_a_failure_mark_the_operation_that_was_open() {
     for seed in 0..5 {
         let test = Stack::test(false).concurrency(1).latency(Duration::from_millis(5));
         let report = test.seeds(seed..seed + 1).run();
-        let panic = catch_unwind(AssertUnwindSafe(|| report.assert_valid())).unwrap_err();
-        let story = panic.downcast::<String>().unwrap();
+        let story = panic_of(|| report.assert_valid());
 
         let pushes = story.lines().filter(|line| line.contains(" s  process 0 (at n0): push"));
         let marks: Vec<bool> = pushes.map(|line| line.ends_with("(open at the failure)")).collect();

@@ -111,17 +111,13 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
         |test: fn(&Status) -> bool| roll.0.iter().all(|report| report.member.as_ref().is_some_and(test));
 
     let members = roll.expected();
-    let empty = members
+    let (empty, running): (Vec<&Status>, Vec<&Status>) = members
         .iter()
         .filter_map(|name| roll.of(name)?.member.as_ref())
-        .filter(|member| member.members.is_empty());
-    let has_no_data = all_members(|member| member.members.is_empty());
+        .partition(|member| member.members.is_empty());
 
-    let running = members
-        .iter()
-        .filter_map(|name| roll.of(name)?.member.as_ref())
-        .filter(|member| !member.members.is_empty());
-    let usual = if 2 * running.count() > members.len() { Problem::NoLeaderYet } else { Problem::NoLeader };
+    let has_no_data = all_members(|member| member.members.is_empty());
+    let usual = if 2 * running.len() > members.len() { Problem::NoLeaderYet } else { Problem::NoLeader };
 
     if !roll.is_complete() {
         return if has_no_data { Problem::NoDataInSight } else { usual };
@@ -131,7 +127,7 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
         Problem::NoFitMember
     } else if has_no_data {
         Problem::NoData
-    } else if 2 * empty.count() >= members.len() {
+    } else if 2 * empty.len() >= members.len() {
         Problem::LostMajority
     } else {
         usual

@@ -28,6 +28,6 @@ pub(crate) use self::{
     health::{Checks, Health},
     neighbours::{Neighbours, ROLL_CALL_INTERVAL},
     network::{problems_of_operator, require_links},
-    roll::Roll,
+    roll::{HOW_TO_START_OVER, Roll},
     serving::{check_health, check_readiness},
 };

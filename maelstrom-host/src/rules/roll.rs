@@ -14,6 +14,9 @@ const BUSY_SLOWDOWN: u32 = 3;
 pub(crate) const ID_RULE: &str =
     "the ids of a service's members may differ only in a number at their end, such as n1,n2,n3";
 
+pub(crate) const HOW_TO_START_OVER: &str =
+    "stop all hosts, move their data directories aside and keep them, and start the hosts again";
+
 /// The reports, sorted by the names of their nodes.
 pub(crate) struct Roll(pub(crate) Vec<Report>);
 
@@ -104,8 +107,7 @@ impl Roll {
 
         if let Some(Report { node, .. }) = self.0.iter().find(|report| report.cluster_id().is_some()) {
             return Err(refusal(&format!(
-                "{node} already belongs to a cluster. Check that this is the right service. To replace that cluster, stop all hosts, move their \
-                 data directories aside and keep them, and start the hosts again"
+                "{node} already belongs to a cluster. Check that this is the right service. To replace that cluster, {HOW_TO_START_OVER}"
             )));
         }
         if let Some(reason) = self.mismatch_of_founders() {

@@ -7,11 +7,9 @@ use super::CheckedBackup;
 use crate::{
     operator::{Operator, RETRY_TIMEOUT, Roll},
     report::unix_millis,
+    rules::HOW_TO_START_OVER,
     transport::OperatorTransport,
 };
-
-const HOW_TO_START_OVER: &str =
-    "stop all hosts, move their data directories aside and keep them, and start the hosts again";
 
 impl<T: OperatorTransport> Operator<T> {
     /// Bootstraps a cluster with the data of a backup, or goes on with an interrupted restoration of it. Returns the members.

@@ -11,12 +11,12 @@ use std::{
 };
 
 use async_nats::{
-    ConnectErrorKind, ConnectOptions, HeaderMap, ReconnectToServer, Server, ServerAddr, Subject, Subscriber,
-    client::PublishErrorKind, connection::State,
+    ConnectError, ConnectErrorKind, ConnectOptions, HeaderMap, ReconnectToServer, Server, ServerAddr,
+    Subject, Subscriber, client::PublishErrorKind, connection::State,
 };
 use bytes::Bytes;
 use maelstrom::{Error, Result};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::{keepalive::Keepalive, options::Options};
 
@@ -94,20 +94,7 @@ impl Connection {
             .reconnect_to_server_callback(choose)
             .max_reconnects(RECONNECTS);
 
-        let addresses = options.addresses()?;
-        // A whole URL may have a password.
-        let names: Vec<String> =
-            addresses.iter().map(|address| format!("{}:{}", address.host(), address.port())).collect();
-
-        let client = settings.connect(addresses).await.map_err(|error| match error.kind() {
-            ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => Error::abort(
-                "NATS refuses the credentials: check `NATS_USER` and `NATS_PASSWORD`, or `NATS_CREDS`",
-            ),
-            _ => Error::temporarily_unavailable(format_args!(
-                "can't connect to NATS at {}: {error}",
-                names.join(", ")
-            )),
-        })?;
+        let client = log_in(settings, &options.addresses()?).await?;
         let keepalive = Keepalive::start(client.clone()).await?;
 
         Ok(Self { client, keepalive, chosen })
@@ -232,6 +219,33 @@ impl Connection {
             timeout(PUBLISH_TIMEOUT, self.client.flush()).await.ok();
         }
     }
+}
+
+async fn log_in(settings: ConnectOptions, addresses: &[ServerAddr]) -> Result<async_nats::Client> {
+    let mut attempt = settings.clone().connect(addresses).await;
+
+    // A reload of the server refuses whoever is logging in, and a refusal ends a gateway for good.
+    if attempt.as_ref().is_err_and(is_refusal) {
+        sleep(RECONNECT_PAUSE).await;
+        attempt = settings.connect(addresses).await;
+    }
+
+    attempt.map_err(|error| {
+        if is_refusal(&error) {
+            return Error::abort(
+                "NATS refuses the credentials: check `NATS_USER` and `NATS_PASSWORD`, or `NATS_CREDS`",
+            );
+        }
+
+        // A whole URL may have a password.
+        let names: Vec<String> =
+            addresses.iter().map(|address| format!("{}:{}", address.host(), address.port())).collect();
+        Error::temporarily_unavailable(format_args!("can't connect to NATS at {}: {error}", names.join(", ")))
+    })
+}
+
+fn is_refusal(error: &ConnectError) -> bool {
+    matches!(error.kind(), ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication)
 }
 
 /// Goes through the servers in turn. The library would choose by chance, and lose time at the one that has just fallen silent.

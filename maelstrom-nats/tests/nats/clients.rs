@@ -9,14 +9,20 @@ use futures_util::{
 use maelstrom::{CallError, ErrorCode};
 use maelstrom_nats::Options;
 use serde_json::Value;
-use tokio::time::sleep;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional},
+    net::{TcpListener, TcpStream},
+    time::sleep,
+};
 
 use crate::{
     any_client::Client,
     network::{Network, Transport},
     nodes::{self, Counter, Differs, Store},
     service::{Service, increment, other_than},
-    support::{NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged},
+    support::{
+        CLIENT_PASSWORD, NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged,
+    },
 };
 
 trials![
@@ -31,6 +37,7 @@ trials![
     it_repeats_nothing_at_nodes_that_are_not_replicated: both,
     it_sends_nothing_later_that_it_has_given_up,
     a_failure_to_connect_names_its_cause,
+    a_login_that_meets_a_reload_is_repeated,
 ];
 
 async fn it_has_the_methods_and_errors_of_a_node_or_a_protocol(transport: Transport) {
@@ -280,4 +287,29 @@ async fn a_failure_to_connect_names_its_cause() {
     // Stopped, and not ended, so that the port stays ours.
     server.program.as_mut().unwrap().signal("STOP");
     assert!(error(server.client_options()).await.contains("can't connect to NATS"));
+}
+
+/// A real reload rarely meets a login, so a proxy refuses the first one as the server would.
+async fn a_login_that_meets_a_reload_is_repeated() {
+    let server = Server::start("refused-once");
+    let _service = Service::founded(&server).await;
+
+    let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let options =
+        Options::new(format!("nats://{}", proxy.local_addr().unwrap())).user("client", CLIENT_PASSWORD);
+    let address = server.url.trim_start_matches("nats://").to_owned();
+
+    tokio::spawn(async move {
+        let (mut first, _) = proxy.accept().await.unwrap();
+        first.write_all(b"INFO {}\r\n").await.unwrap();
+        first.read_u8().await.unwrap();
+        first.write_all(b"-ERR 'Authorization Violation'\r\n").await.unwrap();
+
+        let (mut second, _) = proxy.accept().await.unwrap();
+        let mut upstream = TcpStream::connect(address).await.unwrap();
+        copy_bidirectional(&mut second, &mut upstream).await
+    });
+
+    let client = maelstrom_nats::Client::<Store>::connect(options).await.unwrap();
+    assert_eq!(client.call(async |store| store.total().await).await.unwrap(), 0);
 }

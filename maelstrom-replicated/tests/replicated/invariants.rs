@@ -46,6 +46,12 @@ fn the_leader_checks_the_service() {
 }
 
 #[test]
+#[should_panic = "the Counter test is invalid"]
+fn a_failure_has_the_name_of_the_service() {
+    run(-1).assert_valid();
+}
+
+#[test]
 #[should_panic = "`check_restarts` does not take `Replicated<Counter>`: test a bare `Counter`"]
 fn restarted_copies_are_refused() {
     Simulation::<Replicated<Counter>>::without_model().check_restarts().run().assert_valid();

@@ -43,7 +43,9 @@ impl<N: Node> Simulation<N> {
     }
 
     fn typed(model: Option<CheckModel>) -> Self {
-        let typed = Typed { name: short_type_name::<N>(), model, independent_by: None, load: None };
+        let name = N::MESSAGES.wrapped.map_or_else(short_type_name::<N>, |service| service.name);
+        let typed = Typed { name, model, independent_by: None, load: None };
+
         Self::with_operations(Operations::Typed(typed))
     }
 

@@ -133,7 +133,7 @@ impl<'w> Cluster<'w> {
         let next_message = earlier(self.network().deadline(), self.clients.deadline());
         let deadline = earlier(next_message, self.phase_deadline());
 
-        debug_assert!(
+        assert!(
             deadline.is_some() || self.is_done() || self.clients.is_live(),
             "a run would end without its last phases"
         );

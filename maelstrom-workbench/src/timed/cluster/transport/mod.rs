@@ -158,7 +158,7 @@ impl Transport {
     /// Puts a message on the network, with its `fate` if a fault has chosen it.
     #[inline]
     pub(crate) fn transmit(&mut self, message: &Outgoing, fate: Option<Fate>, recording: &mut Recording) {
-        debug_assert_eq!(message.id, self.network.next_id, "another message has taken its id");
+        assert_eq!(message.id, self.network.next_id, "another message has taken its id");
 
         if !self.network.send(recording.now, message.link, &message.line, fate) {
             recording.log(EventKind::Lost, message.id, None, &message.line);

@@ -8,8 +8,7 @@ use maelstrom_workbench::{
     workload::{Broadcast, Echo, Kafka, Op, UniqueIds, Workload, fields},
 };
 
-use crate::support::counterexample::assert_fails;
-use crate::support::panics::panic_of;
+use crate::support::{counterexample::assert_fails, panics::panic_of};
 
 type Offsets = BTreeMap<String, usize>;
 

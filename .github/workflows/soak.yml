@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, axum, nats, machines, benchmarks, limits, lints, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, axum, nats, machines, tutorial, benchmarks, limits, lints, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -21,7 +21,7 @@ jobs:
         with:
           # `upgrade` builds an earlier release.
           fetch-depth: 0
-      # Otherwise Ubuntu lets no ordinary user make the network namespaces of `machines`.
+      # Otherwise Ubuntu lets no ordinary user make the network namespaces of `machines` and `tutorial`.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - if: matrix.part == 'benchmarks'
         run: sudo apt-get update && sudo apt-get install --yes etcd-server

@@ -2,12 +2,10 @@
 
 use std::{fmt, hash::Hasher, pin::Pin};
 
-use serde::Deserializer;
-
 use crate::{
     client::{PeerHandle, Recipients},
     context::{Context, Every},
-    description::parameters::Parameter,
+    description::parameters::{Input, Parameter},
     error::Result,
     part::{BoundPart, Messages, NodeState},
     wire::RawMessage,
@@ -55,7 +53,7 @@ pub trait Node: Sized + 'static {
     ///
     /// # Errors
     /// If the type refuses the input.
-    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Input<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }
 

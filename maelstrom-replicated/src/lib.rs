@@ -29,7 +29,11 @@ mod wire;
 use std::{cell::Ref, fmt, marker::PhantomData, ops::Deref, rc::Rc};
 
 use maelstrom::{
-    __private::{Deserializer, Messages, UnstartedNode, parameters::Parameter, wrapper},
+    __private::{
+        Messages, UnstartedNode,
+        parameters::{Input, Parameter},
+        wrapper,
+    },
     Context, Error, MaybeFuture, Node, PeerHandle, RawMessage, Recipients, Result,
     storage::Snapshot,
 };
@@ -75,10 +79,7 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
 
     const MESSAGES: &'static Messages = &S::MESSAGES.replicated();
 
-    fn __read_parameter<'m, D: Deserializer<'m>>(
-        parameter: Parameter<'_, 'm>,
-        input: D,
-    ) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Input<'m>>(parameter: Parameter<'_, 'm>, input: D) -> Result<(), D::Error> {
         S::__read_parameter(parameter, input)
     }
 

@@ -4,7 +4,10 @@ use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
 use super::{Names, fields, parts, protocols};
-use crate::model::{Field, Model};
+use crate::{
+    model::{Field, Model},
+    types,
+};
 
 /// Generates `__read_parameter`, for the impl of `Node`, `Handlers` or `Declares`.
 pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
@@ -18,7 +21,7 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
 
         for (index, field) in handler.message.fields.iter().enumerate() {
             let index = Literal::usize_unsuffixed(index);
-            let read = read(field, &module, names);
+            let read = read(field, model, &module, names);
             arms.push(quote!(#cfg ([], #kind, #index) => #read,));
         }
     }
@@ -29,7 +32,7 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
 
     (!arms.is_empty()).then(|| {
         quote! {
-            fn __read_parameter<'m, #format: #krate::__private::Deserializer<'m>>(
+            fn __read_parameter<'m, #format: #module::Input<'m>>(
                 #request: #module::Parameter<'_, 'm>,
                 #incoming: #format,
             ) -> ::core::result::Result<(), #format::Error> {
@@ -45,24 +48,30 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
     })
 }
 
-fn read(field: &Field, module: &TokenStream, names: &Names) -> TokenStream {
+fn read(field: &Field, model: &Model, module: &TokenStream, names: &Names) -> TokenStream {
     let Names { incoming, request, .. } = names;
     let ty = fields::decoded_type(field);
 
-    let plain = quote!(#module::Plain::<#ty>::read_parameter(#incoming));
-    let Some(function) = &field.options.deserialize_with else { return plain };
+    let Some(function) = &field.options.deserialize_with else {
+        return quote!(#module::Plain::<#ty>::read_parameter(#incoming));
+    };
 
     // It is known to take any deserializer, and the map's own type would not show its keys.
     if function.to_string().replace(' ', "").ends_with("maelstrom::pairs::deserialize") {
         return quote!(#function(#incoming).map(|_: #ty| ()));
     }
 
+    // The node never uses this type's own `Deserialize`, which may demand any lifetime of its input.
+    let any_lifetime = types::translate(&ty, &model.self_ty, types::ELIDED).tokens;
+
     quote! {
         match #request.encoded {
             ::core::option::Option::Some(#incoming) => {
                 #module::decoded(#incoming.field_with::<#ty>("value", #function, || ::core::option::Option::None))
             }
-            ::core::option::Option::None => #plain,
+            ::core::option::Option::None => {
+                #module::Plain::<#any_lifetime>::read_parameter(#module::Input::into_static(#incoming))
+            }
         }
     }
 }

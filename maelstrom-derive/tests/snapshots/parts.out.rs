@@ -276,7 +276,7 @@ impl ::maelstrom::Node for Bank {
             wrapped: ::core::option::Option::None,
         }
     };
-    fn __read_parameter<'m, S: ::maelstrom::__private::Deserializer<'m>>(
+    fn __read_parameter<'m, S: ::maelstrom::__private::parameters::Input<'m>>(
         request: ::maelstrom::__private::parameters::Parameter<'_, 'm>,
         incoming: S,
     ) -> ::core::result::Result<(), S::Error> {

@@ -16,6 +16,12 @@ use crate::{
     wire::RawPayload,
 };
 
+/// The workbench's deserializer.
+pub trait Input<'m>: Deserializer<'m> {
+    /// Returns a copy that any type can borrow from, even one with a `&'static str`.
+    fn into_static(self) -> impl Deserializer<'static, Error = Self::Error>;
+}
+
 /// A parameter of a handler.
 #[derive(Clone, Copy, Debug)]
 pub struct Parameter<'p, 'm> {

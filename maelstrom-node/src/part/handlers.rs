@@ -1,12 +1,10 @@
 //! Handlers of a node that are in other blocks than that of `#[maelstrom::node]`.
 
-use serde::Deserializer;
-
 use super::{Messages, NodeState};
 use crate::{
     client::{PeerHandle, Recipients},
     context::{Context, Every},
-    description::parameters::Parameter,
+    description::parameters::{Input, Parameter},
     error::Result,
     node::Node,
     wire::RawMessage,
@@ -21,7 +19,7 @@ pub trait Handlers<B>: Node {
     type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
     const MESSAGES: &'static Messages;
 
-    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Input<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }
 

@@ -16,7 +16,7 @@ pub use super::{
 use crate::{
     client::Recipients,
     context::{Context, Later},
-    description::parameters::Parameter,
+    description::parameters::{Input, Parameter},
     error::{Error, Result},
     node::Node,
     part::Messages,
@@ -30,7 +30,7 @@ pub trait Declares {
 
     const DECLARED: &'static Messages;
 
-    fn __read_parameter<'m, D: Deserializer<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
+    fn __read_parameter<'m, D: Input<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
     }
 }

@@ -1,8 +1,13 @@
 //! The deserializer from which a parameter's type reads, and the error in which the type says what it wants instead.
 
-use std::{error::Error, fmt};
+use std::{
+    collections::BTreeMap,
+    error::Error,
+    fmt,
+    sync::{Mutex, PoisonError},
+};
 
-use maelstrom::__private::RAW_VALUE;
+use maelstrom::__private::{RAW_VALUE, parameters};
 use serde::{
     Deserializer,
     de::{
@@ -52,7 +57,31 @@ pub(crate) enum Asked {
     Other,
 }
 
+impl<'v> parameters::Input<'v> for Input<'v> {
+    /// Only the inference of a shape needs copies. It asks a type the same questions in each run, so their number is bounded.
+    fn into_static(self) -> impl Deserializer<'static, Error = Refusal> {
+        static COPIES: Mutex<BTreeMap<String, Input<'static>>> = Mutex::new(BTreeMap::new());
+
+        let mut copies = COPIES.lock().unwrap_or_else(PoisonError::into_inner);
+        *copies.entry(format!("{self:?}")).or_insert_with(|| self.leak())
+    }
+}
+
 impl<'v> Input<'v> {
+    fn leak(self) -> Input<'static> {
+        match self {
+            Self::Value(value) => Input::Value(Box::leak(Box::new(value.clone()))),
+            Self::Key(text) => Input::Key(text.to_owned().leak()),
+            Self::List(elements) => {
+                Input::List(Vec::leak(elements.iter().map(|element| element.leak()).collect()))
+            }
+            Self::Object(entries) => Input::Object(Vec::leak(
+                entries.iter().map(|(key, value)| (key.leak(), value.leak())).collect(),
+            )),
+            Self::Question => Input::Question,
+        }
+    }
+
     fn read_as<V: Visitor<'v>>(self, asked: Asked, visitor: V) -> Result<V::Value, Refusal> {
         match self {
             Self::Question => Err(Refusal::Asked(asked)),

@@ -1,6 +1,8 @@
 //! Each kind of parameter gets values that the node can read, and all its variants and fields.
 
-use std::{collections::BTreeMap, net::SocketAddr, num::NonZeroU8, sync::LazyLock, time::Duration};
+use std::{
+    borrow::Cow, collections::BTreeMap, net::SocketAddr, num::NonZeroU8, sync::LazyLock, time::Duration,
+};
 
 use maelstrom::{Bytes, NodeId, Ulid};
 use maelstrom_workbench::{OperationErrors, Report, Simulation};
@@ -214,4 +216,39 @@ fn each_variant_field_and_limit_occurs() {
 #[test]
 fn a_node_id_names_a_node_of_the_test() {
     assert_eq!(sent(&REPORT, "nodes", "node"), r#""n0" "n1""#);
+}
+
+type Currency = &'static str;
+
+fn known<'de, D: Deserializer<'de>>(input: D) -> Result<Currency, D::Error> {
+    String::deserialize(input).map(|name| if name.is_empty() { "EUR" } else { "USD" })
+}
+
+fn in_euros<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<(Cow<'de, str>, Currency)>, D::Error> {
+    let items = Vec::<(Cow<'_, str>, String)>::deserialize(input)?;
+    Ok(items.into_iter().map(|(item, _)| (item, "EUR")).collect())
+}
+
+#[derive(Debug, Default)]
+struct Till;
+
+#[maelstrom::node]
+impl Till {
+    #[rpc(reply(is_uniform))]
+    fn pay(
+        &self,
+        #[field(deserialize_with = known)] currency: Currency,
+        #[field(deserialize_with = in_euros)] items: Vec<(Cow<'_, str>, Currency)>,
+    ) -> bool {
+        items.iter().all(|item| item.1 == currency)
+    }
+}
+
+#[test]
+fn a_type_with_its_own_encoding_may_hold_static_and_borrowed_texts() {
+    let report = Simulation::<Till>::derived().seeds(0..2).run();
+    report.assert_valid();
+
+    let all = format!("{:?}", requests(&report, "pay"));
+    assert!(all.contains(r#""items":[[""#), "{all}");
 }

@@ -35,14 +35,14 @@
 //! [`TestNode::run`] does the same in the node's own types, without JSON. Handlers are ordinary methods, so a test can
 //! also call them directly. [`TestNode::context`] returns a context for them.
 
-mod host;
+mod driver;
 
 use std::{fmt, marker::PhantomData, pin::pin, time::Duration};
 
 use serde::Serialize;
 pub use serde_json::{Value, json};
 
-use self::host::Host;
+use self::driver::TestDriver;
 pub use crate::participant::Participant;
 use crate::{
     any_node::UnstartedNode,
@@ -56,7 +56,7 @@ use crate::{
 
 /// A node in process.
 pub struct TestNode<N: Node> {
-    host: Host,
+    driver: TestDriver,
     node: PhantomData<fn(N) -> N>,
 }
 
@@ -120,7 +120,7 @@ impl<N: Node> TestNode<N> {
         I::Item: Into<NodeId>,
     {
         let mut node = Self::before_handshake(config, seed);
-        node.host.init(&id.into(), node_ids.into_iter().map(Into::into).collect());
+        node.driver.init(&id.into(), node_ids.into_iter().map(Into::into).collect());
         node
     }
 
@@ -129,7 +129,7 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// If `#[init]` fails.
     pub fn restart_with(&mut self, config: N::Config) {
-        self.host.restart(UnstartedNode::new::<N>(config));
+        self.driver.restart(UnstartedNode::new::<N>(config));
     }
 
     /// Returns a node before `init`, with this seed for its random generator.
@@ -137,14 +137,14 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// If the node runs tokio, which only a simulation can give a virtual clock.
     pub fn before_handshake(config: N::Config, seed: u64) -> Self {
-        Self { host: Host::new(UnstartedNode::new::<N>(config), seed), node: PhantomData }
+        Self { driver: TestDriver::new(UnstartedNode::new::<N>(config), seed), node: PhantomData }
     }
 
     /// Collects panics and messages that cannot be serialized for [`failures`](Self::failures). By default the test
     /// panics.
     #[must_use]
     pub fn allow_failures(mut self) -> Self {
-        self.host.failures = Some(Vec::new());
+        self.driver.failures = Some(Vec::new());
         self
     }
 
@@ -174,12 +174,12 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// Before `init`, and in a livelock: see [`advance`](Self::advance).
     pub fn run<T>(&mut self, client: impl AsyncFnOnce(N::Client<'_, NodeId>) -> T) -> T {
-        let node = self.host.engine.id().cloned().expect("`init` has named the node");
-        let (engine, ctx) = self.host.start_caller(&node);
+        let node = self.driver.engine.id().cloned().expect("`init` has named the node");
+        let (engine, ctx) = self.driver.start_caller(&node);
 
         let mut client = pin!(client(ctx.peer_as::<N>(node)));
         let mut result = None;
-        self.host
+        self.driver
             .run_caller(engine, &mut || Participant::poll(client.as_mut()).map(|value| result = Some(value)));
 
         result.expect("the client has ended")
@@ -193,23 +193,23 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// If the node does not reply immediately: use [`start_request`](Self::start_request) for handlers that wait.
     pub fn request(&mut self, payload: impl Serialize) -> Result<Value> {
-        self.host.request(payload)
+        self.driver.request(payload)
     }
 
     /// Sends a request from any node or client. [`reply`](Self::reply) returns its reply.
     pub fn start_request(&mut self, from: impl Into<NodeId>, payload: impl Serialize) -> RequestId {
-        self.host.start_request(from.into(), payload)
+        self.driver.start_request(from.into(), payload)
     }
 
     /// Removes and returns the payload of the reply to a request, or an error reply as an `Err`. Returns `None` if
     /// there is no reply yet.
     pub fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
-        self.host.reply(request)
+        self.driver.reply(request)
     }
 
     /// Sends a one-way message.
     pub fn send(&mut self, from: impl Into<NodeId>, payload: impl Serialize) {
-        self.host.deliver(from.into(), None, payload);
+        self.driver.deliver(from.into(), None, payload);
     }
 
     /// Replies to a request that the node has [`sent`](Self::sent), from its receiver.
@@ -217,7 +217,7 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// If the message is not a request: it has no `msg_id`.
     pub fn answer(&mut self, request: &Message<Value>, payload: impl Serialize) {
-        self.host.answer(request, payload);
+        self.driver.answer(request, payload);
     }
 
     /// Like [`answer`](Self::answer), with an error.
@@ -230,12 +230,12 @@ impl<N: Node> TestNode<N> {
 
     /// Sends a line of input, without its newline.
     pub fn receive_line(&mut self, line: impl AsRef<[u8]>) {
-        self.host.receive_line(line.as_ref());
+        self.driver.receive_line(line.as_ref());
     }
 
     /// Lets the node handle an event.
     pub fn inject(&mut self, event: N::Event) {
-        self.host.inject(Box::new(event));
+        self.driver.inject(Box::new(event));
     }
 
     /// Advances the time. Timers that become due run in order, each at its own time.
@@ -243,7 +243,7 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// In a livelock: the node keeps setting timers without delay, or has a task that never waits.
     pub fn advance(&mut self, time: Duration) {
-        self.host.advance(time);
+        self.driver.advance(time);
     }
 
     /// Ends the node's input, and advances the time until pending handlers have finished, at most by a second.
@@ -254,12 +254,12 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// See [`advance`](Self::advance).
     pub fn shutdown(&mut self) -> Result<()> {
-        self.host.shutdown()
+        self.driver.shutdown()
     }
 
     /// Removes and returns the messages that the node has sent, except replies to requests of the test.
     pub fn sent(&mut self) -> Vec<Message<Value>> {
-        self.host.take_sent()
+        self.driver.take_sent()
     }
 
     /// Returns the node's storage, also before `init`. Writes count as the node's own.
@@ -283,22 +283,22 @@ impl<N: Node> TestNode<N> {
     /// assert_eq!(node.state().total, 7);
     /// ```
     pub fn storage(&self) -> Storage<'_> {
-        self.host.engine.runtime().storage()
+        self.driver.engine.runtime().storage()
     }
 
     /// Removes and returns the node's writes to its storage, in order.
     pub fn writes(&mut self) -> Batch {
-        self.host.take_writes()
+        self.driver.take_writes()
     }
 
     /// Removes and returns the texts that the node has logged.
     pub fn logs(&mut self) -> Vec<String> {
-        self.host.take_logs()
+        self.driver.take_logs()
     }
 
     /// Removes and returns the failures, after [`allow_failures`](Self::allow_failures).
     pub fn failures(&mut self) -> Vec<Failure> {
-        self.host.failures.as_mut().map(std::mem::take).unwrap_or_default()
+        self.driver.failures.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     /// Returns the node's state.
@@ -306,7 +306,7 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// Before `init`.
     pub fn state(&self) -> &N::State {
-        self.host.engine.state::<N>().expect("`init` has succeeded")
+        self.driver.engine.state::<N>().expect("`init` has succeeded")
     }
 
     /// Returns the node's state, mutable.
@@ -314,34 +314,34 @@ impl<N: Node> TestNode<N> {
     /// # Panics
     /// Before `init`.
     pub fn state_mut(&mut self) -> &mut N::State {
-        self.host.engine.state_mut::<N>().expect("`init` has succeeded")
+        self.driver.engine.state_mut::<N>().expect("`init` has succeeded")
     }
 
     /// Returns the context of a one-way message from `sender`, for calling handlers directly. What they send through it
     /// is in [`sent`](Self::sent).
     pub fn context(&self, sender: impl Into<NodeId>) -> Context<N> {
-        Context::typed(self.host.engine.context(sender.into(), None))
+        Context::typed(self.driver.engine.context(sender.into(), None))
     }
 
     /// Returns a handle for other threads to inject events. The next [`advance`](Self::advance) handles them.
     pub fn injector(&self) -> Injector<N::Event> {
-        self.host.engine.injector()
+        self.driver.engine.injector()
     }
 
     /// Returns the time since the node was started.
     pub fn now(&self) -> Duration {
-        self.host.engine.runtime().now()
+        self.driver.engine.runtime().now()
     }
 
     /// Returns when the next timer or pending handler is due.
     pub fn deadline(&self) -> Option<Duration> {
-        self.host.engine.deadline()
+        self.driver.engine.deadline()
     }
 }
 
 impl<N: Node> fmt::Debug for TestNode<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TestNode").field("engine", &self.host.engine).finish_non_exhaustive()
+        f.debug_struct("TestNode").field("engine", &self.driver.engine).finish_non_exhaustive()
     }
 }
 

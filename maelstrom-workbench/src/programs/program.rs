@@ -19,7 +19,7 @@ use crate::{
     report::findings::TurningPoint,
     timed::{
         config::{RunConfig, Variation},
-        host::Host,
+        host::SimulatedHost,
         transcript::Transcriber,
     },
 };
@@ -143,7 +143,7 @@ impl Program {
 
         let setup = self.setup(Mode::Timed(Timed::default()), Stdio::null, &[]);
         let config = self.test.config.clone().with_journal(true);
-        let host = Host::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
+        let host = SimulatedHost::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
 
         let time = last_good_time(run, turning_point);
         let prefix = match first {

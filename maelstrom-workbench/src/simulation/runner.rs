@@ -38,7 +38,7 @@ use crate::{
     released::Run,
     timed::{
         config::RunConfig,
-        host::{HandlerNames, Host, PropertyChecks, ScenarioRun, StepHandlers},
+        host::{HandlerNames, PropertyChecks, ScenarioRun, SimulatedHost, StepHandlers},
         search::{self, Found, Rounds, Search},
         strategy::{PLAIN, SWARM},
         transcript::{Transcriber, Transcript},
@@ -391,7 +391,7 @@ impl TestDefinition {
         config: RunConfig,
         stopwatch: &Stopwatch,
         unrun: Option<NodeHandlers>,
-    ) -> Host<'_> {
+    ) -> SimulatedHost<'_> {
         let (seed, names, of_nodes) = (config.seed, config.nodes.clone(), stopwatch.clone());
         let delays_first_messages = config.rules().delays_first_messages;
 
@@ -418,7 +418,7 @@ impl TestDefinition {
                     .checked_rules(Some(self.checked_rules()))
             }))
         };
-        let host = Host::new(config, self.workload(), Box::new(start));
+        let host = SimulatedHost::new(config, self.workload(), Box::new(start));
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
         host.stopwatch = Some(stopwatch.clone());

@@ -2,10 +2,10 @@
 
 use maelstrom::__private::TokioLimitation;
 
-use super::Host;
+use super::SimulatedHost;
 use crate::harness::record::{Limit, ProblemKind, WarningKind};
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     /// Reports the gaps in a node's output. A run has one warning of each, however many nodes meet it.
     #[cold]
     pub(super) fn report_gaps(&mut self, node: usize) {

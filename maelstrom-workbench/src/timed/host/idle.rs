@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use maelstrom::__private::AnyEngine;
 
-use super::{Host, node::HostedNode};
+use super::{SimulatedHost, node::HostedNode};
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     /// Moves the deadlines of nodes close to the next event, if that is far away. `next_input` is that of the cluster and the scenario.
     #[inline]
     pub(super) fn skip_upkeep(&mut self, next_input: Duration) {

@@ -73,7 +73,7 @@ const MAX_STEPS_AT_ONCE: u32 = 100_000;
 pub(crate) type Starter<'h> = Box<dyn FnMut(NodeStart) -> io::Result<Box<dyn SimulatedNode>> + 'h>;
 
 /// A simulated run: the cluster, and its nodes. It has no type parameter, so that it is compiled once and not for each node.
-pub(crate) struct Host<'h> {
+pub(crate) struct SimulatedHost<'h> {
     pub(crate) cluster: Cluster<'h>,
     names: Vec<String>,
     start: Starter<'h>,
@@ -108,7 +108,7 @@ pub(crate) struct Host<'h> {
     jumped: Duration,
 }
 
-impl<'h> Host<'h> {
+impl<'h> SimulatedHost<'h> {
     /// Creates a run of nodes that `start` starts.
     pub(crate) fn new(config: RunConfig, workload: &'h dyn Workload, start: Starter<'h>) -> io::Result<Self> {
         let (names, streams) = (config.nodes.clone(), Streams::new(config.seed));

@@ -2,13 +2,13 @@
 
 use maelstrom::__private::notice::Notice;
 
-use super::Host;
+use super::SimulatedHost;
 use crate::{base::layout::role_of, harness::record::WarningKind};
 
 const PACED_TIMERS: &str = "timers that make up for each period of a jump of time were slowed down, and may still be behind at the end; \
                             a longer `.recovery_time(…)` lets more of them run";
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     /// Takes the notices from a node's output, to which that may add failures.
     #[cold]
     pub(super) fn take_notices(&mut self, node: usize) {

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::Host;
+use super::SimulatedHost;
 use crate::{
     base::{
         history::{Kind, Process},
@@ -105,7 +105,7 @@ impl StepHandlers {
     }
 }
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     #[inline]
     pub(super) fn observe_step(&mut self, node: usize, input: &NodeInput) {
         let Some(checks) = &self.properties else { return };

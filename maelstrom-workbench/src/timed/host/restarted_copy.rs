@@ -1,13 +1,13 @@
 //! The [restarted copies](crate::harness::restarted_copy) of the only node of a timed run.
 
-use super::Host;
+use super::SimulatedHost;
 use crate::harness::{
     node::NodePast,
     panics::without_messages,
     restarted_copy::{CreateEngine, Mismatch, RestartedCopies},
 };
 
-impl<'h> Host<'h> {
+impl<'h> SimulatedHost<'h> {
     /// Keeps the inputs of the node, to compare it with copies at the end.
     pub(crate) fn keep_lives(&mut self, create: CreateEngine<'h>) {
         let hosted = &mut self.nodes[0];

@@ -4,13 +4,13 @@ use std::{io, mem, time::Duration};
 
 use maelstrom::engine::Output;
 
-use super::Host;
+use super::SimulatedHost;
 use crate::harness::{
     node::{NodeInput, NodePast, NodeStart},
     second_start::{check_conversion, converted_data, replace_output, replaces_first},
 };
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     /// Follows the step of an `init`, whose output is taken, and not yet handled. `now` is the node's own time.
     pub(super) fn start_again_if_converted(
         &mut self,

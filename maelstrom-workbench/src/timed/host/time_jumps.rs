@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::Host;
+use super::SimulatedHost;
 use crate::{base::journal::Cause, harness::node::NodeInput};
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     pub(super) fn jump(&mut self, length: Duration) {
         self.jumped += length;
         if self.cluster.has_made_final_jump() {

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use super::Host;
+use super::SimulatedHost;
 use crate::{
     base::{
         history::{Kind, Process},
@@ -48,7 +48,7 @@ impl HandlerNames {
     }
 }
 
-impl Host<'_> {
+impl SimulatedHost<'_> {
     /// Transcribes the step whose output has just been taken.
     #[inline]
     pub(super) fn transcribe_node(&mut self, node: usize, input: &NodeInput) {

@@ -22,7 +22,7 @@ const CLIENT: &str = "c1";
 /// The time cannot advance if the engine's deadline has not changed after this many steps.
 const MAX_STEPS_AT_ONE_TIME: u32 = 10_000;
 
-pub(super) struct Host {
+pub(super) struct TestDriver {
     pub(super) engine: AnyEngine,
     /// Incremented at each restart.
     seed: u64,
@@ -46,7 +46,7 @@ struct Caller {
     inbox: Vec<String>,
 }
 
-impl Host {
+impl TestDriver {
     pub(super) fn new(node: UnstartedNode, seed: u64) -> Self {
         if let Some(embedded) = node.messages.embedded_anywhere() {
             let remedy = "a `TestNode` can't do that, so use a `Simulation` with a `scenario`";

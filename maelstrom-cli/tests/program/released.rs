@@ -23,9 +23,11 @@ const SECOND_RUN_WITH_KILLS: &str = "store/lin-kv/20261231T071115.442Z";
 const FIFTH_TRACE_RUN: &str = "store/broadcast/20261231T071115.733Z";
 const THIRD_RUN_WITH_KILLS: &str = "store/lin-kv/20270101T030844.707Z";
 const SIXTH_TRACE_RUN: &str = "store/broadcast/20270101T030846.232Z";
+const FOURTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T064710.686Z";
+const SEVENTH_TRACE_RUN: &str = "store/broadcast/20270102T064712.002Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 13] = [
+const RUNS: [(&str, &str, &str); 15] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
@@ -39,6 +41,8 @@ const RUNS: [(&str, &str, &str); 13] = [
     ("4a5c8abb", FIFTH_TRACE_RUN, "invalid"),
     ("084aa5e1", THIRD_RUN_WITH_KILLS, "valid"),
     ("084aa5e1", SIXTH_TRACE_RUN, "invalid"),
+    ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "valid"),
+    ("cd1ec5b1", SEVENTH_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -229,6 +233,7 @@ fn aborted_runs_have_a_report_and_their_command() {
         ("a4f57fb6", RUN_WITH_KILLS, "1"),
         ("4a5c8abb", SECOND_RUN_WITH_KILLS, "1"),
         ("084aa5e1", THIRD_RUN_WITH_KILLS, "1"),
+        ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "1"),
     ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
@@ -268,7 +273,7 @@ fn sweeps_give_their_table() {
 
 #[test]
 fn a_sweep_with_bytes_gives_its_table() {
-    for (release, bytes) in [("a4f57fb6", 510), ("4a5c8abb", 546), ("084aa5e1", 546)] {
+    for (release, bytes) in [("a4f57fb6", 510), ("4a5c8abb", 546), ("084aa5e1", 546), ("cd1ec5b1", 546)] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
 

@@ -10,3 +10,4 @@ mod r895d0435;
 mod ra4f57fb6;
 mod ra8dd321f;
 mod rbb78a97;
+mod rcd1ec5b1;

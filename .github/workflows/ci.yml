@@ -88,8 +88,6 @@ jobs:
           # Cargo finds its compiler flag only in its folder.
           cd maelstrom-tokio
           cargo "+$version" check --locked
-          cd ../maelstrom-nats
-          cargo "+$version" check --locked
 
   dependencies:
     runs-on: ubuntu-24.04
@@ -99,5 +97,3 @@ jobs:
       - uses: EmbarkStudios/cargo-deny-action@v2
       - uses: EmbarkStudios/cargo-deny-action@v2
         with: { manifest-path: maelstrom-tokio/Cargo.toml }
-      - uses: EmbarkStudios/cargo-deny-action@v2
-        with: { manifest-path: maelstrom-nats/Cargo.toml }

@@ -8,7 +8,7 @@
 //! | `demo` | `cargo workbench demo`, to its last verdict | the baseline commit |
 //! | `new` | the first `cargo test` in a crate made by `new`, with nothing to reuse | a crate with one turmoil test |
 //! | `workspace` | `cargo test --workspace`, and all tests | the baseline commit |
-//! | `workspace` | `cargo quick-tests` | `cargo test --workspace` |
+//! | `workspace` | `cargo quick-tests` | `cargo workbench demo` |
 //! | `node` | an echo node and the workbench | an echo node written by hand |
 //!
 //! Without a name it measures all parts. `--rounds` repeats the builds of `new` and `node`. Downloads are not measured. As a
@@ -111,10 +111,12 @@ fn workspace(clones: &Pair<Project>) -> io::Result<()> {
     clones.current.clean()?;
     let quick = clones.current.cpu(&["quick-tests"])?;
 
+    clones.current.clean()?;
+    print_row("`cargo quick-tests`, against `demo`", quick, clones.current.cpu(&["workbench", "demo"])?);
+
     clones.measure(Project::clean)?;
     let first = clones.measure(|clone| cpu_of_tests(clone, &TESTS))?;
     print_row("`cargo test --workspace`", first.current, first.baseline);
-    print_row("`cargo quick-tests`, against `cargo test --workspace`", quick, first.current);
 
     let deep = clones.measure(|clone| {
         let has_deep_tests =

@@ -5,7 +5,7 @@ use std::fs;
 use crate::{
     service::{Service, list},
     support::{Host, assert_says, free_port, http, until},
-    wire::ROLL_CALL,
+    wire::STATUS_POLL,
 };
 
 trials![
@@ -32,7 +32,7 @@ async fn a_new_authority_locks_out_the_old_keys() {
         step("renew shop").await;
 
         let mut thief = service.connect("leaked", "operations").await.unwrap();
-        assert!(thief.ask(ROLL_CALL, "", "").await.is_some());
+        assert!(thief.ask(STATUS_POLL, "", "").await.is_some());
 
         step("drop-old-authorities shop").await;
         thief.until_closed().await;

@@ -21,7 +21,7 @@ use crate::{
     nodes::{Counter, LONG_BYTES},
     service::Service,
     support::{PATIENCE, assert_says, http, until},
-    wire::{CALL_FOR_OFFERS, HELLO, LINE, OPERATION, RELAY, REQUEST, ROLL_CALL, Wire, frame},
+    wire::{DISCOVERY, HELLO, LINE, OPERATION, RELAY, REQUEST, STATUS_POLL, Wire, frame},
 };
 
 trials![
@@ -48,10 +48,10 @@ async fn generated_bytes_at_each_port_disturb_no_other_caller() {
     let hello = frame(HELLO, 1, "", br#"{"purpose":"requests","run":""}"#);
     let line = r#"{"src":"n1","dest":"n1","body":{"type":"$replicated.vote","version":1,"content":{}}}"#;
     let after_hello = [
-        ("client", "requests", REQUEST, "any", r#"["key",{"a":[1,"b"]}]"#, CALL_FOR_OFFERS),
-        ("operator", "operations", OPERATION, "read_backup", r#"{"backup":1}"#, ROLL_CALL),
-        ("n1", "lines", LINE, "", line, ROLL_CALL),
-        ("n1", "lines", RELAY, "_INBOX.1.1", "{}", ROLL_CALL),
+        ("client", "requests", REQUEST, "any", r#"["key",{"a":[1,"b"]}]"#, DISCOVERY),
+        ("operator", "operations", OPERATION, "read_backup", r#"{"backup":1}"#, STATUS_POLL),
+        ("n1", "lines", LINE, "", line, STATUS_POLL),
+        ("n1", "lines", RELAY, "_INBOX.1.1", "{}", STATUS_POLL),
     ];
 
     let noise = async {
@@ -107,15 +107,25 @@ async fn surplus_connections_keep_no_other_holder_out() {
     for (folder, purpose, limit) in
         [("shop/n3", "lines", 32), ("shop/eager", "operations", 32), ("shop/greedy", "requests", 1_024)]
     {
-        let before = open.len();
+        let mut accepted = Vec::new();
         let mut refusals = Vec::new();
+        let began = Instant::now();
 
         while !refusals.iter().any(|refusal: &String| refusal.contains(&format!("all {limit} connections"))) {
+            assert!(began.elapsed() < PATIENCE, "{} are accepted: {:?}", accepted.len(), refusals.last());
+
             for outcome in join_all((0..20).map(|_| service.connect(folder, purpose))).await {
-                outcome.map_or_else(|refusal| refusals.push(refusal), |wire| open.push(wire));
+                outcome.map_or_else(|refusal| refusals.push(refusal), |wire| accepted.push(wire));
             }
         }
-        assert!(open.len() - before >= limit);
+
+        // On a busy machine, a connection may have fallen silent and made room for another.
+        let question = if purpose == "requests" { DISCOVERY } else { STATUS_POLL };
+        let answers = join_all(accepted.iter_mut().map(|wire| wire.ask(question, "", ""))).await;
+        let served = answers.iter().flatten().count();
+
+        assert!((served..=accepted.len()).contains(&limit), "{served} of {} are served", accepted.len());
+        open.push(accepted);
     }
 
     assert_all_are_served(&service).await;
@@ -202,7 +212,7 @@ async fn both_sides_notice_silence() {
 
     join_all(silent.iter_mut().map(Wire::until_closed)).await;
     host.until_logged("it has fallen silent").await;
-    assert!(idle.ask(CALL_FOR_OFFERS, "", "").await.is_some());
+    assert!(idle.ask(DISCOVERY, "", "").await.is_some());
     Wire::accept_lines(&listener, &service.path("shop/n2")).await;
 }
 
@@ -248,7 +258,7 @@ async fn a_long_line_is_not_overtaken_and_holds_up_nothing_else() {
 
         // The long line is still unread.
         let ((link, first), _) = try_join!(next_line(&mut to_n2), next_line(&mut to_n3)).ok()?;
-        while to_n2[1 - link].next().await.ok()?.0.kind != ROLL_CALL {}
+        while to_n2[1 - link].next().await.ok()?.0.kind != STATUS_POLL {}
 
         to_n2[link].read(first).await.ok()?;
         Some([first, to_n2[link].until_line().await.ok()?])
@@ -269,8 +279,8 @@ async fn next_line([one, other]: &mut [Wire; 2]) -> io::Result<(usize, usize)> {
 async fn assert_all_are_served(service: &Service) {
     for (folder, purpose, kind) in [
         ("client", "requests", REQUEST),
-        ("shop/n2", "lines", ROLL_CALL),
-        ("operator", "operations", ROLL_CALL),
+        ("shop/n2", "lines", STATUS_POLL),
+        ("operator", "operations", STATUS_POLL),
     ] {
         let mut wire = service.connect(folder, purpose).await.unwrap();
         assert_ne!(wire.ask(kind, "text", r#"{"bytes":1}"#).await.unwrap()["type"], "error");

@@ -1,4 +1,4 @@
-//! What only the direct transport needs, with the real program on loopback. The tests of `maelstrom-nats` cover what both transports
+//! What only the direct transport needs, with the real program on loopback. `tests/hosts` covers what both transports
 //! share. With the variable `TEST_NODE`, this program is a node.
 
 #![allow(clippy::unwrap_used)]

@@ -1,4 +1,4 @@
-//! Ports for servers that restart. The tests of `maelstrom-nats` use this file too.
+//! Ports for servers that restart. `tests/hosts` uses this file too.
 
 use std::{
     iter,

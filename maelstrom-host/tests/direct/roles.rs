@@ -12,7 +12,7 @@ use crate::{
     nodes::Counter,
     service::{Service, list},
     support::{assert_says, until},
-    wire::{CALL_FOR_OFFERS, LINE, OPERATION, PING, RELAY, REQUEST, ROLL_CALL, Wire},
+    wire::{DISCOVERY, LINE, OPERATION, PING, RELAY, REQUEST, STATUS_POLL, Wire},
 };
 
 trials![
@@ -20,7 +20,7 @@ trials![
     strangers_are_refused_with_the_reason,
     an_expired_certificate_loses_its_connection_and_gets_no_other,
     a_member_passes_for_no_other_and_for_no_operator,
-    a_member_that_is_not_listed_can_only_call_the_roll,
+    a_member_that_is_not_listed_can_only_poll_status,
     a_request_is_never_taken_for_a_peers_or_an_operators_message,
     whatever_is_wrong_at_an_address_is_named_and_gets_no_frame,
 ];
@@ -30,9 +30,9 @@ async fn each_role_has_only_its_own_purposes_and_frames() {
 
     // The first kind always has a reply.
     let purposes: [(&str, &[&str], &[u8]); 3] = [
-        ("lines", &["shop/n2"], &[ROLL_CALL, LINE, RELAY, PING]),
-        ("requests", &["shop/n2", "client"], &[CALL_FOR_OFFERS, REQUEST, PING]),
-        ("operations", &["operator"], &[ROLL_CALL, OPERATION, PING]),
+        ("lines", &["shop/n2"], &[STATUS_POLL, LINE, RELAY, PING]),
+        ("requests", &["shop/n2", "client"], &[DISCOVERY, REQUEST, PING]),
+        ("operations", &["operator"], &[STATUS_POLL, OPERATION, PING]),
     ];
 
     for (purpose, entitled, kinds) in purposes {
@@ -138,7 +138,7 @@ async fn a_member_passes_for_no_other_and_for_no_operator() {
     assert!(!host.log().contains("noted forged"));
 }
 
-async fn a_member_that_is_not_listed_can_only_call_the_roll() {
+async fn a_member_that_is_not_listed_can_only_poll_status() {
     let (service, host) = Service::with_one_host(2, "witness").await;
     let earlier = service.connect("shop/n2", "lines").await.unwrap();
 
@@ -149,7 +149,7 @@ async fn a_member_that_is_not_listed_can_only_call_the_roll() {
 
     for mut wire in [earlier, service.connect("shop/n2", "lines").await.unwrap()] {
         wire.send(LINE, 0, "", r#"{"src":"n2","dest":"n1","body":{"type":"any","note":"unlisted"}}"#).await;
-        assert_eq!(wire.ask(ROLL_CALL, "", "").await.unwrap()["node"], "n1");
+        assert_eq!(wire.ask(STATUS_POLL, "", "").await.unwrap()["node"], "n1");
     }
 
     let client = service.connect("client", "requests").await.unwrap();

@@ -4,7 +4,7 @@ import argparse
 import subprocess
 import sys
 
-from build import ALL_FEATURES, NATS, NO_FEATURES, REPOSITORY, TOKIO, document
+from build import ALL_FEATURES, NO_FEATURES, REPOSITORY, TOKIO, document
 from crate import Crate
 from new_names import UNRELEASED, new_names, unlisted
 from program import programs
@@ -50,7 +50,6 @@ def main() -> None:
 def check() -> None:
     crates = document(ALL_FEATURES)
     crates += document(TOKIO, dependencies=crates)
-    crates += document(NATS, dependencies=crates)
     crates_without_features = document(NO_FEATURES)
     releases = Releases(RELEASES)
     released = releases.paths
@@ -94,7 +93,6 @@ def freeze(commit: str) -> None:
         sys.exit(f"{release} exists, and a release is frozen only once")
 
     crates = document(ALL_FEATURES)
-    crates += document(NATS, dependencies=crates)
     tokio = document(TOKIO, dependencies=crates)
 
     # Unlike the rules, the programs use nearly all of the format, and nothing would show what they have left out.

@@ -41,6 +41,8 @@ ALL_FEATURES = Build(
         "maelstrom_workbench",
         "maelstrom_deterministic",
         "maelstrom_replicated",
+        "maelstrom_host",
+        "maelstrom_nats",
         "examples",
     ),
 )
@@ -57,12 +59,6 @@ TOKIO = Build(
     selection=("--all-features", "--target-dir=../target/tokio"),
     libraries=("maelstrom_tokio",),
     rustdoc_flags=("--cfg=tokio_unstable",),
-)
-
-NATS = Build(
-    REPOSITORY / "maelstrom-nats",
-    selection=("--target-dir=../target/side",),
-    libraries=("maelstrom_host", "maelstrom_nats"),
 )
 
 

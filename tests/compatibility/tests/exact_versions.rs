@@ -5,11 +5,13 @@
 use std::{fs, path::Path};
 
 /// Nothing in this workspace depends on the crate for tokio.
-const FOLDERS: [&str; 7] = [
+const FOLDERS: [&str; 9] = [
     "maelstrom-admin",
     "maelstrom-check",
     "maelstrom-derive",
     "maelstrom-deterministic",
+    "maelstrom-host",
+    "maelstrom-nats",
     "maelstrom-node",
     "maelstrom-replicated",
     "maelstrom-workbench",

@@ -15,23 +15,10 @@
 //
 // All know the members of a replicated service only through `maelstrom-admin`, so this crate does not link openraft.
 
-mod budget;
+mod cli;
 mod client;
-mod environment;
-mod names;
-mod offer;
 mod transport;
 
-#[cfg(feature = "hosting")]
-mod command_line;
-#[cfg(feature = "hosting")]
-mod console;
-#[cfg(feature = "hosting")]
-mod crashes;
-#[cfg(feature = "hosting")]
-mod exit_status;
-#[cfg(feature = "hosting")]
-mod failing_timers;
 #[cfg(feature = "hosting")]
 mod gateway;
 #[cfg(feature = "hosting")]
@@ -39,49 +26,41 @@ mod host;
 #[cfg(feature = "hosting")]
 mod http_server;
 #[cfg(feature = "hosting")]
-mod identity;
-#[cfg(feature = "hosting")]
-mod logging;
-#[cfg(feature = "hosting")]
 mod operator;
 #[cfg(feature = "hosting")]
-mod report;
-#[cfg(feature = "hosting")]
 mod rules;
-#[cfg(feature = "hosting")]
-mod signals;
 
 #[cfg(feature = "client")]
 mod direct;
 #[cfg(feature = "cli")]
 mod program;
-#[cfg(feature = "client")]
-mod typed_client;
 
 #[cfg(feature = "client")]
-pub use self::typed_client::Client;
+pub use self::direct::typed_client::Client;
 
 /// For this package's program, and for `maelstrom-nats`. **Not part of the public interface.**
 #[doc(hidden)]
 pub mod __private {
     #[cfg(feature = "cli")]
     pub use crate::program::main;
-    pub use crate::{
-        budget::{Budget, Reservation},
-        client::Client,
-        environment::variable,
-        names::{FOREIGN_INBOX, INBOX, is_inbox, is_printable, service_name},
-        offer::{Offer, PROBE},
-        transport::*,
-    };
     #[cfg(feature = "hosting")]
     pub use crate::{
-        command_line::{block_on, parse, resolve, split, trim},
-        exit_status::{of as exit_status_of, of_command as exit_status_of_command},
+        cli::command_line::{block_on, parse, resolve, split, trim},
+        cli::exit_status::{of as exit_status_of, of_command as exit_status_of_command},
+        cli::logging::init as init_logging,
         gateway::Socket as GatewaySocket,
-        host::{Hosting, Rare, Timing, Totals, error_body, run as run_host},
-        logging::init as init_logging,
+        host::{HostConfig, RateLimitedLog, Timing, Totals, error_body, run as run_host},
         operator::{OperatorCommand, operate},
-        report::{Report, Servers},
+        rules::report::{Report, Servers},
+    };
+    pub use crate::{
+        cli::environment::variable,
+        client::Client,
+        transport::{
+            budget::{Budget, Reservation},
+            host_status::{HostStatus, PROBE},
+            names::{FOREIGN_INBOX, INBOX, is_inbox, is_printable, service_name},
+            *,
+        },
     };
 }

@@ -4,7 +4,7 @@ use std::{env, ffi::OsString, net::SocketAddr, path::PathBuf, process::ExitCode}
 
 use clap::{Args, Parser, Subcommand};
 use maelstrom_host::__private::{
-    GatewaySocket, Hosting, OperatorCommand, Timing, block_on, exit_status_of, exit_status_of_command,
+    GatewaySocket, HostConfig, OperatorCommand, Timing, block_on, exit_status_of, exit_status_of_command,
     init_logging, operate, parse, resolve, run_host, split, trim,
 };
 use tracing::error;
@@ -107,7 +107,7 @@ pub fn main() -> ExitCode {
 
     match command {
         Command::Host { id, node_ids, data, program, arguments, timing, metrics } => main_of_host(
-            Hosting {
+            HostConfig {
                 service: options.service.clone(),
                 id: trim(&id).into(),
                 node_ids: split(&node_ids),
@@ -138,7 +138,7 @@ pub fn main_of_nats_host() -> ExitCode {
 
     let NatsHostVariables { timing } = parse(env::args_os().take(1));
     let options = Options { user: Some("node".to_owned()), ..Options::from_env() };
-    let hosting = Hosting {
+    let config = HostConfig {
         service: options.service.clone(),
         id: trim(&id.to_string_lossy()).into(),
         node_ids: split(&node_ids.to_string_lossy()),
@@ -149,7 +149,7 @@ pub fn main_of_nats_host() -> ExitCode {
         metrics: None,
         hide_secrets: replace_login,
     };
-    main_of_host(hosting, options)
+    main_of_host(config, options)
 }
 
 impl ConnectionFlags {
@@ -168,11 +168,11 @@ impl ConnectionFlags {
     }
 }
 
-fn main_of_host(hosting: Hosting, options: Options) -> ExitCode {
-    let settings = hosting.check().and_then(|()| options.check());
+fn main_of_host(config: HostConfig, options: Options) -> ExitCode {
+    let settings = config.check().and_then(|()| options.check());
 
     exit_status_of(settings, || {
-        block_on(run_host(hosting, async |node, run| host::Transport::open(options, node, run).await))
+        block_on(run_host(config, async |node, run| host::Transport::open(options, node, run).await))
     })
 }
 

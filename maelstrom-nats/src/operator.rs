@@ -33,10 +33,10 @@ impl Transport {
 impl OperatorTransport for Transport {
     const UNCONNECTED: &str = "no NATS server has answered yet";
 
-    async fn call_the_roll(&self) -> Result<LocalBoxStream<'static, Bytes>> {
+    async fn poll_status(&self) -> Result<LocalBoxStream<'static, Bytes>> {
         let inbox = new_reserved_inbox();
         let answers = self.connection.subscribe(inbox.clone()).await?;
-        self.connection.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(inbox)).await?;
+        self.connection.publish(Outgoing::new(self.subjects.status_poll(), "").reply_to(inbox)).await?;
 
         Ok(answers.map(|answer| answer.payload).boxed_local())
     }
@@ -68,7 +68,7 @@ impl OperatorTransport for Transport {
         Error::temporarily_unavailable(format_args!(
             "no host of the service `{}` answers on `{}`: check `--service`, that a host runs, that this user is an operator, and the routes between the NATS servers",
             self.subjects.service(),
-            self.subjects.roll_call()
+            self.subjects.status_poll()
         ))
     }
 

@@ -3,7 +3,7 @@
 //! | Subject | Payload | Sender |
 //! | --- | --- | --- |
 //! | `request.TYPE` | the fields of a request, for any node | a client |
-//! | `hosts` | none; each host answers with its `Offer` | a client |
+//! | `hosts` | none; each host answers with its `HostStatus` | a client |
 //! | `direct.HOST.TYPE` | the fields of a request, for the node of one host | a client |
 //! | `node.ID` | a line of Maelstrom's protocol | a node |
 //! | `operator.status` | none; each host answers with its `Report` | an operator or a host |
@@ -17,7 +17,7 @@ use maelstrom_host::__private::{is_inbox, is_printable, service_name};
 /// The inboxes of hosts and operators begin with this. A client in their account could otherwise have its reply sent to one.
 const RESERVED_INBOX: &str = "_INBOX.$reserved-";
 
-/// The type of a request that any one host answers with its offer. It is for a client that may publish only requests.
+/// The type of a request that any one host answers with its status. It is for a client that may publish only requests.
 pub(crate) const DISCOVERY: &str = "$service";
 
 #[derive(Clone, Debug)]
@@ -55,7 +55,7 @@ impl Subjects {
         format!("{}node.{id}", self.prefix)
     }
 
-    pub(crate) fn roll_call(&self) -> String {
+    pub(crate) fn status_poll(&self) -> String {
         format!("{}operator.status", self.prefix)
     }
 

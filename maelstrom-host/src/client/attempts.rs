@@ -13,8 +13,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::Error;
 
-use super::hosts::Hosts;
-use crate::offer::Offer;
+use super::hosts::KnownHosts;
+use crate::transport::host_status::HostStatus;
 
 /// How long an attempt in doubt waits for a reply that may still come, if it can't be repeated.
 pub(super) const GRACE_TIME: Duration = Duration::from_secs(2);
@@ -25,7 +25,7 @@ const MAX_OPEN: usize = 1 << 16;
 
 #[derive(Default)]
 pub(super) struct Attempts {
-    pub(super) hosts: Hosts,
+    pub(super) hosts: KnownHosts,
     /// By `msg_id`.
     open: BTreeMap<u64, Attempt>,
     session: Option<u64>,
@@ -63,8 +63,8 @@ impl Attempts {
         }
     }
 
-    pub(super) fn note_offer(&mut self, now: Duration, offer: Offer) {
-        if let Some(host) = self.hosts.add(now, offer) {
+    pub(super) fn note_status(&mut self, now: Duration, status: HostStatus) {
+        if let Some(host) = self.hosts.add(now, status) {
             self.doubt(now, "the host has lost its connection", |attempt| attempt.may_be_at(&host));
         }
     }
@@ -75,7 +75,7 @@ impl Attempts {
             return false;
         }
 
-        self.hosts.expire_offers();
+        self.hosts.expire_statuses();
         self.doubt(now, "the client has lost its connection", |_| true);
         true
     }

@@ -21,7 +21,7 @@ use tokio::{
 use super::{
     attempts::Attempts,
     clock::Clock,
-    hosts::{Hosts, ROUND, SILENT_ROUNDS, Service},
+    hosts::{KnownHosts, ROUND, SILENT_ROUNDS, Service},
     raw::{Unmarked, Verbatim},
 };
 use crate::transport::{ClientTransport, Event};
@@ -54,7 +54,7 @@ pub(super) type Finished = Rc<RefCell<Vec<Box<dyn FnOnce()>>>>;
 pub(super) struct Scope<'c> {
     pub(super) ctx: &'c Rc<Context<Participant>>,
     pub(super) sessions: &'c Rc<Sessions>,
-    pub(super) hosts: &'c Hosts,
+    pub(super) hosts: &'c KnownHosts,
     pub(super) now: Duration,
     pub(super) why_silent: &'c dyn Fn() -> Error,
 }
@@ -149,7 +149,8 @@ impl<T: ClientTransport> Caller<T> {
 
             if self.clock.now() >= DISCOVERY_TIME || error.code() != ErrorCode::TemporarilyUnavailable {
                 // Members that are slow or starting take no requests yet, but calls wait for them.
-                let member = self.attempts.hosts.offers().find(|offer| offer.is_replicated).ok_or(error)?;
+                let member =
+                    self.attempts.hosts.statuses().find(|status| status.is_replicated).ok_or(error)?;
                 self.attempts.hosts.service = Some(Service::from(member));
             }
             self.move_if_due().await;
@@ -240,7 +241,7 @@ impl<T: ClientTransport> Caller<T> {
             self.unserved_rounds += 1;
             self.must_move |= self.unserved_rounds > SILENT_ROUNDS;
         }
-        self.transport.ask_for_offers().await;
+        self.transport.ask_for_statuses().await;
     }
 
     /// Returns the time.
@@ -278,11 +279,11 @@ impl<T: ClientTransport> Caller<T> {
         self.unserved_rounds = 0;
     }
 
-    /// Waits briefly for an offer, if all have expired.
+    /// Waits briefly for a status, if all have expired.
     async fn await_host(&mut self) {
         let now = self.clock.now();
 
-        if self.attempts.hosts.has_had_offers {
+        if self.attempts.hosts.has_had_statuses {
             self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
         }
     }
@@ -311,8 +312,8 @@ impl<T: ClientTransport> Caller<T> {
     }
 
     fn receive(&mut self, event: Event) {
-        if let Event::Offer(offer) | Event::OfferOfAny(offer) = &event
-            && self.attempts.hosts.is_ready(offer)
+        if let Event::Status(status) | Event::StatusOfAny(status) = &event
+            && self.attempts.hosts.is_ready(status)
         {
             self.unserved_rounds = 0;
         }
@@ -325,8 +326,8 @@ impl<T: ClientTransport> Caller<T> {
                     self.answer(msg_id, &error);
                 }
             }
-            Event::Offer(offer) => self.attempts.note_offer(self.clock.now(), offer),
-            Event::OfferOfAny(offer) => self.attempts.hosts.add_any(self.clock.now(), offer),
+            Event::Status(status) => self.attempts.note_status(self.clock.now(), status),
+            Event::StatusOfAny(status) => self.attempts.hosts.add_any(self.clock.now(), status),
             Event::Closing => self.must_move = true,
         }
     }
@@ -354,7 +355,7 @@ impl<T: ClientTransport> Caller<T> {
             self.engine.take_output(&mut output);
 
             for (count, (_, line)) in (1..).zip(output.messages()) {
-                // The offers would otherwise expire, and the next ones would wait behind all these attempts.
+                // The statuses would otherwise expire, and the next ones would wait behind all these attempts.
                 if count % BATCH == 0 {
                     yield_now().await;
                     self.receive_waiting();
@@ -396,7 +397,7 @@ impl<T: ClientTransport> Caller<T> {
 
         let hosts = &mut self.attempts.hosts;
         let is_repeatable = hosts.service.as_ref().is_some_and(|service| service.allows_retry(has_key));
-        let host = hosts.best(now).map(|offer| offer.host.clone());
+        let host = hosts.best(now).map(|status| status.host.clone());
         hosts.take_turn();
 
         let is_direct = self.transport.send(host.as_deref(), *msg_id, payload).await?;

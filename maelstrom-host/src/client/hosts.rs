@@ -1,31 +1,31 @@
-//! What a client knows from the hosts' offers: what kind of service it has, and which host gets an attempt.
+//! What a client knows from the hosts' statuses: what kind of service it has, and which host gets an attempt.
 //!
-//! A client asks for offers in *rounds*. Silence is counted in those, so its own stalls and idle times count against no host.
+//! A client asks for statuses in *rounds*. Silence is counted in those, so its own stalls and idle times count against no host.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::{Error, Result};
 
-use crate::offer::{Offer, SingleNode};
+use crate::transport::host_status::{HostStatus, SingleNode};
 
 /// The time between two rounds.
 pub(super) const ROUND: Duration = Duration::from_millis(250);
-/// How long a host gets attempts after its offer.
-const OFFER_LIFE: Duration = Duration::from_millis(550);
+/// How long a host gets attempts after its status.
+const STATUS_LIFE: Duration = Duration::from_millis(550);
 /// After this many rounds without an answer, a host counts as gone,
 pub(super) const SILENT_ROUNDS: u32 = 20;
-/// or after this many if another leads. Without a leader's offer, the silence may be that of the client's own link.
+/// or after this many if another leads. Without a leader's status, the silence may be that of the client's own link.
 const FAILOVER_ROUNDS: u32 = 2;
 
 #[derive(Default)]
-pub(super) struct Hosts {
-    known: BTreeMap<String, Host>,
-    /// The latest offer of a host that can't be addressed, while the others are silent.
-    any: Option<Host>,
+pub(super) struct KnownHosts {
+    known: BTreeMap<String, KnownHost>,
+    /// The latest status of a host that can't be addressed, while the others are silent.
+    any: Option<KnownHost>,
     /// `None` until a host has described it.
     pub(super) service: Option<Service>,
-    /// Hosts and configurations of earlier releases make no offers.
-    pub(super) has_had_offers: bool,
+    /// Hosts and configurations of earlier releases send no status.
+    pub(super) has_had_statuses: bool,
     /// Spreads the attempts over equally good hosts.
     turn: usize,
 }
@@ -36,10 +36,10 @@ pub(super) struct Service {
     pub(super) one_way_types: Vec<String>,
 }
 
-struct Host {
-    offer: Offer,
+struct KnownHost {
+    status: HostStatus,
     time: Duration,
-    /// Whether the offer has come in the client's present session.
+    /// Whether the status has come in the client's present session.
     is_current: bool,
     silent_rounds: u32,
 }
@@ -56,26 +56,26 @@ impl Service {
     }
 }
 
-impl Hosts {
-    /// Takes an offer. Returns its host, if that has a new connection.
-    pub(super) fn add(&mut self, now: Duration, offer: Offer) -> Option<String> {
-        self.has_had_offers = true;
+impl KnownHosts {
+    /// Takes a status. Returns its host, if that has a new connection.
+    pub(super) fn add(&mut self, now: Duration, status: HostStatus) -> Option<String> {
+        self.has_had_statuses = true;
         self.any = None;
-        self.describe_service(&offer);
+        self.describe_service(&status);
 
-        let session = offer.session;
-        let former = self.known.insert(offer.host.clone(), Host::new(now, offer))?;
-        (former.offer.session != session).then_some(former.offer.host)
+        let session = status.session;
+        let former = self.known.insert(status.host.clone(), KnownHost::new(now, status))?;
+        (former.status.session != session).then_some(former.status.host)
     }
 
-    pub(super) fn add_any(&mut self, now: Duration, offer: Offer) {
+    pub(super) fn add_any(&mut self, now: Duration, status: HostStatus) {
         if self.known.values().all(|host| host.silent_rounds > FAILOVER_ROUNDS) {
-            self.describe_service(&offer);
-            self.any = Some(Host::new(now, offer));
+            self.describe_service(&status);
+            self.any = Some(KnownHost::new(now, status));
         }
     }
 
-    /// Notes a reply, behind which the host's offers may wait.
+    /// Notes a reply, behind which the host's statuses may wait.
     pub(super) fn hear(&mut self, host: &str) {
         if let Some(host) = self.known.get_mut(host) {
             host.silent_rounds = 0;
@@ -83,7 +83,7 @@ impl Hosts {
     }
 
     /// Notes that the client has another session, in which it may reach other hosts.
-    pub(super) fn expire_offers(&mut self) {
+    pub(super) fn expire_statuses(&mut self) {
         for host in self.known.values_mut().chain(&mut self.any) {
             host.is_current = false;
         }
@@ -91,14 +91,14 @@ impl Hosts {
 
     /// Forgets the hosts that have fallen silent, and returns them.
     pub(super) fn begin_round(&mut self) -> Vec<String> {
-        let has_leader = self.known.values().any(|host| host.offer.leads && host.silent_rounds == 0);
+        let has_leader = self.known.values().any(|host| host.status.leads && host.silent_rounds == 0);
         let limit = if has_leader { FAILOVER_ROUNDS } else { SILENT_ROUNDS };
 
         let silent = self
             .known
             .values()
             .filter(|host| host.silent_rounds >= limit)
-            .map(|host| host.offer.host.clone())
+            .map(|host| host.status.host.clone())
             .collect();
         self.known.retain(|_, host| host.silent_rounds < limit);
         self.any.take_if(|host| host.silent_rounds >= SILENT_ROUNDS);
@@ -110,10 +110,10 @@ impl Hosts {
     }
 
     /// Returns the host for the next attempt. A follower would have to forward it, so the leader goes first.
-    pub(super) fn best(&self, now: Duration) -> Option<&Offer> {
-        let open = || self.known.values().filter(|host| host.is_open(now)).map(|host| &host.offer);
-        let has_leader = open().any(|offer| offer.leads);
-        let best = || open().filter(|offer| offer.leads == has_leader);
+    pub(super) fn best(&self, now: Duration) -> Option<&HostStatus> {
+        let open = || self.known.values().filter(|host| host.is_open(now)).map(|host| &host.status);
+        let has_leader = open().any(|status| status.leads);
+        let best = || open().filter(|status| status.leads == has_leader);
 
         best().nth(self.turn.checked_rem(best().count())?)
     }
@@ -127,24 +127,24 @@ impl Hosts {
         self.turn = self.turn.wrapping_add(1);
     }
 
-    /// Returns the offers of this session whose hosts do not count as gone.
-    pub(super) fn offers(&self) -> impl Iterator<Item = &Offer> {
-        self.known.values().chain(&self.any).filter(|host| host.is_current).map(|host| &host.offer)
+    /// Returns the statuses of this session whose hosts do not count as gone.
+    pub(super) fn statuses(&self) -> impl Iterator<Item = &HostStatus> {
+        self.known.values().chain(&self.any).filter(|host| host.is_current).map(|host| &host.status)
     }
 
     pub(super) fn are_all_gone(&self) -> bool {
-        self.has_had_offers && self.known.is_empty() && self.any.is_none()
+        self.has_had_statuses && self.known.is_empty() && self.any.is_none()
     }
 
-    /// Whether an offer says that its host would serve a request.
-    pub(super) fn is_ready(&self, offer: &Offer) -> bool {
-        // An earlier follower does not say whether it has a leader, and only offers tell of the other hosts.
-        let has_leader = offer.has_leader.unwrap_or(offer.leads || self.known.is_empty());
-        offer.takes_requests && (!offer.is_replicated || has_leader)
+    /// Whether a status says that its host would serve a request.
+    pub(super) fn is_ready(&self, status: &HostStatus) -> bool {
+        // An earlier follower does not say whether it has a leader, and only statuses tell of the other hosts.
+        let has_leader = status.has_leader.unwrap_or(status.leads || self.known.is_empty());
+        status.takes_requests && (!status.is_replicated || has_leader)
     }
 
     pub(super) fn is_any_ready(&self) -> bool {
-        self.offers().any(|offer| self.is_ready(offer))
+        self.statuses().any(|status| self.is_ready(status))
     }
 
     pub(super) fn require_ready_host(&self) -> Result<()> {
@@ -153,7 +153,7 @@ impl Hosts {
         }
         self.require_cluster()?;
 
-        let is_leaderless = self.offers().all(|offer| offer.is_replicated && !offer.leads);
+        let is_leaderless = self.statuses().all(|status| status.is_replicated && !status.leads);
         let cause =
             if is_leaderless { "the service has no leader" } else { "no host of the service takes requests" };
         Err(Error::temporarily_unavailable(cause))
@@ -161,8 +161,8 @@ impl Hosts {
 
     /// Fails if members answer, and none of them has a cluster.
     pub(super) fn require_cluster(&self) -> Result<()> {
-        let has_any_with_cluster = self.offers().any(|offer| offer.has_cluster == Some(true));
-        let has_any_without = self.offers().any(|offer| offer.has_cluster == Some(false));
+        let has_any_with_cluster = self.statuses().any(|status| status.has_cluster == Some(true));
+        let has_any_without = self.statuses().any(|status| status.has_cluster == Some(false));
 
         if has_any_without && !has_any_with_cluster {
             return Err(Error::temporarily_unavailable(
@@ -172,34 +172,34 @@ impl Hosts {
         Ok(())
     }
 
-    fn describe_service(&mut self, offer: &Offer) {
+    fn describe_service(&mut self, status: &HostStatus) {
         // A host that takes no requests may be a stray one. During an upgrade, a follower may have another program.
-        let is_follower = offer.is_replicated && !offer.leads;
+        let is_follower = status.is_replicated && !status.leads;
         let is_known_better =
             is_follower && self.service.as_ref().is_some_and(|service| service.is_replicated);
 
-        if offer.takes_requests && !is_known_better {
-            self.service = Some(Service::from(offer));
+        if status.takes_requests && !is_known_better {
+            self.service = Some(Service::from(status));
         }
     }
 }
 
-impl From<&Offer> for Service {
-    fn from(offer: &Offer) -> Self {
+impl From<&HostStatus> for Service {
+    fn from(status: &HostStatus) -> Self {
         Self {
-            is_replicated: offer.is_replicated,
-            single_node: offer.single_node,
-            one_way_types: offer.one_way_types.clone(),
+            is_replicated: status.is_replicated,
+            single_node: status.single_node,
+            one_way_types: status.one_way_types.clone(),
         }
     }
 }
 
-impl Host {
-    fn new(time: Duration, offer: Offer) -> Self {
-        Self { offer, time, is_current: true, silent_rounds: 0 }
+impl KnownHost {
+    fn new(time: Duration, status: HostStatus) -> Self {
+        Self { status, time, is_current: true, silent_rounds: 0 }
     }
 
     fn is_open(&self, now: Duration) -> bool {
-        self.is_current && self.offer.takes_requests && now < self.time + OFFER_LIFE
+        self.is_current && self.status.takes_requests && now < self.time + STATUS_LIFE
     }
 }

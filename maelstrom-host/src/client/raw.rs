@@ -34,7 +34,7 @@ use super::{
     caller::{Caller, Job, Mode, SERVICE, Scope},
     keyed_call::{CALL_TIME, KeyedCall, Reply},
 };
-use crate::{offer::PROBE, transport::ClientTransport};
+use crate::transport::{ClientTransport, host_status::PROBE};
 
 const PROBE_TIME: Duration = Duration::from_secs(3);
 /// The field that [`Verbatim`] adds.
@@ -197,12 +197,12 @@ impl Serialize for Verbatim<'_, '_> {
 
 /// Fails if no host is ready.
 fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<LocalBoxFuture<'static, Finding>> {
-    if hosts.offers().next().is_none() {
+    if hosts.statuses().next().is_none() {
         return Err(why_silent());
     }
     hosts.require_ready_host()?;
 
-    if !hosts.offers().all(|offer| offer.answers_probes) {
+    if !hosts.statuses().all(|status| status.answers_probes) {
         return Ok(ready(Finding::HostReady).boxed_local());
     }
 

@@ -7,15 +7,15 @@ use maelstrom::{__private::wrapper::FROM_HANDLER, Error, ErrorCode};
 
 use super::{
     attempts::{Attempts, GRACE_TIME, MAX_DOUBT_TIME},
-    hosts::{Hosts, ROUND, SILENT_ROUNDS},
+    hosts::{KnownHosts, ROUND, SILENT_ROUNDS},
     retries::{LONGEST_WAIT, Purpose, Retries},
 };
-use crate::offer::Offer;
+use crate::transport::host_status::HostStatus;
 
 const START_TIME: Duration = Duration::from_secs(30);
 
-fn offer(host: &str, is_replicated: bool, leads: bool) -> Offer {
-    Offer { host: host.to_owned(), takes_requests: true, is_replicated, leads, ..Offer::default() }
+fn status(host: &str, is_replicated: bool, leads: bool) -> HostStatus {
+    HostStatus { host: host.to_owned(), takes_requests: true, is_replicated, leads, ..HostStatus::default() }
 }
 
 #[test]
@@ -56,8 +56,8 @@ fn an_attempt_is_lost_soon_after_its_way_back_and_never_before() {
 
             attempts.note_session(now, Some(own_session));
             for (index, (name, session)) in hosts.into_iter().enumerate() {
-                let offer = offer(&name.to_string(), is_replicated, is_replicated && index == 0);
-                attempts.note_offer(now, Offer { session: Some(session), ..offer });
+                let status = status(&name.to_string(), is_replicated, is_replicated && index == 0);
+                attempts.note_status(now, HostStatus { session: Some(session), ..status });
             }
 
             for (msg_id, error) in attempts.begin_round(now) {
@@ -78,7 +78,7 @@ fn without_a_connection_only_a_repeatable_attempt_waits_for_a_host() {
     for (is_repeatable, wait) in [(false, GRACE_TIME), (true, MAX_DOUBT_TIME)] {
         let mut attempts = Attempts::default();
         attempts.note_session(Duration::ZERO, Some(1));
-        attempts.note_offer(Duration::ZERO, offer("a", true, true));
+        attempts.note_status(Duration::ZERO, status("a", true, true));
         attempts.begin(Duration::ZERO, 1, None, is_repeatable);
         attempts.note_session(Duration::ZERO, None);
 
@@ -90,25 +90,25 @@ fn without_a_connection_only_a_repeatable_attempt_waits_for_a_host() {
 #[test]
 fn the_service_and_the_best_host_follow_the_hosts_that_take_requests() {
     let mut rng = Rng::with_seed(1);
-    let mut hosts = Hosts::default();
+    let mut hosts = KnownHosts::default();
 
     for now in (0..500).map(Duration::from_secs) {
         let is_replicated = rng.bool();
         let mut names = ["a", "b", "c"];
         rng.shuffle(&mut names);
 
-        let stray = Offer { takes_requests: false, ..offer(names[1], rng.bool(), rng.bool()) };
-        let mut offers = vec![offer(names[0], is_replicated, is_replicated), stray];
-        offers.extend(is_replicated.then(|| offer(names[2], true, false)));
-        rng.shuffle(&mut offers);
+        let stray = HostStatus { takes_requests: false, ..status(names[1], rng.bool(), rng.bool()) };
+        let mut statuses = vec![status(names[0], is_replicated, is_replicated), stray];
+        statuses.extend(is_replicated.then(|| status(names[2], true, false)));
+        rng.shuffle(&mut statuses);
 
-        for offer in offers {
-            hosts.add(now, offer);
+        for status in statuses {
+            hosts.add(now, status);
         }
         hosts.take_turn();
 
         assert_eq!(hosts.service.as_ref().map(|service| service.is_replicated), Some(is_replicated));
-        assert_eq!(hosts.best(now).map(|offer| offer.host.as_str()), Some(names[0]));
+        assert_eq!(hosts.best(now).map(|status| status.host.as_str()), Some(names[0]));
     }
 }
 

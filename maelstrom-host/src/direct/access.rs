@@ -12,7 +12,7 @@ use super::{
     handshake::Purpose,
     members::Members,
 };
-use crate::names::is_inbox;
+use crate::transport::names::is_inbox;
 
 /// Fails unless the member `own` accepts a connection of `peer` for this purpose.
 pub(super) fn check_connection(
@@ -28,7 +28,7 @@ pub(super) fn check_connection(
         )));
     }
 
-    // The members that a restored cluster has left out learn only from their roll calls that they must stop.
+    // The members that a restored cluster has left out learn only from their status polls that they must stop.
     if purpose != Purpose::Lines {
         check_listed(own, members, peer)?;
     }
@@ -44,7 +44,7 @@ pub(super) fn check_connection(
     }
 }
 
-/// A member that is not listed may only call the roll.
+/// A member that is not listed may only poll for the status.
 pub(super) fn check_listed(own: &Holder, members: &Members, peer: &Holder) -> Result<()> {
     if peer.role == Role::Member && members.address_of(&peer.name).is_none() {
         return Err(Error::abort(format_args!(
@@ -58,9 +58,9 @@ pub(super) fn check_listed(own: &Holder, members: &Members, peer: &Holder) -> Re
 /// Fails unless a connection for this purpose may carry such a frame.
 pub(super) fn check_kind(purpose: Purpose, kind: Kind) -> Result<()> {
     match (purpose, kind) {
-        (Purpose::Lines, Kind::Line | Kind::RollCall | Kind::Relay)
-        | (Purpose::Requests, Kind::Request | Kind::CallForOffers)
-        | (Purpose::Operations, Kind::RollCall | Kind::Operation) => Ok(()),
+        (Purpose::Lines, Kind::Line | Kind::StatusPoll | Kind::Relay)
+        | (Purpose::Requests, Kind::Request | Kind::Discovery)
+        | (Purpose::Operations, Kind::StatusPoll | Kind::Operation) => Ok(()),
         _ => Err(Error::abort(format_args!("it may not send a frame of the kind {kind:?}"))),
     }
 }

@@ -9,19 +9,16 @@ use super::{
     handshake::{Hello, Purpose},
     links::{Links, Routes, State},
 };
-use crate::{
-    offer::Offer,
-    transport::{ClientTransport, Event},
-};
+use crate::transport::{ClientTransport, Event, host_status::HostStatus};
 
 // The id of a frame is one of these, or the `msg_id` of its attempt.
-const OF_OFFER: u64 = u64::MAX;
+const OF_STATUS: u64 = u64::MAX;
 const OF_ONE_WAY: u64 = u64::MAX - 1;
 
 pub(crate) struct Transport {
     links: Links,
     replies: Received<(NodeId, u32)>,
-    /// The member whose offer to take requests was the latest.
+    /// The member that has most recently said that it takes requests.
     last_open: Option<NodeId>,
 }
 
@@ -57,9 +54,9 @@ impl ClientTransport for Transport {
         Ok(is_direct)
     }
 
-    async fn ask_for_offers(&mut self) {
+    async fn ask_for_statuses(&mut self) {
         self.links.follow_folder();
-        self.links.send_to_all(&Frame::new(Kind::CallForOffers, OF_OFFER, ""));
+        self.links.send_to_all(&Frame::new(Kind::Discovery, OF_STATUS, ""));
     }
 
     async fn next(&mut self) -> Event {
@@ -68,12 +65,12 @@ impl ClientTransport for Transport {
                 self.replies.recv().await.expect("the links keep the queue");
 
             match frame.id {
-                OF_OFFER => {
-                    let Ok(offer) = serde_json::from_slice::<Offer>(&frame.payload) else { continue };
-                    if offer.takes_requests {
+                OF_STATUS => {
+                    let Ok(status) = serde_json::from_slice::<HostStatus>(&frame.payload) else { continue };
+                    if status.takes_requests {
                         self.last_open = Some(member);
                     }
-                    return Event::Offer(Offer { session: Some(connection), ..offer });
+                    return Event::Status(HostStatus { session: Some(connection), ..status });
                 }
                 OF_ONE_WAY => warn!(
                     "dropped the answer to a one-way message: {:.200}",
@@ -84,7 +81,7 @@ impl ClientTransport for Transport {
         }
     }
 
-    /// The offers tell of the loss of a single connection.
+    /// The statuses tell of the loss of a single connection.
     fn session(&self) -> Option<u64> {
         self.links.senders().next().map(|_| 0)
     }

@@ -24,8 +24,8 @@ use tokio_util::codec::{FramedRead, LengthDelimitedCodec, LengthDelimitedCodecEr
 
 use super::frame::{Frame, Kind, MAX_HEAD_BYTES};
 use crate::{
-    budget::{Budget, Reservation},
     client::clock::Clock,
+    transport::budget::{Budget, Reservation},
 };
 
 /// Each side sends a ping at this interval.

@@ -24,8 +24,8 @@ pub(super) enum Kind {
     Reply = 3,
     /// Its name is the type.
     Request = 4,
-    CallForOffers = 5,
-    RollCall = 6,
+    Discovery = 5,
+    StatusPoll = 6,
     /// Its name is the operation.
     Operation = 7,
     /// A line from one node to another.
@@ -45,7 +45,7 @@ pub(super) struct Frame {
 impl Kind {
     pub(super) const ALL: [Self; 10] = {
         use Kind::*;
-        [Hello, Refusal, Ping, Reply, Request, CallForOffers, RollCall, Operation, Line, Relay]
+        [Hello, Refusal, Ping, Reply, Request, Discovery, StatusPoll, Operation, Line, Relay]
     };
 }
 

@@ -1,9 +1,9 @@
 //! A host's transport.
 //!
 //! It has two links to each other member. One carries the node's lines, in their order: a member takes a message for lost once a later
-//! one is answered, and on a slow network would send it again for ever. The other carries roll calls, which must not wait behind those.
+//! one is answered, and on a slow network would send it again for ever. The other carries status polls, which must not wait behind those.
 //!
-//! It also has links to its own listed address, so that its roll call finds another host there. Their failure means nothing, since not
+//! It also has links to its own listed address, so that its status poll finds another host there. Their failure means nothing, since not
 //! every machine can reach its public address.
 
 use std::{
@@ -28,14 +28,16 @@ use super::{
     listener::{Listener, Port},
 };
 use crate::{
-    budget::{Budget, Reservation},
     host::error_body,
-    names::INBOX,
-    report::{Network, Report},
-    transport::{FromClient, FromMember, HostTransport, MAX_LINE_BYTES, Mail, ToNode},
+    rules::report::{Network, Report},
+    transport::{
+        FromClient, FromMember, HostTransport, MAX_LINE_BYTES, Mail, ToNode,
+        budget::{Budget, Reservation},
+        names::INBOX,
+    },
 };
 
-/// How long the first roll call waits for the links, since its answers decide whether the node may start.
+/// How long the first status poll waits for the links, since its answers decide whether the node may start.
 const FIRST_CONTACT_TIME: Duration = Duration::from_secs(1);
 /// How long a stopping host refuses the requests that are still on their way.
 const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
@@ -48,7 +50,7 @@ pub(crate) struct Transport {
     run: String,
     opened: Instant,
     listener: Listener,
-    for_roll_calls: Links,
+    for_status_polls: Links,
     for_lines: Links,
     reports: Received<(NodeId, u32)>,
     /// The node's lines to itself, and the notices of lines without a receiver.
@@ -66,7 +68,7 @@ impl Transport {
         let routes = Routes { folder: port.network.as_ref().map(|(_, folder)| folder.clone()), own: None };
         let hello = Hello { purpose: Purpose::Lines, run: run.to_owned() };
 
-        let (for_roll_calls, reports) = Links::open(routes.clone(), hello.clone());
+        let (for_status_polls, reports) = Links::open(routes.clone(), hello.clone());
         let (for_lines, _) = Links::open(routes, hello);
         let (to_self, from_self) = mpsc::unbounded_channel();
 
@@ -76,7 +78,7 @@ impl Transport {
             node: node.clone(),
             run: run.to_owned(),
             opened: Instant::now(),
-            for_roll_calls,
+            for_status_polls,
             for_lines,
             reports,
             to_self,
@@ -98,12 +100,12 @@ impl Transport {
 
         Some(match kind {
             Kind::Line => Mail::Member(Ok(FromMember::Line(payload))),
-            Kind::RollCall => Mail::Member(Ok(FromMember::RollCall { inbox: inbox() })),
+            Kind::StatusPoll => Mail::Member(Ok(FromMember::StatusPoll { inbox: inbox() })),
             Kind::Operation => Mail::Member(Ok(FromMember::Operation { inbox: inbox(), name, payload })),
             Kind::Request => {
                 Mail::Client(Ok(FromClient::Request { inbox: inbox(), kind: name, payload, is_direct: true }))
             }
-            Kind::CallForOffers => Mail::Client(Ok(FromClient::CallForOffers { inbox: inbox() })),
+            Kind::Discovery => Mail::Client(Ok(FromClient::Discovery { inbox: inbox() })),
             Kind::Relay => {
                 Mail::Client(Err(self.reply(&name, payload, true).err()?.context("a reply was dropped")))
             }
@@ -132,7 +134,7 @@ impl Transport {
     }
 
     fn log_links(&mut self) {
-        for (member, state) in self.for_roll_calls.states().filter(|(member, _)| **member != self.node) {
+        for (member, state) in self.for_status_polls.states().filter(|(member, _)| **member != self.node) {
             match &*state {
                 State::Up { .. } if self.logged.remove(member).is_some() => info!("connected to {member}"),
                 State::Down(error) => {
@@ -176,11 +178,11 @@ impl HostTransport for Transport {
     }
 
     fn tick(&mut self) {
-        self.for_roll_calls.follow_folder();
+        self.for_status_polls.follow_folder();
         self.for_lines.follow_folder();
         self.log_links();
 
-        let mut links = self.for_roll_calls.watch();
+        let mut links = self.for_status_polls.watch();
         links.remove(&self.node);
         self.listener.tick(links);
     }
@@ -195,7 +197,7 @@ impl HostTransport for Transport {
 
         let accepted = self.listener.senders();
         join!(
-            self.for_roll_calls.flush(),
+            self.for_status_polls.flush(),
             self.for_lines.flush(),
             join_all(accepted.iter().map(|sender| sender.flush()))
         );
@@ -209,7 +211,7 @@ impl HostTransport for Transport {
         let folder = self.folder()?;
 
         let mut links = self.for_lines.failures();
-        links.extend(self.for_roll_calls.failures().into_iter().filter(|(_, failure)| failure.is_some()));
+        links.extend(self.for_status_polls.failures().into_iter().filter(|(_, failure)| failure.is_some()));
         links.remove(&self.node);
 
         let mut certificates = self.listener.certificates();
@@ -238,17 +240,17 @@ impl HostTransport for Transport {
             .map_err(|error| error.context(format_args!("to {receiver}")))
     }
 
-    async fn call_the_roll(&self) -> Result<()> {
-        let is_connecting = self.for_roll_calls.states().any(|(_, state)| matches!(*state, State::New));
+    async fn poll_status(&self) -> Result<()> {
+        let is_connecting = self.for_status_polls.states().any(|(_, state)| matches!(*state, State::New));
         if is_connecting && self.opened.elapsed() < FIRST_CONTACT_TIME {
             return Err(Error::temporarily_unavailable("the host is still connecting"));
         }
 
-        self.for_roll_calls.send_to_all(&Frame::new(Kind::RollCall, 0, ""));
+        self.for_status_polls.send_to_all(&Frame::new(Kind::StatusPoll, 0, ""));
         Ok(())
     }
 
-    async fn answer_roll_call(&self, inbox: &str, report: Bytes) -> Result<()> {
+    async fn answer_status_poll(&self, inbox: &str, report: Bytes) -> Result<()> {
         self.reply(inbox, report, false)
     }
 

@@ -23,13 +23,13 @@ use super::{
     access::{check_connection, check_kind, check_line, check_listed},
     certificate::{Certificate, Holder, Role},
     connection::{Connection, Queue, Received, Sender},
+    connection_table::{Accepted, ConnectionTable, Handshakes},
     folder::{Contents, Folder},
     frame::{Frame, Kind},
     handshake::{Hello, Purpose, explain, within_handshake_time},
     links,
-    room::{Accepted, Handshakes, Room},
 };
-use crate::host::Rare;
+use crate::host::RateLimitedLog;
 
 const MAX_UNREAD_BYTES_OF_MEMBERS: usize = 128 << 20;
 /// It is small, since a request waits behind all that a flood has put there.
@@ -64,14 +64,14 @@ struct Shared {
 
 #[derive(Default)]
 struct State {
-    room: Room,
+    connections: ConnectionTable,
     /// The number of connections so far.
     count: u64,
     /// This host's links tell which run answers at each other member's address.
     links: BTreeMap<NodeId, watch::Receiver<links::State>>,
-    complaints: Rare,
+    complaints: RateLimitedLog,
     /// Apart from the others, so that whoever reaches the port can't crowd those out of the log.
-    refusals: Rare,
+    refusals: RateLimitedLog,
 }
 
 impl Listener {
@@ -95,7 +95,7 @@ impl Listener {
     pub(super) fn sender(&self, connection: u64) -> Option<(Arc<Sender>, Purpose)> {
         self.shared
             .state()
-            .room
+            .connections
             .0
             .get(&connection)
             .map(|accepted| (Arc::clone(&accepted.sender), accepted.purpose))
@@ -107,14 +107,14 @@ impl Listener {
     }
 
     pub(super) fn senders(&self) -> Vec<Arc<Sender>> {
-        self.shared.state().room.0.values().map(|accepted| Arc::clone(&accepted.sender)).collect()
+        self.shared.state().connections.0.values().map(|accepted| Arc::clone(&accepted.sender)).collect()
     }
 
     /// Returns the seconds until the certificate of each connected client and operator expires.
     pub(super) fn certificates(&self) -> BTreeMap<String, u64> {
         let mut remaining = BTreeMap::new();
 
-        for peer in self.shared.state().room.peers().filter(|peer| peer.holder.role != Role::Member) {
+        for peer in self.shared.state().connections.peers().filter(|peer| peer.holder.role != Role::Member) {
             let least = remaining.entry(peer.holder.name.clone()).or_insert(u64::MAX);
             *least = peer.remaining().as_secs().min(*least);
         }
@@ -126,7 +126,7 @@ impl Listener {
         let mut state = self.shared.state();
 
         state.links = links;
-        state.room.limit_memory();
+        state.connections.limit_memory();
     }
 }
 
@@ -223,7 +223,7 @@ impl Shared {
 
         let mut connection = Connection::new(stream);
         let admit = |hello: &Hello| {
-            self.admit(&contents, &peer, hello).and_then(|()| self.state().room.make_for(&peer.holder))
+            self.admit(&contents, &peer, hello).and_then(|()| self.state().connections.make_for(&peer.holder))
         };
         let hello = self.greet(&mut connection, admit).await?;
 
@@ -276,14 +276,17 @@ impl Shared {
 
         let (sender, work) = connection.open(purpose.max_payload(), queue, number, check);
         let (eviction, evicted) = oneshot::channel();
-        self.state().room.0.insert(number, Accepted { sender, purpose, peer: peer.cloned(), eviction });
+        self.state()
+            .connections
+            .0
+            .insert(number, Accepted { sender, purpose, peer: peer.cloned(), eviction });
 
         let error = select! {
             error = work => error,
             error = refusal => error,
             Ok(error) = evicted => error,
         };
-        self.state().room.0.remove(&number);
+        self.state().connections.0.remove(&number);
         error
     }
 

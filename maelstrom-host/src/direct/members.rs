@@ -8,7 +8,7 @@ use std::{
 
 use maelstrom::{Error, NodeId, Result};
 
-use crate::names::check_id;
+use crate::transport::names::check_id;
 
 /// The limit of a name in a certificate.
 const MAX_NAME_BYTES: usize = 64;

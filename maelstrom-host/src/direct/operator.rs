@@ -81,8 +81,8 @@ impl Transport {
 impl OperatorTransport for Transport {
     const UNCONNECTED: &str = "no host has answered yet";
 
-    async fn call_the_roll(&self) -> Result<LocalBoxStream<'static, Bytes>> {
-        let ask = |(member, _): (&NodeId, _)| self.ask(member, Frame::new(Kind::RollCall, 0, ""));
+    async fn poll_status(&self) -> Result<LocalBoxStream<'static, Bytes>> {
+        let ask = |(member, _): (&NodeId, _)| self.ask(member, Frame::new(Kind::StatusPoll, 0, ""));
         let answers: FuturesUnordered<_> = self.links.states().map(ask).collect();
 
         let report = |answer| ready(if let Answer::Reply(body) = answer { Some(body) } else { None });

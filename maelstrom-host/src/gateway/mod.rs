@@ -3,7 +3,7 @@
 mod health;
 mod monitor;
 mod request;
-mod room;
+mod request_limiter;
 
 use std::{net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
@@ -24,13 +24,12 @@ use tokio::{
 };
 use tracing::{info, warn};
 
-use self::{monitor::Monitor, request::USAGE, room::Room};
+use self::{monitor::Monitor, request::USAGE, request_limiter::RequestLimiter};
 use crate::{
-    budget::Budget,
+    cli::signals::Signals,
     client::raw::{Finding, RawClient},
     http_server::{JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, response},
-    signals::Signals,
-    transport::ClientTransport,
+    transport::{ClientTransport, budget::Budget},
 };
 
 const MAX_CONNECTIONS: usize = 8_192;
@@ -54,7 +53,7 @@ struct Gateway {
     /// The client, or why there is none yet.
     client: watch::Sender<Result<RawClient>>,
     monitor: Arc<Monitor>,
-    requests: Room,
+    requests: RequestLimiter,
     responses: Budget,
     has_stopped: SetOnce<()>,
 }
@@ -102,7 +101,7 @@ impl Socket {
             client: watch::Sender::new(Err(Error::temporarily_unavailable(
                 "the gateway has not found its service yet",
             ))),
-            requests: Room::new(MAX_REQUEST_BYTES, max_connections),
+            requests: RequestLimiter::new(MAX_REQUEST_BYTES, max_connections),
             responses: Budget::new(MAX_RESPONSE_BYTES),
             has_stopped: SetOnce::new(),
         });

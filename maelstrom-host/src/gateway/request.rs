@@ -14,8 +14,8 @@ use maelstrom::{
 };
 use tokio::time::timeout;
 
-use super::room::{Room, Share};
-use crate::{client::raw::RawRequest, http_server::Request, names::is_literal};
+use super::request_limiter::{RequestLimiter, Share};
+use crate::{client::raw::RawRequest, http_server::Request, transport::names::is_literal};
 
 pub(super) const USAGE: &str = "POST /TYPE sends a request, whose fields are the JSON object in the body";
 
@@ -24,7 +24,7 @@ const BODY_TIME: Duration = Duration::from_secs(10);
 /// A NATS server ends the connection of a client whose subject is too long.
 const MAX_TYPE_BYTES: usize = 255;
 
-pub(super) async fn read(request: Request, room: &Room) -> Result<(RawRequest, Share), Answer> {
+pub(super) async fn read(request: Request, limiter: &RequestLimiter) -> Result<(RawRequest, Share), Answer> {
     check_host(&request)?;
     check_source(&request)?;
     let kind = type_of(&request)?;
@@ -33,7 +33,7 @@ pub(super) async fn read(request: Request, room: &Room) -> Result<(RawRequest, S
         request.headers().get_all("idempotency-key").iter().map(|key| key.as_bytes().to_vec()).collect();
     let key = idempotency_key(&keys).map_err(malformed)?.map(str::to_owned);
 
-    let mut share = room.admit(&kind)?;
+    let mut share = limiter.admit(&kind)?;
     let body = timeout(BODY_TIME, read_body(request.into_body(), &mut share)).await.map_err(|_| {
         malformed(&format!("the body has not arrived within {BODY_TIME:?}"))
             .with_status("408 Request Timeout")

@@ -14,7 +14,7 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use tracing::warn;
 
 use super::stamp;
-use crate::{identity::Identity, rules::Contents};
+use crate::rules::{Contents, identity::Identity};
 
 const STORAGE: &str = "storage.wal";
 

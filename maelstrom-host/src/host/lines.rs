@@ -12,7 +12,7 @@ use serde_json::{
     value::{RawValue, to_raw_value},
 };
 
-use crate::names::is_inbox;
+use crate::transport::names::is_inbox;
 
 /// The sender of `init`.
 pub(super) const STARTER: &str = "host";

@@ -8,9 +8,9 @@ use std::{
 
 use tracing::warn;
 
-use crate::logging::timestamp;
+use crate::cli::logging::timestamp;
 
-/// Within this time, a [`Rare`] kind repeats no line,
+/// Within this time, a [`RateLimitedLog`] kind repeats no line,
 const QUIET_TIME: Duration = Duration::from_secs(10);
 /// and has at most this many.
 const MAX_RECENT_LINES: usize = 10;
@@ -18,7 +18,7 @@ const MAX_RARE_LINE_CHARS: usize = 1_000;
 
 /// A kind of line that could come with each message, and quote it.
 #[derive(Default)]
-pub struct Rare {
+pub struct RateLimitedLog {
     /// The lines that were written lately, and when.
     recent: Vec<(String, Instant)>,
 }
@@ -37,7 +37,7 @@ pub(super) fn log_of_node(line: &str) {
     io::stderr().write_all(format!("{} {text}\n", timestamp()).as_bytes()).ok();
 }
 
-impl Rare {
+impl RateLimitedLog {
     /// Writes a line, unless it repeats a recent one, or there were too many.
     pub fn log(&mut self, text: impl fmt::Display) {
         self.recent.retain(|(_, time)| time.elapsed() < QUIET_TIME);

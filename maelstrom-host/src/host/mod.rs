@@ -48,13 +48,17 @@ use self::{
     probe::Probe,
     requests::Requests,
 };
-pub use self::{lines::error_body, log::Rare, requests::Totals, timing::Timing};
+pub use self::{lines::error_body, log::RateLimitedLog, requests::Totals, timing::Timing};
 use crate::{
-    names::{check_id, service_name},
-    report::{NodeState, Report, unix_millis},
-    rules::{Admission, Decision, Neighbours, ROLL_CALL_INTERVAL, Refusal},
-    signals::Signals,
-    transport::{HostTransport, Mail},
+    cli::signals::Signals,
+    rules::{
+        Admission, Decision, Neighbours, Refusal, STATUS_POLL_INTERVAL,
+        report::{NodeState, Report, unix_millis},
+    },
+    transport::{
+        HostTransport, Mail,
+        names::{check_id, service_name},
+    },
 };
 
 const TICK: Duration = Duration::from_millis(100);
@@ -70,7 +74,7 @@ const FREEZE_TIME: Duration = Duration::from_secs(3);
 const STALL_TIME: Duration = Duration::from_secs(20);
 
 /// The node to run.
-pub struct Hosting {
+pub struct HostConfig {
     pub service: Option<String>,
     pub id: NodeId,
     pub node_ids: Vec<NodeId>,
@@ -83,8 +87,8 @@ pub struct Hosting {
     pub hide_secrets: fn(&mut Command),
 }
 
-struct Host<T> {
-    hosting: Hosting,
+struct Supervisor<T> {
+    config: HostConfig,
     service: String,
     /// Names this run.
     id: String,
@@ -102,14 +106,14 @@ struct Host<T> {
     neighbours: Neighbours,
     outsiders: Outsiders,
     converter: Converter,
-    /// When the first and the latest roll call have left.
-    roll_calls: Option<(Instant, Instant)>,
+    /// When the first and the latest status poll have left.
+    status_polls: Option<(Instant, Instant)>,
     /// By [`uptime`].
     last_event: Duration,
     stopping: Option<Stopping>,
-    complaints: Rare,
+    complaints: RateLimitedLog,
     /// Apart from the others, so that a client can't crowd those out of the log.
-    complaints_about_clients: Rare,
+    complaints_about_clients: RateLimitedLog,
 }
 
 struct Stopping {
@@ -129,14 +133,14 @@ enum Event {
 ///
 /// `open` gets the node's id, and the name of this run.
 pub async fn run<T: HostTransport>(
-    hosting: Hosting,
+    config: HostConfig,
     open: impl AsyncFnOnce(&NodeId, &str) -> Result<T>,
 ) -> Result<()> {
     let mut signals = Signals::catch()?;
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
-    let mut host = Host::new(hosting, open).await?;
+    let mut host = Supervisor::new(config, open).await?;
     while !host.is_drained() {
         let event = select! {
             mail = host.transport.next(host.converter.is_idle()) => Event::Mail(mail),
@@ -150,7 +154,7 @@ pub async fn run<T: HostTransport>(
     Box::pin(host.finish_stop(signals.next())).await
 }
 
-impl Hosting {
+impl HostConfig {
     pub fn check(&self) -> Result<()> {
         self.node_ids.iter().try_for_each(|id| check_id(id))?;
 
@@ -168,18 +172,18 @@ impl Hosting {
     }
 }
 
-impl<T: HostTransport> Host<T> {
-    async fn new(hosting: Hosting, open: impl AsyncFnOnce(&NodeId, &str) -> Result<T>) -> Result<Self> {
-        let service = service_name(hosting.service.as_deref())?.to_owned();
-        let (directory, contents) = Directory::open(&hosting.data)?;
-        let admission = Admission::new(hosting.service.clone(), &hosting.id, contents)
-            .map_err(|refusal| hosting.explain(&refusal))?;
+impl<T: HostTransport> Supervisor<T> {
+    async fn new(config: HostConfig, open: impl AsyncFnOnce(&NodeId, &str) -> Result<T>) -> Result<Self> {
+        let service = service_name(config.service.as_deref())?.to_owned();
+        let (directory, contents) = Directory::open(&config.data)?;
+        let admission = Admission::new(config.service.clone(), &config.id, contents)
+            .map_err(|refusal| config.explain(&refusal))?;
 
-        let serve = |address| Metrics::serve(address, &service, &hosting.id);
-        let metrics = hosting.metrics.map(serve).transpose()?;
+        let serve = |address| Metrics::serve(address, &service, &config.id);
+        let metrics = config.metrics.map(serve).transpose()?;
 
         let id = format!("{:016x}", rand::random::<u64>());
-        let transport = open(&hosting.id, &id).await?;
+        let transport = open(&config.id, &id).await?;
 
         Ok(Self {
             id,
@@ -193,12 +197,12 @@ impl<T: HostTransport> Host<T> {
             neighbours: Neighbours::default(),
             outsiders: Outsiders::default(),
             converter: Converter::default(),
-            roll_calls: None,
+            status_polls: None,
             last_event: uptime(),
             stopping: None,
-            complaints: Rare::default(),
-            complaints_about_clients: Rare::default(),
-            hosting,
+            complaints: RateLimitedLog::default(),
+            complaints_about_clients: RateLimitedLog::default(),
+            config,
             service,
             transport,
             directory,
@@ -238,7 +242,7 @@ impl<T: HostTransport> Host<T> {
 
     /// Ends the node and the connections, with all that waits in them. A client may have repeated those requests elsewhere.
     async fn drop_stale_messages(&mut self) -> Result<()> {
-        warn!("{} has stalled for over {STALL_TIME:?}, so its requests are dropped", self.hosting.id);
+        warn!("{} has stalled for over {STALL_TIME:?}, so its requests are dropped", self.config.id);
         self.node.kill();
         self.reap_node().await?;
         self.transport.reopen().await
@@ -252,7 +256,7 @@ impl<T: HostTransport> Host<T> {
         self.directory.notice_end_of_node(self.report().is_replicated());
 
         let suspects: Vec<_> = self.neighbours.all().flat_map(|report| report.suspects.clone()).collect();
-        if let Some(culprit) = self.node.reap(&self.hosting, &suspects).await? {
+        if let Some(culprit) = self.node.reap(&self.config, &suspects).await? {
             self.give_up(culprit);
         }
         self.fail_open_requests();
@@ -260,10 +264,10 @@ impl<T: HostTransport> Host<T> {
     }
 
     async fn tick(&mut self) -> Result<()> {
-        self.node.watch_activity(&self.hosting.id);
+        self.node.watch_activity(&self.config.id);
         self.update_metrics();
         self.transport.tick();
-        self.call_the_roll_if_due().await;
+        self.poll_status_if_due().await;
 
         if self.stopping.is_some() {
             self.transport.take_requests(false);
@@ -288,11 +292,11 @@ impl<T: HostTransport> Host<T> {
 
     fn follow(&mut self, decision: Decision) -> Result<()> {
         if self.node.state() == NodeState::Unstarted && decision.may_start {
-            self.node.start(&self.hosting)?;
-            info!("started {} of the service `{}`", self.hosting.id, self.service);
+            self.node.start(&self.config)?;
+            info!("started {} of the service `{}`", self.config.id, self.service);
         }
-        self.node.restart_if_due(&self.hosting);
-        self.node.ask_for_status(&self.hosting.id);
+        self.node.restart_if_due(&self.config);
+        self.node.ask_for_status(&self.config.id);
 
         // Only now, because a member that has refused a copy has to refuse it again.
         if self.node.state() == NodeState::Running
@@ -303,7 +307,7 @@ impl<T: HostTransport> Host<T> {
         }
 
         if let Some(obstacle) = decision.obstacle {
-            self.complaints.log(format_args!("{} takes no requests, because {obstacle}", self.hosting.id));
+            self.complaints.log(format_args!("{} takes no requests, because {obstacle}", self.config.id));
         }
         self.transport.take_requests(decision.takes_requests);
         Ok(())
@@ -315,28 +319,28 @@ impl<T: HostTransport> Host<T> {
         }
 
         self.transport.take_requests(false);
-        self.begin_stop(Err(self.hosting.explain(refusal)));
+        self.begin_stop(Err(self.config.explain(refusal)));
         Ok(())
     }
 
-    async fn call_the_roll_if_due(&mut self) {
-        if self.roll_calls.is_some_and(|(_, latest)| latest.elapsed() < ROLL_CALL_INTERVAL) {
+    async fn poll_status_if_due(&mut self) {
+        if self.status_polls.is_some_and(|(_, latest)| latest.elapsed() < STATUS_POLL_INTERVAL) {
             return;
         }
 
         self.requests.forget_old();
 
-        if self.transport.call_the_roll().await.is_ok() {
+        if self.transport.poll_status().await.is_ok() {
             let now = Instant::now();
 
-            self.roll_calls = Some((self.roll_calls.map_or(now, |(first, _)| first), now));
-            self.neighbours.count_roll_call();
+            self.status_polls = Some((self.status_polls.map_or(now, |(first, _)| first), now));
+            self.neighbours.count_status_poll();
         }
     }
 
-    /// Returns the time since the first roll call, which is the clock of the rules.
+    /// Returns the time since the first status poll, which is the clock of the rules.
     fn listening_time(&self) -> Duration {
-        self.roll_calls.map_or(Duration::ZERO, |(first, _)| first.elapsed())
+        self.status_polls.map_or(Duration::ZERO, |(first, _)| first.elapsed())
     }
 
     fn report(&self) -> Report {
@@ -346,8 +350,8 @@ impl<T: HostTransport> Host<T> {
     /// Returns the report without its claim.
     fn observe(&self) -> Report {
         Report {
-            node: self.hosting.id.clone(),
-            node_ids: self.hosting.node_ids.clone(),
+            node: self.config.id.clone(),
+            node_ids: self.config.node_ids.clone(),
             host: self.id.clone(),
             started: self.started,
             state: self.node.state(),
@@ -407,7 +411,7 @@ impl<T: HostTransport> Host<T> {
         self.transport.close().await;
 
         if waits_for_node && timeout(STOP_TIME, process.wait()).await.is_err() {
-            info!("waiting for {} to end; another SIGTERM or SIGINT kills it", self.hosting.id);
+            info!("waiting for {} to end; another SIGTERM or SIGINT kills it", self.config.id);
             select! {
                 () = process.wait() => {}
                 () = next_signal => process.kill(),
@@ -415,7 +419,7 @@ impl<T: HostTransport> Host<T> {
         }
 
         let status = process.end().await?;
-        info!("{} has stopped ({status})", self.hosting.id);
+        info!("{} has stopped ({status})", self.config.id);
         outcome
     }
 }

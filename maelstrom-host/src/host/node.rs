@@ -19,12 +19,12 @@ use serde_json::{Value, json};
 use tracing::warn;
 
 use super::{
-    Hosting,
+    HostConfig,
     lines::{STARTER, WATCHER, request_line},
     process::{Activity, ActivityFile, Priority, Process},
     stamp,
 };
-use crate::{
+use crate::rules::{
     crashes::{Crashes, Ending, Work, WorkKind},
     failing_timers::FailingTimers,
     report::{NodeState, slowdown},
@@ -92,7 +92,7 @@ impl Node {
         }
     }
 
-    pub(super) fn start(&mut self, hosting: &Hosting) -> Result<()> {
+    pub(super) fn start(&mut self, config: &HostConfig) -> Result<()> {
         self.starts += 1;
         let activity = ActivityFile::create(&self.crashes.quarantine(self.created.elapsed()))
             .inspect_err(|error| {
@@ -100,27 +100,27 @@ impl Node {
             })
             .ok();
 
-        let process = Process::start(hosting, activity.as_ref())?;
-        let is_on_copy = stamp::is_copy(&hosting.data);
+        let process = Process::start(config, activity.as_ref())?;
+        let is_on_copy = stamp::is_copy(&config.data);
 
-        let mut deployment = json!(hosting.timing);
+        let mut deployment = json!(config.timing);
         deployment["is_copy"] = is_on_copy.into();
         deployment["wants_types"] = true.into();
 
-        if hosting.metrics.is_some() {
+        if config.metrics.is_some() {
             deployment["wants_sync_times"] = true.into();
         }
 
         let body = json!({
             "type": "init",
             "msg_id": 1,
-            "node_id": hosting.id,
-            "node_ids": hosting.node_ids,
+            "node_id": config.id,
+            "node_ids": config.node_ids,
             "$deployment": deployment,
         });
         process.send(
             Priority::High,
-            json!({"src": STARTER, "dest": hosting.id, "body": body}).to_string().into(),
+            json!({"src": STARTER, "dest": config.id, "body": body}).to_string().into(),
         )?;
 
         let began = Instant::now();
@@ -138,10 +138,10 @@ impl Node {
     }
 
     /// Starts the node again, if its pause is over. The program may be missing for a moment, while it is replaced.
-    pub(super) fn restart_if_due(&mut self, hosting: &Hosting) {
+    pub(super) fn restart_if_due(&mut self, config: &HostConfig) {
         if self.life.is_none()
             && self.restart_at.is_some_and(|time| time <= Instant::now())
-            && let Err(error) = self.start(hosting)
+            && let Err(error) = self.start(config)
         {
             let pause = self.schedule_restart();
             warn!("{}; the next attempt is in {pause:?}", error.text());
@@ -151,7 +151,7 @@ impl Node {
     /// Waits for the end of a node whose output has ended, and plans its restart. Returns what is to blame, if that is known.
     pub(super) async fn reap(
         &mut self,
-        hosting: &Hosting,
+        config: &HostConfig,
         suspects_of_others: &[Work],
     ) -> Result<Option<Activity>> {
         let Some(Life { process, activity, began, is_on_copy, kind, .. }) = self.life.take() else {
@@ -161,18 +161,18 @@ impl Node {
 
         let last = activity.and_then(|file| file.into_last(status));
         let culprit =
-            last.filter(|(last, ending)| self.judge(&hosting.id, &last.work, *ending, suspects_of_others));
+            last.filter(|(last, ending)| self.judge(&config.id, &last.work, *ending, suspects_of_others));
 
         if is_on_copy && kind == Kind::Unknown {
             warn!(
                 "if the directory was moved while {} was stopped, and so is its latest state, remove {}",
-                hosting.id,
-                stamp::path(&hosting.data).display()
+                config.id,
+                stamp::path(&config.data).display()
             );
         } else if kind == Kind::Unknown && self.starts == 1 && culprit.is_none() {
             warn!(
                 "{} has not accepted `init`; if it refuses unknown fields, let it ignore `$deployment`",
-                hosting.id
+                config.id
             );
         }
 
@@ -182,7 +182,7 @@ impl Node {
         }
 
         let pause = self.schedule_restart();
-        warn!("{} ended ({status}), and is restarted with its storage in {pause:?}", hosting.id);
+        warn!("{} ended ({status}), and is restarted with its storage in {pause:?}", config.id);
         Ok(culprit.map(|(activity, _)| activity))
     }
 

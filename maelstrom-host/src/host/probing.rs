@@ -10,7 +10,7 @@ use maelstrom::{__private::once::KEYED, Error, ErrorCode, Result};
 use tracing::{info, warn};
 
 use super::{
-    Host, TICK,
+    Supervisor, TICK,
     lines::{PROBER, error_body, error_of, request_line},
     process::Priority,
 };
@@ -20,7 +20,7 @@ const PROBE_OK: &str = r#"{"type":"$probe_ok","in_reply_to":1}"#;
 /// A node delays its first messages while its peers start, and a probe would end that wait.
 const STARTUP_TIME: Duration = Duration::from_secs(1);
 
-impl<T: HostTransport> Host<T> {
+impl<T: HostTransport> Supervisor<T> {
     pub(super) fn advance_probe(&mut self) {
         let is_ready = check_readiness(&self.observe()).is_ok();
 
@@ -36,8 +36,8 @@ impl<T: HostTransport> Host<T> {
 
         let failure = self.transport.refusal().or_else(|| self.probe.failure(self.node.slowdown()));
         match (&self.probe_failure, &failure) {
-            (None, Some(reason)) => warn!("{} does not serve its clients, because {reason}", self.hosting.id),
-            (Some(_), None) => info!("the probe of {} no longer fails", self.hosting.id),
+            (None, Some(reason)) => warn!("{} does not serve its clients, because {reason}", self.config.id),
+            (Some(_), None) => info!("the probe of {} no longer fails", self.config.id),
             _ => {}
         }
         self.probe_failure = failure;
@@ -69,6 +69,6 @@ impl<T: HostTransport> Host<T> {
             self.probe.note_success();
             return Ok(());
         }
-        self.node.send(Priority::Low, request_line(PROBER, &self.hosting.id, KEYED, b"")?)
+        self.node.send(Priority::Low, request_line(PROBER, &self.config.id, KEYED, b"")?)
     }
 }

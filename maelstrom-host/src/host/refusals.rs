@@ -2,10 +2,13 @@
 
 use maelstrom::Error;
 
-use super::{Hosting, directory::replacement_mark};
-use crate::{identity::Identity, names::UNNAMED, rules::Refusal};
+use super::{HostConfig, directory::replacement_mark};
+use crate::{
+    rules::{Refusal, identity::Identity},
+    transport::names::UNNAMED,
+};
 
-impl Hosting {
+impl HostConfig {
     pub(super) fn explain(&self, refusal: &Refusal) -> Error {
         let (id, data) = (&self.id, self.data.display());
 

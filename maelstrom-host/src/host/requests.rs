@@ -8,7 +8,7 @@ use std::{
 use maelstrom::Error;
 
 use super::{metrics::RequestMetrics, node::Types};
-use crate::budget::{Budget, Reservation};
+use crate::transport::budget::{Budget, Reservation};
 
 /// An older request is a long poll, or a one-way message, which gets no reply. A stopping host waits for neither.
 const USUAL_TIME: Duration = Duration::from_secs(10);

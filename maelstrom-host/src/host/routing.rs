@@ -5,19 +5,19 @@ use maelstrom::{__private::wrapper::mark_handler_error, Error, Result};
 use maelstrom_admin::{Operation, PREFIX, Role};
 
 use super::{
-    Host,
+    Supervisor,
     conversion::Converted,
     lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line},
     node::Kind,
     process::{Activity, Priority},
 };
-use crate::{
+use crate::transport::{
+    FromClient, FromMember, HostTransport, MAX_LINE_BYTES, Mail, ToNode,
+    host_status::{HostStatus, PROBE, SingleNode},
     names::{FOREIGN_INBOX, check_id, is_inbox, is_printable},
-    offer::{Offer, PROBE, SingleNode},
-    transport::{FromClient, FromMember, HostTransport, MAX_LINE_BYTES, Mail, ToNode},
 };
 
-impl<T: HostTransport> Host<T> {
+impl<T: HostTransport> Supervisor<T> {
     pub(super) async fn receive(&mut self, mail: Mail) {
         let (outcome, complaints) = match mail {
             Mail::Member(mail) => (self.receive_from_member(mail).await, &mut self.complaints),
@@ -25,7 +25,7 @@ impl<T: HostTransport> Host<T> {
         };
 
         if let Err(error) = outcome {
-            complaints.log(format_args!("{}: {}", self.hosting.id, error.text()));
+            complaints.log(format_args!("{}: {}", self.config.id, error.text()));
         }
     }
 
@@ -35,7 +35,7 @@ impl<T: HostTransport> Host<T> {
         if let Err(error) = self.route(&line).await
             && self.transport.is_up()
         {
-            self.complaints.log(format_args!("{}: a message was dropped: {}", self.hosting.id, error.text()));
+            self.complaints.log(format_args!("{}: a message was dropped: {}", self.config.id, error.text()));
         }
     }
 
@@ -66,8 +66,8 @@ impl<T: HostTransport> Host<T> {
             FromMember::Operation { inbox, name, payload } => {
                 self.receive_operation(&inbox, &name, &payload).await
             }
-            FromMember::RollCall { inbox } => {
-                self.transport.answer_roll_call(&inbox, serde_json::to_vec(&self.report())?.into()).await
+            FromMember::StatusPoll { inbox } => {
+                self.transport.answer_status_poll(&inbox, serde_json::to_vec(&self.report())?.into()).await
             }
             FromMember::NoReceiver { receiver, number } => self.receive_notice(&receiver, number),
             FromMember::Report(report) => {
@@ -88,7 +88,7 @@ impl<T: HostTransport> Host<T> {
 
                 self.receive_request(&inbox, &kind, &payload, is_welcome)
             }
-            FromClient::CallForOffers { inbox } => self.make_offer(&inbox),
+            FromClient::Discovery { inbox } => self.send_status(&inbox),
             FromClient::Inquiry { inbox, answer } => {
                 // The suspects have idempotency keys, with which a reader could get stored replies.
                 let mut report = self.report();
@@ -116,7 +116,7 @@ impl<T: HostTransport> Host<T> {
 
         self.requests.begin(inbox, kind, payload);
         let request = match self.admit(kind, is_welcome) {
-            Ok(()) => self.converter.begin(inbox, &self.hosting.id, kind, payload),
+            Ok(()) => self.converter.begin(inbox, &self.config.id, kind, payload),
             Err(error) => Some(Err(error)),
         };
 
@@ -154,20 +154,20 @@ impl<T: HostTransport> Host<T> {
     fn admit_key(&self) -> Result<()> {
         match self.node.kind() {
             Kind::Unknown => Err(Error::temporarily_unavailable("the node is starting")),
-            Kind::Plain if self.hosting.node_ids.len() > 1 => Err(Error::not_supported(
+            Kind::Plain if self.config.node_ids.len() > 1 => Err(Error::not_supported(
                 "an idempotency key needs a replicated service or a single node: a retry could reach another node, and run again",
             )),
             _ => Ok(()),
         }
     }
 
-    fn make_offer(&self, inbox: &str) -> Result<()> {
+    fn send_status(&self, inbox: &str) -> Result<()> {
         // A client must not take a member that is starting for a plain node.
         if self.node.kind() == Kind::Unknown {
             return Ok(());
         }
 
-        let offer = Offer {
+        let status = HostStatus {
             host: self.id.clone(),
             takes_requests: self.transport.takes_requests(),
             is_replicated: self.node.kind() == Kind::Replicated,
@@ -179,12 +179,12 @@ impl<T: HostTransport> Host<T> {
             session: self.transport.session(),
             single_node: self.single_node(),
         };
-        self.transport.reply_to_client(inbox, &serde_json::to_vec(&offer)?, None)
+        self.transport.reply_to_client(inbox, &serde_json::to_vec(&status)?, None)
     }
 
     /// A program that takes probes knows keys and follow-ups, and names a request that ends it. Retries could keep any other crashing.
     fn single_node(&self) -> Option<SingleNode> {
-        let is_single = self.node.kind() == Kind::Plain && self.hosting.node_ids.len() == 1;
+        let is_single = self.node.kind() == Kind::Plain && self.config.node_ids.len() == 1;
         (is_single && self.node.takes_probes).then_some(SingleNode { is_atomic: self.node.is_atomic })
     }
 
@@ -198,7 +198,7 @@ impl<T: HostTransport> Host<T> {
             Kind::Unknown => Err(Error::temporarily_unavailable("the node is not running")),
             Kind::Replicated => request_line(
                 &format!("{OPERATOR}{inbox}"),
-                &self.hosting.id,
+                &self.config.id,
                 &format!("{PREFIX}{operation}"),
                 payload,
             ),
@@ -247,7 +247,7 @@ impl<T: HostTransport> Host<T> {
         let mut message = ToNode { receiver, line, number: None, is_replicated };
 
         // Only the transport can tell a node that has joined from a name such as `c1`, which reaches nobody here.
-        if self.hosting.node_ids.iter().all(|listed| listed.as_str() != receiver) {
+        if self.config.node_ids.iter().all(|listed| listed.as_str() != receiver) {
             self.outsiders.add_insiders(self.node.status().into_iter().flat_map(|it| it.members.keys()));
             let number = self.outsiders.note_sent(receiver, &message.line);
 
@@ -279,7 +279,7 @@ impl<T: HostTransport> Host<T> {
         if !self.requests.is_open(inbox) && (inbox.starts_with(FOREIGN_INBOX) || !is_reply(body)) {
             self.complaints_about_clients.log(format_args!(
                 "{}: a message to a client is probably dropped: a client gets one message for each request, and this one has no open request here",
-                self.hosting.id
+                self.config.id
             ));
         }
 
@@ -300,7 +300,7 @@ impl<T: HostTransport> Host<T> {
         if let Some(failure) = &failure {
             self.complaints_about_clients.log(format_args!(
                 "{}: a message was dropped: {}",
-                self.hosting.id,
+                self.config.id,
                 failure.text()
             ));
             self.transport.reply_to_client(inbox, error_body(failure).as_bytes(), Some(failure)).ok();

@@ -18,9 +18,8 @@ use super::{
     backup_file::{Header, Source, Summary},
 };
 use crate::{
-    console::{note, warn},
-    names::check_id,
-    transport::OperatorTransport,
+    cli::console::{note, warn},
+    transport::{OperatorTransport, names::check_id},
 };
 
 /// How long a named member may take to appear. The name may be misspelt, so this is short.
@@ -42,18 +41,18 @@ impl<T: OperatorTransport> Operator<T> {
         const OTHERWISE: &str = "stop its host, and use `--directory DIR` on its machine";
         check_id(member)?;
 
-        let roll = self.retry(START_TIME, async || {
-            let roll = self.call_the_roll().await?;
-            roll.of(member).ok_or_else(|| {
+        let reports = self.retry(START_TIME, async || {
+            let reports = self.poll_status().await?;
+            reports.of(member).ok_or_else(|| {
                 Error::temporarily_unavailable(format_args!(
                     "{member} does not answer: check the id, or {OTHERWISE}"
                 ))
             })?;
-            Ok(roll)
+            Ok(reports)
         });
-        let roll = roll.await?;
+        let reports = reports.await?;
 
-        let ranking = self.rank_members(&roll).await;
+        let ranking = self.rank_members(&reports).await;
         if let Some((best, _)) = ranking.first().filter(|(_, end)| !ranking.contains(&(member, *end))) {
             warn(format_args!("the most advanced member that answers is {best}, not {member}."));
         }

@@ -10,9 +10,8 @@ use super::{
     backups::{CheckedBackup, Destination, back_up_directory},
 };
 use crate::{
-    console::{note, print},
-    names::service_name,
-    transport::OperatorTransport,
+    cli::console::{note, print},
+    transport::{OperatorTransport, names::service_name},
 };
 
 #[derive(Subcommand)]

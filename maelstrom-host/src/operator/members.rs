@@ -12,10 +12,11 @@ use tokio::time::{sleep, timeout};
 
 use super::{Operator, PAUSE, QUIET_TIME, RETRY_TIMEOUT};
 use crate::{
-    names::check_id,
-    report::{Report, unix_millis},
-    rules::require_links,
-    transport::OperatorTransport,
+    rules::{
+        report::{Report, unix_millis},
+        require_links,
+    },
+    transport::{OperatorTransport, names::check_id},
 };
 
 /// A new member has to copy all data first.
@@ -33,10 +34,10 @@ impl<T: OperatorTransport> Operator<T> {
 
         // A misspelt name would be waited for until the end.
         self.retry(RETRY_TIMEOUT, async || {
-            let roll = self.call_the_roll().await?;
+            let reports = self.poll_status().await?;
 
-            require_links(&roll, self.transport.links().as_ref(), node)?;
-            roll.check_applicant(node)
+            require_links(&reports, self.transport.links().as_ref(), node)?;
+            reports.check_applicant(node)
         })
         .await?;
 
@@ -61,15 +62,15 @@ impl<T: OperatorTransport> Operator<T> {
         let mut has_asked = false;
 
         self.retry(RETRY_TIMEOUT, async || {
-            let roll = self.call_the_roll().await?;
+            let reports = self.poll_status().await?;
 
             // An attempt that has timed out may have succeeded.
-            let mut members = roll.0.iter().filter_map(Report::in_cluster);
+            let mut members = reports.0.iter().filter_map(Report::in_cluster);
             if has_asked && members.any(|member| member.generation == options.generation) {
                 return Ok(());
             }
 
-            let first = roll.first_founder()?;
+            let first = reports.first_founder()?;
             has_asked = true;
             self.call(&first, &Bootstrap { options: options.clone() }).await.map(drop)
         })
@@ -92,9 +93,9 @@ impl<T: OperatorTransport> Operator<T> {
 
     async fn list_members(&self) -> Result<Vec<NodeId>> {
         self.retry(CHANGE_TIME, async || {
-            let roll = self.call_the_roll().await?;
+            let reports = self.poll_status().await?;
 
-            if roll
+            if reports
                 .0
                 .iter()
                 .all(|report| report.member.as_ref().is_some_and(|member| member.is_fit == Some(false)))
@@ -103,8 +104,9 @@ impl<T: OperatorTransport> Operator<T> {
                     "the cluster is founded, but no member can start the service on its data: see `status`",
                 ));
             }
-            let leader =
-                roll.leader().ok_or_else(|| Error::temporarily_unavailable("the service has no leader"))?;
+            let leader = reports
+                .leader()
+                .ok_or_else(|| Error::temporarily_unavailable("the service has no leader"))?;
             self.call(&leader.node, &ListMembers {}).await.map(voters)
         })
         .await
@@ -126,10 +128,10 @@ impl<T: OperatorTransport> Operator<T> {
     /// The error is final, because a change that waits for a lost majority would never end.
     async fn serving_leader(&self) -> Result<Report> {
         let leader = self.retry(RETRY_TIMEOUT, async || {
-            let roll = self.call_the_roll().await?;
-            roll.require_replicated()?;
+            let reports = self.poll_status().await?;
+            reports.require_replicated()?;
 
-            roll.leader().filter(|leader| leader.has_leader()).cloned().ok_or_else(|| {
+            reports.leader().filter(|leader| leader.has_leader()).cloned().ok_or_else(|| {
                 Error::temporarily_unavailable("the service has no leader, and a change of its members needs a majority of them: see `status`")
             })
         });

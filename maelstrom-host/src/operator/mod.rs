@@ -1,4 +1,4 @@
-//! An operator's commands. They find the hosts by a roll call, and then send requests to single members.
+//! An operator's commands. They find the hosts by a status poll, and then send requests to single members.
 
 mod backup_file;
 mod backups;
@@ -24,18 +24,16 @@ use self::progress::{Progress, QUIET_TIME};
 #[cfg(feature = "cli")]
 pub(crate) use self::single::operate_single;
 use crate::{
-    names::service_name,
-    report::Report,
-    rules::Roll,
-    transport::{Answer, OperatorTransport},
+    rules::{Reports, report::Report},
+    transport::{Answer, OperatorTransport, names::service_name},
 };
 
 /// How long a command waits for a server that is starting.
 const SERVER_START_TIME: Duration = Duration::from_secs(5);
-/// How long a roll call waits for its first answer,
+/// How long a status poll waits for its first answer,
 const FIRST_ANSWER_TIME: Duration = Duration::from_secs(6);
 /// then for a host that is known,
-const ROLL_CALL_TIME: Duration = Duration::from_millis(2_500);
+const STATUS_POLL_TIME: Duration = Duration::from_millis(2_500);
 /// and for one that nobody has mentioned. These two grow by the time that the first answer took.
 const STRANGER_TIME: Duration = Duration::from_millis(100);
 /// A member gives up a little earlier, and says why.
@@ -49,7 +47,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 pub(crate) struct Operator<T> {
     transport: T,
     service: String,
-    /// The greatest slowdown that a roll call has shown.
+    /// The greatest slowdown that a status poll has shown.
     slowdown: Cell<u32>,
     progress: Progress,
 }
@@ -64,14 +62,14 @@ impl<T: OperatorTransport> Operator<T> {
     }
 
     /// Fails if nobody answers on any way. Hosts leave a server that has lost its routes.
-    async fn call_the_roll(&self) -> Result<Roll> {
+    async fn poll_status(&self) -> Result<Reports> {
         for _ in 1..self.transport.ways() {
-            if let Ok(roll) = self.call_the_roll_here().await {
-                return Ok(roll);
+            if let Ok(reports) = self.poll_status_here().await {
+                return Ok(reports);
             }
             timeout(SERVER_START_TIME, self.change_server()).await.ok();
         }
-        self.call_the_roll_here().await
+        self.poll_status_here().await
     }
 
     async fn change_server(&self) {
@@ -83,14 +81,14 @@ impl<T: OperatorTransport> Operator<T> {
         }
     }
 
-    async fn call_the_roll_here(&self) -> Result<Roll> {
-        let mut answers = self.transport.call_the_roll().await?;
+    async fn poll_status_here(&self) -> Result<Reports> {
+        let mut answers = self.transport.poll_status().await?;
 
         let began = Instant::now();
         let mut round_trip = None;
-        let mut roll = Roll(Vec::new());
+        let mut reports = Reports(Vec::new());
         loop {
-            let wait = if roll.is_complete() { STRANGER_TIME } else { ROLL_CALL_TIME };
+            let wait = if reports.is_complete() { STRANGER_TIME } else { STATUS_POLL_TIME };
             let end = round_trip.map_or(FIRST_ANSWER_TIME, |time| time * 2 + wait);
 
             let answer = self.progress.wait("not all hosts have answered yet", answers.next());
@@ -98,15 +96,15 @@ impl<T: OperatorTransport> Operator<T> {
                 break;
             };
             round_trip.get_or_insert(began.elapsed());
-            roll.0.extend(serde_json::from_slice::<Report>(&answer));
+            reports.0.extend(serde_json::from_slice::<Report>(&answer));
         }
 
-        if roll.0.is_empty() {
+        if reports.0.is_empty() {
             return Err(self.transport.why_silent());
         }
-        roll.0.sort_by(|a, b| (&a.node, a.started).cmp(&(&b.node, b.started)));
-        self.slowdown.set(self.slowdown.get().max(roll.slowdown()));
-        Ok(roll)
+        reports.0.sort_by(|a, b| (&a.node, a.started).cmp(&(&b.node, b.started)));
+        self.slowdown.set(self.slowdown.get().max(reports.slowdown()));
+        Ok(reports)
     }
 
     async fn call<R: Request>(&self, node: &NodeId, request: &R) -> Result<R::Reply> {
@@ -119,7 +117,7 @@ impl<T: OperatorTransport> Operator<T> {
             let Ok(Some(answer)) = timeout(REPLY_TIME, self.progress.wait(&cause, answers.next())).await
             else {
                 // The member may have become slower since the request has left.
-                let is_running = self.call_the_roll().await.is_ok_and(|roll| roll.of(node).is_some());
+                let is_running = self.poll_status().await.is_ok_and(|reports| reports.of(node).is_some());
                 if is_running
                     && self.transport.session() == session
                     && began.elapsed() < self.lengthen(REPLY_TIME)
@@ -151,9 +149,10 @@ impl<T: OperatorTransport> Operator<T> {
     /// Returns the report of the leader, once there is one.
     async fn leader(&self) -> Result<Report> {
         self.retry(RETRY_TIMEOUT, async || {
-            let roll = self.call_the_roll().await?;
-            roll.require_replicated()?;
-            roll.leader()
+            let reports = self.poll_status().await?;
+            reports.require_replicated()?;
+            reports
+                .leader()
                 .cloned()
                 .ok_or_else(|| Error::temporarily_unavailable("the service has no leader: see `status`"))
         })

@@ -9,7 +9,7 @@ use std::{
 
 use tokio::time::timeout;
 
-use crate::console::note;
+use crate::cli::console::note;
 
 /// A shorter wait is not worth a line.
 pub(super) const QUIET_TIME: Duration = Duration::from_secs(3);

@@ -4,7 +4,7 @@ use maelstrom::{Error, Result};
 use tokio::time::sleep;
 
 use super::{Operator, PAUSE};
-use crate::{report::Report, transport::OperatorTransport};
+use crate::{rules::report::Report, transport::OperatorTransport};
 
 /// Founds the cluster of a single member, which has nobody whose data it could miss. Fails for one of several, which could never serve.
 pub(crate) async fn operate_single<T: OperatorTransport>(
@@ -32,7 +32,7 @@ pub(crate) async fn operate_single<T: OperatorTransport>(
 impl<T: OperatorTransport> Operator<T> {
     async fn wait_for_report(&self, is_wanted: impl Fn(&Report) -> bool) -> Report {
         loop {
-            match self.call_the_roll().await.ok().and_then(|mut roll| roll.0.pop()) {
+            match self.poll_status().await.ok().and_then(|mut reports| reports.0.pop()) {
                 Some(report) if is_wanted(&report) => return report,
                 _ => sleep(PAUSE).await,
             }

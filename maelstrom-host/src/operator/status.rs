@@ -7,10 +7,12 @@ use maelstrom_admin::{CheckData, DataCheck, GetStatus, Recovery, Role};
 use serde::Serialize;
 use tokio::time::timeout;
 
-use super::{Operator, ROLL_CALL_TIME};
+use super::{Operator, STATUS_POLL_TIME};
 use crate::{
-    report::{NodeState, Report},
-    rules::{Checks, Health, Roll, problems_of_operator},
+    rules::{
+        Checks, Health, Reports, problems_of_operator,
+        report::{NodeState, Report},
+    },
     transport::OperatorTransport,
 };
 
@@ -59,46 +61,46 @@ enum Standing {
 
 impl<T: OperatorTransport> Operator<T> {
     pub(crate) async fn status(&self) -> Result<Status> {
-        let mut roll = self.call_the_roll().await?;
+        let mut reports = self.poll_status().await?;
         let mut checks = Checks::new();
 
         // One after the other, so that a majority is never busy.
-        for node in Health::to_check(&roll) {
+        for node in Health::to_check(&reports) {
             let Some(check) = self.check_data(&node).await else {
                 // Its host says why.
-                roll = self.call_the_roll().await?;
+                reports = self.poll_status().await?;
                 break;
             };
             checks.insert(node, check);
         }
 
-        let mut health = Health::of(&roll, &checks);
+        let mut health = Health::of(&reports, &checks);
         if let Some(links) = self.transport.links() {
-            health.problems.extend(problems_of_operator(&roll, &links));
+            health.problems.extend(problems_of_operator(&reports, &links));
         }
-        Ok(Status::of(&roll, &health))
+        Ok(Status::of(&reports, &health))
     }
 
     /// A check may take long, so only a member that has just answered is waited for.
     async fn check_data(&self, node: &NodeId) -> Option<DataCheck> {
-        timeout(self.lengthen(ROLL_CALL_TIME), self.call(node, &GetStatus {})).await.ok()?.ok()?;
+        timeout(self.lengthen(STATUS_POLL_TIME), self.call(node, &GetStatus {})).await.ok()?.ok()?;
         self.call(node, &CheckData {}).await.ok()
     }
 }
 
 impl Status {
-    fn of(roll: &Roll, health: &Health) -> Self {
-        let expected = roll.expected();
-        let silent = expected.iter().filter(|name| roll.of(name).is_none());
+    fn of(reports: &Reports, health: &Health) -> Self {
+        let expected = reports.expected();
+        let silent = expected.iter().filter(|name| reports.of(name).is_none());
 
         let mut nodes: Vec<Row> =
-            roll.0.iter().map(|report| Row::of(roll, &report.node, Some(report))).collect();
-        nodes.extend(silent.map(|name| Row::of(roll, name, None)));
+            reports.0.iter().map(|report| Row::of(reports, &report.node, Some(report))).collect();
+        nodes.extend(silent.map(|name| Row::of(reports, name, None)));
         nodes.sort_by(|a, b| a.node.cmp(&b.node));
 
         Self {
             is_healthy: health.problems.is_empty(),
-            leader: roll.leader().map(|report| report.node.clone()),
+            leader: reports.leader().map(|report| report.node.clone()),
             nodes,
             problems: health.problems.iter().map(ToString::to_string).collect(),
             notes: health.notes.iter().map(ToString::to_string).collect(),
@@ -107,17 +109,18 @@ impl Status {
 }
 
 impl Row {
-    fn of(roll: &Roll, node: &NodeId, report: Option<&Report>) -> Self {
+    fn of(reports: &Reports, node: &NodeId, report: Option<&Report>) -> Self {
         let member = report.and_then(|report| report.member.as_ref());
         let program = report.and_then(Report::program);
-        let standing =
-            |report: &Report| roll.role_of(report).map_or(Standing::OfHost(report.state), Standing::OfMember);
+        let standing = |report: &Report| {
+            reports.role_of(report).map_or(Standing::OfHost(report.state), Standing::OfMember)
+        };
 
         Self {
             node: node.clone(),
             role: report.map_or(Standing::NoAnswer, standing),
             term: member.map(|member| member.term),
-            lag: roll.lag_of(node),
+            lag: reports.lag_of(node),
             data_bytes: member.map(|member| member.data_bytes),
             disk_bytes: report.map(|report| report.disk_bytes),
             restarts: report.map(|report| report.restarts),

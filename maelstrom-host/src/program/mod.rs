@@ -21,13 +21,15 @@ use self::{
     setup::Setup,
 };
 use crate::{
-    command_line::{block_on, parse, resolve},
-    console::{print, warn},
+    cli::{
+        command_line::{block_on, parse, resolve},
+        console::{print, warn},
+        exit_status, logging,
+    },
     direct::{certificate::Role, folder::Folder, links::Routes, members::Members, operator::Transport},
-    exit_status, logging,
-    names::given_name,
     operator::{OperatorCommand, operate},
     rules::ID_RULE,
+    transport::names::given_name,
 };
 
 const COPY: &str = "Copy the folders to their machines again. No program needs a restart.";

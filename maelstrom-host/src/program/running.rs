@@ -22,22 +22,22 @@ use tokio::{
 use tracing::info;
 
 use crate::{
-    command_line::{block_on, resolve},
+    cli::command_line::{block_on, resolve},
     direct::{
         self,
         certificate::Role,
+        connection_table::MAX_FILES,
         folder::{Folder, IDENTITY, MEMBERS},
         links::Routes,
         listener::Port,
         members::Address,
-        room::MAX_FILES,
     },
     gateway,
-    host::{self, Hosting, Timing},
+    host::{self, HostConfig, Timing},
     http_server::listen,
-    identity::Identity,
-    names::{given_name, service_name},
     operator::operate_single,
+    rules::identity::Identity,
+    transport::names::{given_name, service_name},
 };
 
 /// Longer than a gateway takes to stop. One that was still starting has missed the signal.
@@ -83,10 +83,10 @@ pub(super) async fn run_member(
     let stored = Identity::read(&data).ok().flatten().and_then(|identity| identity.service);
     let service =
         stored.filter(|name| *name == own.service).or_else(|| given_name(&own.service).map(str::to_owned));
-    let hosting =
-        node.into_hosting(service, own.name.as_str().into(), contents.members.ids().cloned().collect(), data);
+    let config =
+        node.into_config(service, own.name.as_str().into(), contents.members.ids().cloned().collect(), data);
 
-    run(hosting, http, Some((listener, folder))).await
+    run(config, http, Some((listener, folder))).await
 }
 
 pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()> {
@@ -106,36 +106,36 @@ pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()>
         Identity::read(&data)?.map_or((None, "n1".into()), |identity| (identity.service, identity.node));
     let http = node.http;
 
-    run(node.into_hosting(service, id.clone(), vec![id], data), http, None).await
+    run(node.into_config(service, id.clone(), vec![id], data), http, None).await
 }
 
 impl NodeArguments {
-    fn into_hosting(
+    fn into_config(
         self,
         service: Option<String>,
         id: NodeId,
         node_ids: Vec<NodeId>,
         data: PathBuf,
-    ) -> Hosting {
+    ) -> HostConfig {
         let Self { program, arguments, metrics, timing, .. } = self;
 
         // All secrets are in files.
-        Hosting { service, id, node_ids, data, program, arguments, timing, metrics, hide_secrets: |_| {} }
+        HostConfig { service, id, node_ids, data, program, arguments, timing, metrics, hide_secrets: |_| {} }
     }
 }
 
-async fn run(hosting: Hosting, http: SocketAddr, network: Option<(TcpListener, Folder)>) -> Result<()> {
+async fn run(config: HostConfig, http: SocketAddr, network: Option<(TcpListener, Folder)>) -> Result<()> {
     let (streams, own) = mpsc::unbounded_channel();
     let routes = Routes {
         folder: network.as_ref().map(|(_, folder)| folder.clone()),
-        own: Some((hosting.id.clone(), streams)),
+        own: Some((config.id.clone(), streams)),
     };
     let port = Arc::new(Port { network, own: Mutex::new(own) });
 
-    let service = hosting.service.clone();
+    let service = config.service.clone();
     let mut gateway =
         pin!(run_gateway(http, service_name(service.as_deref())?.to_owned(), routes.clone()).fuse());
-    let host = host::run(hosting, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
+    let host = host::run(config, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
     let connect = || direct::operator::Transport::connect(routes.clone());
 
     // The host comes first, so no signal can stop only the gateway.

@@ -20,7 +20,7 @@ use crate::{
         folder::{AUTHORITIES, IDENTITY, MEMBERS, read_certificate, read_text, wrong},
         members::{Members, check_name},
     },
-    names::service_name,
+    transport::names::service_name,
 };
 
 const AUTHORITY: &str = "authority";

@@ -38,12 +38,12 @@ use super::{
     Neighbours,
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
 };
-use crate::{
+use crate::rules::{
     identity::{Identity, Lineage},
     report::{Claim, NodeState, Report},
 };
 
-/// How long a host listens to its first roll call, before it starts its node.
+/// How long a host listens to its first status poll, before it starts its node.
 const PROBATION: Duration = Duration::from_millis(300);
 /// After this time, a node that has not answered `init` gets requests anyway.
 const INIT_TIME: Duration = Duration::from_secs(1);
@@ -58,7 +58,7 @@ pub(crate) struct Contents {
     pub(crate) is_replaced: bool,
 }
 
-/// What one run of a host remembers of earlier reports. Times count from its first roll call.
+/// What one run of a host remembers of earlier reports. Times count from its first status poll.
 pub(crate) struct Admission {
     service: Option<String>,
     claim: Claim,

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{identity::Lineage, report::Report};
+use crate::rules::{identity::Lineage, report::Report};
 
 /// The running hosts of one cluster.
 pub(super) struct Cluster<'r> {

@@ -10,8 +10,8 @@ use std::{
 use maelstrom::NodeId;
 use maelstrom_admin::Recovery;
 
-use super::roll::ID_RULE;
-use crate::{failing_timers::FailingTimers, identity::Lineage, report::Servers};
+use super::reports::ID_RULE;
+use crate::rules::{failing_timers::FailingTimers, identity::Lineage, report::Servers};
 
 /// The end of the year 9999.
 const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;

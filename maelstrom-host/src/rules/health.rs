@@ -6,12 +6,12 @@ use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status};
 
 use super::{
-    Roll,
+    Reports,
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
     findings::{Fault, MissingServers, Note, Problem},
     network,
 };
-use crate::report::{NodeState, Report, Servers};
+use crate::rules::report::{NodeState, Report, Servers};
 
 /// A member that keeps up lacks only the few entries that are on their way.
 const USUAL_LAG: u64 = 100;
@@ -27,47 +27,52 @@ pub(crate) struct Health {
 
 impl Health {
     /// Returns the members that have to check the data. A check is work for a member, so a service in trouble is spared.
-    pub(crate) fn to_check(roll: &Roll) -> Vec<NodeId> {
-        let problems = Self::of(roll, &Checks::new()).problems;
+    pub(crate) fn to_check(reports: &Reports) -> Vec<NodeId> {
+        let problems = Self::of(reports, &Checks::new()).problems;
         if !problems.iter().all(|problem| {
             matches!(problem, Problem::Node(_, Fault::Unfit | Fault::Unchecked) | Problem::LastServer(_))
         }) {
             return Vec::new();
         }
 
-        roll.0.iter().filter(|report| needs_check(roll, report)).map(|report| report.node.clone()).collect()
+        reports
+            .0
+            .iter()
+            .filter(|report| needs_check(reports, report))
+            .map(|report| report.node.clone())
+            .collect()
     }
 
-    pub(crate) fn of(roll: &Roll, checks: &Checks) -> Self {
+    pub(crate) fn of(reports: &Reports, checks: &Checks) -> Self {
         // All other advice would take the side of one of them.
-        if let Some(problem) = two_services(roll) {
+        if let Some(problem) = two_services(reports) {
             return Self { problems: vec![problem], notes: Vec::new() };
         }
 
-        let mut problems = problems_of_service(roll);
+        let mut problems = problems_of_service(reports);
 
-        let silent = roll.expected().into_iter().filter(|name| roll.of(name).is_none());
+        let silent = reports.expected().into_iter().filter(|name| reports.of(name).is_none());
         problems.extend(silent.map(|name| Problem::Node(name, Fault::Silent)));
 
-        for report in &roll.0 {
-            let fault = fault_of_host(roll, report, checks.get(&report.node));
+        for report in &reports.0 {
+            let fault = fault_of_host(reports, report, checks.get(&report.node));
             problems.extend(fault.map(|fault| Problem::Node(report.node.clone(), fault)));
         }
 
-        problems.extend(network::problems(roll));
+        problems.extend(network::problems(reports));
 
         if problems.is_empty() {
-            let unchecked = roll
+            let unchecked = reports
                 .0
                 .iter()
-                .filter(|report| needs_check(roll, report) && !checks.contains_key(&report.node));
+                .filter(|report| needs_check(reports, report) && !checks.contains_key(&report.node));
             problems.extend(unchecked.map(|report| Problem::Node(report.node.clone(), Fault::Unchecked)));
         }
 
-        let mut notes = notes(roll, checks);
-        notes.extend(network::notes(roll));
+        let mut notes = notes(reports, checks);
+        notes.extend(network::notes(reports));
 
-        for missing in missing_servers(roll) {
+        for missing in missing_servers(reports) {
             // As with members, whoever has fewer than three gets only a note.
             if missing.servers.given >= 3 && missing.servers.usable() <= 1 {
                 problems.push(Problem::LastServer(missing));
@@ -79,10 +84,10 @@ impl Health {
     }
 }
 
-fn missing_servers(roll: &Roll) -> impl Iterator<Item = MissingServers> {
+fn missing_servers(reports: &Reports) -> impl Iterator<Item = MissingServers> {
     let mut findings = BTreeMap::<Servers, Vec<NodeId>>::new();
 
-    for report in &roll.0 {
+    for report in &reports.0 {
         if let Some(servers) = report.servers.clone().filter(|servers| servers.usable() < servers.given) {
             findings.entry(servers).or_default().push(report.node.clone());
         }
@@ -91,14 +96,14 @@ fn missing_servers(roll: &Roll) -> impl Iterator<Item = MissingServers> {
 }
 
 /// Hosts and members of earlier releases know no such request.
-fn needs_check(roll: &Roll, report: &Report) -> bool {
-    roll.role_of(report) == Some(Role::Follower) && report.claim.is_some() && report.program().is_some()
+fn needs_check(reports: &Reports, report: &Report) -> bool {
+    reports.role_of(report) == Some(Role::Follower) && report.claim.is_some() && report.program().is_some()
 }
 
 /// Finds a plain node that serves beside the data of another service.
-fn two_services(roll: &Roll) -> Option<Problem> {
-    roll.0.iter().filter(|report| report.is_plain() && report.takes_requests).find_map(|plain| {
-        let other = roll
+fn two_services(reports: &Reports) -> Option<Problem> {
+    reports.0.iter().filter(|report| report.is_plain() && report.takes_requests).find_map(|plain| {
+        let other = reports
             .0
             .iter()
             .find(|other| other.cluster_id().is_some() || are_separate_services(plain, other))?;
@@ -106,20 +111,20 @@ fn two_services(roll: &Roll) -> Option<Problem> {
     })
 }
 
-fn cause_of_no_leader(roll: &Roll) -> Problem {
+fn cause_of_no_leader(reports: &Reports) -> Problem {
     let all_members =
-        |test: fn(&Status) -> bool| roll.0.iter().all(|report| report.member.as_ref().is_some_and(test));
+        |test: fn(&Status) -> bool| reports.0.iter().all(|report| report.member.as_ref().is_some_and(test));
 
-    let members = roll.expected();
+    let members = reports.expected();
     let (empty, running): (Vec<&Status>, Vec<&Status>) = members
         .iter()
-        .filter_map(|name| roll.of(name)?.member.as_ref())
+        .filter_map(|name| reports.of(name)?.member.as_ref())
         .partition(|member| member.members.is_empty());
 
     let has_no_data = all_members(|member| member.members.is_empty());
     let usual = if 2 * running.len() > members.len() { Problem::NoLeaderYet } else { Problem::NoLeader };
 
-    if !roll.is_complete() {
+    if !reports.is_complete() {
         return if has_no_data { Problem::NoDataInSight } else { usual };
     }
 
@@ -134,17 +139,17 @@ fn cause_of_no_leader(roll: &Roll) -> Problem {
     }
 }
 
-fn problems_of_service(roll: &Roll) -> Vec<Problem> {
-    let clusters = Cluster::all(&roll.0);
-    let leader = roll.leader().and_then(Report::in_cluster);
+fn problems_of_service(reports: &Reports) -> Vec<Problem> {
+    let clusters = Cluster::all(&reports.0);
+    let leader = reports.leader().and_then(Report::in_cluster);
     let mut problems = Vec::new();
 
     if clusters.is_empty() {
-        if roll.0.iter().any(Report::is_replicated) {
-            let usual = if roll.is_complete() { Problem::NoCluster } else { Problem::NoClusterInSight };
-            problems.push(roll.mismatch_of_founders().map_or(usual, Problem::MismatchedFounders));
+        if reports.0.iter().any(Report::is_replicated) {
+            let usual = if reports.is_complete() { Problem::NoCluster } else { Problem::NoClusterInSight };
+            problems.push(reports.mismatch_of_founders().map_or(usual, Problem::MismatchedFounders));
         }
-    } else if roll.cluster_id().is_none() {
+    } else if reports.cluster_id().is_none() {
         let names = |cluster: &Cluster<'_>| cluster.hosts.iter().map(|host| host.node.clone()).collect();
         problems.push(Problem::SeveralClusters(
             clusters.values().map(|cluster| (cluster.lineage, names(cluster))).collect(),
@@ -153,33 +158,33 @@ fn problems_of_service(roll: &Roll) -> Vec<Problem> {
         // Only the leader knows. A member without the data awaits the backup too.
         problems.push(Problem::Restoring);
     } else if !leader.is_some_and(|leader| leader.has_leader) {
-        problems.push(cause_of_no_leader(roll));
+        problems.push(cause_of_no_leader(reports));
     }
 
-    for pair in roll.0.windows(2).filter(|pair| pair[0].node == pair[1].node) {
+    for pair in reports.0.windows(2).filter(|pair| pair[0].node == pair[1].node) {
         problems.push(Problem::Node(pair[0].node.clone(), Fault::SameId));
     }
     problems
 }
 
-fn fault_of_host(roll: &Roll, report: &Report, check: Option<&DataCheck>) -> Option<Fault> {
-    let has_cluster = roll.cluster_id().is_some();
-    let is_expected = roll.expected().contains(&report.node);
+fn fault_of_host(reports: &Reports, report: &Report, check: Option<&DataCheck>) -> Option<Fault> {
+    let has_cluster = reports.cluster_id().is_some();
+    let is_expected = reports.expected().contains(&report.node);
 
     Some(match report.state {
-        _ if has_cluster && report.cluster_id().is_some() && report.cluster_id() != roll.cluster_id() => {
+        _ if has_cluster && report.cluster_id().is_some() && report.cluster_id() != reports.cluster_id() => {
             Fault::OtherCluster
         }
         _ if has_cluster && report.is_plain() && is_expected => Fault::NotReplicated,
-        _ if roll.role_of(report) == Some(Role::Diverged) => Fault::Diverged,
-        _ if !is_expected => return is_left_out(roll, report).then_some(Fault::LeftOut),
+        _ if reports.role_of(report) == Some(Role::Diverged) => Fault::Diverged,
+        _ if !is_expected => return is_left_out(reports, report).then_some(Fault::LeftOut),
         _ if report.has_lost_directory => Fault::LostDirectory { is_replicated: report.is_replicated() },
         NodeState::Down => Fault::Crashed,
         NodeState::Stuck => Fault::Stuck,
         NodeState::Unstarted | NodeState::Starting => Fault::Starting,
         NodeState::Running => {
             let fault =
-                report.member.as_ref().and_then(|member| fault_of_member(roll, report, member, check));
+                report.member.as_ref().and_then(|member| fault_of_member(reports, report, member, check));
             return fault
                 .or((!report.takes_requests).then_some(Fault::Idle))
                 .or(report.probe_failure.clone().map(Fault::FailingProbe))
@@ -189,21 +194,21 @@ fn fault_of_host(roll: &Roll, report: &Report, check: Option<&DataCheck>) -> Opt
 }
 
 /// The `init` of an earlier release has skipped ids of another form without a word.
-fn is_left_out(roll: &Roll, report: &Report) -> bool {
+fn is_left_out(reports: &Reports, report: &Report) -> bool {
     report.is_replicated()
-        && roll.leader().is_some_and(|leader| {
+        && reports.leader().is_some_and(|leader| {
             leader.node_ids.contains(&report.node) && leader.node.role() != report.node.role()
         })
 }
 
 fn fault_of_member(
-    roll: &Roll,
+    reports: &Reports,
     report: &Report,
     member: &Status,
     check: Option<&DataCheck>,
 ) -> Option<Fault> {
-    let seat = roll.seats().and_then(|seats| seats.get(&report.node));
-    let leader = roll.leader().and_then(Report::in_cluster).filter(|leader| leader.has_leader);
+    let seat = reports.seats().and_then(|seats| seats.get(&report.node));
+    let leader = reports.leader().and_then(Report::in_cluster).filter(|leader| leader.has_leader);
     let is_fit = check.map(|check| check.is_fit).or(member.is_fit);
 
     // A member that names no program knows no versions.
@@ -211,7 +216,7 @@ fn fault_of_member(
     let is_outdated = leader.is_some_and(|leader| leader.data_version > Some(version));
 
     Some(match member.role {
-        _ if seat.is_some() && runs_other_program(roll, report) => Fault::OtherProgram,
+        _ if seat.is_some() && runs_other_program(reports, report) => Fault::OtherProgram,
         _ if is_fit == Some(false) || is_outdated => Fault::Unfit,
         _ if member.role == Role::Recovering || member.recovery.is_some() => {
             Fault::Recovering(member.recovery.clone())
@@ -220,7 +225,7 @@ fn fault_of_member(
         Role::Other | Role::Stopped => Fault::Inactive,
         Role::New | Role::Joining | Role::NotAMember if seat.is_some() => Fault::Joining,
         _ if seat.is_some_and(|seat| !seat.is_voter) => Fault::Joining,
-        _ if roll.lag_of(&report.node) > Some(USUAL_LAG) => Fault::Behind,
+        _ if reports.lag_of(&report.node) > Some(USUAL_LAG) => Fault::Behind,
         _ if leader.is_some() && !member.has_leader => Fault::OutOfContact,
         _ if is_fit.is_none() && member.has_leader => Fault::Unchecked,
         _ => return None,
@@ -228,28 +233,28 @@ fn fault_of_member(
 }
 
 /// Whether at least half of the running members have a program that is unrelated to this one's.
-fn runs_other_program(roll: &Roll, report: &Report) -> bool {
-    let members: Vec<&Report> = roll.expected().iter().filter_map(|name| roll.of(name)).collect();
+fn runs_other_program(reports: &Reports, report: &Report) -> bool {
+    let members: Vec<&Report> = reports.expected().iter().filter_map(|name| reports.of(name)).collect();
     let is_unfit = |other: &Report| other.member.as_ref().is_some_and(|member| member.is_fit == Some(false));
     let unrelated = members.iter().filter(|other| !is_unfit(other) && have_unrelated_programs(report, other));
 
     2 * unrelated.count() >= members.len()
 }
 
-fn notes(roll: &Roll, checks: &Checks) -> Vec<Note> {
+fn notes(reports: &Reports, checks: &Checks) -> Vec<Note> {
     let mut notes = Vec::new();
-    if roll.seats().is_some_and(|seats| seats.len() < 3) {
+    if reports.seats().is_some_and(|seats| seats.len() < 3) {
         notes.push(Note::TooFewMembers);
     }
 
     let programs: BTreeSet<&str> =
-        roll.0.iter().filter_map(Report::program).map(|program| &*program.name).collect();
+        reports.0.iter().filter_map(Report::program).map(|program| &*program.name).collect();
     if programs.len() > 1 {
         notes.push(Note::DifferentNames);
     }
 
-    for report @ Report { node, member, .. } in &roll.0 {
-        if !roll.expected().contains(node) {
+    for report @ Report { node, member, .. } in &reports.0 {
+        if !reports.expected().contains(node) {
             notes.push(Note::NoMember(node.clone()));
             continue;
         }
@@ -258,7 +263,7 @@ fn notes(roll: &Roll, checks: &Checks) -> Vec<Note> {
             report.failing_timers.iter().map(|timers| Note::FailingTimers(node.clone(), timers.clone())),
         );
 
-        if roll.role_of(report) == Some(Role::Follower) && !needs_check(roll, report) {
+        if reports.role_of(report) == Some(Role::Follower) && !needs_check(reports, report) {
             notes.push(Note::CheckedOnlyAtStart(node.clone()));
         }
         if let Some(check) = checks.get(node).filter(|check| check.age_s > 0) {

@@ -5,29 +5,33 @@
 //! | --- | --- |
 //! | `clusters.rs` | Which of several clusters under one name is the service? |
 //! | `admission.rs` | May this host run, and take requests? `neighbours.rs` has what it knows of the others. |
-//! | `roll.rs` | Who leads, and may a cluster be created or a node be added? |
+//! | `reports.rs` | Who leads, and may a cluster be created or a node be added? |
 //! | `serving.rs` | Would a client of this host be served? |
 //! | `network.rs` | Can the members reach each other, and for how long do their certificates last? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;
 mod clusters;
+pub(crate) mod crashes;
+pub(crate) mod failing_timers;
 mod findings;
 mod health;
+pub(crate) mod identity;
 mod neighbours;
 mod network;
-mod roll;
+pub(crate) mod report;
+mod reports;
 mod serving;
 #[cfg(test)]
 mod tests;
 
 #[cfg(feature = "cli")]
-pub(crate) use self::roll::ID_RULE;
+pub(crate) use self::reports::ID_RULE;
 pub(crate) use self::{
     admission::{Admission, Contents, Decision, Refusal},
     health::{Checks, Health},
-    neighbours::{Neighbours, ROLL_CALL_INTERVAL},
+    neighbours::{Neighbours, STATUS_POLL_INTERVAL},
     network::{problems_of_operator, require_links},
-    roll::{HOW_TO_START_OVER, Roll},
+    reports::{HOW_TO_START_OVER, Reports},
     serving::{check_health, check_readiness},
 };

@@ -2,22 +2,22 @@
 
 use std::time::Duration;
 
-use crate::report::Report;
+use crate::rules::report::Report;
 
-pub(crate) const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(1);
-/// A host that misses this many roll calls is forgotten. Time does not count, since a host without a connection can't ask.
+pub(crate) const STATUS_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// A host that misses this many status polls is forgotten. Time does not count, since a host without a connection can't ask.
 const MAX_MISSES: u32 = 2;
 /// An older report may speak of a leader that this host's node has rightly given up.
 const FRESHNESS: Duration = Duration::from_millis(1_500);
 
-/// Times count from the host's first roll call.
+/// Times count from the host's first status poll.
 #[derive(Default)]
 pub(crate) struct Neighbours(Vec<Heard>);
 
 struct Heard {
     report: Report,
     time: Duration,
-    later_roll_calls: u32,
+    later_status_polls: u32,
 }
 
 impl Neighbours {
@@ -29,14 +29,14 @@ impl Neighbours {
         };
 
         self.0.retain(|heard| !is_replaced(&heard.report));
-        self.0.push(Heard { report, time: now, later_roll_calls: 0 });
+        self.0.push(Heard { report, time: now, later_status_polls: 0 });
     }
 
-    pub(crate) fn count_roll_call(&mut self) {
-        self.0.retain(|heard| heard.later_roll_calls < MAX_MISSES);
+    pub(crate) fn count_status_poll(&mut self) {
+        self.0.retain(|heard| heard.later_status_polls < MAX_MISSES);
 
         for heard in &mut self.0 {
-            heard.later_roll_calls += 1;
+            heard.later_status_polls += 1;
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use maelstrom::{Error, NodeId, Result};
 
 use super::{
-    Roll,
+    Reports,
     findings::{Note, Problem},
 };
 
@@ -14,12 +14,12 @@ const EXPIRY_WARNING_S: u64 = 30 * 86_400;
 const OPERATOR: &str = "this command";
 
 /// A member that can't reach another might not be able to lead. Hosts with the same finding share a problem.
-pub(super) fn problems(roll: &Roll) -> Vec<Problem> {
-    let expected = roll.expected();
+pub(super) fn problems(reports: &Reports) -> Vec<Problem> {
+    let expected = reports.expected();
     let mut unreachable = BTreeMap::<String, Vec<NodeId>>::new();
     let mut problems = Vec::new();
 
-    for report in roll.0.iter().filter(|report| expected.contains(&report.node)) {
+    for report in reports.0.iter().filter(|report| expected.contains(&report.node)) {
         let Some(network) = &report.network else { continue };
 
         for peer in expected.iter().filter(|peer| **peer != report.node) {
@@ -41,8 +41,11 @@ pub(super) fn problems(roll: &Roll) -> Vec<Problem> {
 }
 
 /// Says why the operator has no report of some members.
-pub(crate) fn problems_of_operator(roll: &Roll, links: &BTreeMap<NodeId, Option<String>>) -> Vec<Problem> {
-    let silent = roll.expected().into_iter().filter(|name| roll.of(name).is_none());
+pub(crate) fn problems_of_operator(
+    reports: &Reports,
+    links: &BTreeMap<NodeId, Option<String>>,
+) -> Vec<Problem> {
+    let silent = reports.expected().into_iter().filter(|name| reports.of(name).is_none());
     let failures = silent.filter_map(|name| failure_of(links, &name));
 
     failures.map(|failure| Problem::Unreachable { who: OPERATOR.to_owned(), failure }).collect()
@@ -50,12 +53,12 @@ pub(crate) fn problems_of_operator(roll: &Roll, links: &BTreeMap<NodeId, Option<
 
 /// Fails unless the operator and all members that answer reach a node. With a vote, it would otherwise weaken the majority.
 pub(crate) fn require_links(
-    roll: &Roll,
+    reports: &Reports,
     of_operator: Option<&BTreeMap<NodeId, Option<String>>>,
     node: &NodeId,
 ) -> Result<()> {
-    let expected = roll.expected();
-    let others = roll.0.iter().filter(|report| report.node != *node && expected.contains(&report.node));
+    let expected = reports.expected();
+    let others = reports.0.iter().filter(|report| report.node != *node && expected.contains(&report.node));
     let of_members =
         others.filter_map(|report| Some((report.node.as_str(), &report.network.as_ref()?.links)));
 
@@ -70,10 +73,10 @@ pub(crate) fn require_links(
     Ok(())
 }
 
-pub(super) fn notes(roll: &Roll) -> impl Iterator<Item = Note> {
+pub(super) fn notes(reports: &Reports) -> impl Iterator<Item = Note> {
     let mut expiring = BTreeMap::new();
     let certificates =
-        roll.0.iter().flat_map(|report| &report.network).flat_map(|network| &network.certificates);
+        reports.0.iter().flat_map(|report| &report.network).flat_map(|network| &network.certificates);
 
     for (holder, remaining_s) in certificates.filter(|(_, remaining_s)| **remaining_s < EXPIRY_WARNING_S) {
         let least = expiring.entry(holder.clone()).or_insert(u64::MAX);

@@ -2,7 +2,7 @@
 
 use maelstrom_admin::Role;
 
-use crate::report::{NodeState, Report};
+use crate::rules::report::{NodeState, Report};
 
 /// Fails with the reason if the host knows without a probe that a request would fail.
 pub(crate) fn check_readiness(report: &Report) -> Result<(), &'static str> {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use maelstrom::{Error, RawPayload, Result};
 
-use crate::offer::Offer;
+use crate::transport::host_status::HostStatus;
 
 pub trait ClientTransport {
     /// Sends a request, or without `msg_id` a one-way message. Returns whether it went to the wanted host, and not just to any.
@@ -15,8 +15,8 @@ pub trait ClientTransport {
         payload: &RawPayload<'_>,
     ) -> Result<bool>;
 
-    /// Asks each host for its offer. The question may be lost.
-    async fn ask_for_offers(&mut self);
+    /// Asks each host for its status. The question may be lost.
+    async fn ask_for_statuses(&mut self);
 
     /// Waits for the next event, and reconnects meanwhile. Dropping the future loses nothing.
     async fn next(&mut self) -> Event;
@@ -45,9 +45,9 @@ pub enum Event {
         msg_id: u64,
         body: Result<Bytes>,
     },
-    Offer(Offer),
-    /// The offer of a host that can't be addressed, or asked again.
-    OfferOfAny(Offer),
+    Status(HostStatus),
+    /// The status of a host that can't be addressed, or asked again.
+    StatusOfAny(HostStatus),
     /// The other side will end this session soon.
     Closing,
 }

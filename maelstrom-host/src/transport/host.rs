@@ -5,7 +5,7 @@ use maelstrom::{Error, Result};
 
 use crate::{
     host::Totals,
-    report::{Network, Report, Servers},
+    rules::report::{Network, Report, Servers},
 };
 
 pub trait HostTransport {
@@ -37,10 +37,10 @@ pub trait HostTransport {
     async fn send_to_node(&self, message: ToNode<'_>) -> Result<()>;
 
     /// Asks each host for its [report](FromMember::Report).
-    async fn call_the_roll(&self) -> Result<()>;
+    async fn poll_status(&self) -> Result<()>;
 
     /// Sends the host's report, even if too many other messages wait.
-    async fn answer_roll_call(&self, inbox: &str, report: Bytes) -> Result<()>;
+    async fn answer_status_poll(&self, inbox: &str, report: Bytes) -> Result<()>;
 
     async fn reply_to_operator(&self, inbox: &str, body: Bytes) -> Result<()>;
 
@@ -79,7 +79,7 @@ pub enum FromMember {
         name: String,
         payload: Bytes,
     },
-    RollCall {
+    StatusPoll {
         inbox: String,
     },
     Report(Box<Report>),
@@ -98,7 +98,7 @@ pub enum FromClient {
         payload: Bytes,
         is_direct: bool,
     },
-    CallForOffers {
+    Discovery {
         inbox: String,
     },
     /// A tool asks about the host, in a format of the transport.

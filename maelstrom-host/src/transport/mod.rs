@@ -3,9 +3,12 @@
 
 #![expect(async_fn_in_trait, reason = "each transport stays on one thread")]
 
+pub(crate) mod budget;
 mod client;
 #[cfg(feature = "hosting")]
 mod host;
+pub(crate) mod host_status;
+pub(crate) mod names;
 #[cfg(feature = "hosting")]
 mod operator;
 

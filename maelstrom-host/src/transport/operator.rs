@@ -11,7 +11,7 @@ pub trait OperatorTransport {
     const UNCONNECTED: &str;
 
     /// Asks each host for its report, and returns the answers as JSON.
-    async fn call_the_roll(&self) -> Result<LocalBoxStream<'static, Bytes>>;
+    async fn poll_status(&self) -> Result<LocalBoxStream<'static, Bytes>>;
 
     /// Sends an operation to the host of a node.
     async fn send(

@@ -19,7 +19,7 @@
 //! - **Refused:** the subject is skipped. After a while it is unknown again, since permissions can change.
 //!
 //! # What serves only earlier releases
-//! Their hosts make no offers, and their configurations of the server let a client publish only requests. So while no offers come, the
+//! Their hosts send no status, and their configurations of the server let a client publish only requests. So while no statuses come, the
 //! client also sends [`DISCOVERY`] to the queue group. Any answer shows that some host takes requests.
 
 use std::{mem::replace, sync::Arc, time::Duration};
@@ -27,7 +27,7 @@ use std::{mem::replace, sync::Arc, time::Duration};
 use async_nats::{Message, ServerError, StatusCode, Subscriber};
 use futures_util::{FutureExt, StreamExt, future::LocalBoxFuture};
 use maelstrom::{__private::once::KEYED, Error, RawPayload, Result};
-use maelstrom_host::__private::{ClientTransport, Event, INBOX, Offer};
+use maelstrom_host::__private::{ClientTransport, Event, HostStatus, INBOX};
 use serde::Serialize;
 use serde_json::Value;
 use tokio::{
@@ -51,11 +51,11 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 const CONNECT_PAUSE: Duration = Duration::from_millis(250);
 /// More than the pings of a round have.
 const CONGESTION_BYTES: u64 = 1_024;
-/// While no offers come, one question in this many also goes to the queue group.
+/// While no statuses come, one question in this many also goes to the queue group.
 const DISCOVERY_PERIOD: u64 = 4;
 
 // The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
-const OF_OFFER: &str = "offer";
+const OF_STATUS: &str = "offer";
 const OF_DISCOVERY: &str = "discovery";
 const OF_ONE_WAY: &str = "none";
 
@@ -67,8 +67,8 @@ pub(crate) struct Transport {
     next_link: Option<LocalBoxFuture<'static, Result<Link>>>,
     /// Why the last replacement has failed.
     failure: Option<Error>,
-    /// Hosts and configurations of earlier releases make no offers.
-    has_had_offers: bool,
+    /// Hosts and configurations of earlier releases send no status.
+    has_had_statuses: bool,
     unanswered_questions: u64,
     /// The bytes that had arrived at the last look for congestion, and whether a whole message has come since.
     received_bytes: u64,
@@ -137,10 +137,10 @@ impl ClientTransport for Transport {
         sent.ok_or_else(|| self.refusal(request.kind()))
     }
 
-    async fn ask_for_offers(&mut self) {
-        self.ask(self.subjects.hosts(), OF_OFFER).await;
+    async fn ask_for_statuses(&mut self) {
+        self.ask(self.subjects.hosts(), OF_STATUS).await;
 
-        // Not with the first question, so a client that gets its offers never sends this.
+        // Not with the first question, so a client that gets its statuses never sends this.
         let is_discovery_due = self.unanswered_questions % DISCOVERY_PERIOD == 1;
         if is_discovery_due {
             self.ask(self.subjects.request(DISCOVERY), OF_DISCOVERY).await;
@@ -220,7 +220,7 @@ impl Transport {
             options,
             next_link: None,
             failure: None,
-            has_had_offers: false,
+            has_had_statuses: false,
             unanswered_questions: 0,
             received_bytes: 0,
             has_received: false,
@@ -253,17 +253,17 @@ impl Transport {
         self.has_received = true;
 
         match message.subject.rsplit('.').next()? {
-            OF_OFFER => {
-                let offer = serde_json::from_slice(&message.payload).ok()?;
+            OF_STATUS => {
+                let status = serde_json::from_slice(&message.payload).ok()?;
 
-                self.has_had_offers = true;
+                self.has_had_statuses = true;
                 self.unanswered_questions = 0;
-                Some(Event::Offer(offer))
+                Some(Event::Status(status))
             }
             OF_DISCOVERY if message.status.is_none() => {
                 // A host of an earlier release passes the question on to its node, which refuses it.
-                let offer = serde_json::from_slice(&message.payload).unwrap_or_default();
-                Some(Event::OfferOfAny(Offer { takes_requests: true, ..offer }))
+                let status = serde_json::from_slice(&message.payload).unwrap_or_default();
+                Some(Event::StatusOfAny(HostStatus { takes_requests: true, ..status }))
             }
             OF_ONE_WAY => {
                 let answer = String::from_utf8_lossy(&message.payload);
@@ -325,7 +325,7 @@ impl Transport {
     async fn wait_for_refusal(&self, subject: &str) -> bool {
         let round_trip = async {
             let question =
-                if self.has_had_offers { self.subjects.hosts() } else { self.subjects.request(DISCOVERY) };
+                if self.has_had_statuses { self.subjects.hosts() } else { self.subjects.request(DISCOVERY) };
             let inbox = self.link.connection.new_inbox();
             let mut answers = self.link.connection.subscribe(inbox.clone()).await.ok()?;
 
@@ -354,8 +354,8 @@ impl Transport {
     fn refusal(&self, kind: &str) -> Error {
         let error = not_permitted("publish", &self.subjects.request(kind));
 
-        // The user may be limited to `direct`, which needs an offer.
-        if self.has_had_offers && !self.is_refused(&self.subjects.direct("*", kind)) {
+        // The user may be limited to `direct`, which needs a status.
+        if self.has_had_statuses && !self.is_refused(&self.subjects.direct("*", kind)) {
             return Error::temporarily_unavailable(format_args!(
                 "no host offers to take requests, and {}",
                 error.text()

@@ -22,8 +22,8 @@ impl Transport {
 
                 self.joiner.add(message).map(|payload| FromMember::Operation { inbox, name, payload })
             }
-            MemberMail::RollCall => {
-                Some(FromMember::RollCall { inbox: inbox_of(message, &message.subject)?.to_owned() })
+            MemberMail::StatusPoll => {
+                Some(FromMember::StatusPoll { inbox: inbox_of(message, &message.subject)?.to_owned() })
             }
             // The server answers too, if nobody else does.
             MemberMail::Report => serde_json::from_slice(&message.payload).ok().map(FromMember::Report),
@@ -54,8 +54,8 @@ impl Transport {
                 payload: message.payload,
                 is_direct: mail == ClientMail::DirectRequest,
             },
-            ClientMail::Request | ClientMail::DirectRequest | ClientMail::CallForOffers => {
-                FromClient::CallForOffers { inbox }
+            ClientMail::Request | ClientMail::DirectRequest | ClientMail::Discovery => {
+                FromClient::Discovery { inbox }
             }
             ClientMail::ServiceApi => {
                 let subjects = self.subjects.clone();

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use maelstrom::{Error, NodeId, Result};
-use maelstrom_host::__private::{HostTransport, Mail, Rare, Servers, ToNode};
+use maelstrom_host::__private::{HostTransport, Mail, RateLimitedLog, Servers, ToNode};
 
 use self::mailboxes::{Mailbox, Mailboxes};
 use crate::{
@@ -29,7 +29,7 @@ pub(crate) struct Transport {
     host: String,
     mailboxes: Mailboxes,
     joiner: Joiner,
-    failures: Arc<Mutex<Rare>>,
+    failures: Arc<Mutex<RateLimitedLog>>,
 }
 
 impl Transport {
@@ -103,11 +103,11 @@ impl HostTransport for Transport {
         self.mailboxes.publish(message, piece_bytes).await
     }
 
-    async fn call_the_roll(&self) -> Result<()> {
-        self.mailboxes.call_the_roll().await
+    async fn poll_status(&self) -> Result<()> {
+        self.mailboxes.poll_status().await
     }
 
-    async fn answer_roll_call(&self, inbox: &str, report: Bytes) -> Result<()> {
+    async fn answer_status_poll(&self, inbox: &str, report: Bytes) -> Result<()> {
         self.mailboxes.members.publish(Outgoing::new(inbox, report)).await
     }
 

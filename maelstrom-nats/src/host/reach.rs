@@ -1,4 +1,4 @@
-//! What a host concludes from a roll call at each of its NATS servers: which of them it could use, and whether it should leave its own.
+//! What a host concludes from a status poll at each of its NATS servers: which of them it could use, and whether it should leave its own.
 
 use std::{
     cmp::Reverse,

@@ -17,7 +17,10 @@ use tracing::info;
 
 pub(super) use self::requests::RequestMetrics;
 use self::site::{Health, MetricsSite};
-use crate::{http_server::Server, report::Report, rules::check_health};
+use crate::{
+    http_server::Server,
+    rules::{check_health, report::Report},
+};
 
 /// Scrapers must not use up the files that the host needs.
 const MAX_CONNECTIONS: usize = 64;

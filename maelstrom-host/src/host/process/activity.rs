@@ -22,7 +22,7 @@ use rustix::{
 };
 use serde::{Deserialize, de::DeserializeOwned};
 
-use crate::{
+use crate::rules::{
     crashes::{Ending, Work},
     failing_timers::FailingTimers,
 };

@@ -34,8 +34,8 @@ use self::{
     input::{BYTES_PER_LINE, write_input},
     pipes::{pass_on_log, read_output},
 };
-use super::{Hosting, private_directory::create_private_directory};
-use crate::budget::Reservation;
+use super::{HostConfig, private_directory::create_private_directory};
+use crate::transport::budget::Reservation;
 
 /// While this much input waits for a busy node, it gets no more,
 const MAX_WAITING_BYTES: usize = 64 << 20;
@@ -60,16 +60,16 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn start(hosting: &Hosting, activity: Option<&ActivityFile>) -> Result<Self> {
+    pub(super) fn start(config: &HostConfig, activity: Option<&ActivityFile>) -> Result<Self> {
         // A node without storage needs no directory, and any other says what is wrong with it.
-        create_private_directory(&hosting.data).ok();
+        create_private_directory(&config.data).ok();
 
-        let mut command = Command::new(&hosting.program);
-        command.args(&hosting.arguments).env("MAELSTROM_DATA", &hosting.data);
+        let mut command = Command::new(&config.program);
+        command.args(&config.arguments).env("MAELSTROM_DATA", &config.data);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         // Ctrl-C then reaches only the host, which stops the node cleanly.
         command.process_group(0);
-        (hosting.hide_secrets)(&mut command);
+        (config.hide_secrets)(&mut command);
         if let Some(activity) = activity {
             activity.pass_to(&mut command);
         }
@@ -77,7 +77,7 @@ impl Process {
         let exits = unix::signal(SignalKind::child())?;
         let mut child = command
             .spawn()
-            .map_err(|error| Error::crash(format_args!("starting {}: {error}", hosting.program.display())))?;
+            .map_err(|error| Error::crash(format_args!("starting {}: {error}", config.program.display())))?;
 
         let id = Pid::from_child(&child);
         let stdin = ChildStdin::from_std(child.stdin.take().expect("it is piped"))?;

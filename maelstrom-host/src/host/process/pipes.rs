@@ -9,9 +9,11 @@ use tokio::{
 };
 
 use crate::{
-    budget::{Budget, Reservation},
     host::log::log_of_node,
-    transport::MAX_LINE_BYTES,
+    transport::{
+        MAX_LINE_BYTES,
+        budget::{Budget, Reservation},
+    },
 };
 
 /// Further output waits in the node.

@@ -11,10 +11,10 @@ use maelstrom_admin::stored::LocalCopy;
 
 use super::Destination;
 use crate::{
-    console::{note, warn},
-    identity::Identity,
-    names::service_name,
+    cli::console::{note, warn},
     operator::backup_file::{Header, Source, Summary},
+    rules::identity::Identity,
+    transport::names::service_name,
 };
 
 pub(in crate::operator) fn back_up_directory(

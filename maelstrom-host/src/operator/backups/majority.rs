@@ -11,8 +11,8 @@ use maelstrom_admin::{GetLastEntry, Role, Status, stored::LogId};
 use tokio::time::{sleep, timeout};
 
 use crate::{
-    operator::{Operator, Roll},
-    report::{NodeState, Report},
+    operator::{Operator, Reports},
+    rules::report::{NodeState, Report},
     transport::OperatorTransport,
 };
 
@@ -25,10 +25,10 @@ const RANKING_TIME: Duration = Duration::from_secs(2);
 impl<T: OperatorTransport> Operator<T> {
     /// Runs work that needs a majority. An error names the backups that need none.
     pub(super) async fn with_majority<R>(&self, work: impl Future<Output = Result<R>>) -> Result<R> {
-        let mut last_roll = None;
+        let mut last_reports = None;
         let result = tokio::select! {
             result = work => result,
-            error = self.loss_of_majority(&mut last_roll) => Err(error),
+            error = self.loss_of_majority(&mut last_reports) => Err(error),
         };
 
         let error = match result {
@@ -36,7 +36,9 @@ impl<T: OperatorTransport> Operator<T> {
             Err(error) => error,
         };
         let advice = match error.code() {
-            ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable => self.advice(last_roll.as_ref()).await,
+            ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable => {
+                self.advice(last_reports.as_ref()).await
+            }
             ErrorCode::NotSupported => {
                 "Stop the node's host, and use `backup FILE --directory DIR`.".to_owned()
             }
@@ -46,9 +48,9 @@ impl<T: OperatorTransport> Operator<T> {
     }
 
     /// Returns the running members that have a log, the most advanced first.
-    pub(super) async fn rank_members<'r>(&self, roll: &'r Roll) -> Vec<(&'r NodeId, LogId)> {
-        let cluster = roll.cluster_id();
-        let members = roll
+    pub(super) async fn rank_members<'r>(&self, reports: &'r Reports) -> Vec<(&'r NodeId, LogId)> {
+        let cluster = reports.cluster_id();
+        let members = reports
             .0
             .iter()
             .filter(|report| report.in_cluster().is_some_and(|member| member.cluster == cluster));
@@ -64,13 +66,14 @@ impl<T: OperatorTransport> Operator<T> {
         ranking
     }
 
-    async fn loss_of_majority(&self, last_roll: &mut Option<Roll>) -> Error {
+    async fn loss_of_majority(&self, last_reports: &mut Option<Reports>) -> Error {
         let mut last_seen = Instant::now();
 
         loop {
             sleep(CHECK_INTERVAL).await;
 
-            let error = match self.call_the_roll().await.map(|roll| may_elect(last_roll.insert(roll))) {
+            let error = match self.poll_status().await.map(|reports| may_elect(last_reports.insert(reports)))
+            {
                 Ok(true) => {
                     last_seen = Instant::now();
                     continue;
@@ -84,12 +87,12 @@ impl<T: OperatorTransport> Operator<T> {
         }
     }
 
-    async fn advice(&self, roll: Option<&Roll>) -> String {
+    async fn advice(&self, reports: Option<&Reports>) -> String {
         const OPTIONS: &str = "One member is enough: `backup FILE --member ID` reads a running one, \
                                and `backup FILE --directory DIR` a stopped one.";
 
-        if let Some(roll) = roll
-            && let Some((best, LogId { term, index, .. })) = self.rank_members(roll).await.first()
+        if let Some(reports) = reports
+            && let Some((best, LogId { term, index, .. })) = self.rank_members(reports).await.first()
         {
             return format!(
                 "{OPTIONS}\nThe most advanced member that answers is {best}, with term {term}, entry {index}."
@@ -100,16 +103,17 @@ impl<T: OperatorTransport> Operator<T> {
 }
 
 /// Whether the hosts that answer could have a leader, now or after a wait.
-fn may_elect(roll: &Roll) -> bool {
+fn may_elect(reports: &Reports) -> bool {
     let sees_majority = |member: &Status| {
         let voters = || member.members.iter().filter(|(_, seat)| seat.is_voter);
-        let present = voters().filter(|(name, _)| roll.of(name).is_some_and(may_vote));
+        let present = voters().filter(|(name, _)| reports.of(name).is_some_and(may_vote));
 
         2 * present.count() > voters().count()
     };
 
     // A busy member does not say who the voters are.
-    roll.0
+    reports
+        .0
         .iter()
         .filter(|report| may_vote(report))
         .any(|report| report.member.as_ref().is_none_or(sees_majority))

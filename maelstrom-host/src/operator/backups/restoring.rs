@@ -5,23 +5,22 @@ use maelstrom_admin::{BootstrapOptions, LoadBackup, Status};
 
 use super::CheckedBackup;
 use crate::{
-    operator::{Operator, RETRY_TIMEOUT, Roll},
-    report::unix_millis,
-    rules::HOW_TO_START_OVER,
+    operator::{Operator, RETRY_TIMEOUT, Reports},
+    rules::{HOW_TO_START_OVER, report::unix_millis},
     transport::OperatorTransport,
 };
 
 impl<T: OperatorTransport> Operator<T> {
     /// Bootstraps a cluster with the data of a backup, or goes on with an interrupted restoration of it. Returns the members.
     pub(in crate::operator) async fn restore(&self, mut backup: CheckedBackup) -> Result<Vec<NodeId>> {
-        let roll = self.retry(RETRY_TIMEOUT, async || self.call_the_roll().await).await?;
+        let reports = self.retry(RETRY_TIMEOUT, async || self.poll_status().await).await?;
 
         // A member that lags still awaits a backup that its cluster has long loaded.
-        if let Some(member) = restored_member(&roll) {
+        if let Some(member) = restored_member(&reports) {
             return Err(self.refusal_by(member, backup).await?);
         }
 
-        match roll.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref()) {
+        match reports.0.iter().find_map(|report| report.in_cluster()?.awaited_backup.as_ref()) {
             Some(awaited) if *awaited == backup.name() => {}
             Some(_) => {
                 return Err(Error::precondition_failed(format_args!(
@@ -30,7 +29,7 @@ impl<T: OperatorTransport> Operator<T> {
             }
             None => {
                 self.retry(RETRY_TIMEOUT, async || {
-                    check_founders(&self.call_the_roll().await?, backup.data_version)
+                    check_founders(&self.poll_status().await?, backup.data_version)
                 })
                 .await?;
 
@@ -86,19 +85,19 @@ impl<T: OperatorTransport> Operator<T> {
 }
 
 /// Returns a member that has loaded the whole backup of its cluster.
-fn restored_member(roll: &Roll) -> Option<&NodeId> {
-    let cluster = roll.cluster_id();
+fn restored_member(reports: &Reports) -> Option<&NodeId> {
+    let cluster = reports.cluster_id();
     let has_loaded =
         |member: &Status| member.cluster == cluster && member.is_restored && member.awaited_backup.is_none();
 
-    roll.0.iter().find(|report| report.in_cluster().is_some_and(has_loaded)).map(|report| &report.node)
+    reports.0.iter().find(|report| report.in_cluster().is_some_and(has_loaded)).map(|report| &report.node)
 }
 
 /// Fails unless the hosts can found a cluster, and none is known to be too old for the data.
-fn check_founders(roll: &Roll, data_version: u32) -> Result<()> {
-    roll.first_founder()?;
+fn check_founders(reports: &Reports, data_version: u32) -> Result<()> {
+    reports.first_founder()?;
 
-    for report in &roll.0 {
+    for report in &reports.0 {
         if let Some(program) = report.program().filter(|program| program.version < data_version) {
             return Err(Error::precondition_failed(format_args!(
                 "nothing was changed: the backup needs a program of version {data_version}, and {} runs `{}` of version {}: \

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use maelstrom_admin::Status;
 
-use crate::{
+use crate::rules::{
+    Decision, Neighbours, Refusal,
     report::{NodeState, Report},
-    rules::{Decision, Neighbours, Refusal},
 };
 
 pub(super) fn decide(own: &Report, neighbours: &Neighbours, now: Duration) -> Result<Decision, Refusal> {

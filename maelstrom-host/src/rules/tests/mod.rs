@@ -10,7 +10,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, Recovery, Role};
 
 use self::world::{Build, Unit, World};
-use super::{Health, Refusal, Roll, findings::Problem};
+use super::{Health, Refusal, Reports, findings::Problem};
 
 const SHOP: &str = "shop";
 
@@ -189,7 +189,7 @@ fn init_takes_every_listed_host_or_says_why_not() {
         run(world, &units[1..]);
 
         assert_eq!(run(world, std::slice::from_ref(&wrong)), disks(&[]));
-        assert!(world.roll(SHOP).first_founder().unwrap_err().text().contains(reason), "{reason}");
+        assert!(world.reports(SHOP).first_founder().unwrap_err().text().contains(reason), "{reason}");
         assert!(world.status(SHOP).problems[0].to_string().contains(reason), "{reason}");
 
         world.stop(&wrong);
@@ -207,12 +207,13 @@ fn findings(change: impl Fn([&mut maelstrom_admin::Status; 2])) -> (String, Stri
     }
     run(world, &[]);
 
-    let Roll(mut reports) = world.roll(SHOP);
+    let Reports(mut reports) = world.reports(SHOP);
     change(reports.get_disjoint_mut([0, 1]).unwrap().map(|report| report.member.as_mut().unwrap()));
 
-    let roll = Roll(reports);
-    let checks = Health::to_check(&roll).into_iter().map(|node| (node, DataCheck { is_fit: true, age_s: 0 }));
-    let Health { problems, notes } = Health::of(&roll, &checks.collect());
+    let reports = Reports(reports);
+    let checks =
+        Health::to_check(&reports).into_iter().map(|node| (node, DataCheck { is_fit: true, age_s: 0 }));
+    let Health { problems, notes } = Health::of(&reports, &checks.collect());
     (problems.iter().map(ToString::to_string).collect(), notes.iter().map(ToString::to_string).collect())
 }
 
@@ -276,11 +277,11 @@ fn a_restore_is_advised_only_if_all_hosts_answer() {
 
     for seed in 0..2_000 {
         let mut rng = fastrand::Rng::with_seed(seed);
-        let mut roll = world.roll(SHOP);
+        let mut reports = world.reports(SHOP);
         let mut lost_disks = 0;
-        roll.0.retain(|_| rng.u8(..4) > 0);
+        reports.0.retain(|_| rng.u8(..4) > 0);
 
-        for report in &mut roll.0 {
+        for report in &mut reports.0 {
             let member = report.member.as_mut().unwrap();
             (member.role, member.has_leader) = (Role::Candidate, false);
 
@@ -297,10 +298,11 @@ fn a_restore_is_advised_only_if_all_hosts_answer() {
             lost_disks += usize::from(member.members.is_empty());
         }
 
-        let are_all_unfit = roll.0.iter().all(|report| report.member.as_ref().unwrap().is_fit == Some(false));
-        let problems = Health::of(&roll, &super::Checks::new()).problems;
+        let are_all_unfit =
+            reports.0.iter().all(|report| report.member.as_ref().unwrap().is_fit == Some(false));
+        let problems = Health::of(&reports, &super::Checks::new()).problems;
         let is_advised = problems.iter().any(|problem| problem.to_string().contains("restore"));
 
-        assert_eq!(is_advised, roll.0.len() == 3 && (lost_disks >= 2 || are_all_unfit), "{problems:?}");
+        assert_eq!(is_advised, reports.0.len() == 3 && (lost_disks >= 2 || are_all_unfit), "{problems:?}");
     }
 }

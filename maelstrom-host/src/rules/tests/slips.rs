@@ -7,9 +7,9 @@ use super::{
     SHOP, ids,
     world::{Build, Disk, Host, Unit, World},
 };
-use crate::{
+use crate::rules::{
+    findings::{Fault, Problem},
     report::NodeState,
-    rules::findings::{Fault, Problem},
 };
 
 /// Long enough for any start, and for forgetting a host.

@@ -6,10 +6,10 @@ use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, Program, Role, Seat, Status};
 
 use super::former;
-use crate::{
+use crate::rules::{
+    Admission, Contents, Health, Neighbours, Refusal, Reports,
     identity::{Identity, Lineage},
     report::{NodeState, Report},
-    rules::{Admission, Contents, Health, Neighbours, Refusal, Roll},
 };
 
 const TICK: Duration = Duration::from_millis(100);
@@ -123,7 +123,7 @@ impl World {
 
     /// Runs `init` or `restore`. Returns whether it has created a cluster.
     pub(super) fn bootstrap(&mut self, service: &str, is_restored: bool, origin: Option<u64>) -> bool {
-        if self.roll(service).first_founder().is_err() {
+        if self.reports(service).first_founder().is_err() {
             return false;
         }
 
@@ -169,12 +169,12 @@ impl World {
     }
 
     pub(super) fn status(&self, service: &str) -> Health {
-        let roll = self.roll(service);
+        let reports = self.reports(service);
         let check = |node: NodeId| {
             let is_fit = self.of(service).all(|host| host.unit.node != node || host.unit.build != Build::Old);
             (node, DataCheck { is_fit, age_s: 0 })
         };
-        Health::of(&roll, &Health::to_check(&roll).into_iter().map(check).collect())
+        Health::of(&reports, &Health::to_check(&reports).into_iter().map(check).collect())
     }
 
     pub(super) fn of(&self, service: &str) -> impl Iterator<Item = &Host> {
@@ -207,11 +207,11 @@ impl World {
             .min_by_key(|host| host.unit.build == Build::Shop)
     }
 
-    pub(super) fn roll(&self, service: &str) -> Roll {
+    pub(super) fn reports(&self, service: &str) -> Reports {
         let mut reports: Vec<Report> = self.of(service).map(|host| self.report(host)).collect();
 
         reports.sort_by(|a, b| a.node.cmp(&b.node));
-        Roll(reports)
+        Reports(reports)
     }
 
     fn create_cluster(&mut self, units: &[Unit], is_restored: bool, origin: Option<u64>) -> Lineage {
@@ -272,7 +272,7 @@ impl World {
         let ticks = self.now - host.started;
         let now = TICK * ticks;
 
-        // The answers to a roll call take one or two ticks.
+        // The answers to a status poll take one or two ticks.
         let answers_now = |other: &&Host| {
             other.number != host.number && u64::from(ticks % 10) == 1 + (other.number ^ host.number) % 2
         };
@@ -281,7 +281,7 @@ impl World {
 
         let host = &mut self.hosts[index];
         if ticks.is_multiple_of(10) {
-            host.neighbours.count_roll_call();
+            host.neighbours.count_status_poll();
         }
         for answer in answers {
             host.neighbours.add(answer, now);

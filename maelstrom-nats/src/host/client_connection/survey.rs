@@ -1,4 +1,4 @@
-//! Calls the roll at each server that a host was given, on connections of its own.
+//! Polls the hosts' status at each server that a host was given, on connections of its own.
 //!
 //! From its own server, a host can't tell a lost route from a stopped host, and each reconnection on suspicion would cost open calls.
 
@@ -34,7 +34,7 @@ const CALL_INTERVAL: Duration = Duration::from_millis(500);
 pub(in crate::host) struct Surveyor {
     pub(in crate::host) handshake: Handshake,
     pub(in crate::host) addresses: Vec<ServerAddr>,
-    pub(in crate::host) roll_call: String,
+    pub(in crate::host) status_poll: String,
     pub(in crate::host) node: NodeId,
 }
 
@@ -88,7 +88,7 @@ impl Surveyor {
         let call = format!(
             "PONG\r\nPUB {inbox} {}\r\n{position}\r\nPUB {} {inbox} 0\r\n\r\n",
             position.len(),
-            self.roll_call
+            self.status_poll
         );
         output.write_all(format!("SUB {inbox} 1\r\n").as_bytes()).await?;
 

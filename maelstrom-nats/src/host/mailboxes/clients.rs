@@ -11,7 +11,7 @@ use std::{
 
 use async_nats::Message;
 use maelstrom::{Error, Result};
-use maelstrom_host::__private::{PROBE, Rare, error_body};
+use maelstrom_host::__private::{PROBE, RateLimitedLog, error_body};
 use tokio::{select, time::timeout};
 
 use super::{ClientMail, QUEUE_GROUP, access::Access, classify};
@@ -40,7 +40,7 @@ pub(in crate::host) struct Clients {
     has_probe_returned: bool,
     last_attempt: Option<Instant>,
     last_limit_check: Cell<Option<Instant>>,
-    failures: Rare,
+    failures: RateLimitedLog,
 }
 
 struct Link {
@@ -64,7 +64,7 @@ impl Clients {
             patterns: [
                 (ClientMail::Request, subjects.request(">")),
                 (ClientMail::DirectRequest, subjects.direct(host, ">")),
-                (ClientMail::CallForOffers, subjects.hosts()),
+                (ClientMail::Discovery, subjects.hosts()),
                 (ClientMail::ServiceApi, service_api::SUBJECTS.to_owned()),
             ],
             probe_subject: subjects.direct(host, PROBE),
@@ -72,7 +72,7 @@ impl Clients {
             has_probe_returned: false,
             last_attempt: None,
             last_limit_check: Cell::new(None),
-            failures: Rare::default(),
+            failures: RateLimitedLog::default(),
         }
     }
 

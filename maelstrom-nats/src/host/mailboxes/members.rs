@@ -13,7 +13,7 @@ use futures_util::{
     stream::{AbortHandle, Abortable, SelectAll, abortable},
 };
 use maelstrom::Result;
-use maelstrom_host::__private::{Budget, Rare, Reservation};
+use maelstrom_host::__private::{Budget, RateLimitedLog, Reservation};
 use tokio::{select, sync::mpsc, time::interval};
 use tracing::{info, warn};
 
@@ -32,7 +32,7 @@ pub(super) struct Notices(Arc<Mutex<Pending>>);
 struct Pending {
     is_lame_duck: bool,
     refused_subjects: Vec<String>,
-    errors: Rare,
+    errors: RateLimitedLog,
 }
 
 #[derive(Default)]
@@ -102,7 +102,7 @@ pub(super) async fn read(
     messages: mpsc::UnboundedSender<(Message, Reservation)>,
 ) {
     let unread = Budget::new(MAX_UNREAD_BYTES);
-    let mut losses = Rare::default();
+    let mut losses = RateLimitedLog::default();
     let mut retries = interval(RETRY_INTERVAL);
 
     loop {

@@ -47,8 +47,8 @@ pub(super) enum Mailbox {
 pub(super) enum MemberMail {
     FromPeer,
     Operation,
-    RollCall,
-    /// The answer to this host's roll call.
+    StatusPoll,
+    /// The answer to this host's status poll.
     Report,
     /// The server's notice that a message has no receiver.
     NoReceiver,
@@ -60,7 +60,7 @@ pub(super) enum ClientMail {
     /// From the queue group.
     Request,
     DirectRequest,
-    CallForOffers,
+    Discovery,
     /// A server may let any tool ask for this.
     ServiceApi,
 }
@@ -99,7 +99,7 @@ impl Mailboxes {
         let member_subjects = [
             (MemberMail::FromPeer, subjects.node(id)),
             (MemberMail::Operation, subjects.operation("*", id)),
-            (MemberMail::RollCall, subjects.roll_call()),
+            (MemberMail::StatusPoll, subjects.status_poll()),
             (MemberMail::Report, inbox.clone()),
             (MemberMail::NoReceiver, format!("{inbox}.>")),
         ];
@@ -121,7 +121,7 @@ impl Mailboxes {
         let surveyor = Surveyor {
             handshake: Handshake { name: format!("{id} for a survey"), ..handshake.clone() },
             addresses: options.addresses()?,
-            roll_call: subjects.roll_call(),
+            status_poll: subjects.status_poll(),
             node: id.into(),
         };
 
@@ -191,8 +191,10 @@ impl Mailboxes {
         format!("{}.{receiver}", self.inbox)
     }
 
-    pub(super) async fn call_the_roll(&self) -> Result<()> {
-        self.members.publish(Outgoing::new(self.subjects.roll_call(), "").reply_to(self.inbox.as_str())).await
+    pub(super) async fn poll_status(&self) -> Result<()> {
+        self.members
+            .publish(Outgoing::new(self.subjects.status_poll(), "").reply_to(self.inbox.as_str()))
+            .await
     }
 
     /// Refuses the requests that are still on their way, and waits a while for the published messages to leave.

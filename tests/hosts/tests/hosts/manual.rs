@@ -120,7 +120,7 @@ fn check_variables(program: &str, page: &str) {
 }
 
 fn check_exit_statuses(program: &str, page: &str) {
-    let source = read_sources(&in_repository("maelstrom-host/src/exit_status.rs"));
+    let source = read_sources(&in_repository("maelstrom-host/src/cli/exit_status.rs"));
     let constants = source.lines().filter_map(|line| line.split_once(": u8 = ")?.1.strip_suffix(';'));
 
     // Success has no constant, and clap chooses the status for a wrong command line.
@@ -136,7 +136,7 @@ fn check_subjects(page: &str) {
         subjects.hosts(),
         subjects.direct("HOST", "TYPE"),
         subjects.node("ID"),
-        subjects.roll_call(),
+        subjects.status_poll(),
         subjects.operation("OPERATION", "ID"),
     ];
     assert_eq!(first_column(page, "Subject"), names.iter().map(String::as_str).collect());

@@ -30,7 +30,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         Ok(Self { inner: AnyClient::start(connect).await? })
     }
 
-    #[doc = include_str!("../docs/call.md")]
+    #[doc = include_str!("../../docs/call.md")]
     ///
     /// # Errors
     /// Those of the function, and error 13 if it panics.

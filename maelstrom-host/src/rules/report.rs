@@ -9,7 +9,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
 use serde::{Deserialize, Serialize};
 
-use crate::{crashes::Work, failing_timers::FailingTimers, identity::Lineage};
+use crate::rules::{crashes::Work, failing_timers::FailingTimers, identity::Lineage};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Report {

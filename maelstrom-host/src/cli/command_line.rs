@@ -9,7 +9,7 @@ use std::{
 use clap::{Arg, Parser};
 use maelstrom::{Error, NodeId, Result};
 
-use crate::environment::variable;
+use crate::cli::environment::variable;
 
 /// Unlike [`Parser::parse_from`], it takes a blank variable for unset, and its help shows no variable's value, which may be secret.
 pub fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {

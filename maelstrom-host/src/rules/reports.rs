@@ -1,4 +1,4 @@
-//! The answers to an operator's roll call, and whether they allow a command.
+//! The answers to an operator's status poll, and whether they allow a command.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::{Role, Seat, Status};
 
 use super::clusters::{Cluster, have_unrelated_programs};
-use crate::report::{NodeState, Report, slowdown};
+use crate::rules::report::{NodeState, Report, slowdown};
 
 /// The least slowdown while a member is too busy to report one, or sits out its startup wait.
 const BUSY_SLOWDOWN: u32 = 3;
@@ -18,9 +18,9 @@ pub(crate) const HOW_TO_START_OVER: &str =
     "stop all hosts, move their data directories aside and keep them, and start the hosts again";
 
 /// The reports, sorted by the names of their nodes.
-pub(crate) struct Roll(pub(crate) Vec<Report>);
+pub(crate) struct Reports(pub(crate) Vec<Report>);
 
-impl Roll {
+impl Reports {
     pub(crate) fn slowdown(&self) -> u32 {
         let of_host = |report: &Report| match &report.member {
             Some(member)

@@ -31,7 +31,7 @@ pub(super) struct Handshakes(Vec<(IpAddr, oneshot::Sender<()>)>);
 
 /// The open connections, by their numbers.
 #[derive(Default)]
-pub(super) struct Room(pub(super) HashMap<u64, Accepted>);
+pub(super) struct ConnectionTable(pub(super) HashMap<u64, Accepted>);
 
 pub(super) struct Accepted {
     pub(super) sender: Arc<Sender>,
@@ -58,7 +58,7 @@ impl Handshakes {
     }
 }
 
-impl Room {
+impl ConnectionTable {
     pub(super) fn peers(&self) -> impl Iterator<Item = &Certificate> {
         self.0.values().filter_map(|accepted| accepted.peer.as_ref())
     }

@@ -12,7 +12,7 @@ pub(crate) struct FailingTimers {
     /// The first few, as JSON.
     keys: Vec<String>,
     last_error: Option<String>,
-    /// Whether any was skipped because of a [crash](crate::crashes).
+    /// Whether any was skipped because of a [crash](crate::rules::crashes).
     has_quarantined: bool,
 }
 

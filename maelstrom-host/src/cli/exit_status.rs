@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use maelstrom::{Error, ErrorCode, Result};
 use tracing::error;
 
-use crate::console::note;
+use crate::cli::console::note;
 
 /// The failure lasts until an operator acts.
 const LASTING: u8 = 1;

@@ -7,7 +7,7 @@ use std::{
 
 use maelstrom::{Error, Result};
 
-pub(super) struct Room {
+pub(super) struct RequestLimiter {
     usage: Arc<Mutex<Usage>>,
     /// The least that a request counts for. So the same limit bounds their number.
     bytes_per_request: usize,
@@ -25,7 +25,7 @@ struct Usage {
     by_type: HashMap<Arc<str>, usize>,
 }
 
-impl Room {
+impl RequestLimiter {
     pub(super) fn new(bytes: usize, requests: usize) -> Self {
         let usage = Usage { free: bytes, by_type: HashMap::new() };
         Self { usage: Arc::new(Mutex::new(usage)), bytes_per_request: bytes / requests }
@@ -84,22 +84,22 @@ mod tests {
         const BYTES: usize = 320;
 
         let mut rng = fastrand::Rng::with_seed(1);
-        let room = Room::new(BYTES, 32);
+        let limiter = RequestLimiter::new(BYTES, 32);
         let mut shares = Vec::new();
 
         for _ in 0..10_000 {
-            if let Ok(mut share) = room.admit(["a", "b", "c"][rng.usize(..3)]) {
+            if let Ok(mut share) = limiter.admit(["a", "b", "c"][rng.usize(..3)]) {
                 share.grow_to(rng.usize(..60)).ok();
                 shares.push(share);
             }
             shares.retain(|_| rng.u8(..50) > 0);
 
             let used: usize = shares.iter().map(|share| share.bytes).sum();
-            assert_eq!(room.usage.lock().expect("nothing panics").free + used, BYTES);
-            assert!(room.admit("write").is_ok());
+            assert_eq!(limiter.usage.lock().expect("nothing panics").free + used, BYTES);
+            assert!(limiter.admit("write").is_ok());
         }
 
         shares.clear();
-        assert!(room.usage.lock().expect("nothing panics").by_type.is_empty());
+        assert!(limiter.usage.lock().expect("nothing panics").by_type.is_empty());
     }
 }

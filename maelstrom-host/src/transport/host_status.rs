@@ -7,7 +7,7 @@ pub const PROBE: &str = "$probe";
 
 #[derive(Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
-pub struct Offer {
+pub struct HostStatus {
     pub host: String,
     pub takes_requests: bool,
     pub is_replicated: bool,

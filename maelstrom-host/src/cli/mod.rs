@@ -1,0 +1,14 @@
+//! What the programs of both transports share as processes: arguments, variables, output, signals and exit statuses.
+
+pub(crate) mod environment;
+
+#[cfg(feature = "hosting")]
+pub(crate) mod command_line;
+#[cfg(feature = "hosting")]
+pub(crate) mod console;
+#[cfg(feature = "hosting")]
+pub(crate) mod exit_status;
+#[cfg(feature = "hosting")]
+pub(crate) mod logging;
+#[cfg(feature = "hosting")]
+pub(crate) mod signals;

@@ -89,7 +89,7 @@ pub mod notice {
 
 pub mod once {
     pub use crate::{
-        once::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, RETRY_TIME, Session, Sessions},
+        once::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, RETRY_TIME, Session, Sessions, delays},
         participant::set_call_defaults,
     };
 }

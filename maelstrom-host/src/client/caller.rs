@@ -5,7 +5,7 @@ use std::{cell::RefCell, rc::Rc, sync::Arc, thread, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
-    __private::once::{KEYED, Sessions, set_call_defaults},
+    __private::once::{KEYED, Sessions, delays, set_call_defaults},
     Backoff, Body, Context, Error, ErrorCode, Message, RawMessage, RawPayload, Result,
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
@@ -37,8 +37,6 @@ const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 /// The timeout if there is no second attempt.
 const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
-/// An attempt that has waited for this long in the client is not sent, since it could outlast its key.
-const MAX_SEND_DELAY: Duration = Duration::from_secs(20);
 const DISCOVERY_TIME: Duration = Duration::from_secs(10);
 /// How long a client that changes its connection waits for the replies on the old one, and then for a host on the new one.
 const MOVE_TIME: Duration = Duration::from_secs(1);
@@ -391,7 +389,7 @@ impl<T: ClientTransport> Caller<T> {
     ) -> Result<()> {
         let now = self.follow_session();
         let has_key = payload.kind() == KEYED;
-        if has_key && now > since + MAX_SEND_DELAY {
+        if has_key && now > since + delays::IN_CLIENT {
             return Err(Error::temporarily_unavailable("the client has stalled"));
         }
 

@@ -1,10 +1,10 @@
 //! A client's transport. It has a link to each member, so it can follow the leader at once.
 
-use maelstrom::{Error, NodeId, RawPayload, Result};
+use maelstrom::{__private::once::KEYED, Error, NodeId, RawPayload, Result};
 use tracing::warn;
 
 use super::{
-    connection::Received,
+    connection::{Received, Sender},
     frame::{Frame, Kind},
     handshake::{Hello, Purpose},
     links::{Links, Routes, State},
@@ -50,7 +50,9 @@ impl ClientTransport for Transport {
         };
 
         let frame = Frame::new(Kind::Request, msg_id.unwrap_or(OF_ONE_WAY), serde_json::to_vec(payload)?);
-        sender.send(frame.named(payload.kind()))?;
+        let send = if payload.kind() == KEYED { Sender::send_keyed } else { Sender::send };
+
+        send(&sender, frame.named(payload.kind()))?;
         Ok(is_direct)
     }
 

@@ -12,7 +12,7 @@ use std::{
 
 use bytes::{Bytes, BytesMut};
 use futures_util::StreamExt;
-use maelstrom::{Error, Result};
+use maelstrom::{__private::once::delays, Error, Result};
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadHalf, WriteHalf, split},
     select,
@@ -32,7 +32,7 @@ use crate::{
 const TICK: Duration = Duration::from_secs(1);
 /// A connection ends after this many ticks without a byte. So a short stall of this side does not count against the other.
 const SILENT_TICKS: u32 = 5;
-/// After this time in a queue or a stalled program, a request could outlast its idempotency key.
+/// The longest wait for the other side to read.
 const MAX_DELAY: Duration = Duration::from_secs(20);
 /// A longer payload is *long*. It is written in pieces of this size.
 pub(super) const SHORT_BYTES: usize = 64 << 10;
@@ -189,11 +189,13 @@ impl Input {
             };
 
             let now = clock.now();
-            if now > std::mem::replace(&mut last_event, now) + MAX_DELAY {
+            if now > last_event + delays::IN_CONNECTION {
                 return Err(Error::temporarily_unavailable("this side has stalled"));
             }
+            last_event = now;
 
-            let has_grown = std::mem::replace(&mut buffered, self.0.read_buffer().len()) < buffered;
+            let has_grown = self.0.read_buffer().len() > buffered;
+            buffered = self.0.read_buffer().len();
             sender.is_receiving_long.store(has_grown && frame.is_none(), Ordering::Relaxed);
 
             silent_ticks = if frame.is_some() || has_grown { 0 } else { silent_ticks + 1 };
@@ -263,6 +265,20 @@ impl Output {
 impl Sender {
     /// After an error, which is definite, the frame never leaves.
     pub(super) fn send(&self, frame: Frame) -> Result<()> {
+        let max_delay = (frame.kind != Kind::Reply).then_some(MAX_DELAY);
+        self.enqueue(self.budget_for(&frame), frame, max_delay)
+    }
+
+    /// The same for a frame that may carry an idempotency key, which it must not outlast.
+    pub(super) fn send_keyed(&self, frame: Frame) -> Result<()> {
+        self.enqueue(self.budget_for(&frame), frame, Some(delays::IN_CONNECTION))
+    }
+
+    fn budget_for(&self, frame: &Frame) -> &Budget {
+        if frame.payload.len() > SHORT_BYTES { &self.long } else { &self.short }
+    }
+
+    fn enqueue(&self, budget: &Budget, frame: Frame, max_delay: Option<Duration>) -> Result<()> {
         let bytes = frame.payload.len();
         if bytes > self.max_payload {
             return Err(Error::malformed_request(format_args!(
@@ -271,7 +287,6 @@ impl Sender {
             )));
         }
 
-        let budget = if bytes > SHORT_BYTES { &self.long } else { &self.short };
         let Some(reservation) = budget.try_reserve(bytes) else {
             return Err(Error::temporarily_unavailable(format_args!(
                 "{} MiB of messages wait for the network",
@@ -279,7 +294,7 @@ impl Sender {
             )));
         };
 
-        let deadline = (frame.kind != Kind::Reply).then(|| Instant::now() + MAX_DELAY);
+        let deadline = max_delay.map(|delay| Instant::now() + delay);
         let unsent =
             Unsent { head: frame.head()?, payload: frame.payload, deadline, _reservation: reservation };
 

@@ -20,7 +20,7 @@ use tokio::{join, select, sync::mpsc, time::timeout};
 use tracing::{info, warn};
 
 use super::{
-    connection::Received,
+    connection::{Received, Sender},
     folder::Folder,
     frame::{Frame, Kind},
     handshake::{Hello, Purpose},
@@ -220,7 +220,7 @@ impl HostTransport for Transport {
         Some(Network { links, certificates, folder_failure: folder.failure() })
     }
 
-    async fn send_to_node(&self, ToNode { receiver, line, number, .. }: ToNode<'_>) -> Result<()> {
+    async fn send_to_node(&self, ToNode { receiver, line, number, is_replicated }: ToNode<'_>) -> Result<()> {
         let bytes = line.len();
         if receiver == self.node.as_str() {
             return self.send_to_self(FromMember::Line(line), bytes);
@@ -235,8 +235,10 @@ impl HostTransport for Transport {
 
         // A link that is down has its own line in the log.
         let Some(sender) = link.borrow().sender() else { return Ok(()) };
-        sender
-            .send(Frame::new(Kind::Line, 0, line))
+
+        // A member forwards requests that have already spent a part of their time.
+        let send = if is_replicated { Sender::send_keyed } else { Sender::send };
+        send(&sender, Frame::new(Kind::Line, 0, line))
             .map_err(|error| error.context(format_args!("to {receiver}")))
     }
 

@@ -30,7 +30,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use maelstrom::{Error, NodeId, Result};
+use maelstrom::{__private::once::delays, Error, NodeId, Result};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::{
     select,
@@ -71,7 +71,7 @@ const MAX_STOP_TIME: Duration = Duration::from_secs(10);
 /// A host that stands still this long was frozen. Shorter pauses may come from a busy machine, for which its member should slow down.
 const FREEZE_TIME: Duration = Duration::from_secs(3);
 /// After a stall of this length, the requests that the host or its member holds could outlast their idempotency keys.
-const STALL_TIME: Duration = Duration::from_secs(20);
+const STALL_TIME: Duration = delays::IN_HOST;
 
 /// The node to run.
 pub struct HostConfig {

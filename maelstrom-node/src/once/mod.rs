@@ -3,6 +3,7 @@
 //! | File | Job |
 //! | --- | --- |
 //! | `wire.rs` | the message that carries a key, and what its errors say about other attempts |
+//! | `delays.rs` | why no attempt arrives after its key has expired |
 //! | `digest/` | whether two requests are the same |
 //! | `ledger.rs` | the stored keys and replies, in two tables |
 //! | `table.rs` | one of these, with its limits |
@@ -12,6 +13,7 @@
 //!
 //! `runtime/keys.rs` connects them to a node's handlers. `docs/formats.md` specifies what is sent, and the rustdoc of `Storage` what is stored.
 
+pub mod delays;
 mod digest;
 mod ledger;
 mod period;

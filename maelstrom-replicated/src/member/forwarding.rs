@@ -10,7 +10,11 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Messages, once::KEYED, wrapper},
+    __private::{
+        Messages,
+        once::{KEYED, delays},
+        wrapper,
+    },
     Error, NodeId, RawMessage, RawPayload, Result,
     future::select,
 };
@@ -30,7 +34,7 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same, once the member has had no leader for that long. It ends before a caller's default timeout, which is indefinite.
 const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
 /// The most in a slow cluster. A request that is held for much longer could outlast its idempotency key.
-const MAX_LEADER_TIMEOUT: Duration = Duration::from_secs(8);
+const MAX_LEADER_TIMEOUT: Duration = delays::IN_MEMBER;
 /// After this time without a leader, the requests that were sent fail too, so that their callers can go to another member.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// How often a member with pending requests looks for a new leader. This time adds to each failover.

@@ -3,6 +3,7 @@
 use std::{
     convert::Infallible,
     future::poll_fn,
+    io,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -10,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use futures_util::StreamExt;
 use maelstrom::{__private::once::delays, Error, Result};
 use tokio::{
@@ -20,9 +21,9 @@ use tokio::{
     task::yield_now,
     time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout},
 };
-use tokio_util::codec::{FramedRead, LengthDelimitedCodec, LengthDelimitedCodecError};
+use tokio_util::codec::FramedRead;
 
-use super::frame::{Frame, Kind, MAX_HEAD_BYTES};
+use super::frame::{Frame, FrameDecoder, Kind, MAX_HEAD_BYTES};
 use crate::{
     client::clock::Clock,
     transport::budget::{Budget, Reservation},
@@ -55,7 +56,7 @@ pub(super) struct Connection {
     pub(super) output: Output,
 }
 
-pub(super) struct Input(FramedRead<ReadHalf<Box<dyn Stream>>, LengthDelimitedCodec>);
+pub(super) struct Input(FramedRead<ReadHalf<Box<dyn Stream>>, FrameDecoder>);
 
 pub(super) struct Output(BufWriter<WriteHalf<Box<dyn Stream>>>);
 
@@ -103,7 +104,7 @@ impl<T> Queue<T> {
 impl Connection {
     pub(super) fn new(stream: impl Stream) -> Self {
         let (input, output) = split(Box::new(stream) as Box<dyn Stream>);
-        let input = LengthDelimitedCodec::builder().max_frame_length(MAX_HELLO_BYTES).new_read(input);
+        let input = FramedRead::new(input, FrameDecoder { max_bytes: MAX_HELLO_BYTES });
 
         Self { input: Input(input), output: Output(BufWriter::new(output)) }
     }
@@ -116,7 +117,7 @@ impl Connection {
         source: T,
         check: impl Fn(&Frame) -> Result<bool>,
     ) -> (Arc<Sender>, impl Future<Output = Error>) {
-        self.input.0.decoder_mut().set_max_frame_length(max_payload + MAX_HEAD_BYTES);
+        self.input.0.decoder_mut().max_bytes = max_payload + MAX_HEAD_BYTES;
 
         let (frames, unsent) = mpsc::unbounded_channel();
         let sender = Arc::new(Sender {
@@ -153,21 +154,8 @@ impl Input {
             outcome
         });
 
-        let bytes =
-            read.await.ok_or_else(|| Error::temporarily_unavailable("it has closed the connection"))?;
-        let bytes = bytes.map_err(|error| match error.get_ref() {
-            Some(cause) if cause.is::<LengthDelimitedCodecError>() => Error::malformed_request(format_args!(
-                "it has sent a frame of over {} KiB",
-                self.0.decoder().max_frame_length() >> 10
-            )),
-            _ => super::handshake::explain(error),
-        })?;
-
-        // The buffer would otherwise keep the size of its longest frame.
-        if bytes.len() > SHORT_BYTES {
-            *self.0.read_buffer_mut() = BytesMut::from(&self.0.read_buffer()[..]);
-        }
-        Frame::read(bytes.freeze())
+        let outcome = read.await.unwrap_or_else(|| Err(io::ErrorKind::UnexpectedEof.into()));
+        outcome.map_err(super::handshake::explain)?
     }
 
     async fn receive<T: Clone>(
@@ -333,7 +321,7 @@ fn ticks() -> Interval {
     ticks
 }
 
-async fn in_time(write: impl Future<Output = std::io::Result<()>>) -> Result<()> {
+async fn in_time(write: impl Future<Output = io::Result<()>>) -> Result<()> {
     let outcome = timeout(MAX_DELAY, write)
         .await
         .map_err(|_| Error::temporarily_unavailable("it has stopped reading"))?;

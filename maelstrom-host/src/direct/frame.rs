@@ -8,9 +8,15 @@
 //! | 1 | the length of the name |
 //! | | the name, and then the payload |
 
-use bytes::{Buf, Bytes};
-use maelstrom::{Error, Result};
+use std::io;
 
+use bytes::{Buf, Bytes, BytesMut};
+use maelstrom::{Error, Result};
+use tokio_util::codec::Decoder;
+
+/// The buffer of a longer frame is given up, or an idle connection would keep it.
+const MAX_REUSED_BYTES: usize = 64 << 10;
+const LENGTH_BYTES: usize = 4;
 const FIXED_BYTES: usize = 10;
 pub(super) const MAX_HEAD_BYTES: usize = FIXED_BYTES + u8::MAX as usize;
 
@@ -42,6 +48,37 @@ pub(super) struct Frame {
     pub(super) payload: Bytes,
 }
 
+/// Unlike `LengthDelimitedCodec`, it takes memory only for what has arrived, since a length costs nothing to announce.
+pub(super) struct FrameDecoder {
+    pub(super) max_bytes: usize,
+}
+
+impl Decoder for FrameDecoder {
+    type Item = Result<Frame>;
+    type Error = io::Error;
+
+    fn decode(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Result<Frame>>> {
+        let Some((length, rest)) = buffer.split_first_chunk::<LENGTH_BYTES>() else { return Ok(None) };
+        let length = u32::from_be_bytes(*length) as usize;
+
+        if length > self.max_bytes {
+            let text = format!("it has sent a frame of over {} KiB", self.max_bytes >> 10);
+            return Ok(Some(Err(Error::malformed_request(text))));
+        }
+        if rest.len() < length {
+            return Ok(None);
+        }
+
+        buffer.advance(LENGTH_BYTES);
+        let bytes = buffer.split_to(length).freeze();
+
+        if length > MAX_REUSED_BYTES {
+            *buffer = BytesMut::from(&buffer[..]);
+        }
+        Ok(Some(Frame::read(bytes)))
+    }
+}
+
 impl Kind {
     pub(super) const ALL: [Self; 10] = {
         use Kind::*;
@@ -59,7 +96,7 @@ impl Frame {
     }
 
     /// Reads what follows the length.
-    pub(super) fn read(mut bytes: Bytes) -> Result<Self> {
+    fn read(mut bytes: Bytes) -> Result<Self> {
         let mut read = || {
             let kind = *Kind::ALL.get(usize::from(bytes.try_get_u8().ok()?))?;
             let id = bytes.try_get_u64().ok()?;
@@ -86,5 +123,38 @@ impl Frame {
             self.name.as_bytes(),
         ]
         .concat())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn frames_are_read_from_any_pieces_and_a_length_reserves_nothing() -> Result<()> {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let mut decoder = FrameDecoder { max_bytes: 1 << 20 };
+        let frames: Vec<_> =
+            (0..100).map(|id| Frame::new(Kind::Line, id, vec![7; 1 << rng.u8(..20)])).collect();
+
+        let mut stream = BytesMut::new();
+        for frame in &frames {
+            stream.extend_from_slice(&frame.head()?);
+            stream.extend_from_slice(&frame.payload);
+        }
+
+        let mut buffer = BytesMut::new();
+        let mut received = Vec::new();
+        while !stream.is_empty() {
+            buffer.extend_from_slice(&stream.split_to(stream.len().min(1 << rng.u8(..16))));
+            let capacity = buffer.capacity();
+
+            while let Some(frame) = decoder.decode(&mut buffer)? {
+                received.push(frame?);
+            }
+            assert!(buffer.capacity() <= capacity);
+        }
+        assert!(received == frames);
+        Ok(())
     }
 }

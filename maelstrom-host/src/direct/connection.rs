@@ -40,6 +40,8 @@ pub(super) const SHORT_BYTES: usize = 64 << 10;
 /// Short frames have room of their own, so that an error can still follow long ones.
 const MAX_UNSENT_SHORT_BYTES: usize = 16 << 20;
 const MAX_UNSENT_LONG_BYTES: usize = 64 << 20;
+/// The host's limit for all its clients takes effect long before this.
+const MAX_UNSENT_REPLY_BYTES: usize = 500 << 20;
 const MAX_HELLO_BYTES: usize = 4 << 10;
 /// A connection that has read this many frames within a tick waits for its next turn.
 const FRAMES_PER_TURN: usize = 64;
@@ -66,6 +68,7 @@ pub(super) struct Sender {
     max_payload: usize,
     short: Budget,
     long: Budget,
+    replies: Budget,
     is_receiving_long: AtomicBool,
     /// The bytes that have arrived, and are in no [`Queue`] yet.
     unqueued: AtomicUsize,
@@ -125,6 +128,7 @@ impl Connection {
             max_payload,
             short: Budget::new(MAX_UNSENT_SHORT_BYTES),
             long: Budget::new(MAX_UNSENT_LONG_BYTES),
+            replies: Budget::new(MAX_UNSENT_REPLY_BYTES),
             is_receiving_long: AtomicBool::new(false),
             unqueued: AtomicUsize::new(0),
         });
@@ -230,15 +234,18 @@ impl Output {
                 _ = ticks.tick() => self.write(&Frame::new(Kind::Ping, 0, "")).await?,
             }
 
-            for frame in &batch {
+            // Each frame gives its room back once it is written, but the last one only after the flush.
+            let mut last = None;
+            for frame in batch.drain(..) {
                 if frame.deadline.is_none_or(|deadline| Instant::now() < deadline) {
                     self.append(&frame.head).await?;
                     self.append(&frame.payload).await?;
                 }
+                last = Some(frame);
             }
 
             in_time(self.0.flush()).await?;
-            batch.clear();
+            drop(last);
         }
     }
 
@@ -260,6 +267,11 @@ impl Sender {
     /// The same for a frame that may carry an idempotency key, which it must not outlast.
     pub(super) fn send_keyed(&self, frame: Frame) -> Result<()> {
         self.enqueue(self.budget_for(&frame), frame, Some(delays::IN_CONNECTION))
+    }
+
+    /// The same for a reply to a client. Its request has had its effect, so a burst must not cost it.
+    pub(super) fn send_to_client(&self, frame: Frame) -> Result<()> {
+        self.enqueue(&self.replies, frame, None)
     }
 
     fn budget_for(&self, frame: &Frame) -> &Budget {
@@ -294,9 +306,13 @@ impl Sender {
         self.long.used() > 0 || self.is_receiving_long.load(Ordering::Relaxed)
     }
 
+    pub(super) fn unsent_bytes(&self) -> usize {
+        self.short.used() + self.long.used() + self.replies.used()
+    }
+
     /// Returns the bytes that wait in this connection, in both directions.
     pub(super) fn held_bytes(&self) -> usize {
-        self.short.used() + self.long.used() + self.unqueued.load(Ordering::Relaxed)
+        self.unsent_bytes() + self.unqueued.load(Ordering::Relaxed)
     }
 
     /// Waits a while for the queued frames to leave the process.
@@ -304,7 +320,7 @@ impl Sender {
         let end = Instant::now() + FLUSH_TIME;
         yield_now().await;
 
-        while self.short.used() + self.long.used() > 0 && Instant::now() < end {
+        while self.unsent_bytes() > 0 && Instant::now() < end {
             sleep(FLUSH_INTERVAL).await;
         }
     }

@@ -11,6 +11,7 @@ use maelstrom::{Error, Result};
 use tokio::sync::oneshot;
 
 use super::{
+    backpressure::Backlog,
     certificate::{Certificate, Holder, Role},
     connection::Sender,
     handshake::Purpose,
@@ -80,7 +81,7 @@ impl ConnectionTable {
         }
 
         // With a difference of one, two holders would displace each other for ever.
-        let numbers = largest_group(self.clients().map(|(number, name, _)| (name, number)));
+        let numbers = largest_group(self.clients().map(|(number, name)| (name, number)));
         if numbers.len() <= own + 1 {
             return Err(full(MAX_CLIENTS));
         }
@@ -89,10 +90,22 @@ impl ConnectionTable {
         Ok(())
     }
 
-    /// Closes the fullest connections of clients, until the rest is within the limit.
+    pub(super) fn backlog(&self) -> Backlog {
+        let mut backlog = Backlog::default();
+
+        for (_, accepted) in self.for_requests() {
+            let total =
+                if accepted.peer.is_some() { &mut backlog.remote_bytes } else { &mut backlog.own_bytes };
+            *total += accepted.sender.unsent_bytes();
+        }
+        backlog
+    }
+
+    /// Closes the fullest connections of clients and of other members' gateways, until the rest is within the limit.
     pub(super) fn limit_memory(&mut self) {
+        let remote = self.for_requests().filter(|(_, accepted)| accepted.peer.is_some());
         let mut sizes: Vec<_> =
-            self.clients().map(|(number, _, sender)| (sender.held_bytes(), number)).collect();
+            remote.map(|(number, accepted)| (accepted.sender.held_bytes(), *number)).collect();
         sizes.sort_unstable();
 
         let mut total = 0;
@@ -109,11 +122,15 @@ impl ConnectionTable {
         }
     }
 
-    /// Returns the number, the holder's name and the sender of each client's connection.
-    fn clients(&self) -> impl Iterator<Item = (u64, &str, &Sender)> {
+    fn for_requests(&self) -> impl Iterator<Item = (&u64, &Accepted)> {
+        self.0.iter().filter(|(_, accepted)| accepted.purpose == Purpose::Requests)
+    }
+
+    /// Returns the number and the holder's name of each client's connection.
+    fn clients(&self) -> impl Iterator<Item = (u64, &str)> {
         self.0.iter().filter_map(|(number, accepted)| {
             let holder = &accepted.peer.as_ref()?.holder;
-            (holder.role == Role::Client).then_some((*number, holder.name.as_str(), &*accepted.sender))
+            (holder.role == Role::Client).then_some((*number, holder.name.as_str()))
         })
     }
 

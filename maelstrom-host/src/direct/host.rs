@@ -7,6 +7,7 @@
 //! every machine can reach its public address.
 
 use std::{
+    cell::Cell,
     collections::BTreeMap,
     mem::take,
     sync::Arc,
@@ -20,6 +21,7 @@ use tokio::{join, select, sync::mpsc, time::timeout};
 use tracing::{info, warn};
 
 use super::{
+    backpressure::Backpressure,
     connection::{Received, Sender},
     folder::Folder,
     frame::{Frame, Kind},
@@ -43,6 +45,8 @@ const FIRST_CONTACT_TIME: Duration = Duration::from_secs(1);
 const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
 /// The number of different causes that one outage of a link logs.
 const MAX_LOGGED_CAUSES: usize = 8;
+/// The backlog is measured after this amount of replies, since that visits every connection.
+const BYTES_PER_MEASUREMENT: usize = 1 << 20;
 
 pub(crate) struct Transport {
     port: Arc<Port>,
@@ -59,6 +63,8 @@ pub(crate) struct Transport {
     room_for_self: Budget,
     /// What the log has said of each link that is down.
     logged: BTreeMap<NodeId, Vec<String>>,
+    backpressure: Backpressure,
+    unmeasured_bytes: Cell<usize>,
     takes_requests: bool,
     has_probe: bool,
 }
@@ -85,6 +91,8 @@ impl Transport {
             from_self,
             room_for_self: Budget::new(MAX_LINE_BYTES),
             logged: BTreeMap::new(),
+            backpressure: Backpressure::default(),
+            unmeasured_bytes: Cell::new(0),
             takes_requests: false,
             has_probe: false,
         }
@@ -118,7 +126,11 @@ impl Transport {
         let Some((connection, id)) = read_inbox(inbox) else { return Ok(()) };
 
         match self.listener.sender(connection) {
-            Some((sender, purpose)) if is_for_client == (purpose == Purpose::Requests) => {
+            Some((sender, Purpose::Requests)) if is_for_client => {
+                self.unmeasured_bytes.update(|bytes| bytes + body.len());
+                sender.send_to_client(Frame::new(Kind::Reply, id, body))
+            }
+            Some((sender, Purpose::Lines | Purpose::Operations)) if !is_for_client => {
                 sender.send(Frame::new(Kind::Reply, id, body))
             }
             _ => Ok(()),
@@ -201,6 +213,14 @@ impl HostTransport for Transport {
             self.for_lines.flush(),
             join_all(accepted.iter().map(|sender| sender.flush()))
         );
+    }
+
+    fn has_room(&mut self) -> bool {
+        if self.backpressure.is_on || self.unmeasured_bytes.get() >= BYTES_PER_MEASUREMENT {
+            self.unmeasured_bytes.set(0);
+            self.backpressure.update(self.opened.elapsed(), self.listener.backlog());
+        }
+        !self.backpressure.is_on
     }
 
     fn is_up(&self) -> bool {

@@ -21,6 +21,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::{
     access::{check_connection, check_kind, check_line, check_listed},
+    backpressure::Backlog,
     certificate::{Certificate, Holder, Role},
     connection::{Connection, Queue, Received, Sender},
     connection_table::{Accepted, ConnectionTable, Handshakes},
@@ -119,6 +120,10 @@ impl Listener {
             *least = peer.remaining().as_secs().min(*least);
         }
         remaining
+    }
+
+    pub(super) fn backlog(&self) -> Backlog {
+        self.shared.state().connections.backlog()
     }
 
     /// Takes the present links to the other members.

@@ -34,7 +34,7 @@ use maelstrom::{__private::once::delays, Error, NodeId, Result};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::{
     select,
-    time::{MissedTickBehavior, interval, timeout},
+    time::{MissedTickBehavior, interval, sleep, timeout},
 };
 use tracing::{info, warn};
 
@@ -62,6 +62,7 @@ use crate::{
 };
 
 const TICK: Duration = Duration::from_millis(100);
+const BACKPRESSURE_PAUSE: Duration = Duration::from_millis(1);
 /// How long a stopping host goes on serving, until the transport and the clients know that it takes no more requests.
 const NOTICE_TIME: Duration = Duration::from_millis(600);
 /// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
@@ -142,10 +143,12 @@ pub async fn run<T: HostTransport>(
 
     let mut host = Supervisor::new(config, open).await?;
     while !host.is_drained() {
+        let has_room = host.transport.has_room();
         let event = select! {
             mail = host.transport.next(host.converter.is_idle()) => Event::Mail(mail),
             (inbox, request) = host.converter.next() => Event::Converted { inbox, request },
-            line = host.node.next_line() => Event::Line(line),
+            line = host.node.next_line(), if has_room => Event::Line(line),
+            () = async { sleep(BACKPRESSURE_PAUSE).await }, if !has_room => continue,
             _ = ticks.tick() => Event::Tick,
             () = signals.next() => Event::Signal,
         };

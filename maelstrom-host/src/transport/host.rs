@@ -21,6 +21,11 @@ pub trait HostTransport {
     /// Refuses the requests that are still on their way, and waits a while for the sent messages to leave.
     async fn close(self);
 
+    /// Whether it takes further output of the node now. Otherwise the host leaves that unread, and soon asks again.
+    fn has_room(&mut self) -> bool {
+        true
+    }
+
     /// Whether it can send to nodes.
     fn is_up(&self) -> bool;
 

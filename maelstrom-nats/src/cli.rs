@@ -99,7 +99,7 @@ struct ConnectionFlags {
 
 /// The program `maelstrom-nats`.
 pub fn main() -> ExitCode {
-    init_logging(env!("CARGO_CRATE_NAME"));
+    let _log = init_logging(env!("CARGO_CRATE_NAME"));
 
     let CommandLine { command, connection } = parse(env::args_os());
     let options = connection.into_options();
@@ -127,7 +127,7 @@ pub fn main() -> ExitCode {
 
 /// The program `nats-host`. It has no flags, so its arguments may begin with a dash.
 pub fn main_of_nats_host() -> ExitCode {
-    init_logging(env!("CARGO_CRATE_NAME"));
+    let _log = init_logging(env!("CARGO_CRATE_NAME"));
 
     let Ok([id, node_ids, data, program]) =
         <[OsString; 4]>::try_from(env::args_os().skip(1).collect::<Vec<_>>())

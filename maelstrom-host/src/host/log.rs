@@ -2,19 +2,18 @@
 
 use std::{
     fmt,
-    io::{self, Write},
     time::{Duration, Instant},
 };
 
 use tracing::warn;
 
-use crate::cli::logging::timestamp;
+use crate::cli::logging::log_for_node;
 
 /// Within this time, a [`RateLimitedLog`] kind repeats no line,
 const QUIET_TIME: Duration = Duration::from_secs(10);
 /// and has at most this many.
 const MAX_RECENT_LINES: usize = 10;
-const MAX_RARE_LINE_CHARS: usize = 1_000;
+const MAX_LINE_CHARS: usize = 1_000;
 
 /// A kind of line that could come with each message, and quote it.
 #[derive(Default)]
@@ -24,7 +23,7 @@ pub struct RateLimitedLog {
 }
 
 /// Passes on a line of the node. Our runtime begins it with the time of day, which would then be there twice.
-pub(super) fn log_of_node(line: &str) {
+pub(super) async fn log_of_node(line: &str) {
     const TIME: &[u8] = b"00:00:00.000000 ";
 
     let fits =
@@ -33,8 +32,7 @@ pub(super) fn log_of_node(line: &str) {
 
     let text = if has_time { &line[TIME.len()..] } else { line };
 
-    // An event of `tracing` would escape the node's colours.
-    io::stderr().write_all(format!("{} {text}\n", timestamp()).as_bytes()).ok();
+    log_for_node(&without_colours(text)).await;
 }
 
 impl RateLimitedLog {
@@ -45,7 +43,7 @@ impl RateLimitedLog {
             return;
         }
 
-        let line = escape(&text.to_string());
+        let line: String = text.to_string().chars().take(MAX_LINE_CHARS).collect();
         if self.recent.iter().all(|(recent, _)| *recent != line) {
             warn!("{line}");
             self.recent.push((line, Instant::now()));
@@ -53,15 +51,18 @@ impl RateLimitedLog {
     }
 }
 
-/// Returns the beginning of a text, in a form that a terminal only displays.
-fn escape(text: &str) -> String {
-    let mut line = String::new();
+/// Many loggers write colours even to a pipe, and their escaped codes would be hard to read.
+fn without_colours(text: &str) -> String {
+    const INTRODUCER: &str = "\u{1b}[";
 
-    for letter in text.chars().take(MAX_RARE_LINE_CHARS) {
-        match letter {
-            '"' | '\'' | '\\' => line.push(letter),
-            _ => line.extend(letter.escape_debug()),
+    let mut pieces = text.split(INTRODUCER);
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+
+    for piece in pieces {
+        match piece.trim_start_matches(|letter| matches!(letter, '0'..='9' | ';')).strip_prefix('m') {
+            Some(rest) => plain.push_str(rest),
+            None => plain.extend([INTRODUCER, piece]),
         }
     }
-    line
+    plain
 }

@@ -2,8 +2,10 @@
 
 use std::{
     collections::BTreeMap,
+    fs,
     future::pending,
     mem::take,
+    path::Path,
     time::{Duration, Instant},
 };
 
@@ -169,7 +171,11 @@ impl Node {
                 config.id,
                 stamp::path(&config.data).display()
             );
-        } else if kind == Kind::Unknown && self.starts == 1 && culprit.is_none() {
+        } else if kind == Kind::Unknown
+            && self.starts == 1
+            && culprit.is_none()
+            && is_unused_and_writable(&config.data)
+        {
             warn!(
                 "{} has not accepted `init`; if it refuses unknown fields, let it ignore `$deployment`",
                 config.id
@@ -343,4 +349,10 @@ impl Node {
         self.pause = (pause * 2).min(LONGEST_PAUSE);
         pause
     }
+}
+
+/// With any other directory, the storage is the likelier cause of a failed start, and the node has named that itself.
+fn is_unused_and_writable(directory: &Path) -> bool {
+    fs::read_dir(directory).is_ok_and(|mut files| files.next().is_none())
+        && tempfile::tempfile_in(directory).is_ok()
 }

@@ -9,6 +9,7 @@ use tokio::time::timeout;
 
 use super::{Operator, STATUS_POLL_TIME};
 use crate::{
+    cli::console::escape,
     rules::{
         Checks, Health, Reports, problems_of_operator,
         report::{NodeState, Report},
@@ -102,8 +103,8 @@ impl Status {
             is_healthy: health.problems.is_empty(),
             leader: reports.leader().map(|report| report.node.clone()),
             nodes,
-            problems: health.problems.iter().map(ToString::to_string).collect(),
-            notes: health.notes.iter().map(ToString::to_string).collect(),
+            problems: health.problems.iter().map(|problem| escape(&problem.to_string())).collect(),
+            notes: health.notes.iter().map(|note| escape(&note.to_string())).collect(),
         }
     }
 }

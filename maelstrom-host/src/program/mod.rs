@@ -151,7 +151,7 @@ enum IssuedRole {
 }
 
 pub fn main() -> ExitCode {
-    logging::init(env!("CARGO_CRATE_NAME"));
+    let _log = logging::init(env!("CARGO_CRATE_NAME"));
     let CommandLine { command, operator } = parse(env::args_os());
 
     match command {

@@ -43,7 +43,7 @@ pub(super) async fn pass_on_log(stderr: impl AsyncRead + Unpin) -> io::Result<()
     let mut stderr = BufReader::new(stderr);
 
     while let Some(line) = read_line(&mut stderr, MAX_LOG_LINE_BYTES).await? {
-        log_of_node(&String::from_utf8_lossy(&line));
+        log_of_node(&String::from_utf8_lossy(&line)).await;
     }
     Ok(())
 }

@@ -118,7 +118,7 @@ async fn a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log() {
         .collect();
     assert_eq!(pauses[..4], ["250ms", "500ms", "1s", "2s"]);
 
-    assert!(log.contains("Z last words\n"));
+    assert!(log.contains("Z node: last words\n"));
     assert_eq!(log.matches("let it ignore `$deployment`").count(), 1);
     assert!(
         log.lines().all(|line| humantime::parse_rfc3339(line.split(' ').next().unwrap()).is_ok()),

@@ -202,7 +202,7 @@ async fn only_a_new_directory_is_made_private(transport: Transport) {
 
     for (id, mode) in [("n1", 0o700), ("n2", 0o750)] {
         service.start(id, "n1,n2");
-        until_logged(&service.log(id), "Z running").await;
+        until_logged(&service.log(id), "Z node: running").await;
 
         assert_eq!(fs::metadata(network.directory.join(id)).unwrap().permissions().mode() & 0o777, mode);
     }

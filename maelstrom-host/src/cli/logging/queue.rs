@@ -1,0 +1,107 @@
+//! The lines on their way to the log. A thread writes them, so a log that nobody reads costs lines, and stops nothing.
+
+use std::{
+    io::Write,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+        mpsc,
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use tokio::time::timeout;
+use tracing::Level;
+
+use crate::transport::budget::{Budget, Reservation};
+
+/// The longest wait for the log's reader.
+const PATIENCE: Duration = Duration::from_millis(500);
+const FLUSH_TIME: Duration = Duration::from_secs(2);
+
+pub(super) struct LogQueue {
+    lines: mpsc::Sender<(String, Reservation)>,
+    /// Each kind of line has its own room, so a talkative node crowds out no line of its host.
+    prompt: Budget,
+    patient: Budget,
+    /// The number of lines that were dropped since the last write.
+    dropped: Arc<AtomicU64>,
+}
+
+impl LogQueue {
+    pub(super) fn start(mut log: impl Write + Send + 'static, max_bytes: usize) -> Self {
+        let (lines, unwritten) = mpsc::channel::<(String, Reservation)>();
+        let dropped = Arc::new(AtomicU64::new(0));
+        let unreported = Arc::clone(&dropped);
+
+        thread::spawn(move || {
+            for (line, _reservation) in unwritten {
+                log.write_all(line.as_bytes()).ok();
+
+                if let count @ 1.. = unreported.swap(0, Ordering::Relaxed) {
+                    let notice = format!("{count} lines were dropped, because the log was not read");
+                    log.write_all(super::line(Level::WARN, &notice).as_bytes()).ok();
+                }
+            }
+        });
+        Self { lines, prompt: Budget::new(max_bytes / 2), patient: Budget::new(max_bytes / 2), dropped }
+    }
+
+    pub(super) fn push(&self, line: String) {
+        self.send(self.prompt.try_reserve(line.len()), line);
+    }
+
+    /// Waits for a reader that is merely slower than the writer, but only once for one that has stopped.
+    pub(super) async fn push_patiently(&self, line: String) {
+        let mut reservation = self.patient.try_reserve(line.len());
+
+        if reservation.is_none() && self.dropped.load(Ordering::Relaxed) == 0 {
+            reservation = timeout(PATIENCE, self.patient.reserve(line.len())).await.ok();
+        }
+        self.send(reservation, line);
+    }
+
+    pub(super) fn flush(&self) {
+        let began = Instant::now();
+
+        while self.prompt.used() + self.patient.used() > 0 && began.elapsed() < FLUSH_TIME {
+            thread::sleep(Duration::from_millis(1));
+        }
+    }
+
+    fn send(&self, reservation: Option<Reservation>, line: String) {
+        match reservation {
+            Some(reservation) => _ = self.lines.send((line, reservation)),
+            None => _ = self.dropped.fetch_add(1, Ordering::Relaxed),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_unread_log_stops_no_writer_and_counts_each_line_that_it_lacks() -> io::Result<()> {
+        let (reader, writer) = io::pipe()?;
+        let queue = LogQueue::start(writer, 4_000);
+        let line = "x".repeat(500) + "\n";
+
+        for _ in 0..5_000 {
+            queue.push(line.clone());
+            queue.push_patiently(line.clone()).await;
+        }
+        drop(queue);
+
+        let log = io::read_to_string(reader)?;
+        let dropped: usize =
+            log.lines().filter_map(|line| line.split(' ').nth(2)?.parse::<usize>().ok()).sum();
+
+        assert!(dropped > 0);
+        assert_eq!(log.matches(&line).count() + dropped, 10_000);
+        Ok(())
+    }
+}

@@ -147,17 +147,18 @@ impl Transport {
 
     fn log_links(&mut self) {
         for (member, state) in self.for_status_polls.states().filter(|(member, _)| **member != self.node) {
-            match &*state {
-                State::Up { .. } if self.logged.remove(member).is_some() => info!("connected to {member}"),
-                State::Down(error) => {
+            match state.failure(member) {
+                _ if matches!(*state, State::New { .. }) => {}
+                Some(failure) => {
                     let causes = self.logged.entry(member.clone()).or_default();
 
-                    if causes.len() < MAX_LOGGED_CAUSES && causes.iter().all(|cause| cause != error.text()) {
-                        warn!("can't reach {}", error.text());
-                        causes.push(error.text().to_owned());
+                    if causes.len() < MAX_LOGGED_CAUSES && !causes.contains(&failure) {
+                        warn!("can't reach {failure}");
+                        causes.push(failure);
                     }
                 }
-                _ => {}
+                None if self.logged.remove(member).is_some() => info!("connected to {member}"),
+                None => {}
             }
         }
     }
@@ -263,7 +264,8 @@ impl HostTransport for Transport {
     }
 
     async fn poll_status(&self) -> Result<()> {
-        let is_connecting = self.for_status_polls.states().any(|(_, state)| matches!(*state, State::New));
+        let is_connecting =
+            self.for_status_polls.states().any(|(_, state)| matches!(*state, State::New { .. }));
         if is_connecting && self.opened.elapsed() < FIRST_CONTACT_TIME {
             return Err(Error::temporarily_unavailable("the host is still connecting"));
         }

@@ -1,8 +1,9 @@
 //! A *link* keeps a connection to one member. Each attempt reads the member's address, and looks up its name, anew.
 //!
-//! After a change of that address or of the own certificate, the old connection serves until the new one is up. A gap could cost an election.
+//! After a change of that address or of the own certificate, the old connection serves until the new one is up, however long that takes.
+//! It ends earlier only if it breaks, or the other side is no longer trusted.
 
-use std::{future::pending, sync::Arc, time::Duration};
+use std::{future::pending, net::SocketAddr, sync::Arc, time::Duration};
 
 use maelstrom::{Error, ErrorCode, NodeId, Result};
 use tokio::{
@@ -28,9 +29,13 @@ use super::{
 const CONNECT_TIME: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
 /// A client pauses longer after this many failures in a row. There may be thousands, and each attempt can cost a host a signature.
-const QUICK_ATTEMPTS: u64 = 50;
+const QUICK_ATTEMPTS: u32 = 50;
 /// That pause, and the one after a failure that somebody has to mend.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
+/// Enough for a resolver to give up on two name servers, and to ask a third.
+const LOOKUP_TIME: Duration = Duration::from_secs(30);
+/// The pause after a failed look-up doubles up to this, since each costs a query for every search domain.
+const MAX_LOOKUP_PAUSE: Duration = Duration::from_secs(5);
 /// How long a connection that was replaced stays open for its replies.
 const DRAIN_TIME: Duration = Duration::from_secs(3);
 
@@ -57,6 +62,12 @@ struct Remote {
     peer: Certificate,
 }
 
+/// Why an attempt to connect has failed.
+struct Failure {
+    error: Error,
+    is_of_lookup: bool,
+}
+
 impl Link {
     /// Runs until nobody watches its state.
     pub(super) async fn run(self) {
@@ -67,49 +78,73 @@ impl Link {
     }
 
     async fn keep_connecting(&self) {
-        let mut next = self.establish().await;
-        let mut failures = 0;
+        let set_down = |error| _ = self.state.send_replace(State::Down(error));
+        let mut established = self.keep_trying(set_down).await;
 
         loop {
-            failures = if next.is_ok() { 0 } else { failures + 1 };
-            let is_urgent = self.hello.purpose != Purpose::Requests || failures <= QUICK_ATTEMPTS;
-
-            next = match next {
-                Ok(established) => self.carry(established).await,
+            established = match self.carry(established).await {
+                Ok(successor) => successor,
                 Err(error) => {
-                    let may_pass = error.code() == ErrorCode::TemporarilyUnavailable;
-                    let was_up = self.state.send_replace(State::Down(error)).sender().is_some();
-
-                    sleep(if was_up || may_pass && is_urgent { PAUSE } else { LONG_PAUSE }).await;
-                    self.establish().await
+                    set_down(error);
+                    sleep(PAUSE).await;
+                    self.keep_trying(set_down).await
                 }
             };
         }
     }
 
-    async fn establish(&self) -> Result<Established> {
+    async fn keep_trying(&self, report: impl Fn(Error)) -> Established {
+        let mut failures = 0_u32;
+
+        loop {
+            let failure = match self.establish().await {
+                Ok(established) => return established,
+                Err(failure) => failure,
+            };
+
+            failures = failures.saturating_add(1);
+            let pause = failure.pause(self.hello.purpose, failures);
+
+            report(failure.error);
+            sleep(pause).await;
+        }
+    }
+
+    async fn establish(&self) -> Result<Established, Failure> {
         if let Some((_, host)) = self.routes.own.as_ref().filter(|(id, _)| *id == self.member) {
             let (near, far) = duplex(SHORT_BYTES);
             host.send(far).ok();
 
-            return self.greet(Connection::new(near), None).await.map_err(|error| self.locate(error, None));
+            return self
+                .greet(Connection::new(near), None)
+                .await
+                .map_err(|error| self.locate(error, None).into());
         }
 
         let contents = self.folder().contents();
         let Some(address) = contents.members.address_of(&self.member) else {
-            return Err(self.locate(Error::temporarily_unavailable("it is no longer listed"), None));
+            return Err(self.locate(Error::temporarily_unavailable("it is no longer listed"), None).into());
         };
 
+        let candidates = look_up(address)
+            .await
+            .map_err(|error| Failure { error: self.locate(error, Some(address)), is_of_lookup: true })?;
+        self.state.send_modify(State::note_lookup);
+
         let handshake = async {
-            let (connection, peer) = self.connect(&contents, address).await?;
+            let (connection, peer) = self.connect(&contents, &candidates).await?;
             self.greet(connection, Some(Remote { address: address.clone(), own: contents.own.clone(), peer }))
                 .await
         };
-        within_handshake_time(handshake).await.map_err(|error| self.locate(error, Some(address)))
+        within_handshake_time(handshake).await.map_err(|error| self.locate(error, Some(address)).into())
     }
 
-    async fn connect(&self, contents: &Contents, address: &Address) -> Result<(Connection, Certificate)> {
-        let socket = open_socket(address).await?;
+    async fn connect(
+        &self,
+        contents: &Contents,
+        candidates: &[SocketAddr],
+    ) -> Result<(Connection, Certificate)> {
+        let socket = open_socket(candidates).await?;
         socket.set_nodelay(true).map_err(explain)?;
 
         let name = MEMBER_NAME.try_into().expect("it is a DNS name");
@@ -151,7 +186,7 @@ impl Link {
             require_reply,
         );
         let mut work = Box::pin(work);
-        self.state.send_replace(State::Up { sender, run });
+        self.state.send_replace(State::Up { sender, run, successor_failure: None });
 
         let next = select! {
             error = &mut work => Err(self.locate(error, remote.as_ref().map(|remote| &remote.address))),
@@ -168,18 +203,23 @@ impl Link {
         let is_current =
             |now: Arc<Contents>| now.own == *own && now.members.address_of(&self.member) == Some(address);
 
-        let change = async {
+        let after_change = async {
             while is_current(self.folder().contents()) {
                 sleep(READ_INTERVAL).await;
             }
+            self.keep_trying(|error| self.state.send_modify(|state| state.note_failed_successor(error))).await
+        };
+
+        let refusal = select! {
+            successor = after_change => return Ok(successor),
+            refusal = self.folder().until_refused(peer, |_| Ok(())) => refusal,
         };
 
         // The other side has usually renewed its certificate, which only a new handshake shows.
-        select! {
-            () = change => {}
-            _ = self.folder().until_refused(peer, |_| Ok(())) => {}
+        match timeout(CONNECT_TIME, self.establish()).await {
+            Ok(outcome) => outcome.map_err(|failure| failure.error),
+            Err(_) => Err(self.locate(refusal, Some(address))),
         }
-        self.establish().await
     }
 
     fn folder(&self) -> &Folder {
@@ -194,6 +234,25 @@ impl Link {
     }
 }
 
+impl Failure {
+    /// `count` is the number of failures in a row.
+    fn pause(&self, purpose: Purpose, count: u32) -> Duration {
+        if self.is_of_lookup {
+            return (PAUSE * 2_u32.saturating_pow(count)).min(MAX_LOOKUP_PAUSE);
+        }
+
+        let may_pass = self.error.code() == ErrorCode::TemporarilyUnavailable;
+        let is_urgent = purpose != Purpose::Requests || count <= QUICK_ATTEMPTS;
+        if may_pass && is_urgent { PAUSE } else { LONG_PAUSE }
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        Self { error, is_of_lookup: false }
+    }
+}
+
 fn require_reply(frame: &Frame) -> Result<bool> {
     match frame.kind {
         Kind::Reply => Ok(true),
@@ -201,10 +260,21 @@ fn require_reply(frame: &Frame) -> Result<bool> {
     }
 }
 
-async fn open_socket(address: &Address) -> Result<TcpStream> {
+async fn look_up(Address { host, port }: &Address) -> Result<Vec<SocketAddr>> {
+    let cause = match timeout(LOOKUP_TIME, lookup_host((host.as_str(), *port))).await {
+        Ok(Ok(candidates)) => return Ok(candidates.collect()),
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => format!("no answer within {LOOKUP_TIME:?}"),
+    };
+    Err(Error::temporarily_unavailable(format_args!(
+        "the look-up of its name has failed ({cause}): check the name and the name servers"
+    )))
+}
+
+async fn open_socket(candidates: &[SocketAddr]) -> Result<TcpStream> {
     let mut failure = Error::temporarily_unavailable("the name has no address");
 
-    for candidate in lookup_host((address.host.as_str(), address.port)).await.map_err(explain)? {
+    for candidate in candidates {
         failure = match timeout(CONNECT_TIME, TcpStream::connect(candidate)).await {
             Ok(Ok(socket)) => return Ok(socket),
             Ok(Err(error)) => explain(error),

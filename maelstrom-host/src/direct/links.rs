@@ -41,10 +41,14 @@ pub(super) struct Links {
 #[derive(Clone)]
 pub(super) enum State {
     /// The first attempt has not ended.
-    New,
+    New {
+        has_address: bool,
+    },
     Up {
         sender: Arc<Sender>,
         run: String,
+        /// Why the connection that a changed folder calls for is not up.
+        successor_failure: Option<Error>,
     },
     Down(Error),
 }
@@ -79,7 +83,7 @@ impl Links {
 
         for member in members {
             self.by_member.entry(member.clone()).or_insert_with(|| {
-                let (state, watched) = watch::channel(State::New);
+                let (state, watched) = watch::channel(State::New { has_address: false });
                 let (routes, hello, replies) =
                     (self.routes.clone(), self.hello.clone(), Arc::clone(&self.replies));
 
@@ -124,6 +128,13 @@ impl Links {
         Ok(())
     }
 
+    /// Waits for the first look-up of each name.
+    pub(super) async fn until_looked_up(&self) {
+        while self.states().any(|(_, state)| matches!(*state, State::New { has_address: false })) {
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
     /// Its code is 14 if each link needs a change of a file, and otherwise 11.
     pub(super) fn why_silent(&self) -> Error {
         let describe = |(member, state): (_, watch::Ref<'_, State>)| {
@@ -150,15 +161,30 @@ impl Links {
 }
 
 impl State {
+    pub(super) fn note_lookup(&mut self) {
+        if let Self::New { has_address } = self {
+            *has_address = true;
+        }
+    }
+
+    pub(super) fn note_failed_successor(&mut self, error: Error) {
+        if let Self::Up { successor_failure, .. } = self {
+            *successor_failure = Some(error);
+        }
+    }
+
     pub(super) fn sender(&self) -> Option<Arc<Sender>> {
         if let Self::Up { sender, .. } = self { Some(Arc::clone(sender)) } else { None }
     }
 
     /// The text begins with the member's name.
-    fn failure(&self, member: &NodeId) -> Option<String> {
+    pub(super) fn failure(&self, member: &NodeId) -> Option<String> {
         match self {
-            Self::New => Some(format!("{member}: it has not answered yet")),
-            Self::Up { .. } => None,
+            Self::New { .. } => Some(format!("{member}: it has not answered yet")),
+            Self::Up { successor_failure, .. } => Some(format!(
+                "{}; only an earlier connection still works",
+                successor_failure.as_ref()?.text()
+            )),
             Self::Down(error) => Some(error.text().to_owned()),
         }
     }

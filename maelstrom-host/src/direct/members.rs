@@ -102,6 +102,9 @@ impl Address {
         let port = port.parse().ok().filter(|port| *port != 0)?;
 
         match text.parse::<SocketAddr>() {
+            Ok(SocketAddr::V6(socket)) if socket.scope_id() != 0 => {
+                Some(Self { host: format!("{}%{}", socket.ip(), socket.scope_id()), port })
+            }
             Ok(socket) => {
                 (!socket.ip().is_unspecified()).then(|| Self { host: socket.ip().to_string(), port })
             }
@@ -140,7 +143,7 @@ mod tests {
 
     #[test]
     fn a_list_is_read_as_people_type_and_save_it() {
-        let entries = ["n2=db.example.org:7400", "n1=[::1]:7401", "n3=127.0.0.1:7402"];
+        let entries = ["n2=db.example.org:7400", "n1=[::1]:7401", "n3=127.0.0.1:7402", "n4=[fe80::1%2]:7400"];
 
         for start in ["", " ", "\u{feff}", "# The members, in order\r\n"] {
             for separator in ["\n", "\r\n", "\r", ", ", "\u{a0}\n\n\t", " # a=b, c\n"] {

@@ -39,6 +39,9 @@ impl Transport {
     pub(crate) async fn connect(routes: Routes) -> Result<Self> {
         let (links, replies) =
             Links::open(routes, Hello { purpose: Purpose::Operations, run: String::new() });
+
+        // A slow name server would otherwise pass for a silent host.
+        links.until_looked_up().await;
         links.until_any_is_up().await?;
 
         let waiting = Waiting::default();
@@ -60,7 +63,7 @@ impl Transport {
         async move {
             let Some(mut link) = link else { return Answer::NoHost };
             let sender = link
-                .wait_for(|state| !matches!(state, State::New))
+                .wait_for(|state| !matches!(state, State::New { .. }))
                 .await
                 .ok()
                 .and_then(|state| state.sender());

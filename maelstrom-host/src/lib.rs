@@ -45,8 +45,9 @@ pub mod __private {
     pub use crate::program::main;
     #[cfg(feature = "hosting")]
     pub use crate::{
-        cli::command_line::{block_on, parse, resolve, split, trim},
+        cli::command_line::{block_on, parse, split, trim},
         cli::exit_status::{of as exit_status_of, of_command as exit_status_of_command},
+        cli::listen_address::ListenAddress,
         cli::logging::init as init_logging,
         gateway::Socket as GatewaySocket,
         host::{HostConfig, RateLimitedLog, Timing, Totals, error_body, run as run_host},

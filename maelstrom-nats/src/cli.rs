@@ -1,11 +1,11 @@
 //! The command lines of `maelstrom-nats`, and of its earlier form `nats-host`.
 
-use std::{env, ffi::OsString, net::SocketAddr, path::PathBuf, process::ExitCode};
+use std::{env, ffi::OsString, path::PathBuf, process::ExitCode};
 
 use clap::{Args, Parser, Subcommand};
 use maelstrom_host::__private::{
-    GatewaySocket, HostConfig, OperatorCommand, Timing, block_on, exit_status_of, exit_status_of_command,
-    init_logging, operate, parse, resolve, run_host, split, trim,
+    GatewaySocket, HostConfig, ListenAddress, OperatorCommand, Timing, block_on, exit_status_of,
+    exit_status_of_command, init_logging, operate, parse, run_host, split, trim,
 };
 use tracing::error;
 
@@ -42,19 +42,19 @@ enum Command {
         #[arg(last = true)]
         arguments: Vec<OsString>,
         /// Serve /metrics for Prometheus, and /healthz, on an address such as 0.0.0.0:9400
-        #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
-        metrics: Option<SocketAddr>,
+        #[arg(long, value_name = "ADDRESS")]
+        metrics: Option<ListenAddress>,
         #[command(flatten)]
         timing: Timing,
     },
     /// Let programs call the service over HTTP, with POST /TYPE
     Gateway {
         /// The address to listen on. Whoever reaches it can call the service
-        #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", value_parser = resolve)]
-        listen: SocketAddr,
+        #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080")]
+        listen: ListenAddress,
         /// Serve /metrics for Prometheus, and /healthz, on an address such as 0.0.0.0:9401
-        #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
-        metrics: Option<SocketAddr>,
+        #[arg(long, value_name = "ADDRESS")]
+        metrics: Option<ListenAddress>,
     },
     #[command(flatten)]
     Operator(OperatorCommand),
@@ -176,12 +176,14 @@ fn main_of_host(config: HostConfig, options: Options) -> ExitCode {
     })
 }
 
-fn main_of_gateway(listen: SocketAddr, metrics: Option<SocketAddr>, options: Options) -> ExitCode {
+fn main_of_gateway(listen: ListenAddress, metrics: Option<ListenAddress>, options: Options) -> ExitCode {
     exit_status_of(options.check(), || {
         let subjects = options.subjects()?;
         let connect = || client::transport::Transport::connect(options);
 
-        block_on(async { GatewaySocket::bind(listen, 0)?.serve(metrics, subjects.service(), connect).await })
+        block_on(async {
+            GatewaySocket::bind(&listen, 0)?.serve(metrics.as_ref(), subjects.service(), connect).await
+        })
     })
 }
 

@@ -3,7 +3,6 @@
 use std::{
     env,
     ffi::{OsStr, OsString},
-    net::{SocketAddr, ToSocketAddrs},
 };
 
 use clap::{Arg, Parser};
@@ -31,12 +30,6 @@ pub fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     // A look-up of a server's name may hang.
     runtime.shutdown_background();
     result
-}
-
-pub fn resolve(address: &str) -> Result<SocketAddr, String> {
-    let mut found =
-        address.to_socket_addrs().map_err(|error| format!("{error}; write it like 127.0.0.1:8080"))?;
-    found.next().ok_or_else(|| "the name has no address".to_owned())
 }
 
 /// Commas separate the ids, or else blanks and line breaks do. A gap between commas stays and is refused, since an id may be missing.

@@ -9,6 +9,8 @@ pub(crate) mod console;
 #[cfg(feature = "hosting")]
 pub(crate) mod exit_status;
 #[cfg(feature = "hosting")]
+pub(crate) mod listen_address;
+#[cfg(feature = "hosting")]
 pub(crate) mod logging;
 #[cfg(feature = "hosting")]
 pub(crate) mod signals;

@@ -5,7 +5,7 @@ mod monitor;
 mod request;
 mod request_limiter;
 
-use std::{net::SocketAddr, pin::pin, sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use hyper::{
@@ -26,7 +26,7 @@ use tracing::{info, warn};
 
 use self::{monitor::Monitor, request::USAGE, request_limiter::RequestLimiter};
 use crate::{
-    cli::signals::Signals,
+    cli::{listen_address::ListenAddress, signals::Signals},
     client::raw::{Finding, RawClient},
     http_server::{JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, response},
     transport::{ClientTransport, budget::Budget},
@@ -67,13 +67,13 @@ pub struct Socket {
 
 impl Socket {
     /// `files_of_host` are the files that a host in the same process needs.
-    pub fn bind(address: SocketAddr, files_of_host: usize) -> Result<Self> {
+    pub fn bind(address: &ListenAddress, files_of_host: usize) -> Result<Self> {
         let signals = Signals::catch()?;
         let max_connections = raise_limit_of_files(files_of_host);
         let server = Server::bind(address, max_connections)?;
 
         info!("listening on http://{}, for up to {max_connections} connections", server.address);
-        if !address.ip().is_loopback() {
+        if !server.address.ip().is_loopback() {
             warn!("whoever reaches this address can call the service, so let only your proxy reach it");
         }
         Ok(Self { server, max_connections, signals })
@@ -82,7 +82,7 @@ impl Socket {
     /// Runs until SIGTERM, SIGINT or SIGHUP. It fails if its options or credentials are wrong.
     pub async fn serve<T: ClientTransport, F: Future<Output = Result<T>>>(
         self,
-        metrics: Option<SocketAddr>,
+        metrics: Option<&ListenAddress>,
         service: &str,
         connect: impl FnOnce() -> F + Clone + Send + 'static,
     ) -> Result<()> {

@@ -23,7 +23,6 @@ mod timing;
 use std::{
     collections::BTreeSet,
     ffi::OsString,
-    net::SocketAddr,
     path::PathBuf,
     process::Command,
     time::{Duration, Instant},
@@ -50,7 +49,7 @@ use self::{
 };
 pub use self::{lines::error_body, log::RateLimitedLog, requests::Totals, timing::Timing};
 use crate::{
-    cli::signals::Signals,
+    cli::{listen_address::ListenAddress, signals::Signals},
     rules::{
         Admission, Decision, Neighbours, Refusal, STATUS_POLL_INTERVAL,
         report::{NodeState, Report, unix_millis},
@@ -83,7 +82,7 @@ pub struct HostConfig {
     pub program: PathBuf,
     pub arguments: Vec<OsString>,
     pub timing: Timing,
-    pub metrics: Option<SocketAddr>,
+    pub metrics: Option<ListenAddress>,
     /// Removes the secrets of the transport from the environment of the node.
     pub hide_secrets: fn(&mut Command),
 }
@@ -183,7 +182,7 @@ impl<T: HostTransport> Supervisor<T> {
             .map_err(|refusal| config.explain(&refusal))?;
 
         let serve = |address| Metrics::serve(address, &service, &config.id);
-        let metrics = config.metrics.map(serve).transpose()?;
+        let metrics = config.metrics.as_ref().map(serve).transpose()?;
 
         let id = format!("{:016x}", rand::random::<u64>());
         let transport = open(&config.id, &id).await?;

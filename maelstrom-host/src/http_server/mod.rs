@@ -14,16 +14,18 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::TokioIo;
-use maelstrom::{__private::http::Answer, Error, ErrorCode, Result};
+use maelstrom::{__private::http::Answer, ErrorCode, Result};
+use rustix::net::sockopt::set_socket_send_buffer_size;
 use tokio::{
     io::{self, AsyncWriteExt},
-    net::{TcpListener, TcpSocket, TcpStream},
+    net::{TcpListener, TcpStream},
     select,
     sync::{Semaphore, watch},
     time::{sleep, timeout},
 };
 
 use self::socket::Socket;
+use crate::cli::listen_address::ListenAddress;
 
 pub(crate) const TEXT: &str = "text/plain; charset=utf-8";
 pub(crate) const JSON: &str = "application/json";
@@ -33,12 +35,11 @@ pub(crate) const MAX_REFUSALS: usize = 32;
 /// The time in which a client has to read more of a response, or to send the head of its next request.
 const IDLE_TIME: Duration = Duration::from_secs(30);
 /// A client's reading shows only when a part of this buffer is free. The system would let it grow to megabytes.
-const SEND_BUFFER_BYTES: u32 = 256 << 10;
+const SEND_BUFFER_BYTES: usize = 256 << 10;
 const MAX_HEAD_BYTES: usize = 16 << 10;
 const LINGER_TIME: Duration = Duration::from_secs(1);
 /// The pause when no connection can be accepted, as when too many files are open.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-const BACKLOG: u32 = 4_096;
 
 pub(crate) type Request = hyper::Request<Incoming>;
 pub(crate) type Response = hyper::Response<Full<Bytes>>;
@@ -58,9 +59,9 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    pub(crate) fn bind(address: SocketAddr, max_connections: usize) -> Result<Self> {
-        let listener = listen(address)
-            .map_err(|error| Error::from(error).context(format_args!("listening on {address}")))?;
+    pub(crate) fn bind(address: &ListenAddress, max_connections: usize) -> Result<Self> {
+        let listener = address.listen()?;
+        set_socket_send_buffer_size(&listener, SEND_BUFFER_BYTES).map_err(io::Error::from)?;
         let address = listener.local_addr()?;
 
         Ok(Self { listener, address, max_connections, idle_time: IDLE_TIME, stop: watch::Sender::new(()) })
@@ -151,15 +152,6 @@ pub(crate) fn health_response(health: Result<(), impl fmt::Display>) -> Response
     }
 }
 
-pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-
-    socket.set_reuseaddr(true)?;
-    socket.set_send_buffer_size(SEND_BUFFER_BYTES)?;
-    socket.bind(address)?;
-    socket.listen(BACKLOG)
-}
-
 /// Returns a whole response, since the library would first wait for a request.
 fn refusal() -> String {
     let Answer { status, json, .. } =
@@ -219,7 +211,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_half_closed_client_gets_a_response_but_no_long_wait() -> Result<()> {
-        let server = Server::bind(([127, 0, 0, 1], 0).into(), 8)?;
+        let server = Server::bind(&ListenAddress::Ip(([127, 0, 0, 1], 0).into()), 8)?;
 
         for (millis, status) in [(50, "HTTP/1.1 200"), (120_000, "HTTP/1.1 504")] {
             let mut response = String::new();
@@ -232,8 +224,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_client_that_reads_slowly_is_not_idle() -> Result<()> {
-        let server =
-            Server { idle_time: Duration::from_secs(5), ..Server::bind(([127, 0, 0, 1], 0).into(), 8)? };
+        let server = Server {
+            idle_time: Duration::from_secs(5),
+            ..Server::bind(&ListenAddress::Ip(([127, 0, 0, 1], 0).into()), 8)?
+        };
         let mut client = ask(&server, Large).await?;
         let mut piece = vec![0; 1 << 20];
 
@@ -246,8 +240,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_client_that_stops_writing_or_reading_loses_its_connection() -> Result<()> {
-        let server =
-            Server { idle_time: Duration::from_millis(50), ..Server::bind(([127, 0, 0, 1], 0).into(), 8)? };
+        let server = Server {
+            idle_time: Duration::from_millis(50),
+            ..Server::bind(&ListenAddress::Ip(([127, 0, 0, 1], 0).into()), 8)?
+        };
 
         for request in ["", "GET / HT", "GET / HTTP/1.1\r\n\r\n"] {
             let mut client = TcpStream::connect(server.address).await?;

@@ -7,7 +7,6 @@ mod templates;
 
 use std::{
     env,
-    net::SocketAddr,
     path::{Path, PathBuf},
     process::ExitCode,
     time::Duration,
@@ -22,9 +21,11 @@ use self::{
 };
 use crate::{
     cli::{
-        command_line::{block_on, parse, resolve},
+        command_line::{block_on, parse},
         console::{print, warn},
-        exit_status, logging,
+        exit_status,
+        listen_address::ListenAddress,
+        logging,
     },
     direct::{certificate::Role, folder::Folder, links::Routes, members::Members, operator::Transport},
     operator::{OperatorCommand, operate},
@@ -58,13 +59,15 @@ enum Command {
     Run {
         /// The member's folder
         folder: PathBuf,
-        #[arg(long, value_name = "DIR", help = "The directory of the node's storage [default: FOLDER/data]")]
+        // Not MAELSTROM_DATA, which a host has always overridden: where that is set, a member would start in another directory.
+        #[arg(long, env = "MAELSTROM_HOST_DATA", value_name = "DIR")]
+        #[arg(help = "The directory of the node's storage [default: FOLDER/data]")]
         data: Option<PathBuf>,
         #[arg(
             help = "Where to accept members, clients and operators [default: the member's port, on all interfaces unless its address is on loopback]"
         )]
-        #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
-        listen: Option<SocketAddr>,
+        #[arg(long, value_name = "ADDRESS")]
+        listen: Option<ListenAddress>,
         #[command(flatten)]
         node: NodeArguments,
     },

@@ -2,7 +2,7 @@
 
 use std::{
     ffi::OsString,
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr},
     path::{Path, PathBuf},
     pin::pin,
     sync::Arc,
@@ -22,7 +22,7 @@ use tokio::{
 use tracing::info;
 
 use crate::{
-    cli::command_line::{block_on, resolve},
+    cli::{command_line::block_on, listen_address::ListenAddress},
     direct::{
         self,
         certificate::Role,
@@ -34,7 +34,6 @@ use crate::{
     },
     gateway,
     host::{self, HostConfig, Timing},
-    http_server::listen,
     operator::operate_single,
     rules::identity::Identity,
     transport::names::{given_name, service_name},
@@ -50,12 +49,12 @@ pub(super) struct NodeArguments {
     /// Its arguments, after `--`
     #[arg(last = true)]
     arguments: Vec<OsString>,
-    /// Where to serve POST /TYPE and /healthz. Whoever reaches this address can call the service
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", value_parser = resolve)]
-    http: SocketAddr,
-    /// Serve /metrics for Prometheus on an address such as 0.0.0.0:9400
-    #[arg(long, value_name = "ADDRESS", value_parser = resolve)]
-    metrics: Option<SocketAddr>,
+    /// Where to serve POST /TYPE and the health checks. Whoever reaches this address can call the service
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", env = "MAELSTROM_HTTP")]
+    http: ListenAddress,
+    /// Serve /metrics and the health checks on an address such as :9400
+    #[arg(long, value_name = "ADDRESS", env = "MAELSTROM_METRICS")]
+    metrics: Option<ListenAddress>,
     #[command(flatten)]
     timing: Timing,
 }
@@ -63,20 +62,18 @@ pub(super) struct NodeArguments {
 pub(super) async fn run_member(
     path: &Path,
     data: Option<PathBuf>,
-    address: Option<SocketAddr>,
+    address: Option<ListenAddress>,
     node: NodeArguments,
 ) -> Result<()> {
     let folder = Folder::open(path, Role::Member)?;
     let contents = folder.contents();
     let own = &contents.own.holder;
 
-    let listener = match address {
-        Some(address) => bind(address),
-        None => bind_for(contents.members.address_of(&own.name).expect("the folder lists its member")),
-    }?;
+    let listed = contents.members.address_of(&own.name).expect("the folder lists its member");
+    let listener = address.unwrap_or_else(|| default_address(listed)).listen()?;
     info!("listening for members, clients and operators on {}", listener.local_addr()?);
 
-    let http = node.http;
+    let http = node.http.clone();
     let data = data.unwrap_or_else(|| path.join("data"));
 
     // Over NATS, a service can have been given the name that stands for none.
@@ -104,7 +101,7 @@ pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()>
     // A directory that another host has used keeps its names.
     let (service, id) =
         Identity::read(&data)?.map_or((None, "n1".into()), |identity| (identity.service, identity.node));
-    let http = node.http;
+    let http = node.http.clone();
 
     run(node.into_config(service, id.clone(), vec![id], data), http, None).await
 }
@@ -124,7 +121,7 @@ impl NodeArguments {
     }
 }
 
-async fn run(config: HostConfig, http: SocketAddr, network: Option<(TcpListener, Folder)>) -> Result<()> {
+async fn run(config: HostConfig, http: ListenAddress, network: Option<(TcpListener, Folder)>) -> Result<()> {
     let (streams, own) = mpsc::unbounded_channel();
     let routes = Routes {
         folder: network.as_ref().map(|(_, folder)| folder.clone()),
@@ -153,11 +150,11 @@ async fn run(config: HostConfig, http: SocketAddr, network: Option<(TcpListener,
 }
 
 /// It has a thread of its own, so reading HTTP takes no time from the loop that carries heartbeats.
-async fn run_gateway(address: SocketAddr, service: String, routes: Routes) -> Result<()> {
+async fn run_gateway(address: ListenAddress, service: String, routes: Routes) -> Result<()> {
     let (ending, ended) = oneshot::channel();
 
     let serve = async move || {
-        let socket = gateway::Socket::bind(address, MAX_FILES).map_err(|error| error.context("`--http`"))?;
+        let socket = gateway::Socket::bind(&address, MAX_FILES).map_err(|error| error.context("`--http`"))?;
         socket.serve(None, &service, || direct::client::Transport::connect(routes)).await
     };
     thread::Builder::new().name("maelstrom-gateway".to_owned()).spawn(|| ending.send(block_on(serve())))?;
@@ -166,16 +163,12 @@ async fn run_gateway(address: SocketAddr, service: String, routes: Routes) -> Re
 }
 
 /// Listens on all interfaces, since the listed address may be that of a router. An address of loopback stays on loopback.
-fn bind_for(listed: &Address) -> Result<TcpListener> {
-    let bind_at = |ip: IpAddr| bind((ip, listed.port).into());
+fn default_address(listed: &Address) -> ListenAddress {
+    let at = |ip: IpAddr| ListenAddress::Ip((ip, listed.port).into());
 
     match listed.loopback() {
-        Some(ip) => bind_at(ip),
-        None if listed.host.parse::<Ipv4Addr>().is_ok() => bind_at(Ipv4Addr::UNSPECIFIED.into()),
-        None => bind_at(Ipv6Addr::UNSPECIFIED.into()).or_else(|_| bind_at(Ipv4Addr::UNSPECIFIED.into())),
+        Some(ip) => at(ip),
+        None if listed.host.parse::<Ipv4Addr>().is_ok() => at(Ipv4Addr::UNSPECIFIED.into()),
+        None => ListenAddress::all_interfaces(listed.port),
     }
-}
-
-fn bind(address: SocketAddr) -> Result<TcpListener> {
-    listen(address).map_err(|error| Error::from(error).context(format_args!("listening on {address}")))
 }

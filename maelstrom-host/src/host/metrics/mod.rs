@@ -3,7 +3,7 @@
 mod requests;
 mod site;
 
-use std::{net::SocketAddr, sync::Arc};
+use std::sync::Arc;
 
 use maelstrom::Result;
 use maelstrom_admin::{Role, Status};
@@ -18,6 +18,7 @@ use tracing::info;
 pub(super) use self::requests::RequestMetrics;
 use self::site::{Health, MetricsSite};
 use crate::{
+    cli::listen_address::ListenAddress,
     http_server::Server,
     rules::{check_health, report::Report},
 };
@@ -54,7 +55,7 @@ pub(super) struct Metrics {
 }
 
 impl Metrics {
-    pub(super) fn serve(address: SocketAddr, service: &str, node: &str) -> Result<Self> {
+    pub(super) fn serve(address: &ListenAddress, service: &str, node: &str) -> Result<Self> {
         let metrics = Self::new(service, node);
         let site = MetricsSite { registry: metrics.registry.clone(), health: metrics.health.subscribe() };
         let server = Server::bind(address, MAX_CONNECTIONS)?;

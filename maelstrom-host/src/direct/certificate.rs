@@ -7,7 +7,10 @@ use std::{
 
 use maelstrom::{Error, Result};
 use tokio_rustls::rustls::pki_types::CertificateDer;
-use x509_parser::{parse_x509_certificate, x509::AttributeTypeAndValue};
+use x509_parser::{
+    parse_x509_certificate,
+    x509::{AttributeTypeAndValue, X509Name},
+};
 
 /// The DNS name in each member's certificate. No address is in there, so a member can move.
 pub(crate) const MEMBER_NAME: &str = "member.maelstrom.invalid";
@@ -31,6 +34,8 @@ pub(crate) struct Certificate {
     pub(crate) der: CertificateDer<'static>,
     pub(crate) holder: Holder,
     pub(crate) expiry: SystemTime,
+    /// The name of its authority.
+    pub(crate) issuer: String,
 }
 
 impl Role {
@@ -64,7 +69,8 @@ impl Certificate {
         let seconds = parsed.validity().not_after.timestamp().try_into().unwrap_or_default();
         let expiry = UNIX_EPOCH + Duration::from_secs(seconds);
 
-        Ok(Self { der: der.clone().into_owned(), holder: Holder { service, role, name }, expiry })
+        let issuer = name_of(parsed.issuer());
+        Ok(Self { issuer, der: der.clone().into_owned(), holder: Holder { service, role, name }, expiry })
     }
 
     /// Returns the certificate with which the other side has completed a handshake.
@@ -81,6 +87,14 @@ impl fmt::Display for Holder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the {} `{}`", self.role.name(), self.name)
     }
+}
+
+pub(crate) fn name_of_authority(der: &CertificateDer<'_>) -> Result<String, impl fmt::Display + use<>> {
+    parse_x509_certificate(der).map(|(_, parsed)| name_of(parsed.subject()))
+}
+
+fn name_of(subject: &X509Name<'_>) -> String {
+    first_text(subject.iter_common_name()).unwrap_or_else(|| subject.to_string())
 }
 
 pub(crate) fn first_text<'a>(

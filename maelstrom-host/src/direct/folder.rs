@@ -23,10 +23,12 @@ use tokio_rustls::rustls::{
 use tracing::{info, warn};
 
 use super::{
-    certificate::{Certificate, Role},
+    certificate::{Certificate, Role, name_of_authority},
     handshake::explain_tls,
     members::Members,
 };
+#[cfg(feature = "cli")]
+use crate::rules::Trust;
 
 /// A certificate and its key. They share a file, so that a renewal replaces both at once.
 pub(crate) const IDENTITY: &str = "identity.pem";
@@ -49,6 +51,8 @@ struct State {
 pub(crate) struct Contents {
     pub(crate) own: Certificate,
     pub(crate) members: Members,
+    /// The names of those that it trusts, oldest first.
+    authorities: Vec<String>,
     pub(super) connecting: Arc<ClientConfig>,
     pub(super) accepting: Arc<ServerConfig>,
     verifier: Arc<dyn ClientCertVerifier>,
@@ -86,6 +90,12 @@ impl Folder {
 
     pub(crate) fn contents(&self) -> Arc<Contents> {
         Arc::clone(&self.0.borrow().contents)
+    }
+
+    #[cfg(feature = "cli")]
+    pub(super) fn trust(&self) -> Trust {
+        let contents = self.contents();
+        Trust { authorities: contents.authorities.clone(), issuer: contents.own.issuer.clone() }
     }
 
     pub(super) fn failure(&self) -> Option<String> {
@@ -167,6 +177,7 @@ impl Contents {
 
         let contents = Self {
             own,
+            authorities: read_authorities(&authorities, &files.authorities)?,
             members: listed,
             connecting: connecting.into(),
             accepting: accepting.into(),
@@ -216,6 +227,12 @@ pub(crate) fn read_certificate(path: &Path, pem: &str) -> Result<Certificate> {
     let der = CertificateDer::from_pem_slice(pem.as_bytes())
         .map_err(|error| wrong(path)(format!("reading its certificate: {error}")))?;
     Certificate::read(&der).map_err(|error| error.context(path.display()))
+}
+
+/// Returns their names.
+pub(crate) fn read_authorities(path: &Path, pem: &str) -> Result<Vec<String>> {
+    let certificates = CertificateDer::pem_slice_iter(pem.as_bytes());
+    certificates.map(|der| name_of_authority(&der.map_err(wrong(path))?).map_err(wrong(path))).collect()
 }
 
 pub(crate) fn wrong<E: fmt::Display>(file: &Path) -> impl Fn(E) -> Error {

@@ -83,10 +83,10 @@ pub(super) fn explain_tls(error: &rustls::Error) -> Error {
 
     Error::abort(match error {
         InvalidCertificate(UnknownIssuer) => {
-            "its certificate is from an unknown authority: use folders of one `setup`, with the latest files"
+            "its certificate is from an unknown authority: copy the latest folders of one `setup` to both sides"
         }
         AlertReceived(UnknownCA) => {
-            "it does not know the authority of this side's certificate: use folders of one `setup`, with the latest files"
+            "it does not know the authority of this side's certificate: copy the latest folders of one `setup` to both sides"
         }
         InvalidCertificate(ExpiredContext { .. }) => {
             "its certificate has expired: run `renew`, and copy the folders again"

@@ -238,7 +238,7 @@ impl HostTransport for Transport {
         let mut certificates = self.listener.certificates();
         certificates.insert(self.node.to_string(), folder.contents().own.remaining().as_secs());
 
-        Some(Network { links, certificates, folder_failure: folder.failure() })
+        Some(Network { links, certificates, folder_failure: folder.failure(), trust: Some(folder.trust()) })
     }
 
     async fn send_to_node(&self, ToNode { receiver, line, number, is_replicated }: ToNode<'_>) -> Result<()> {

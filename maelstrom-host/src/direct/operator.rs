@@ -18,11 +18,15 @@ use tokio::{select, sync::oneshot, time::sleep};
 
 use super::{
     connection::Received,
+    folder::Folder,
     frame::{Frame, Kind},
     handshake::{Hello, Purpose},
     links::{Links, Routes, State},
 };
-use crate::transport::{Answer, OperatorTransport};
+use crate::{
+    rules::Trust,
+    transport::{Answer, OperatorTransport},
+};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -31,12 +35,14 @@ type Waiting = Arc<Mutex<HashMap<(NodeId, u64), oneshot::Sender<Bytes>>>>;
 
 pub(crate) struct Transport {
     links: Links,
+    trust: Option<Trust>,
     waiting: Waiting,
     last_id: Cell<u64>,
 }
 
 impl Transport {
     pub(crate) async fn connect(routes: Routes) -> Result<Self> {
+        let trust = routes.folder.as_ref().map(Folder::trust);
         let (links, replies) =
             Links::open(routes, Hello { purpose: Purpose::Operations, run: String::new() });
 
@@ -46,7 +52,7 @@ impl Transport {
 
         let waiting = Waiting::default();
         tokio::spawn(deliver(replies, Arc::clone(&waiting)));
-        Ok(Self { links, waiting, last_id: Cell::new(0) })
+        Ok(Self { links, trust, waiting, last_id: Cell::new(0) })
     }
 
     /// Sends a frame once the first attempt to connect has ended.
@@ -121,6 +127,10 @@ impl OperatorTransport for Transport {
 
     fn links(&self) -> Option<BTreeMap<NodeId, Option<String>>> {
         Some(self.links.failures())
+    }
+
+    fn trust(&self) -> Option<Trust> {
+        self.trust.clone()
     }
 
     fn ways(&self) -> usize {

@@ -11,7 +11,7 @@ use super::{Operator, STATUS_POLL_TIME};
 use crate::{
     cli::console::escape,
     rules::{
-        Checks, Health, Reports, problems_of_operator,
+        Checks, Health, OperatorView, Reports, Trust,
         report::{NodeState, Report},
     },
     transport::OperatorTransport,
@@ -47,6 +47,8 @@ struct Row {
     program: Option<String>,
     program_version: Option<u32>,
     data_version: Option<u32>,
+    /// Those that its host trusts.
+    authorities: Option<Vec<String>>,
 }
 
 /// The most precise word for a node.
@@ -75,11 +77,8 @@ impl<T: OperatorTransport> Operator<T> {
             checks.insert(node, check);
         }
 
-        let mut health = Health::of(&reports, &checks);
-        if let Some(links) = self.transport.links() {
-            health.problems.extend(problems_of_operator(&reports, &links));
-        }
-        Ok(Status::of(&reports, &health))
+        let view = OperatorView { checks, links: self.transport.links(), trust: self.transport.trust() };
+        Ok(Status::of(&reports, &Health::of(&reports, Some(&view))))
     }
 
     /// A check may take long, so only a member that has just answered is waited for.
@@ -131,6 +130,7 @@ impl Row {
             program: program.map(|program| program.name.clone()),
             program_version: program.map(|program| program.version),
             data_version: member.and_then(|member| member.data_version),
+            authorities: report.and_then(Trust::of).map(|trust| trust.authorities.clone()),
         }
     }
 

@@ -14,7 +14,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject};
 use x509_parser::parse_x509_certificate;
 
 use crate::direct::{
-    certificate::{Certificate, Holder, MEMBER_NAME, Role, first_text},
+    certificate::{Holder, MEMBER_NAME, Role, first_text},
     folder::{read_text, wrong},
 };
 
@@ -27,7 +27,7 @@ pub(super) struct Authority {
     /// In PEM.
     pub(super) certificate: String,
     /// It is random, so that another authority is unknown, and not a forger.
-    name: String,
+    pub(super) name: String,
     key: KeyPair,
 }
 
@@ -89,12 +89,6 @@ impl Authority {
         let issuer = Issuer::new(own_parameters(&self.service, &self.name), &self.key);
 
         Ok(parameters.signed_by(&key, &issuer).map_err(Error::crash)?.pem() + &key.serialize_pem())
-    }
-
-    pub(super) fn is_issuer_of(&self, certificate: &Certificate) -> bool {
-        parse_x509_certificate(&certificate.der).is_ok_and(|(_, parsed)| {
-            first_text(parsed.issuer().iter_common_name()).as_ref() == Some(&self.name)
-        })
     }
 }
 

@@ -3,11 +3,12 @@
 //! Each command checks everything before it writes, replaces files only whole, and can be repeated after an interruption.
 
 use std::{
+    collections::BTreeSet,
     fs::{self, File, Permissions},
     io::{self, Write},
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use maelstrom::{Error, Result};
@@ -17,7 +18,7 @@ use super::{authority::Authority, templates};
 use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
-        folder::{AUTHORITIES, IDENTITY, MEMBERS, read_certificate, read_text, wrong},
+        folder::{AUTHORITIES, IDENTITY, MEMBERS, read_authorities, read_certificate, read_text, wrong},
         members::{Members, check_name},
     },
     transport::names::service_name,
@@ -77,6 +78,15 @@ impl Setup {
         let own = |name| path.join(AUTHORITY).join(name);
         let authority = Authority::read(&own(IDENTITY))?;
         let trusted = read_text(&own(AUTHORITIES))?;
+
+        // Each command would write it over the sound ones.
+        if !read_authorities(&own(AUTHORITIES), &trusted)?.contains(&authority.name) {
+            return Err(wrong(&own(AUTHORITIES))(format!(
+                "it lacks `{}`, and nothing was changed: copy this file from another folder",
+                authority.name
+            )));
+        }
+
         let members = read_text(&own(MEMBERS))?
             .parse()
             .map_err(|error: Error| error.context(own(MEMBERS).display()))?;
@@ -96,7 +106,17 @@ impl Setup {
                 folders.push((folder, certificate));
             }
         }
+
+        folders.sort_by(|one, other| one.0.cmp(&other.0));
         Ok(Self { path: path.to_owned(), authority, trusted, members, folders })
+    }
+
+    pub(super) fn certificates(&self) -> impl Iterator<Item = &Certificate> {
+        self.folders.iter().map(|(_, certificate)| certificate)
+    }
+
+    pub(super) fn first_expiry(&self) -> Option<SystemTime> {
+        self.certificates().map(|certificate| certificate.expiry).min()
     }
 
     /// Creates a folder.
@@ -138,19 +158,21 @@ impl Setup {
         Ok(())
     }
 
-    /// Lets all trust a new authority too, which signs from now on.
-    pub(super) fn add_authority(&mut self) -> Result<()> {
+    /// Lets all trust a new authority too, which signs from now on. Returns its name.
+    pub(super) fn add_authority(&mut self) -> Result<String> {
         let new = Authority::create(&self.authority.service)?;
 
         self.trusted = format!("{}\n{}", self.trusted.trim_end(), new.certificate);
         self.write_all_lists()?;
 
-        write(&self.path.join(AUTHORITY).join(IDENTITY), &new.to_pem())
+        write(&self.path.join(AUTHORITY).join(IDENTITY), &new.to_pem())?;
+        Ok(new.name)
     }
 
-    pub(super) fn drop_old_authorities(&mut self) -> Result<()> {
+    /// Returns their names.
+    pub(super) fn drop_old_authorities(&mut self) -> Result<Vec<String>> {
         if let Some((folder, _)) =
-            self.folders.iter().find(|(_, certificate)| !self.authority.is_issuer_of(certificate))
+            self.folders.iter().find(|(_, certificate)| certificate.issuer != self.authority.name)
         {
             return Err(Error::precondition_failed(format_args!(
                 "{} still has a certificate of an old authority: first run `renew`, and copy the folders",
@@ -158,8 +180,27 @@ impl Setup {
             )));
         }
 
+        let old = self.old_authorities();
+        if old.is_empty() {
+            return Err(Error::precondition_failed(
+                "nothing was dropped, since the folders trust only one authority. All its keys still work, even after `renew`: \
+                 to revoke them, begin with `add-authority`",
+            ));
+        }
+
         self.trusted.clone_from(&self.authority.certificate);
-        self.write_all_lists()
+        self.write_all_lists()?;
+        Ok(old.into_iter().collect())
+    }
+
+    /// After an interrupted command, only some folders may trust them. A file that can't be read trusts nobody.
+    fn old_authorities(&self) -> BTreeSet<String> {
+        let folders =
+            self.folders.iter().map(|(folder, _)| folder.clone()).chain([self.path.join(AUTHORITY)]);
+        let files = folders.map(|folder| folder.join(AUTHORITIES));
+        let names = files.filter_map(|file| read_authorities(&file, &read_text(&file).ok()?).ok()).flatten();
+
+        names.filter(|name| *name != self.authority.name).collect()
     }
 
     fn write_all_lists(&self) -> Result<()> {

@@ -71,6 +71,9 @@ pub(crate) enum Fault {
     OutOfContact,
     Behind,
     Idle,
+    LacksAuthority(String),
+    OldCertificate,
+    TrustsDropped(String),
 }
 
 #[derive(Debug)]
@@ -79,6 +82,9 @@ pub(crate) enum Note {
     DifferentNames,
     MissingServers(MissingServers),
     NoMember(NodeId),
+    SilentOutsider(NodeId),
+    OldAuthority { is_renewed: bool },
+    UnknownTrust(NodeId),
     Expiring { holder: String, remaining_s: u64 },
     // No problem, since the upgrade that mends them waits for `status` to succeed.
     FailingTimers(NodeId, FailingTimers),
@@ -209,6 +215,15 @@ impl Fault {
             Self::OutOfContact => "has not heard from the leader lately: wait, or check its network",
             Self::Behind => "has not caught up with the leader: wait, or check its network",
             Self::Idle => "takes no requests: see its log",
+            Self::LacksAuthority(name) => {
+                &format!("does not trust the new `{name}` yet: copy its folder again")
+            }
+            Self::OldCertificate => {
+                "still has a certificate from an old authority: after `renew`, copy its folder again"
+            }
+            Self::TrustsDropped(name) => &format!(
+                "still trusts the dropped `{name}`, and so accepts revoked keys: copy its folder again, or stop its host"
+            ),
         };
         text.to_owned()
     }
@@ -247,6 +262,21 @@ impl fmt::Display for Note {
                 remaining_s / 86_400,
                 remaining_s % 86_400 / 3_600
             ),
+            Self::SilentOutsider(node) => write!(
+                f,
+                "{node} is listed, but is no member and does not answer: if it was removed, stop its host, which may accept revoked keys"
+            ),
+            Self::OldAuthority { is_renewed } => write!(
+                f,
+                "the keys of an old authority still work: once all clients and operators have their latest folders, run `{}`",
+                if *is_renewed { "drop-old-authorities" } else { "renew" }
+            ),
+            Self::UnknownTrust(node) => {
+                write!(
+                    f,
+                    "the host of {node} has an earlier release, which does not say whether it accepts revoked keys: upgrade it"
+                )
+            }
             Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
             Self::FailingTimers(node, timers) => {
                 write!(

@@ -1,4 +1,6 @@
 //! The verdict of `status`. A service is healthy only if each member has the data on its disk, has a vote, and could lead.
+//!
+//! Each host applies the same rules to the reports that it has, for `/readyz` and for its alert.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,6 +12,7 @@ use super::{
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
     findings::{Fault, MissingServers, Note, Problem},
     network,
+    trust::{self, Trust},
 };
 use crate::rules::report::{NodeState, Report, Servers};
 
@@ -18,6 +21,15 @@ const USUAL_LAG: u64 = 100;
 
 /// The members' replies to `CheckData`.
 pub(crate) type Checks = BTreeMap<NodeId, DataCheck>;
+
+/// What only an operator knows.
+#[derive(Default)]
+pub(crate) struct OperatorView {
+    pub(crate) checks: Checks,
+    /// What is wrong with its own link to each listed host.
+    pub(crate) links: Option<BTreeMap<NodeId, Option<String>>>,
+    pub(crate) trust: Option<Trust>,
+}
 
 pub(crate) struct Health {
     pub(crate) problems: Vec<Problem>,
@@ -28,7 +40,7 @@ pub(crate) struct Health {
 impl Health {
     /// Returns the members that have to check the data. A check is work for a member, so a service in trouble is spared.
     pub(crate) fn to_check(reports: &Reports) -> Vec<NodeId> {
-        let problems = Self::of(reports, &Checks::new()).problems;
+        let problems = Self::of(reports, None).problems;
         if !problems.iter().all(|problem| {
             matches!(problem, Problem::Node(_, Fault::Unfit | Fault::Unchecked) | Problem::LastServer(_))
         }) {
@@ -43,12 +55,15 @@ impl Health {
             .collect()
     }
 
-    pub(crate) fn of(reports: &Reports, checks: &Checks) -> Self {
+    /// Without an operator's checks, a member's own latest check of the data counts.
+    pub(crate) fn of(reports: &Reports, operator: Option<&OperatorView>) -> Self {
         // All other advice would take the side of one of them.
         if let Some(problem) = two_services(reports) {
             return Self { problems: vec![problem], notes: Vec::new() };
         }
 
+        let nothing = OperatorView::default();
+        let OperatorView { checks, links, trust } = operator.unwrap_or(&nothing);
         let mut problems = problems_of_service(reports);
 
         let silent = reports.expected().into_iter().filter(|name| reports.of(name).is_none());
@@ -60,8 +75,10 @@ impl Health {
         }
 
         problems.extend(network::problems(reports));
+        problems.extend(links.iter().flat_map(|links| network::problems_of_operator(reports, links)));
+        problems.extend(trust::problems(reports, trust.as_ref()));
 
-        if problems.is_empty() {
+        if problems.is_empty() && operator.is_some() {
             let unchecked = reports
                 .0
                 .iter()
@@ -71,6 +88,18 @@ impl Health {
 
         let mut notes = notes(reports, checks);
         notes.extend(network::notes(reports));
+        notes.extend(trust::notes(reports, problems.is_empty()));
+
+        let is_silent_outsider =
+            |name: &&NodeId| reports.of(name).is_none() && !reports.expected().contains(*name);
+        notes.extend(
+            links
+                .iter()
+                .flat_map(BTreeMap::keys)
+                .filter(is_silent_outsider)
+                .cloned()
+                .map(Note::SilentOutsider),
+        );
 
         for missing in missing_servers(reports) {
             // As with members, whoever has fewer than three gets only a note.

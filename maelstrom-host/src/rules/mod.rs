@@ -1,5 +1,5 @@
-//! What hosts and operators conclude from the reports of all hosts. Nothing here does input or output, or reads a clock, so `tests` can
-//! run generated histories of an operator's slips.
+//! What hosts and operators conclude from the reports of all hosts. No rule does input or output, or reads a clock, so `tests` can
+//! run generated histories of an operator's slips. `report.rs`, `identity.rs` and `failing_timers.rs` have the facts that the rules use.
 //!
 //! | File | Question |
 //! | --- | --- |
@@ -8,6 +8,8 @@
 //! | `reports.rs` | Who leads, and may a cluster be created or a node be added? |
 //! | `serving.rs` | Would a client of this host be served? |
 //! | `network.rs` | Can the members reach each other, and for how long do their certificates last? |
+//! | `trust.rs` | Has each host followed a change of the authority? |
+//! | `crashes.rs` | Which request or timer is to blame for a crash? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;
@@ -24,14 +26,16 @@ mod reports;
 mod serving;
 #[cfg(test)]
 mod tests;
+mod trust;
 
-#[cfg(feature = "cli")]
-pub(crate) use self::reports::ID_RULE;
 pub(crate) use self::{
     admission::{Admission, Contents, Decision, Refusal},
-    health::{Checks, Health},
+    health::{Checks, Health, OperatorView},
     neighbours::{Neighbours, STATUS_POLL_INTERVAL},
-    network::{problems_of_operator, require_links},
+    network::require_links,
     reports::{HOW_TO_START_OVER, Reports},
     serving::{check_health, check_readiness},
+    trust::Trust,
 };
+#[cfg(feature = "cli")]
+pub(crate) use self::{network::EXPIRY_WARNING_S, reports::ID_RULE};

@@ -10,7 +10,7 @@ use super::{
 };
 
 /// As in the alert.
-const EXPIRY_WARNING_S: u64 = 30 * 86_400;
+pub(crate) const EXPIRY_WARNING_S: u64 = 30 * 86_400;
 const OPERATOR: &str = "this command";
 
 /// A member that can't reach another might not be able to lead. Hosts with the same finding share a problem.
@@ -41,7 +41,7 @@ pub(super) fn problems(reports: &Reports) -> Vec<Problem> {
 }
 
 /// Says why the operator has no report of some members.
-pub(crate) fn problems_of_operator(
+pub(super) fn problems_of_operator(
     reports: &Reports,
     links: &BTreeMap<NodeId, Option<String>>,
 ) -> Vec<Problem> {

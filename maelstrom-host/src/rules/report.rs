@@ -9,7 +9,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
 use serde::{Deserialize, Serialize};
 
-use crate::rules::{crashes::Work, failing_timers::FailingTimers, identity::Lineage};
+use crate::rules::{Trust, crashes::Work, failing_timers::FailingTimers, identity::Lineage};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Report {
@@ -54,6 +54,8 @@ pub struct Network {
     pub(crate) certificates: BTreeMap<String, u64>,
     /// Why it can't use the files that are now in its folder.
     pub(crate) folder_failure: Option<String>,
+    /// A host of an earlier release does not tell.
+    pub(crate) trust: Option<Trust>,
 }
 
 /// The servers through which a host could be reached.

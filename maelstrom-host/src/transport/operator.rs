@@ -6,6 +6,8 @@ use bytes::Bytes;
 use futures_util::stream::LocalBoxStream;
 use maelstrom::{Error, NodeId, Result};
 
+use crate::rules::Trust;
+
 pub trait OperatorTransport {
     /// What a command says while it waits for its connection.
     const UNCONNECTED: &str;
@@ -29,6 +31,11 @@ pub trait OperatorTransport {
 
     /// If it connects to each member itself, returns what is wrong with each of those links.
     fn links(&self) -> Option<BTreeMap<NodeId, Option<String>>> {
+        None
+    }
+
+    /// Returns whom the operator trusts, if it has a folder.
+    fn trust(&self) -> Option<Trust> {
         None
     }
 

@@ -213,7 +213,8 @@ fn findings(change: impl Fn([&mut maelstrom_admin::Status; 2])) -> (String, Stri
     let reports = Reports(reports);
     let checks =
         Health::to_check(&reports).into_iter().map(|node| (node, DataCheck { is_fit: true, age_s: 0 }));
-    let Health { problems, notes } = Health::of(&reports, &checks.collect());
+    let view = super::OperatorView { checks: checks.collect(), ..Default::default() };
+    let Health { problems, notes } = Health::of(&reports, Some(&view));
     (problems.iter().map(ToString::to_string).collect(), notes.iter().map(ToString::to_string).collect())
 }
 
@@ -300,7 +301,7 @@ fn a_restore_is_advised_only_if_all_hosts_answer() {
 
         let are_all_unfit =
             reports.0.iter().all(|report| report.member.as_ref().unwrap().is_fit == Some(false));
-        let problems = Health::of(&reports, &super::Checks::new()).problems;
+        let problems = Health::of(&reports, None).problems;
         let is_advised = problems.iter().any(|problem| problem.to_string().contains("restore"));
 
         assert_eq!(is_advised, reports.0.len() == 3 && (lost_disks >= 2 || are_all_unfit), "{problems:?}");

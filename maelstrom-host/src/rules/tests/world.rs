@@ -7,7 +7,7 @@ use maelstrom_admin::{DataCheck, Program, Role, Seat, Status};
 
 use super::former;
 use crate::rules::{
-    Admission, Contents, Health, Neighbours, Refusal, Reports,
+    Admission, Contents, Health, Neighbours, OperatorView, Refusal, Reports,
     identity::{Identity, Lineage},
     report::{NodeState, Report},
 };
@@ -174,7 +174,8 @@ impl World {
             let is_fit = self.of(service).all(|host| host.unit.node != node || host.unit.build != Build::Old);
             (node, DataCheck { is_fit, age_s: 0 })
         };
-        Health::of(&reports, &Health::to_check(&reports).into_iter().map(check).collect())
+        let checks = Health::to_check(&reports).into_iter().map(check).collect();
+        Health::of(&reports, Some(&OperatorView { checks, ..OperatorView::default() }))
     }
 
     pub(super) fn of(&self, service: &str) -> impl Iterator<Item = &Host> {

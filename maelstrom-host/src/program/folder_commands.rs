@@ -1,0 +1,255 @@
+//! The commands that change the directory of `setup`. Each says what it has changed, when the certificates expire, and what comes next.
+
+use std::{
+    path::{Path, PathBuf},
+    time::{Duration, SystemTime},
+};
+
+use clap::{Args, Subcommand, ValueEnum};
+use humantime::{format_duration, format_rfc3339_seconds};
+use maelstrom::Result;
+
+use super::{authority, setup::Setup};
+use crate::{
+    cli::console::{print, warn},
+    direct::{
+        certificate::{Certificate, Role},
+        members::Members,
+    },
+    rules::{EXPIRY_WARNING_S, ID_RULE},
+};
+
+const COPY: &str = "Copy the folders to their machines again, and go on only when `status` succeeds.";
+
+#[derive(Subcommand)]
+pub(super) enum FolderCommand {
+    /// Create an authority, and a folder for each member, a client and an operator
+    Setup {
+        /// The directory to create
+        directory: PathBuf,
+        #[command(flatten)]
+        members: MemberList,
+        #[arg(
+            long,
+            value_name = "NAME",
+            help = "The name of the service [default: the name of the directory]"
+        )]
+        service: Option<String>,
+        #[command(flatten)]
+        validity: Validity,
+    },
+    /// Replace the members' addresses in all folders, and create a folder for each new member
+    SetAddresses {
+        /// The directory of `setup`
+        directory: PathBuf,
+        #[command(flatten)]
+        members: MemberList,
+        #[command(flatten)]
+        validity: Validity,
+    },
+    /// Create the folder of another client or operator
+    Issue {
+        /// The directory of `setup`
+        directory: PathBuf,
+        /// What the folder is for
+        role: IssuedRole,
+        /// The name of the new folder
+        name: String,
+        #[command(flatten)]
+        validity: Validity,
+    },
+    /// Give each folder a new key and certificate
+    Renew {
+        /// The directory of `setup`
+        directory: PathBuf,
+        #[command(flatten)]
+        validity: Validity,
+    },
+    /// Create a new authority, which all folders trust beside the old one
+    AddAuthority {
+        /// The directory of `setup`
+        directory: PathBuf,
+    },
+    /// Let all folders trust only the latest authority, which locks out every earlier key
+    DropOldAuthorities {
+        /// The directory of `setup`
+        directory: PathBuf,
+    },
+}
+
+#[derive(Args)]
+pub(super) struct MemberList {
+    /// All members, such as n1=m1:7400 n2=m2:7400 n3=m3:7400
+    #[arg(required = true, value_name = "ID=MACHINE:PORT")]
+    members: Vec<String>,
+}
+
+#[derive(Args)]
+pub(super) struct Validity {
+    /// The time until the new certificates expire, such as 90days or 6months
+    #[arg(long, value_name = "TIME", default_value = "2years", value_parser = lifetime)]
+    valid_for: Duration,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(super) enum IssuedRole {
+    Client,
+    Operator,
+}
+
+impl FolderCommand {
+    pub(super) fn run(self) -> Result<()> {
+        let directory = self.directory().to_owned();
+        let former: Vec<Certificate> = match self {
+            Self::Setup { .. } => Vec::new(),
+            _ => Setup::open(&directory)?.certificates().cloned().collect(),
+        };
+
+        print(self.change_folders()?);
+        describe_certificates(&Setup::open(&directory)?, &former);
+        Ok(())
+    }
+
+    fn directory(&self) -> &Path {
+        match self {
+            Self::Setup { directory, .. }
+            | Self::SetAddresses { directory, .. }
+            | Self::Issue { directory, .. }
+            | Self::Renew { directory, .. }
+            | Self::AddAuthority { directory }
+            | Self::DropOldAuthorities { directory } => directory,
+        }
+    }
+
+    /// Returns the change and the next step.
+    fn change_folders(self) -> Result<String> {
+        match self {
+            Self::Setup { directory, members, service, validity } => {
+                let service = service
+                    .unwrap_or_else(|| directory.file_name().unwrap_or_default().display().to_string());
+                let members = members.parse()?;
+
+                Setup::create(&directory, &service, members.clone(), validity.valid_for)?;
+                warn_of_ids(&members);
+
+                Ok(format!(
+                    "Created {0}. Copy each member's folder to its machine, and `run` it there.\nKeep {0} itself safe, and off those machines: it has all keys.",
+                    directory.display()
+                ))
+            }
+            Self::SetAddresses { directory, members, validity } => {
+                let mut setup = Setup::open(&directory)?;
+                let former = setup.members.clone();
+
+                setup.set_members(members.parse()?, validity.valid_for)?;
+                warn_of_ids(&setup.members);
+                warn_of_changes(&former, &setup.members);
+
+                let list = setup.members.to_string().trim_end().replace('\n', " ");
+                Ok(format!(
+                    "The folders now list {list}.\n{COPY}\n\
+                     A node that is not replicated gets new ids at the next start of its host."
+                ))
+            }
+            Self::Issue { directory, role, name, validity } => {
+                let role = match role {
+                    IssuedRole::Client => Role::Client,
+                    IssuedRole::Operator => Role::Operator,
+                };
+
+                Setup::open(&directory)?.issue(role, &name, validity.valid_for)?;
+                Ok(format!("Created {}.", directory.join(name).display()))
+            }
+            Self::Renew { directory, validity } => {
+                Setup::open(&directory)?.renew(validity.valid_for)?;
+                Ok(format!(
+                    "Gave each folder a new key. The earlier keys work until they expire or their authority is dropped.\n{COPY}"
+                ))
+            }
+            Self::AddAuthority { directory } => {
+                let name = Setup::open(&directory)?.add_authority()?;
+                Ok(format!("Added `{name}`. All earlier keys still work.\n{COPY} Then run `renew`."))
+            }
+            Self::DropOldAuthorities { directory } => {
+                let mut setup = Setup::open(&directory)?;
+                let names = setup.drop_old_authorities()?.join("`, `");
+
+                warn_of_unlisted(&setup);
+                Ok(format!(
+                    "Dropped `{names}`. A host accepts the earlier keys until it has its new folder.\n{COPY}"
+                ))
+            }
+        }
+    }
+}
+
+fn describe_certificates(setup: &Setup, former: &[Certificate]) {
+    let new: Vec<&Certificate> =
+        setup.certificates().filter(|certificate| !former.contains(certificate)).collect();
+    let names: Vec<&str> = new.iter().map(|certificate| certificate.holder.name.as_str()).collect();
+
+    let (subject, expiry) = match new.iter().map(|certificate| certificate.expiry).min() {
+        None => ("No certificate has changed, and the first expires".to_owned(), setup.first_expiry()),
+        expiry => (format!("The new certificates ({}) expire", names.join(", ")), expiry),
+    };
+    let Some(expiry) = expiry else { return };
+    print(format_args!("{subject} at {}.", format_rfc3339_seconds(expiry)));
+
+    let remaining_s = expiry.duration_since(SystemTime::now()).unwrap_or_default().as_secs();
+    if remaining_s < EXPIRY_WARNING_S {
+        warn(format_args!(
+            "that is in {}, and an expired certificate is refused. For a longer time, run `renew --valid-for 6months`: `m` means minutes",
+            format_duration(Duration::from_secs(remaining_s))
+        ));
+    }
+}
+
+/// A former member's host keeps the data, and takes up no folder that leaves it out.
+fn warn_of_unlisted(setup: &Setup) {
+    for Certificate { holder, .. } in setup.certificates() {
+        if holder.role == Role::Member && setup.members.address_of(&holder.name).is_none() {
+            warn(format_args!(
+                "{} is no longer listed, so `status` can't check it. If its host still runs, the earlier keys can read its data: stop it",
+                holder.name
+            ));
+        }
+    }
+}
+
+/// It is no error, since nodes that are not replicated can have any ids.
+fn warn_of_ids(members: &Members) {
+    if let Some((one, other)) =
+        members.ids().zip(members.ids().skip(1)).find(|(one, other)| one.role() != other.role())
+    {
+        warn(format_args!("{one} and {other} can't be members of one replicated service, because {ID_RULE}"));
+    }
+}
+
+fn warn_of_changes(former: &Members, members: &Members) {
+    for (id, old) in former.ids().zip(former.addresses()) {
+        match members.address_of(id) {
+            None => warn(format_args!(
+                "{id} is no longer listed, so the new folders lock it out. If it is still a member, run this again with all members"
+            )),
+            Some(new) if (new.port, new.loopback()) != (old.port, old.loopback()) => {
+                warn(format_args!("the host of {id} listens at {new} only from its next start"));
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+impl MemberList {
+    fn parse(&self) -> Result<Members> {
+        self.members.join("\n").parse()
+    }
+}
+
+fn lifetime(text: &str) -> Result<Duration, String> {
+    let time = humantime::parse_duration(text.trim()).map_err(|error| error.to_string())?;
+
+    if time < Duration::from_secs(1) || time > authority::LIFETIME / 2 {
+        return Err("it must be at least 1s, and under 50years".to_owned());
+    }
+    Ok(time)
+}

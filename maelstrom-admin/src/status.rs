@@ -44,6 +44,18 @@ pub struct Status {
     pub program: Option<Program>,
     /// The version of its copy of the node's data.
     pub data_version: Option<u32>,
+    /// A member of an earlier release does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub votes: Option<Votes>,
+}
+
+/// The votes as a member knows them. They belong to disks, so a member that has lost its disk has a new id.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Votes {
+    /// The id of its own disk.
+    pub own: u64,
+    /// To lead, it needs a majority of each of these sets. There are two during a change.
+    pub voters: Vec<BTreeSet<u64>>,
 }
 
 /// The node that a member replicates.

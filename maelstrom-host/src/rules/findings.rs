@@ -141,8 +141,8 @@ impl fmt::Display for Problem {
                  logs and the network between them",
             ),
             Self::LostMajority => f.write_str(
-                "no leader runs the service, since too many members have no data: start them with their directories; if those are \
-                 lost, save a surviving member with `backup FILE --member ID`, and `restore` that file",
+                "no leader runs the service, since too many members have no data or no vote: start them with their former \
+                 directories; if those are lost, save a surviving member with `backup FILE --member ID`, and `restore` that file",
             ),
             Self::LastServer(missing) => missing.fmt(f),
             Self::Unreachable { who, failure } => write!(f, "{who} can't reach {failure}"),

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status};
+use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status, Votes};
 
 use super::{
     Reports,
@@ -161,11 +161,23 @@ fn cause_of_no_leader(reports: &Reports) -> Problem {
         Problem::NoFitMember
     } else if has_no_data {
         Problem::NoData
-    } else if 2 * empty.len() >= members.len() {
+    } else if 2 * empty.len() >= members.len() || are_votes_lost(reports) {
         Problem::LostMajority
     } else {
         usual
     }
+}
+
+/// Whether no member could be elected by the disks that are left. A new disk may have data before it has a vote.
+fn are_votes_lost(reports: &Reports) -> bool {
+    let all: Option<Vec<&Votes>> =
+        reports.0.iter().map(|report| report.member.as_ref()?.votes.as_ref()).collect();
+    let Some(all) = all else { return false };
+
+    let disks: BTreeSet<u64> = all.iter().map(|votes| votes.own).collect();
+    let has_majority = |voters: &BTreeSet<u64>| 2 * voters.intersection(&disks).count() > voters.len();
+
+    !all.iter().any(|votes| !votes.voters.is_empty() && votes.voters.iter().all(has_majority))
 }
 
 fn problems_of_service(reports: &Reports) -> Vec<Problem> {

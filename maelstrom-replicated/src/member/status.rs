@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat, Status};
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat, Status, Votes};
 
 use super::Member;
 use crate::format::MemberId;
@@ -30,6 +30,7 @@ impl Member {
             origin: self.link.cluster().and_then(|cluster| cluster.options.as_ref()?.known_origin()),
             program: Some(self.service.program.clone()),
             data_version: Some(self.replica.data_version("")),
+            votes: Some(Votes { own: self.link.id, voters: self.raft.members().voters }),
         }
     }
 

@@ -6,14 +6,17 @@ use maelstrom_admin::{BootstrapOptions, LoadBackup, Status};
 use super::CheckedBackup;
 use crate::{
     operator::{Operator, RETRY_TIMEOUT, Reports},
-    rules::{HOW_TO_START_OVER, report::unix_millis},
+    rules::{
+        HOW_TO_START_OVER,
+        report::{NodeState, unix_millis},
+    },
     transport::OperatorTransport,
 };
 
 impl<T: OperatorTransport> Operator<T> {
     /// Bootstraps a cluster with the data of a backup, or goes on with an interrupted restoration of it. Returns the members.
     pub(in crate::operator) async fn restore(&self, mut backup: CheckedBackup) -> Result<Vec<NodeId>> {
-        let reports = self.retry(RETRY_TIMEOUT, async || self.poll_status().await).await?;
+        let reports = self.retry(RETRY_TIMEOUT, async || require_started(self.poll_status().await?)).await?;
 
         // A member that lags still awaits a backup that its cluster has long loaded.
         if let Some(member) = restored_member(&reports) {
@@ -81,6 +84,22 @@ impl<T: OperatorTransport> Operator<T> {
                 return Ok(());
             }
         }
+    }
+}
+
+/// Only a running member can tell whether its cluster still waits for a backup.
+fn require_started(reports: Reports) -> Result<Reports> {
+    let silent =
+        reports.0.iter().find(|report| report.cluster_id().is_some() && report.state != NodeState::Running);
+
+    match silent {
+        Some(report) if reports.0.iter().all(|report| report.in_cluster().is_none()) => {
+            Err(Error::temporarily_unavailable(format_args!(
+                "{} has data, but its node is not running yet: see its log, and repeat the command",
+                report.node
+            )))
+        }
+        _ => Ok(reports),
     }
 }
 

@@ -307,3 +307,33 @@ fn a_restore_is_advised_only_if_all_hosts_answer() {
         assert_eq!(is_advised, reports.0.len() == 3 && (lost_disks >= 2 || are_all_unfit), "{problems:?}");
     }
 }
+
+/// The disks 1, 2 and 3 have founded the cluster, and 12 and 13 are new ones that already know the members.
+#[test]
+fn a_restore_is_advised_once_the_remaining_disks_can_elect_nobody() {
+    let world = &mut World::new(0, false);
+    let units = world.stopped_cluster(SHOP, &ids("n", 3), false, None, true);
+    run(world, &units);
+
+    for (disks, voters, is_lost) in [
+        ([1, 12, 3], &[[1, 2, 3]][..], false),
+        ([1, 12, 13], &[[1, 2, 3]], true),
+        ([1, 12, 3], &[[1, 2, 3], [1, 12, 3]], false),
+        ([1, 12, 13], &[[1, 2, 3], [1, 12, 3]], true),
+        ([1, 12, 13], &[[1, 12, 3]], false),
+    ] {
+        let mut reports = world.reports(SHOP);
+
+        for (report, own) in reports.0.iter_mut().zip(disks) {
+            let member = report.member.as_mut().unwrap();
+            (member.role, member.has_leader) = (Role::Candidate, false);
+            member.votes = Some(maelstrom_admin::Votes {
+                own,
+                voters: voters.iter().map(|set| (*set).into()).collect(),
+            });
+        }
+
+        let problem = Health::of(&reports, None).problems[0].to_string();
+        assert_eq!(problem.contains("`restore`"), is_lost, "{disks:?} of {voters:?}: {problem}");
+    }
+}

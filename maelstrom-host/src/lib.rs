@@ -50,7 +50,7 @@ pub mod __private {
         cli::listen_address::ListenAddress,
         cli::logging::init as init_logging,
         gateway::Socket as GatewaySocket,
-        host::{HostConfig, RateLimitedLog, Timing, Totals, error_body, run as run_host},
+        host::{HostConfig, RateLimitedLog, Timing, Totals, Verdicts, error_body, run as run_host},
         operator::{OperatorCommand, operate},
         rules::report::{Report, Servers},
     };

@@ -166,3 +166,22 @@ tests:
       - expr: count by (alertname, holder) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples: []
+
+  - name: a short problem, a lasting one, and a change of the authority that nobody completes
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_problems{service="shop", instance="m1"}', values: 1x3 0x10 2x10 0x60 }
+      - { series: 'maelstrom_problems{service="shop", instance="m2"}', values: 0x80 }
+      - { series: 'maelstrom_trusted_authorities{service="shop", instance="m1"}', values: 2x80 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="MaelstromStatusFailing"}', value: 1 }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="MaelstromOldKeysAccepted"}', value: 1 }

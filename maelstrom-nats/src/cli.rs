@@ -4,7 +4,7 @@ use std::{env, ffi::OsString, path::PathBuf, process::ExitCode};
 
 use clap::{Args, Parser, Subcommand};
 use maelstrom_host::__private::{
-    GatewaySocket, HostConfig, ListenAddress, OperatorCommand, Timing, block_on, exit_status_of,
+    GatewaySocket, HostConfig, ListenAddress, OperatorCommand, Timing, Verdicts, block_on, exit_status_of,
     exit_status_of_command, init_logging, operate, parse, run_host, split, trim,
 };
 use tracing::error;
@@ -116,6 +116,7 @@ pub fn main() -> ExitCode {
                 arguments,
                 timing,
                 metrics,
+                verdicts: Verdicts::default(),
                 hide_secrets: replace_login,
             },
             options,
@@ -147,6 +148,7 @@ pub fn main_of_nats_host() -> ExitCode {
         arguments: Vec::new(),
         timing,
         metrics: None,
+        verdicts: Verdicts::default(),
         hide_secrets: replace_login,
     };
     main_of_host(config, options)
@@ -182,7 +184,7 @@ fn main_of_gateway(listen: ListenAddress, metrics: Option<ListenAddress>, option
         let connect = || client::transport::Transport::connect(options);
 
         block_on(async {
-            GatewaySocket::bind(&listen, 0)?.serve(metrics.as_ref(), subjects.service(), connect).await
+            GatewaySocket::bind(&listen, 0)?.serve(metrics.as_ref(), None, subjects.service(), connect).await
         })
     })
 }

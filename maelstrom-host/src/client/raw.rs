@@ -34,7 +34,10 @@ use super::{
     caller::{Caller, Job, Mode, SERVICE, Scope},
     keyed_call::{CALL_TIME, KeyedCall, Reply},
 };
-use crate::transport::{ClientTransport, host_status::PROBE};
+use crate::transport::{
+    ClientTransport,
+    host_status::{PROBE, SUCCESS_AGE},
+};
 
 const PROBE_TIME: Duration = Duration::from_secs(3);
 /// The field that [`Verbatim`] adds.
@@ -55,7 +58,10 @@ pub(crate) struct RawRequest {
 
 /// Whether a call would be served now.
 pub(crate) enum Finding {
-    ProbeServed,
+    /// A host forgives its node a few silent seconds. `age` is the time since the success that it relies on.
+    ProbeServed {
+        age: Duration,
+    },
     /// A host says so, but takes no probes from this client.
     HostReady,
     /// A host says so, but its probe has failed.
@@ -207,7 +213,10 @@ fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<Local
     }
 
     let finding_of = |outcome: Result<Reply>| match outcome {
-        Ok(_) => Finding::ProbeServed,
+        Ok(reply) => {
+            let age_ms = reply.get(SUCCESS_AGE).map_or(Ok(0), |age| age.get().parse());
+            Finding::ProbeServed { age: age_ms.map_or(Duration::MAX, Duration::from_millis) }
+        }
         Err(error) if error.code() == ErrorCode::NotSupported => Finding::HostReady,
         Err(error) => Finding::ProbeFailed(error),
     };

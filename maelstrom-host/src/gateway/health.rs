@@ -31,7 +31,9 @@ struct Outage {
 impl Health {
     pub(super) fn note_finding(&mut self, now: Duration, finding: Finding) {
         match finding {
-            Finding::ProbeServed => {
+            // A restart of this gateway's own member may have ended the service since.
+            Finding::ProbeServed { age } if age > now => {}
+            Finding::ProbeServed { .. } => {
                 self.note_served(now);
                 self.is_probe_trusted = true;
             }
@@ -55,7 +57,7 @@ impl Health {
     pub(super) fn check(&self) -> Result<(), &str> {
         match (self.outage(), self.last_served) {
             (Some(cause), _) => Err(cause),
-            (None, None) => Err("the gateway has not found its service yet"),
+            (None, None) => Err("no probe of the service has succeeded yet"),
             (None, Some(_)) => Ok(()),
         }
     }
@@ -95,6 +97,21 @@ mod tests {
 
     use super::*;
 
+    const SERVED: Finding = Finding::ProbeServed { age: Duration::ZERO };
+
+    #[test]
+    fn only_a_success_after_its_own_start_makes_it_healthy() {
+        for (age_s, is_healthy) in [(2, true), (4, false), (u64::MAX, false)] {
+            let mut health = Health::default();
+            health.note_finding(
+                Duration::from_secs(3),
+                Finding::ProbeServed { age: Duration::from_secs(age_s) },
+            );
+
+            assert_eq!(health.check().is_ok(), is_healthy);
+        }
+    }
+
     #[test]
     fn calls_are_refused_from_the_35th_second_of_an_outage_until_its_end() {
         let mut rng = fastrand::Rng::with_seed(1);
@@ -104,7 +121,7 @@ mod tests {
 
         for _ in 0..200 {
             let now = times.next().expect("time goes on");
-            health.note_finding(now, if rng.bool() { Finding::ProbeServed } else { Finding::HostReady });
+            health.note_finding(now, if rng.bool() { SERVED } else { Finding::HostReady });
             assert!(health.check().is_ok() && health.admit(now).is_ok());
 
             for (length, now) in (1..rng.u64(..70)).zip(&mut times) {
@@ -125,7 +142,7 @@ mod tests {
 
             for now in (0..500).map(Duration::from_secs) {
                 let wrong = Finding::ProbeFailed(Error::timeout("no reply"));
-                health.note_finding(now, if now < wrong_from { Finding::ProbeServed } else { wrong });
+                health.note_finding(now, if now < wrong_from { SERVED } else { wrong });
 
                 if rng.u8(..40) == 0 {
                     assert_eq!(health.admit(now), Ok(()), "seed {seed}");

@@ -28,6 +28,7 @@ use self::{monitor::Monitor, request::USAGE, request_limiter::RequestLimiter};
 use crate::{
     cli::{listen_address::ListenAddress, signals::Signals},
     client::raw::{Finding, RawClient},
+    host::Verdicts,
     http_server::{JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, response},
     transport::{ClientTransport, budget::Budget},
 };
@@ -83,12 +84,13 @@ impl Socket {
     pub async fn serve<T: ClientTransport, F: Future<Output = Result<T>>>(
         self,
         metrics: Option<&ListenAddress>,
+        host: Option<Verdicts>,
         service: &str,
         connect: impl FnOnce() -> F + Clone + Send + 'static,
     ) -> Result<()> {
         let Self { server, max_connections, mut signals } = self;
 
-        let monitor = Arc::new(Monitor::new(service));
+        let monitor = Arc::new(Monitor::new(service, host));
         if let Some(address) = metrics {
             let (server, site) = (Server::bind(address, MAX_METRICS_CONNECTIONS)?, Arc::clone(&monitor));
 
@@ -181,12 +183,11 @@ impl Gateway {
 
 impl Site for Gateway {
     async fn respond(&self, request: Request) -> Response {
-        match (request.method(), request.uri().path()) {
-            (&Method::GET | &Method::HEAD, "/") => {
-                return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
-            }
-            (&Method::GET | &Method::HEAD, "/healthz") => return self.monitor.healthz(),
-            _ => {}
+        if let Some(answer) = self.monitor.answer_health_check(&request) {
+            return answer;
+        }
+        if let (&Method::GET | &Method::HEAD, "/") = (request.method(), request.uri().path()) {
+            return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
         }
 
         let answer = select! {

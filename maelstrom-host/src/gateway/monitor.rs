@@ -18,7 +18,8 @@ use tracing::{info, warn};
 use super::health::Health;
 use crate::{
     client::raw::{Finding, RawClient},
-    http_server::{Request, Response, Site, TEXT, health_response, response},
+    host::Verdicts,
+    http_server::{Request, Response, Site, TEXT, answer_health_check, response},
 };
 
 const PROBE_PAUSE: Duration = Duration::from_millis(250);
@@ -29,6 +30,8 @@ const MAX_LOGGED_CAUSES: usize = 16;
 
 pub(super) struct Monitor {
     service: String,
+    /// Those of the host in the same process.
+    host: Option<Verdicts>,
     started: Instant,
     state: Mutex<State>,
     outage_ended: Notify,
@@ -41,9 +44,10 @@ struct State {
 }
 
 impl Monitor {
-    pub(super) fn new(service: &str) -> Self {
+    pub(super) fn new(service: &str, host: Option<Verdicts>) -> Self {
         Self {
             service: service.to_owned(),
+            host,
             started: Instant::now(),
             state: Mutex::default(),
             outage_ended: Notify::new(),
@@ -80,8 +84,9 @@ impl Monitor {
         admit()
     }
 
-    pub(super) fn healthz(&self) -> Response {
-        health_response(self.state().health.check())
+    pub(super) fn answer_health_check(&self, request: &Request) -> Option<Response> {
+        let health = || self.state().health.check().map_err(str::to_owned);
+        answer_health_check(request, health, || self.host.as_ref().map_or(Ok(()), Verdicts::readiness))
     }
 
     /// A service's name needs no escapes.
@@ -130,12 +135,19 @@ impl Monitor {
 
 impl Site for Monitor {
     async fn respond(&self, request: Request) -> Response {
+        if let Some(answer) = self.answer_health_check(&request) {
+            return answer;
+        }
+
         match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/metrics") => {
                 response(StatusCode::OK, TEXT_FORMAT, self.metrics())
             }
-            (&Method::GET | &Method::HEAD, "/healthz") => self.healthz(),
-            _ => response(StatusCode::NOT_FOUND, TEXT, "this port serves GET /metrics and GET /healthz\n"),
+            _ => response(
+                StatusCode::NOT_FOUND,
+                TEXT,
+                "this port serves GET /metrics, /livez, /healthz and /readyz\n",
+            ),
         }
     }
 }

@@ -19,6 +19,7 @@ mod requests;
 mod routing;
 mod stamp;
 mod timing;
+mod verdicts;
 
 use std::{
     collections::BTreeSet,
@@ -47,11 +48,13 @@ use self::{
     probe::Probe,
     requests::Requests,
 };
-pub use self::{lines::error_body, log::RateLimitedLog, requests::Totals, timing::Timing};
+pub use self::{
+    lines::error_body, log::RateLimitedLog, requests::Totals, timing::Timing, verdicts::Verdicts,
+};
 use crate::{
     cli::{listen_address::ListenAddress, signals::Signals},
     rules::{
-        Admission, Decision, Neighbours, Refusal, STATUS_POLL_INTERVAL,
+        Admission, Decision, Health, Neighbours, Refusal, Reports, STATUS_POLL_INTERVAL, check_health,
         report::{NodeState, Report, unix_millis},
     },
     transport::{
@@ -83,6 +86,8 @@ pub struct HostConfig {
     pub arguments: Vec<OsString>,
     pub timing: Timing,
     pub metrics: Option<ListenAddress>,
+    /// Where the host publishes its health.
+    pub verdicts: Verdicts,
     /// Removes the secrets of the transport from the environment of the node.
     pub hide_secrets: fn(&mut Command),
 }
@@ -181,7 +186,7 @@ impl<T: HostTransport> Supervisor<T> {
         let admission = Admission::new(config.service.clone(), &config.id, contents)
             .map_err(|refusal| config.explain(&refusal))?;
 
-        let serve = |address| Metrics::serve(address, &service, &config.id);
+        let serve = |address| Metrics::serve(address, &service, &config.id, config.verdicts.clone());
         let metrics = config.metrics.as_ref().map(serve).transpose()?;
 
         let id = format!("{:016x}", rand::random::<u64>());
@@ -267,7 +272,7 @@ impl<T: HostTransport> Supervisor<T> {
 
     async fn tick(&mut self) -> Result<()> {
         self.node.watch_activity(&self.config.id);
-        self.update_metrics();
+        self.judge_health();
         self.transport.tick();
         self.poll_status_if_due().await;
 
@@ -284,12 +289,19 @@ impl<T: HostTransport> Supervisor<T> {
         }
     }
 
-    fn update_metrics(&mut self) {
-        let report = self.metrics.is_some().then(|| self.observe());
+    /// Applies the rules of `status` to the reports that this host has.
+    fn judge_health(&mut self) {
+        let own = self.report();
+        let reports = Reports::sorted(self.neighbours.all().chain([&own]).cloned().collect());
+        let problems = Health::of(&reports, None).problems;
 
-        if let Some((metrics, report)) = self.metrics.as_mut().zip(report) {
-            metrics.update(&report);
+        let health = check_health(&own).map_err(str::to_owned);
+        let readiness = problems.first().map_or_else(|| health.clone(), |problem| Err(problem.to_string()));
+
+        if let Some(metrics) = &mut self.metrics {
+            metrics.update(&own, health.is_ok(), problems.len());
         }
+        self.config.verdicts.set(health, readiness);
     }
 
     fn follow(&mut self, decision: Decision) -> Result<()> {
@@ -366,6 +378,7 @@ impl<T: HostTransport> Supervisor<T> {
             claim: None,
             has_lost_directory: self.directory.is_lost(),
             probe_failure: self.probe_failure.clone(),
+            awaits_probe: self.probe.success_age().is_none(),
             keeps_crashing: self.crash_loop.goes_on(self.node.age()),
             servers: self.transport.servers(),
             network: self.transport.network(),

@@ -1,8 +1,10 @@
 //! When a host sends a probe along its clients' path, and when that path counts as broken.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_secs(1);
+/// The host is not healthy before its first success.
+const FIRST_INTERVAL: Duration = Duration::from_millis(200);
 /// A failover or a busy handler may delay a reply for this long. A slow member gets a multiple, up to the second time.
 const PATIENCE: Duration = Duration::from_secs(5);
 const MAX_PATIENCE: Duration = Duration::from_secs(30);
@@ -12,6 +14,7 @@ const MAX_PATIENCE: Duration = Duration::from_secs(30);
 pub(super) struct Probe {
     until_next: Duration,
     since_success: Duration,
+    last_success: Option<Instant>,
     last_error: Option<String>,
 }
 
@@ -20,6 +23,9 @@ impl Probe {
     pub(super) fn tick(&mut self, length: Duration, is_ready: bool) -> bool {
         if is_ready {
             self.since_success += length;
+        }
+        if is_ready && self.last_success.is_none() {
+            self.until_next = self.until_next.min(FIRST_INTERVAL);
         }
 
         self.until_next = self.until_next.saturating_sub(length);
@@ -33,7 +39,13 @@ impl Probe {
     /// The success of a client's request counts too, since a probe may wait behind many of those.
     pub(super) fn note_success(&mut self) {
         self.since_success = Duration::ZERO;
+        self.last_success = Some(Instant::now());
         self.last_error = None;
+    }
+
+    /// Returns the real time since the latest success.
+    pub(super) fn success_age(&self) -> Option<Duration> {
+        self.last_success.map(|time| time.elapsed())
     }
 
     pub(super) fn note_error(&mut self, text: &str) {

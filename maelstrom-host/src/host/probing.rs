@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use maelstrom::{__private::once::KEYED, Error, ErrorCode, Result};
+use serde_json::json;
 use tracing::{info, warn};
 
 use super::{
@@ -14,15 +15,17 @@ use super::{
     lines::{PROBER, error_body, error_of, request_line},
     process::Priority,
 };
-use crate::{rules::check_readiness, transport::HostTransport};
+use crate::{
+    rules::check_serving,
+    transport::{HostTransport, host_status::SUCCESS_AGE},
+};
 
-const PROBE_OK: &str = r#"{"type":"$probe_ok","in_reply_to":1}"#;
 /// A node delays its first messages while its peers start, and a probe would end that wait.
 const STARTUP_TIME: Duration = Duration::from_secs(1);
 
 impl<T: HostTransport> Supervisor<T> {
     pub(super) fn advance_probe(&mut self) {
-        let is_ready = check_readiness(&self.observe()).is_ok();
+        let is_ready = check_serving(&self.observe()).is_ok();
 
         if self.transport.take_returned_probe()
             && is_ready
@@ -52,11 +55,13 @@ impl<T: HostTransport> Supervisor<T> {
 
     /// A client that gets this answer has itself tested the way to the host and back.
     pub(super) fn answer_probe(&self, inbox: &str) -> Result<()> {
-        let error = match check_readiness(&self.observe()) {
+        let error = match check_serving(&self.observe()) {
             Ok(()) => self.probe.failure(self.node.slowdown()).map(Error::temporarily_unavailable),
             Err(reason) => Some(Error::temporarily_unavailable(reason)),
         };
-        let body = error.as_ref().map_or_else(|| PROBE_OK.to_owned(), error_body);
+        let age_ms = self.probe.success_age().map(|age| age.as_millis());
+        let success = || json!({"type": "$probe_ok", "in_reply_to": 1, SUCCESS_AGE: age_ms}).to_string();
+        let body = error.as_ref().map_or_else(success, error_body);
 
         self.transport.reply_to_client(inbox, body.as_bytes(), error.as_ref())
     }
@@ -65,8 +70,11 @@ impl<T: HostTransport> Supervisor<T> {
         self.node.check_room_for_client()?;
 
         // A program on another runtime may crash on a type that it does not know.
-        if !self.node.takes_probes || self.node.age() < STARTUP_TIME {
+        if !self.node.takes_probes {
             self.probe.note_success();
+            return Ok(());
+        }
+        if self.node.age() < STARTUP_TIME {
             return Ok(());
         }
         self.node.send(Priority::Low, request_line(PROBER, &self.config.id, KEYED, b"")?)

@@ -67,6 +67,8 @@ impl<T: HostTransport> Supervisor<T> {
                 self.receive_operation(&inbox, &name, &payload).await
             }
             FromMember::StatusPoll { inbox } => {
+                // Otherwise `/healthz` could still fail after `status` has succeeded.
+                self.judge_health();
                 self.transport.answer_status_poll(&inbox, serde_json::to_vec(&self.report())?.into()).await
             }
             FromMember::NoReceiver { receiver, number } => self.receive_notice(&receiver, number),

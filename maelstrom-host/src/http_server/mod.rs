@@ -1,8 +1,9 @@
 //! The HTTP/1.1 server of the gateway and of a host's metrics. It bounds connections, heads and idle times.
 
+mod health;
 mod socket;
 
-use std::{convert::Infallible, fmt, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
+use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http_body_util::Full;
@@ -24,6 +25,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
+pub(crate) use self::health::{Verdict, answer_health_check};
 use self::socket::Socket;
 use crate::cli::listen_address::ListenAddress;
 
@@ -142,14 +144,6 @@ pub(crate) fn response(status: StatusCode, content_type: &'static str, body: imp
     head.header(X_CONTENT_TYPE_OPTIONS, "nosniff")
         .body(Full::new(body.into()))
         .expect("the headers are valid")
-}
-
-/// Answers `GET /healthz`. The error says what is wrong.
-pub(crate) fn health_response(health: Result<(), impl fmt::Display>) -> Response {
-    match health {
-        Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
-        Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
-    }
 }
 
 /// Returns a whole response, since the library would first wait for a request.

@@ -102,9 +102,8 @@ impl<T: OperatorTransport> Operator<T> {
         if reports.0.is_empty() {
             return Err(self.transport.why_silent());
         }
-        reports.0.sort_by(|a, b| (&a.node, a.started).cmp(&(&b.node, b.started)));
         self.slowdown.set(self.slowdown.get().max(reports.slowdown()));
-        Ok(reports)
+        Ok(Reports::sorted(reports.0))
     }
 
     async fn call<R: Request>(&self, node: &NodeId, request: &R) -> Result<R::Reply> {

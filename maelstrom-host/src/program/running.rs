@@ -33,7 +33,7 @@ use crate::{
         members::Address,
     },
     gateway,
-    host::{self, HostConfig, Timing},
+    host::{self, HostConfig, Timing, Verdicts},
     operator::operate_single,
     rules::identity::Identity,
     transport::names::{given_name, service_name},
@@ -117,7 +117,18 @@ impl NodeArguments {
         let Self { program, arguments, metrics, timing, .. } = self;
 
         // All secrets are in files.
-        HostConfig { service, id, node_ids, data, program, arguments, timing, metrics, hide_secrets: |_| {} }
+        HostConfig {
+            service,
+            id,
+            node_ids,
+            data,
+            program,
+            arguments,
+            timing,
+            metrics,
+            verdicts: Verdicts::default(),
+            hide_secrets: |_| {},
+        }
     }
 }
 
@@ -130,8 +141,15 @@ async fn run(config: HostConfig, http: ListenAddress, network: Option<(TcpListen
     let port = Arc::new(Port { network, own: Mutex::new(own) });
 
     let service = config.service.clone();
-    let mut gateway =
-        pin!(run_gateway(http, service_name(service.as_deref())?.to_owned(), routes.clone()).fuse());
+    let mut gateway = pin!(
+        run_gateway(
+            http,
+            service_name(service.as_deref())?.to_owned(),
+            routes.clone(),
+            config.verdicts.clone()
+        )
+        .fuse()
+    );
     let host = host::run(config, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
     let connect = || direct::operator::Transport::connect(routes.clone());
 
@@ -150,12 +168,12 @@ async fn run(config: HostConfig, http: ListenAddress, network: Option<(TcpListen
 }
 
 /// It has a thread of its own, so reading HTTP takes no time from the loop that carries heartbeats.
-async fn run_gateway(address: ListenAddress, service: String, routes: Routes) -> Result<()> {
+async fn run_gateway(address: ListenAddress, service: String, routes: Routes, host: Verdicts) -> Result<()> {
     let (ending, ended) = oneshot::channel();
 
     let serve = async move || {
         let socket = gateway::Socket::bind(&address, MAX_FILES).map_err(|error| error.context("`--http`"))?;
-        socket.serve(None, &service, || direct::client::Transport::connect(routes)).await
+        socket.serve(None, Some(host), &service, || direct::client::Transport::connect(routes)).await
     };
     thread::Builder::new().name("maelstrom-gateway".to_owned()).spawn(|| ending.send(block_on(serve())))?;
 

@@ -8,7 +8,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status, Votes};
 
 use super::{
-    Reports,
+    Reports, check_serving,
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
     findings::{Fault, MissingServers, Note, Problem},
     network,
@@ -229,7 +229,8 @@ fn fault_of_host(reports: &Reports, report: &Report, check: Option<&DataCheck>) 
             return fault
                 .or((!report.takes_requests).then_some(Fault::Idle))
                 .or(report.probe_failure.clone().map(Fault::FailingProbe))
-                .or(report.keeps_crashing.then_some(Fault::KeepsCrashing));
+                .or(report.keeps_crashing.then_some(Fault::KeepsCrashing))
+                .or((report.awaits_probe && check_serving(report).is_ok()).then_some(Fault::Starting));
         }
     })
 }

@@ -34,7 +34,7 @@ pub(crate) use self::{
     neighbours::{Neighbours, STATUS_POLL_INTERVAL},
     network::require_links,
     reports::{HOW_TO_START_OVER, Reports},
-    serving::{check_health, check_readiness},
+    serving::{check_health, check_serving},
     trust::Trust,
 };
 #[cfg(feature = "cli")]

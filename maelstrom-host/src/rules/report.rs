@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::rules::{Trust, crashes::Work, failing_timers::FailingTimers, identity::Lineage};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
 pub struct Report {
     pub node: NodeId,
     pub(crate) node_ids: Vec<NodeId>,
@@ -37,6 +38,9 @@ pub struct Report {
     pub(crate) has_lost_directory: bool,
     /// Why its probe fails, and the next step. It is a text, so that a later release can have further reasons.
     pub(crate) probe_failure: Option<String>,
+    /// Whether no probe has succeeded since its node has started.
+    #[serde(default)]
+    pub(crate) awaits_probe: bool,
     #[serde(default)]
     pub(crate) keeps_crashing: bool,
     /// Only a host that was given several servers surveys them.

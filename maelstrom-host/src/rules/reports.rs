@@ -21,6 +21,11 @@ pub(crate) const HOW_TO_START_OVER: &str =
 pub(crate) struct Reports(pub(crate) Vec<Report>);
 
 impl Reports {
+    pub(crate) fn sorted(mut reports: Vec<Report>) -> Self {
+        reports.sort_by(|a, b| (&a.node, a.started).cmp(&(&b.node, b.started)));
+        Self(reports)
+    }
+
     pub(crate) fn slowdown(&self) -> u32 {
         let of_host = |report: &Report| match &report.member {
             Some(member)

@@ -5,7 +5,7 @@ use maelstrom_admin::Role;
 use crate::rules::report::{NodeState, Report};
 
 /// Fails with the reason if the host knows without a probe that a request would fail.
-pub(crate) fn check_readiness(report: &Report) -> Result<(), &'static str> {
+pub(crate) fn check_serving(report: &Report) -> Result<(), &'static str> {
     match &report.member {
         _ if report.state != NodeState::Running => Err("the node is not running, or does not answer"),
         _ if report.has_lost_directory => Err("the data directory is gone"),
@@ -17,13 +17,14 @@ pub(crate) fn check_readiness(report: &Report) -> Result<(), &'static str> {
 
 /// The verdict of `/healthz` and of the gauge `healthy`.
 pub(crate) fn check_health(report: &Report) -> Result<(), &str> {
-    check_readiness(report)?;
+    check_serving(report)?;
 
     match &report.member {
         Some(member) if !matches!(member.role, Role::Leader | Role::Follower) => {
             Err("the member has no vote")
         }
         Some(member) if member.is_fit == Some(false) => Err("the member can't start the service"),
+        _ if report.awaits_probe && report.probe_failure.is_none() => Err("no probe has succeeded yet"),
         _ => report.probe_failure.as_deref().map_or(Ok(()), Err),
     }
 }

@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 
 /// The type of a request that asks a host whether a client would be served. The reply is `$probe_ok`, or an error with the reason.
 pub const PROBE: &str = "$probe";
+/// The field of `$probe_ok` with the milliseconds since the host's node last served, or null if it has not yet. Earlier hosts leave it out.
+pub(crate) const SUCCESS_AGE: &str = "success_age_ms";
 
 #[derive(Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]

@@ -3,7 +3,10 @@
 mod requests;
 mod site;
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use maelstrom::Result;
 use maelstrom_admin::{Role, Status};
@@ -12,15 +15,15 @@ use prometheus::{
     core::{AtomicU64, Collector, GenericGauge, GenericGaugeVec},
 };
 use serde::Deserialize;
-use tokio::sync::watch;
 use tracing::info;
 
 pub(super) use self::requests::RequestMetrics;
-use self::site::{Health, MetricsSite};
+use self::site::MetricsSite;
+use super::Verdicts;
 use crate::{
     cli::listen_address::ListenAddress,
     http_server::Server,
-    rules::{check_health, report::Report},
+    rules::{STATUS_POLL_INTERVAL, Trust, report::Report},
 };
 
 /// Scrapers must not use up the files that the host needs.
@@ -28,6 +31,8 @@ const MAX_CONNECTIONS: usize = 64;
 /// In seconds, from a fast sync to a long poll.
 const BUCKETS: [f64; 15] =
     [0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0];
+/// A shorter problem may only be another host's outdated report.
+const LASTING_TIME: Duration = STATUS_POLL_INTERVAL.saturating_mul(5);
 const NO_LABELS: &[&str] = &[];
 
 type Gauge = GenericGauge<AtomicU64>;
@@ -36,8 +41,10 @@ type Gauges = GenericGaugeVec<AtomicU64>;
 
 pub(super) struct Metrics {
     registry: Registry,
-    health: watch::Sender<Health>,
     healthy: Gauge,
+    problems: Gauge,
+    last_without_problem: Instant,
+    authorities: Gauges,
     restarts: IntCounter,
     disk_bytes: Gauge,
     servers: Gauges,
@@ -55,9 +62,14 @@ pub(super) struct Metrics {
 }
 
 impl Metrics {
-    pub(super) fn serve(address: &ListenAddress, service: &str, node: &str) -> Result<Self> {
+    pub(super) fn serve(
+        address: &ListenAddress,
+        service: &str,
+        node: &str,
+        verdicts: Verdicts,
+    ) -> Result<Self> {
         let metrics = Self::new(service, node);
-        let site = MetricsSite { registry: metrics.registry.clone(), health: metrics.health.subscribe() };
+        let site = MetricsSite { registry: metrics.registry.clone(), verdicts };
         let server = Server::bind(address, MAX_CONNECTIONS)?;
 
         info!("the metrics are at http://{}/metrics", server.address);
@@ -76,8 +88,12 @@ impl Metrics {
         let syncs = durations("sync_duration_seconds", "Time to write and sync a batch of changes.");
 
         Self {
-            health: watch::Sender::new(Err("the host is starting".to_owned())),
             healthy: gauge("healthy", "Whether a request to this host can succeed."),
+            problems: gauge(
+                "problems",
+                "Problems of the service that this host sees, by the rules of status.",
+            ),
+            authorities: gauges("trusted_authorities", NO_LABELS, "Authorities whose keys the host accepts."),
             restarts: counter("restarts_total", "Restarts of the node by this host."),
             disk_bytes: gauge("disk_bytes", "Size of the data directory."),
             syncs: register(&registry, Histogram::with_opts(syncs)),
@@ -110,6 +126,7 @@ impl Metrics {
                 "Elected leaders that this host has seen after its first.",
             ),
             led_term: None,
+            last_without_problem: Instant::now(),
             registry,
         }
     }
@@ -119,13 +136,19 @@ impl Metrics {
     }
 
     /// Scrapes run on the same thread, so none sees half of an update.
-    pub(super) fn update(&mut self, report: &Report) {
-        let health = check_health(report);
-        self.health.send_modify(|known| *known = health.map_err(str::to_owned));
-
-        self.healthy.set(health.is_ok().into());
+    pub(super) fn update(&mut self, report: &Report, is_healthy: bool, problems: usize) {
+        self.healthy.set(is_healthy.into());
         self.restarts.inc_by(report.restarts - self.restarts.get());
         self.disk_bytes.set(report.disk_bytes);
+
+        if problems == 0 {
+            self.last_without_problem = Instant::now();
+        }
+        self.problems.set(if self.last_without_problem.elapsed() > LASTING_TIME {
+            problems as u64
+        } else {
+            0
+        });
 
         if let Some(servers) = &report.servers {
             let counts = [
@@ -137,6 +160,10 @@ impl Metrics {
             for (state, count) in counts {
                 self.servers.with_label_values(&[state]).set(count as u64);
             }
+        }
+
+        if let Some(trust) = Trust::of(report) {
+            self.authorities.with_label_values(NO_LABELS).set(trust.authorities.len() as u64);
         }
 
         self.certificates.reset();

@@ -1,21 +1,26 @@
-//! `/metrics` and `/healthz`.
+//! `/metrics` and the health checks.
 
 use hyper::{Method, StatusCode};
 use prometheus::{Registry, TEXT_FORMAT, TextEncoder};
-use tokio::sync::watch;
 
-use crate::http_server::{Request, Response, Site, TEXT, health_response, response};
-
-/// The error says what is wrong.
-pub(super) type Health = Result<(), String>;
+use crate::{
+    host::Verdicts,
+    http_server::{Request, Response, Site, TEXT, answer_health_check, response},
+};
 
 pub(super) struct MetricsSite {
     pub(super) registry: Registry,
-    pub(super) health: watch::Receiver<Health>,
+    pub(super) verdicts: Verdicts,
 }
 
 impl Site for MetricsSite {
     async fn respond(&self, request: Request) -> Response {
+        if let Some(answer) =
+            answer_health_check(&request, || self.verdicts.health(), || self.verdicts.readiness())
+        {
+            return answer;
+        }
+
         match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/metrics") => {
                 match TextEncoder.encode_to_string(&self.registry.gather()) {
@@ -23,8 +28,11 @@ impl Site for MetricsSite {
                     Err(error) => response(StatusCode::INTERNAL_SERVER_ERROR, TEXT, format!("{error}\n")),
                 }
             }
-            (&Method::GET | &Method::HEAD, "/healthz") => health_response(self.health.borrow().clone()),
-            _ => response(StatusCode::NOT_FOUND, TEXT, "a host serves GET /metrics and GET /healthz\n"),
+            _ => response(
+                StatusCode::NOT_FOUND,
+                TEXT,
+                "a host serves GET /metrics, /livez, /healthz and /readyz\n",
+            ),
         }
     }
 }

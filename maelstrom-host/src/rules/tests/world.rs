@@ -324,6 +324,7 @@ impl World {
             failing_timers: Vec::new(),
             suspects: Vec::new(),
             has_lost_directory: self.disks[host.unit.disk].is_deleted && !self.has_former_rules,
+            awaits_probe: false,
             probe_failure: None,
             keeps_crashing: false,
             servers: None,

@@ -226,7 +226,7 @@ fn warn_of_ids(members: &Members) {
 }
 
 fn warn_of_changes(former: &Members, members: &Members) {
-    for (id, old) in former.ids().zip(former.addresses()) {
+    for (id, old) in former.entries() {
         match members.address_of(id) {
             None => warn(format_args!(
                 "{id} is no longer listed, so the new folders lock it out. If it is still a member, run this again with all members"

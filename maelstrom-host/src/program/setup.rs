@@ -127,7 +127,7 @@ impl Setup {
         create_directory(&self.path.join(name), |folder| {
             write(&folder.join(IDENTITY), &self.authority.issue(&holder, lifetime)?)?;
 
-            for (name, text) in templates::editable(&holder) {
+            for (name, text) in templates::editable(&holder, &self.members) {
                 write(&folder.join(name), &text)?;
             }
             self.write_lists(folder, Some(role))

@@ -12,6 +12,7 @@ const PROFILES: &str = include_str!("profiles.toml");
 const FOR_REAL_TIME: &str = include_str!("real_time.toml");
 
 const REPLICATED_NODE: &str = include_str!("../../templates/replicated.rs");
+const DOCKERFILE: &str = include_str!("../../templates/Dockerfile");
 /// It continues the last table of [`PROFILES`].
 const FOR_OPENRAFT: &str = "openraft.debug-assertions = false\nvalidit.debug-assertions = false\n";
 const RELEASE_PROFILE: &str = "[profile.release]\n";
@@ -35,10 +36,12 @@ pub(super) enum Template {
 }
 
 /// All that a new crate can have, with each folder after its files.
-const ENTRIES: [&str; 8] = [
+const ENTRIES: [&str; 10] = [
     "Cargo.toml",
     "Cargo.lock",
     ".gitignore",
+    "Dockerfile",
+    ".dockerignore",
     "messages.jsonl",
     "src/main.rs",
     "src",
@@ -68,7 +71,11 @@ impl Files<'_> {
                 fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
                 fs::write(directory.join("src/main.rs"), workload.node_template)?;
             }
-            Template::Replicated => fs::write(directory.join("src/main.rs"), REPLICATED_NODE)?,
+            Template::Replicated => {
+                fs::write(directory.join("src/main.rs"), REPLICATED_NODE)?;
+                fs::write(directory.join("Dockerfile"), dockerfile(name, origin))?;
+                fs::write(directory.join(".dockerignore"), "*\n!target/image/bin\n")?;
+            }
         }
 
         if let Invocation::Alias(clone) = invocation {
@@ -138,6 +145,17 @@ maelstrom = {{ {node} }}
         node = source(origin, "maelstrom-node"),
         dev_dependencies = dev_dependencies(template, origin, libraries),
     )
+}
+
+fn dockerfile(name: &str, origin: &Origin) -> String {
+    let host = match origin {
+        Origin::Clone(clone) => {
+            format!("--path {}", toml_string(&clone.join("maelstrom-host").to_string_lossy()))
+        }
+        Origin::Git { url, revision } => format!("--git {url} --rev {revision} maelstrom-host"),
+        Origin::Registry { .. } => format!("maelstrom-host@{}", env!("CARGO_PKG_VERSION")),
+    };
+    DOCKERFILE.replace("{name}", name).replace("{image}", &name.to_lowercase()).replace("{host}", &host)
 }
 
 fn profiles(origin: &Origin, libraries: Libraries) -> String {
@@ -261,6 +279,18 @@ mod tests {
         let release = manifest.split("\n[").find(|table| table.starts_with("profile.release]")).unwrap();
 
         assert!(release.contains("\noverflow-checks = true\n"), "{manifest}");
+    }
+
+    #[test]
+    fn an_image_runs_its_crate_under_a_host_of_the_same_commit() {
+        let origin = Origin::Git { url: "https://example.org/m".to_owned(), revision: "abc123".to_owned() };
+        let text = dockerfile("Till", &origin);
+
+        for part in
+            ["--git https://example.org/m --rev abc123 maelstrom-host", "--tag till .", "/usr/local/bin/Till"]
+        {
+            assert!(text.contains(part), "{text}");
+        }
     }
 
     fn registry() -> Origin {

@@ -23,7 +23,7 @@ const COPY: &str = "Copy the folders to their machines again, and go on only whe
 
 #[derive(Subcommand)]
 pub(super) enum FolderCommand {
-    /// Create an authority, and a folder for each member, a client and an operator
+    /// Create an authority, a Compose file, and a folder for each member, a client and an operator
     Setup {
         /// The directory to create
         directory: PathBuf,

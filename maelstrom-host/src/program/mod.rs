@@ -1,7 +1,9 @@
 //! The program `maelstrom-host`.
 
 mod authority;
+mod compose;
 mod folder_commands;
+mod probe;
 mod running;
 mod setup;
 mod templates;
@@ -13,6 +15,7 @@ use std::{
 };
 
 use clap::{Parser, Subcommand};
+use hyper::Uri;
 use maelstrom::{Error, Result};
 
 use self::{
@@ -72,6 +75,11 @@ enum Command {
         #[command(flatten)]
         node: NodeArguments,
     },
+    /// Ask a health check over HTTP. The exit status is 1 unless it answers 200
+    Probe {
+        #[arg(help = "Such as http://127.0.0.1:9400/healthz")]
+        url: Uri,
+    },
     #[command(flatten)]
     Folders(FolderCommand),
     #[command(flatten)]
@@ -87,6 +95,7 @@ pub fn main() -> ExitCode {
         Command::Run { folder, data, listen, node } => {
             exit_status::of(Ok(()), || block_on(run_member(&folder, data, listen, node)))
         }
+        Command::Probe { url } => exit_status::of_command(block_on(probe::probe(&url))),
         Command::Folders(command) => exit_status::of_command(command.run().map(|()| ExitCode::SUCCESS)),
         Command::Operator(command) => {
             exit_status::of_command(block_on(run_operator(command, operator.as_deref())))

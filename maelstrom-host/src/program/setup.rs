@@ -14,7 +14,7 @@ use std::{
 use maelstrom::{Error, Result};
 use tempfile::NamedTempFile;
 
-use super::{authority::Authority, templates};
+use super::{authority::Authority, compose, templates};
 use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
@@ -147,7 +147,8 @@ impl Setup {
 
         self.members = members;
         new.iter().try_for_each(|id| self.issue(Role::Member, id, lifetime))?;
-        self.write_all_lists()
+        self.write_all_lists()?;
+        self.write_compose_file()
     }
 
     /// Gives each folder a new key and certificate.
@@ -201,6 +202,15 @@ impl Setup {
         let names = files.filter_map(|file| read_authorities(&file, &read_text(&file).ok()?).ok()).flatten();
 
         names.filter(|name| *name != self.authority.name).collect()
+    }
+
+    fn write_compose_file(&self) -> Result<()> {
+        let path = self.path.join(compose::FILE);
+
+        if path.exists() && !read_text(&path).is_ok_and(|text| text.starts_with(compose::HEADER)) {
+            return Ok(());
+        }
+        write(&path, &compose::text(&self.authority.service, &self.members))
     }
 
     fn write_all_lists(&self) -> Result<()> {

@@ -3,7 +3,7 @@
 //! After a change of that address or of the own certificate, the old connection serves until the new one is up, however long that takes.
 //! It ends earlier only if it breaks, or the other side is no longer trusted.
 
-use std::{future::pending, net::SocketAddr, sync::Arc, time::Duration};
+use std::{future::pending, io::ErrorKind, net::SocketAddr, sync::Arc, time::Duration};
 
 use maelstrom::{Error, ErrorCode, NodeId, Result};
 use tokio::{
@@ -277,6 +277,11 @@ async fn open_socket(candidates: &[SocketAddr]) -> Result<TcpStream> {
     for candidate in candidates {
         failure = match timeout(CONNECT_TIME, TcpStream::connect(candidate)).await {
             Ok(Ok(socket)) => return Ok(socket),
+            Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => {
+                Error::temporarily_unavailable(format_args!(
+                    "{error}: if it runs and its address has changed, copy the latest folders, and restart it for a new port"
+                ))
+            }
             Ok(Err(error)) => explain(error),
             Err(_) => Error::temporarily_unavailable("nothing answers: check the address and the firewall"),
         };

@@ -9,6 +9,8 @@ use crate::{
 };
 
 trials![
+    wrong_addresses_are_named_and_end_no_connection,
+    offline_commands_need_no_valid_folder,
     a_new_authority_locks_out_the_old_keys,
     expiry_is_announced_until_a_renewal,
     members_are_added_moved_and_removed,
@@ -101,6 +103,50 @@ async fn members_are_added_moved_and_removed() {
     let n3 = service.under_load(&n1, changes).await;
 
     assert_eq!(n3.add(0).await, n1.add(0).await);
+}
+
+async fn wrong_addresses_are_named_and_end_no_connection() {
+    let (service, hosts) = Service::replicated::<3>().await;
+    let [first, second, third] = service.ports[..] else { unreachable!() };
+
+    // No name server is asked for a name with an empty label.
+    let unknown_names = format!("n1=127.0.0.1:{first} n2=no..name:1 n3=no..name:2");
+
+    let slips = async {
+        for (members, cause) in [
+            (list(&[first, third, second]), "answers there"),
+            (list(&[first, free_port(), free_port()]), "Connection refused"),
+            (unknown_names, "the look-up of its name has failed"),
+        ] {
+            service.shell.run("renew shop").await;
+            service.shell.run(&format!("set-addresses shop {members}")).await;
+            service.distribute(&hosts.each_ref()).await;
+
+            service.until_status(1, "only an earlier connection still works").await;
+            service.until_status(1, cause).await;
+            hosts[0].until_logged(cause).await;
+        }
+
+        service.shell.run(&format!("set-addresses shop {}", list(&service.ports))).await;
+        service.distribute(&hosts.each_ref()).await;
+        service.until_healthy().await;
+    };
+    service.under_load(&hosts[0], slips).await;
+}
+
+async fn offline_commands_need_no_valid_folder() {
+    let (service, [host]) = Service::replicated().await;
+    host.add(1).await;
+    host.stop().await;
+
+    service.shell.run("renew shop --valid-for 1s").await;
+    service.distribute(&[]).await;
+    service.until_status(1, "has expired").await;
+
+    for folder in ["operator", "missing"] {
+        service.shell.run(&format!("-o {folder} backup {folder}.backup --directory n1/data")).await;
+        service.shell.run(&format!("-o {folder} restore --dry-run {folder}.backup")).await;
+    }
 }
 
 async fn a_damaged_folder_is_named_and_the_former_one_serves() {

@@ -11,10 +11,13 @@ use std::{
 use fastrand::Rng;
 use futures_util::future::{join_all, try_join_all};
 use maelstrom_host::Client;
+use serde_json::json;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
-    select, try_join,
+    select,
+    time::sleep,
+    try_join,
 };
 
 use crate::{
@@ -25,6 +28,7 @@ use crate::{
 };
 
 trials![
+    a_burst_of_replies_reaches_all_who_read,
     generated_bytes_at_each_port_disturb_no_other_caller,
     idle_sockets_are_closed_and_keep_nobody_out,
     surplus_connections_keep_no_other_holder_out,
@@ -179,6 +183,29 @@ async fn unfinished_requests_and_unread_replies_share_one_limit() {
     host.until_logged("the client `deaf` at 127.0.0.1: clients have over 256 MiB").await;
     assert_eq!(bystander.ask(REQUEST, "text", r#"{"bytes":100000}"#).await.unwrap()["type"], "text_ok");
     assert_all_are_served(&service).await;
+}
+
+async fn a_burst_of_replies_reaches_all_who_read() {
+    let (service, host) = Service::with_one_host(1, "witness").await;
+
+    for (count, bytes) in [(1_000, 50_000), (100, 1_000_000)] {
+        let request = json!({"bytes": bytes, "count": count}).to_string();
+
+        let replies =
+            try_join_all((0..count).map(|_| http(host.http, "POST /gather", &request))).await.unwrap();
+        assert!(replies.iter().all(|reply| reply.len() > bytes));
+
+        let mut wire = service.connect("client", "requests").await.unwrap();
+        for id in 0..count {
+            wire.send(REQUEST, id, "gather", &request).await;
+        }
+
+        // The replies pile up meanwhile.
+        sleep(Duration::from_secs(2)).await;
+        for id in 0..count {
+            assert_eq!(wire.reply_to(id).await.unwrap()["type"], "text_ok");
+        }
+    }
 }
 
 async fn a_client_that_does_not_read_loses_its_connection() {

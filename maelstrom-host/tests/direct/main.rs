@@ -16,11 +16,13 @@ mod changes;
 mod limits;
 mod nodes;
 mod ports;
+mod procedures;
 mod roles;
 mod service;
 mod setup;
 mod single;
 mod support;
+mod surroundings;
 mod wire;
 
 use futures_util::future::LocalBoxFuture;
@@ -40,11 +42,19 @@ fn main() -> maelstrom::Result<()> {
     let mut arguments = Arguments::from_args();
     arguments.test_threads.get_or_insert(4);
 
-    let trials = [changes::trials(), limits::trials(), roles::trials(), setup::trials(), single::trials()];
+    let trials = [
+        changes::trials(),
+        limits::trials(),
+        procedures::trials(),
+        roles::trials(),
+        surroundings::trials(),
+        setup::trials(),
+        single::trials(),
+    ];
     libtest_mimic::run(&arguments, trials.into_iter().flatten().collect()).exit()
 }
 
-fn trial(path: &str, test: fn() -> LocalBoxFuture<'static, ()>) -> Trial {
+fn trial(path: &str, test: impl FnOnce() -> LocalBoxFuture<'static, ()> + Send + 'static) -> Trial {
     let run = move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         Ok(runtime.block_on(async { tokio::time::timeout(5 * support::PATIENCE, test()).await })?)

@@ -34,11 +34,16 @@ pub(crate) fn run(name: &str) -> Result<()> {
 
 /// It has no guard of its own, and logs the `note` of each message. As `talker` it claims to be replicated, and as `witness` not.
 fn run_by_hand(is_replicated: bool) -> Result<()> {
+    let mut gathered = Vec::new();
+
     for line in stdin().lines() {
         let message: Value = line?.parse().unwrap_or_default();
         let (sender, body) = (&message["src"], &message["body"]);
 
-        let send = |body: String| println!(r#"{{"src":{},"dest":{sender},"body":{body}}}"#, message["dest"]);
+        let send_to = |sender: &Value, body: &str| {
+            println!(r#"{{"src":{},"dest":{sender},"body":{body}}}"#, message["dest"]);
+        };
+        let send = |body: String| send_to(sender, &body);
         let text = |bytes| format!(r#"{{"type":"text_ok","in_reply_to":1,"text":"{}"}}"#, "x".repeat(bytes));
 
         if let Some(note) = body["note"].as_str() {
@@ -49,6 +54,15 @@ fn run_by_hand(is_replicated: bool) -> Result<()> {
                 send(json!({"type": "init_ok", "in_reply_to": 1, REPLICATED: is_replicated}).to_string());
             }
             Some("text") => send(text(serde_json::from_value(body["bytes"].clone())?)),
+            // It answers `count` such requests at once.
+            Some("gather") => {
+                gathered.push(sender.clone());
+
+                if body["count"] == gathered.len() {
+                    let reply = text(serde_json::from_value(body["bytes"].clone())?);
+                    gathered.drain(..).for_each(|sender| send_to(&sender, &reply));
+                }
+            }
             Some("talk") => {
                 send(text(LONG_BYTES));
                 send(text(1));

@@ -10,6 +10,10 @@ use std::{
 use crate::support::{Shell, assert_says};
 
 trials![
+    each_command_names_its_change_and_the_expiry,
+    only_a_drop_that_changes_a_folder_succeeds,
+    a_damaged_list_of_authorities_is_not_spread,
+    the_compose_file_and_the_targets_follow_the_members,
     all_is_private_and_each_key_is_in_one_file,
     bad_input_is_named_and_changes_nothing,
     a_list_that_may_be_a_slip_gets_a_warning,
@@ -117,6 +121,84 @@ async fn the_rest_of_an_interrupted_command_is_no_folder() {
 
     shell.run("set-addresses shop n1=m1:7400 n2=m2:7400").await;
     assert!(folder.join("identity.pem").exists());
+}
+
+async fn each_command_names_its_change_and_the_expiry() {
+    let shell = Shell::new();
+
+    for (command, change, expiry, is_short) in [
+        ("setup shop n1=m1:7400", "Created shop", "(client, n1, operator) expire at 2", false),
+        ("set-addresses shop n1=m1:7400 n2=m2:7400", "list n1=m1:7400 n2=m2:7400", "(n2) expire at 2", false),
+        ("issue shop client web --valid-for 6m", "Created shop/web", "(web) expire at 2", true),
+        ("add-authority shop", "Added `authority ", "the first expires at 2", true),
+        ("renew shop --valid-for 6months", "a new key", "(client, n1, n2, operator, web) expire at 2", false),
+        ("drop-old-authorities shop", "Dropped `authority ", "the first expires at 2", false),
+    ] {
+        let output = shell.run(command).await;
+
+        assert_says(&output, change);
+        assert_says(&output, expiry);
+        assert_eq!(output.contains("`m` means minutes"), is_short, "{output}");
+    }
+}
+
+async fn only_a_drop_that_changes_a_folder_succeeds() {
+    let shell = Shell::new();
+    for command in [
+        "setup shop n1=m1:7400 n2=m2:7400",
+        "set-addresses shop n1=m1:7400",
+        "add-authority shop",
+        "renew shop",
+    ] {
+        shell.run(command).await;
+    }
+
+    let file = shell.path().join("shop/n1/authorities.pem");
+    let both = fs::read(&file).unwrap();
+    assert_says(&shell.run("drop-old-authorities shop").await, "n2 is no longer listed");
+
+    // As after an interruption.
+    fs::write(&file, both).unwrap();
+    shell.run("drop-old-authorities shop").await;
+
+    let (status, output) = shell.attempt("drop-old-authorities shop").await;
+    assert_eq!(status, 1);
+    assert_says(&output, "nothing was dropped");
+}
+
+async fn a_damaged_list_of_authorities_is_not_spread() {
+    let shell = Shell::new();
+    shell.run("setup shop n1=m1:7400").await;
+    shell.run("setup other n1=m1:7400").await;
+    let foreign = fs::read(shell.path().join("other/n1/authorities.pem")).unwrap();
+
+    for damaged in [&[][..], &foreign[..100], &foreign] {
+        fs::write(shell.path().join("shop/authority/authorities.pem"), damaged).unwrap();
+        let before = tree(shell.path());
+
+        for command in ["set-addresses shop n1=m2:7400", "add-authority shop", "issue shop client web"] {
+            assert_says(&shell.attempt(command).await.1, "error: shop/authority/authorities.pem");
+            assert_eq!(tree(shell.path()), before, "{command}");
+        }
+    }
+}
+
+async fn the_compose_file_and_the_targets_follow_the_members() {
+    let shell = Shell::new();
+    let read = |file| fs::read_to_string(shell.path().join("shop").join(file)).unwrap();
+
+    shell.run("setup shop n1=m1:7400").await;
+    assert_says(&read("compose.yaml"), r#"aliases: ["m1"]"#);
+
+    shell.run("set-addresses shop n1=[::1]:7401 n2=[::1]:7402").await;
+    assert_says(&read("compose.yaml"), "network_mode: host");
+    assert_says(&read("compose.yaml"), "n2-data:/data");
+    assert_says(&read("operator/targets.json"), "[::1]:9401");
+    assert_says(&read("n2/shop.service"), "--metrics [::]:9401");
+
+    fs::write(shell.path().join("shop/compose.yaml"), "my own").unwrap();
+    shell.run("set-addresses shop n1=m1:7400").await;
+    assert_eq!(read("compose.yaml"), "my own");
 }
 
 /// Returns all that is below a directory, with the text of each file.

@@ -67,7 +67,7 @@ impl Shell {
         Host { child: command.spawn().unwrap(), log, http, metrics }
     }
 
-    fn command(&self, arguments: &str) -> Command {
+    pub(crate) fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_maelstrom-host"));
 
         command

@@ -119,7 +119,10 @@ impl Wire {
     pub(crate) async fn ask(&mut self, kind: u8, name: &str, payload: &str) -> Option<Value> {
         let id = fastrand::u64(..);
         self.send(kind, id, name, payload).await;
+        self.reply_to(id).await
+    }
 
+    pub(crate) async fn reply_to(&mut self, id: u64) -> Option<Value> {
         loop {
             let (head, payload) = self.next().await.ok()?;
             if (head.kind, head.id) == (REPLY, id) {

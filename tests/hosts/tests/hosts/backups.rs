@@ -120,7 +120,7 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     const RECORDS: usize = 60;
 
     let server = Server::start("interrupted");
-    let service = Service::unfounded(&server);
+    let mut service = Service::unfounded(&server);
     let mut text = format!("{}\n", include_str!("version-1.backup").lines().next().unwrap());
     for key in 0..RECORDS {
         writeln!(text, r#"["put","$map/\"texts\"/{key}","{}"]"#, "x".repeat(100_000)).unwrap();
@@ -144,6 +144,13 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
 
     fs::write(service.directory.join("other"), include_str!("version-1.backup")).unwrap();
     assert!(service.operate(&["restore", "other"]).await.unwrap_err().contains("another backup"));
+
+    // After a loss of power, the hosts answer before their nodes do.
+    for id in THREE {
+        service.kill(id);
+    }
+    service.node_program = server.script(&format!("sleep 3; exec '{}'", service.node_program.display()));
+    service.start_three();
 
     service.operate(&["restore", "large"]).await.unwrap();
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), RECORDS * 100_000);

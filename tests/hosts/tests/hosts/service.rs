@@ -38,6 +38,8 @@ pub(crate) struct Service {
     pub(crate) node_program: PathBuf,
     /// The limit of open files of those hosts.
     pub(crate) max_files: Option<usize>,
+    /// Those of the hosts that serve metrics.
+    pub(crate) metrics_ports: BTreeMap<&'static str, u16>,
     /// Only the direct transport has them.
     folders: Option<Rc<Folders>>,
 }
@@ -67,6 +69,7 @@ impl Service {
             host_program: PROGRAM.into(),
             node_program: env::current_exe().unwrap(),
             max_files: None,
+            metrics_ports: BTreeMap::new(),
             folders: None,
         }
     }
@@ -133,6 +136,7 @@ impl Service {
             host.args(["host", id, node_ids]).env("NATS_PASSWORD", NODE_PASSWORD);
         }
         host.arg(self.directory.join(name)).arg(&self.node_program).envs(&self.variables);
+        host.args(self.metrics_ports.get(id).map(|port| format!("--metrics=127.0.0.1:{port}")));
 
         if let Some(files) = self.max_files {
             host = after_shell(&format!("ulimit -n {files}"), &host);
@@ -244,7 +248,7 @@ impl Service {
         self.variables.get("MAELSTROM_SERVICE").map_or("maelstrom", String::as_str)
     }
 
-    fn copied_folder(&self, name: &str) -> PathBuf {
+    pub(crate) fn copied_folder(&self, name: &str) -> PathBuf {
         self.directory.join(format!("{name}.folder"))
     }
 

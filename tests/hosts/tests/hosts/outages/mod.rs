@@ -1,34 +1,48 @@
-//! Generated restarts and reloads of NATS under open long polls. `SEED=N` repeats an order of faults.
+//! Generated faults of either transport under open long polls. `SEED=N` repeats an order of faults.
 //!
-//! - Once clients have gone unserved for longer than a failover, `status` and the gateway's `/healthz` fail.
+//! - Once clients have gone unserved for longer than a failover, `status` and the gateway's `/healthz` and `/readyz` fail.
+//! - A lasting fault that fails `status` also shows in the metric behind its alert.
 //! - After each repair they succeed again, with no restart of a host or of the gateway.
 //! - Each poll ends. No job is taken twice, and none is lost unless a caller is told that it may be.
+
+mod direct;
+mod nats;
 
 use std::{
     cell::Cell,
     collections::{BTreeMap, BTreeSet},
     env,
+    fmt::Debug,
+    mem::take,
     time::{Duration, Instant},
 };
 
 use futures_util::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
 use maelstrom::{DurableMap, Error, Handle, Result};
-use maelstrom_nats::Client;
 use serde_json::{Value, json};
 use tokio::{
     join, select,
     time::{interval, sleep},
 };
 
+use self::{direct::Hosts, nats::Servers};
 use crate::{
+    any_client::Client,
     curl::{curl, status_of},
     gateway::Gateway,
+    network::{Network, Transport},
     nodes,
     service::Service,
-    support::{CONFIGURATION, PATIENCE, Server, empty_directory, free_port, until},
+    support::{PATIENCE, free_port, until},
 };
 
-trials![three_members_on_three_servers, a_single_node_on_one_server, soak_each_layout_in_a_random_order];
+trials![
+    three_members_on_three_servers,
+    a_single_node_on_one_server,
+    three_members_without_a_server: direct,
+    soak_each_layout_in_a_random_order,
+    soak_three_members_in_a_random_order: direct,
+];
 
 /// It leaves room for a busy machine.
 const FAILOVER: Duration = Duration::from_secs(12);
@@ -36,33 +50,7 @@ const FAILOVER: Duration = Duration::from_secs(12);
 const POLL_END: Duration = Duration::from_secs(60);
 const FOR_EVER: Duration = Duration::from_secs(3_600);
 const PAUSE: Duration = Duration::from_millis(500);
-const NODE_USER: &str = "password: $NODE_PASSWORD";
-
-const FAULTS: [Fault; 11] = [
-    Fault::RestartOne,
-    Fault::RestartAll,
-    Fault::Reload,
-    Fault::StopAll,
-    Fault::FreezeOne,
-    Fault::DenyHosts(r#"subscribe: { deny: ["request.>", "direct.>"] }"#),
-    Fault::DenyHosts(r#"subscribe: { deny: "direct.>" }"#),
-    Fault::DenyHosts(r#"subscribe: { deny: "node.>" }"#),
-    Fault::DenyHosts(r#"publish: { deny: "_R_.>" }"#),
-    Fault::ChangePassword("$NODE_PASSWORD"),
-    Fault::ChangePassword("$CLIENT_PASSWORD"),
-];
 const POLLS: [Poll; 3] = [Poll::Typed, Poll::Http { has_key: true }, Poll::Http { has_key: false }];
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Fault {
-    RestartOne,
-    RestartAll,
-    Reload,
-    StopAll,
-    FreezeOne,
-    DenyHosts(&'static str),
-    ChangePassword(&'static str),
-}
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Poll {
@@ -102,8 +90,22 @@ impl Jobs {
     }
 }
 
-/// The servers of NATS, each with its right configuration.
-struct Servers(Vec<(Server, String)>);
+/// What the faults of a transport act on.
+trait Faults {
+    type Fault: Copy + Debug + 'static;
+    const ALL: &[Self::Fault];
+    const MIN_OUTAGES: usize;
+
+    fn lasts(fault: Self::Fault) -> bool;
+
+    fn is_of_one_client(_: Self::Fault) -> bool {
+        false
+    }
+
+    fn begin(&mut self, fault: Self::Fault, random: &mut fastrand::Rng);
+
+    fn repair(&mut self, fault: Self::Fault);
+}
 
 /// A service, and all who call it.
 struct Site {
@@ -114,30 +116,57 @@ struct Site {
 }
 
 async fn three_members_on_three_servers() {
-    run("outages-of-three", 3, true, 1).await;
+    run_over_nats("outages-of-three", 3, true, 1).await;
 }
 
 async fn a_single_node_on_one_server() {
-    run("outages-of-one", 1, false, 2).await;
+    run_over_nats("outages-of-one", 1, false, 2).await;
 }
 
 async fn soak_each_layout_in_a_random_order() {
     let layouts = [(1, false), (1, true), (3, false), (3, true)];
 
     join_all(layouts.map(async |(servers, is_replicated)| {
-        run(&format!("outages-{servers}-{is_replicated}"), servers, is_replicated, fastrand::u64(..)).await;
+        run_over_nats(
+            &format!("outages-{servers}-{is_replicated}"),
+            servers,
+            is_replicated,
+            fastrand::u64(..),
+        )
+        .await;
     }))
     .await;
 }
 
-async fn run(name: &str, server_count: usize, is_replicated: bool, seed: u64) {
+async fn three_members_without_a_server() {
+    run_directly("outages", 3).await;
+}
+
+async fn soak_three_members_in_a_random_order() {
+    run_directly("random-outages", fastrand::u64(..)).await;
+}
+
+async fn run_over_nats(name: &str, server_count: usize, is_replicated: bool, seed: u64) {
+    let servers = Servers::start(name, server_count);
+    let site = Site::start(servers.service(), is_replicated).await;
+
+    run(name, &site, servers, is_replicated, seed).await;
+}
+
+async fn run_directly(name: &str, seed: u64) {
+    let network = Network::start(Transport::Direct, name);
+    let mut site = Site::start(Service::from(&network), true).await;
+
+    let hosts = Hosts { running: take(&mut site.service.hosts), service: &site.service };
+    run(name, &site, hosts, true, seed).await;
+}
+
+async fn run<F: Faults>(name: &str, site: &Site, mut target: F, is_replicated: bool, seed: u64) {
     let seed = env::var("SEED").map_or(seed, |seed| seed.parse().unwrap());
     let mut random = fastrand::Rng::with_seed(seed);
-    let mut faults = FAULTS;
+    let mut faults = F::ALL.to_vec();
     random.shuffle(&mut faults);
 
-    let mut servers = Servers::start(name, server_count);
-    let site = Site::start(&servers, is_replicated).await;
     let mut outages = 0;
 
     let rounds = async {
@@ -154,13 +183,14 @@ async fn run(name: &str, server_count: usize, is_replicated: bool, seed: u64) {
 
                 let began = Instant::now();
 
-                servers.begin(fault, random.usize(..server_count));
-                if fault.lasts() {
-                    outages += usize::from(site.watch(fault, &case).await);
-                    servers.repair(fault);
+                target.begin(fault, &mut random);
+                if F::lasts(fault) {
+                    outages += usize::from(site.watch(F::is_of_one_client(fault), &case).await);
+                    site.check_alert(&case).await;
+                    target.repair(fault);
                 }
 
-                site.until_recovered(fault, &case).await;
+                site.until_recovered(F::is_of_one_client(fault), &case).await;
                 site.post(round).await;
                 (began.elapsed(), Instant::now())
             };
@@ -181,7 +211,7 @@ async fn run(name: &str, server_count: usize, is_replicated: bool, seed: u64) {
         () = rounds => {}
         () = site.keep_calling() => unreachable!(),
     }
-    assert!(outages >= 5, "{name}, seed {seed}: only {outages} faults have caused an outage");
+    assert!(outages >= F::MIN_OUTAGES, "{name}, seed {seed}: only {outages} faults have caused an outage");
 }
 
 fn check_jobs(outcomes: &[Result<usize>], taken: usize, case: &str) {
@@ -198,66 +228,9 @@ impl Poll {
     }
 }
 
-impl Fault {
-    fn lasts(self) -> bool {
-        !matches!(self, Self::RestartOne | Self::RestartAll | Self::Reload)
-    }
-
-    /// An operator has no client's credentials, so only that client can notice this.
-    fn is_of_one_client(self) -> bool {
-        self == Self::ChangePassword("$CLIENT_PASSWORD")
-    }
-}
-
-impl Servers {
-    fn start(name: &str, count: usize) -> Self {
-        let directory = empty_directory(name);
-        let ports: Vec<u16> = (0..count).map(|_| free_port()).collect();
-        let routes: Vec<String> = ports.iter().map(|port| format!("nats://127.0.0.1:{port}")).collect();
-
-        let start = |port| {
-            let cluster =
-                format!("cluster {{ name: test, listen: \"127.0.0.1:{port}\", routes: {routes:?} }}");
-            let configuration = [CONFIGURATION, if count > 1 { &cluster } else { "" }].concat();
-
-            (Server::in_directory(directory.clone(), &configuration), configuration)
-        };
-        Self(ports.iter().map(start).collect())
-    }
-
-    fn begin(&mut self, fault: Fault, chosen: usize) {
-        for (index, (server, right)) in self.0.iter_mut().enumerate() {
-            match fault {
-                Fault::RestartOne | Fault::FreezeOne if index != chosen => {}
-                Fault::RestartOne | Fault::RestartAll => server.restart(),
-                Fault::Reload => server.reload(right),
-                Fault::StopAll => server.program = None,
-                Fault::FreezeOne => server.program.as_ref().unwrap().signal("STOP"),
-                Fault::DenyHosts(rule) => {
-                    server.reload(
-                        &right.replace(NODE_USER, &format!("{NODE_USER}, permissions: {{ {rule} }}")),
-                    );
-                }
-                Fault::ChangePassword(variable) => server.reload(&right.replace(variable, "another")),
-            }
-        }
-    }
-
-    fn repair(&mut self, fault: Fault) {
-        for (server, right) in &mut self.0 {
-            match fault {
-                Fault::StopAll => server.restart(),
-                Fault::FreezeOne => server.program.as_ref().unwrap().signal("CONT"),
-                _ => server.reload(right),
-            }
-        }
-    }
-}
-
 impl Site {
-    async fn start(servers: &Servers, is_replicated: bool) -> Self {
-        let urls: Vec<&str> = servers.0.iter().map(|(server, _)| &*server.url).collect();
-        let mut service = Service::new(&urls.join(","), &servers.0[0].0.directory);
+    async fn start(mut service: Service, is_replicated: bool) -> Self {
+        service.metrics_ports.insert("n1", free_port());
 
         if is_replicated {
             service.variables.insert(nodes::VARIABLE, "jobs".to_owned());
@@ -270,7 +243,7 @@ impl Site {
         }
 
         let gateway = Gateway::start(&service).await;
-        let client = Client::connect(service.options()).await.unwrap();
+        let client = Client::of(&service).await;
         Self { service, gateway, client, last_served: Cell::new(Instant::now()) }
     }
 
@@ -289,7 +262,7 @@ impl Site {
     }
 
     /// Returns whether a lasting fault is an outage.
-    async fn watch(&self, fault: Fault, case: &str) -> bool {
+    async fn watch(&self, is_of_one_client: bool, case: &str) -> bool {
         // On a busy machine, the calls before the fault may have been too slow to count.
         let began = Instant::now();
         self.last_served.set(began);
@@ -300,44 +273,56 @@ impl Site {
                 return false;
             }
             if self.last_served.get().elapsed() > FAILOVER {
-                self.check_health(fault, case).await;
+                self.check_health(is_of_one_client, case).await;
             }
             sleep(PAUSE).await;
         }
         true
     }
 
-    async fn until_recovered(&self, fault: Fault, case: &str) {
+    async fn check_alert(&self, case: &str) {
+        until(&format!("{case}: `status` succeeds, or the metric shows its problem"), async || {
+            let (_, metrics) = curl(self.service.metrics_ports["n1"], "/metrics", &[]).await;
+            let line = metrics.lines().find(|line| line.starts_with("maelstrom_problems{"))?;
+
+            (!line.ends_with(" 0") || self.service.operate(&["status"]).await.is_ok()).then_some(())
+        })
+        .await;
+    }
+
+    async fn until_recovered(&self, is_of_one_client: bool, case: &str) {
         // Clients get the time of a failover to come back, too.
         let repaired = Instant::now();
         self.last_served.set(repaired);
 
-        while !self.check_health(fault, case).await || self.last_served.get() == repaired {
+        while !self.check_health(is_of_one_client, case).await || self.last_served.get() == repaired {
             assert!(repaired.elapsed() < PATIENCE, "{case}: {:?}", self.service.operate(&["status"]).await);
             sleep(PAUSE).await;
         }
     }
 
     /// Returns whether `status` and the gateway say that all is well, and fails if one of them says it wrongly.
-    async fn check_health(&self, fault: Fault, case: &str) -> bool {
+    async fn check_health(&self, is_of_one_client: bool, case: &str) -> bool {
         let began = Instant::now();
-        let (status, healthz) =
-            join!(self.service.operate(&["status"]), status_of(self.gateway.port, "/healthz", &[]));
+        let check = |path| status_of(self.gateway.port, path, &[]);
+        let (status, healthz, readyz) =
+            join!(self.service.operate(&["status"]), check("/healthz"), check("/readyz"));
 
         // The outage may have ended during this check, which only the next call shows.
         let is_unserved = || self.last_served.get() + FAILOVER < began;
-        if is_unserved() && (status.is_ok() && !fault.is_of_one_client() || healthz == 200) {
+        if is_unserved() && (status.is_ok() && !is_of_one_client || healthz == 200 || readyz == 200) {
             sleep(FAILOVER / 4).await;
         }
 
         if is_unserved() {
-            assert!(status.is_err() || fault.is_of_one_client(), "{case}: nobody is served: {status:?}");
+            assert!(status.is_err() || is_of_one_client, "{case}: nobody is served: {status:?}");
             assert_eq!(healthz, 503, "{case}: nobody is served");
+            assert_eq!(readyz, 503, "{case}: nobody is served");
         }
 
         let (Ok(text) | Err(text)) = &status;
         assert!(!text.contains("restore"), "{case}: {text}");
-        status.is_ok() && healthz == 200
+        status.is_ok() && healthz == 200 && readyz == 200
     }
 
     async fn poll(&self, poll: Poll, round: usize) -> Result<usize> {

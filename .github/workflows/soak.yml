@@ -27,6 +27,15 @@ jobs:
         run: sudo apt-get update && sudo apt-get install --yes etcd-server
       - run: .ci/soak ${{ matrix.part }}
 
+  # The guest is built from the packages of its host, which has to be Debian.
+  guest:
+    runs-on: ubuntu-24.04
+    container: { image: "rust:1.95-bookworm", options: --privileged }
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - run: .ci/soak guest
+
   # `maelstrom-tokio` allows one minor release of tokio. This tells whether it could allow the newest.
   newest-tokio:
     runs-on: ubuntu-24.04

@@ -24,6 +24,10 @@ impl LogEntries {
         self.text_bytes
     }
 
+    pub(super) fn into_entries(self) -> impl Iterator<Item = Json> {
+        self.slots.into_iter().skip(self.vacant)
+    }
+
     pub(super) fn push(&mut self, entry: Json) {
         self.text_bytes += entry.as_str().len();
         self.slots.push(entry);

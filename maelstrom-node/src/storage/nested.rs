@@ -40,10 +40,8 @@ impl<'s> Nested<'s> {
         let mut needed = Vec::new();
 
         for record in batches.iter().flat_map(Batch::records).rev() {
-            let (part, write) = match record {
-                Record::Part { name, record } => (Some(&**name), &**record),
-                own => (None, own),
-            };
+            let (part, write) = record.split();
+            let part = part.map(|name| &**name);
 
             let is_needed = match write {
                 Record::Put { key, .. } => written.insert((part, key)),

@@ -92,8 +92,11 @@ impl EventLoop {
         &self.engine
     }
 
-    /// Returns the time until the engine's deadline.
+    /// Returns the time until the engine's deadline, or until the next step of a compaction.
     pub(crate) fn timeout(&self) -> Option<Duration> {
+        if self.writer.is_busy() {
+            return Some(Duration::ZERO);
+        }
         self.engine.deadline().map(|deadline| deadline.saturating_sub(self.stopwatch.elapsed()))
     }
 

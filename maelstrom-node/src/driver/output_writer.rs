@@ -64,7 +64,21 @@ impl<D: Directory> OutputWriter<D> {
         if let Some(report) = self.sync_times.report(runtime) {
             (self.send)(&report);
         }
+
+        // A write has taken its own step.
+        if let Some(storage) = &mut self.storage
+            && storage.is_compacting()
+            && self.output.writes.is_empty()
+        {
+            let times = storage.continue_compaction(&runtime.identity().id)?;
+            self.slow_disk.warnings(runtime.now(), times).for_each(|warning| runtime.log(warning));
+        }
         Ok(())
+    }
+
+    /// Whether another [`flush`](Self::flush) has work to do, even without new output.
+    pub(super) fn is_busy(&self) -> bool {
+        self.storage.as_ref().is_some_and(WriteAheadLog::is_compacting)
     }
 }
 

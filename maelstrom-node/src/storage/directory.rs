@@ -6,6 +6,7 @@ use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufRead, BufReader, Seek},
     path::{Path, PathBuf},
+    thread,
 };
 
 use crate::{
@@ -15,6 +16,8 @@ use crate::{
 
 /// Windows can lock only a file.
 const LOCK_FILE: &str = "storage.lock";
+/// Freeing a gigabyte can take longer than an election timeout.
+const MAX_QUICKLY_FREED_BYTES: u64 = 16 << 20;
 
 pub(crate) trait Directory {
     type File: DataFile;
@@ -44,7 +47,7 @@ pub(crate) trait Directory {
 }
 
 /// A file that is open for writing.
-pub(crate) trait DataFile {
+pub(crate) trait DataFile: Sized {
     /// Writes at this position, which is not beyond the end.
     fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()>;
 
@@ -53,6 +56,9 @@ pub(crate) trait DataFile {
 
     /// Makes the writes since the last sync durable. Those before a sync that has failed may never be.
     fn sync(&mut self) -> io::Result<()>;
+
+    /// Closes a file of this length that has lost its name, without waiting until its space is free.
+    fn close_removed(self, _length: u64) {}
 }
 
 /// A directory of the file system, locked by this process.
@@ -192,6 +198,13 @@ impl DataFile for File {
 
     fn sync(&mut self) -> io::Result<()> {
         self.sync_data()
+    }
+
+    fn close_removed(self, length: u64) {
+        // If no thread can be started, the file is closed here.
+        if length > MAX_QUICKLY_FREED_BYTES {
+            thread::Builder::new().spawn(|| drop(self)).ok();
+        }
     }
 }
 

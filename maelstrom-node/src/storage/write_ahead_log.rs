@@ -26,7 +26,9 @@ use std::{
 
 use super::{
     Batch, Owner, Snapshot,
+    compaction::Compaction,
     directory::{DataFile, Directory},
+    log_file::LogFile,
     wal_format::{self, Contents, Unreadable},
 };
 use crate::error::{Error, Result};
@@ -39,13 +41,18 @@ const NEW_FILE: &str = "storage.wal.new";
 const MIN_REWRITE_BYTES: u64 = 64 << 10;
 /// and this many times as long as a snapshot: so rewriting takes only a part of all writes.
 const REWRITE_RATIO: u64 = 4;
+/// The least that one step of a compaction writes.
+const STEP_BYTES: usize = 256 << 10;
 
 /// Appends batches to a file, and rewrites it when most of it is outdated.
 pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
     state: State<D::File>,
-    /// [`MIN_REWRITE_BYTES`], except in tests.
+    /// Only a durable file has one.
+    compaction: Option<Compaction<D::File>>,
+    /// [`MIN_REWRITE_BYTES`] and [`STEP_BYTES`], except in tests.
     min_rewrite_bytes: u64,
+    step_bytes: usize,
 }
 
 /// The real time that storing a batch has taken.
@@ -53,7 +60,7 @@ pub(crate) struct WriteAheadLog<D: Directory> {
 pub(crate) struct WriteTimes {
     /// The time to append the batch and sync it.
     pub(crate) sync: Duration,
-    /// The time to rewrite or copy the file, if that was due.
+    /// The time for a step of a compaction, or to copy the file, if that was due.
     pub(crate) compaction: Duration,
 }
 
@@ -76,15 +83,6 @@ struct Lines {
     is_sealed: bool,
 }
 
-/// A file, and where its next line goes.
-struct LogFile<F> {
-    file: F,
-    /// In bytes.
-    length: u64,
-    /// The number of lines after the header.
-    lines: u64,
-}
-
 /// What was found in a directory.
 #[derive(Debug, Default)]
 pub(crate) struct Recovered {
@@ -99,7 +97,13 @@ impl<D: Directory> WriteAheadLog<D> {
     /// Opens the log of a directory, removes an incomplete last line, and makes the rest durable. No file grows, so that
     /// a node can be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
-        let mut log = Self { directory, state: State::Missing, min_rewrite_bytes: MIN_REWRITE_BYTES };
+        let mut log = Self {
+            directory,
+            state: State::Missing,
+            compaction: None,
+            min_rewrite_bytes: MIN_REWRITE_BYTES,
+            step_bytes: STEP_BYTES,
+        };
         let contents = read_contents(log.directory.read(FILE), &log.path(FILE))?;
 
         log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
@@ -125,7 +129,7 @@ impl<D: Directory> WriteAheadLog<D> {
         self.write(node, batch, Some(snapshot))
     }
 
-    /// Like [`store`](Self::store), but it never rewrites the file.
+    /// Like [`store`](Self::store), but it begins no compaction.
     pub(crate) fn append(&mut self, node: &str, batch: &Batch) -> Result<WriteTimes> {
         self.write(node, batch, None)
     }
@@ -142,31 +146,77 @@ impl<D: Directory> WriteAheadLog<D> {
         let mut file = self.take_durable_file(node)?;
         times.compaction = copy_began.map_or(Duration::ZERO, |began| began.elapsed());
 
+        let compaction = self.compaction.take();
         let replacement = snapshot.filter(|snapshot| self.is_outdated(file.length, snapshot));
 
-        // Also before a rewrite, which must not change the data.
+        // Also before a compaction, which must not change the data.
         let began = Instant::now();
-        file.append(batch).map_err(|error| self.error("writing", FILE, error))?;
+        let text = batch.to_string();
+        file.append(&text).map_err(|error| self.error("writing", FILE, error))?;
         file.sync().map_err(|error| self.error("syncing", FILE, error))?;
         times.sync = began.elapsed();
 
-        if let Some(snapshot) = replacement {
-            let began = Instant::now();
+        match (compaction, replacement) {
+            (Some(compaction), _) => times.compaction += self.step(file, compaction, Some(text))?,
+            (None, Some(snapshot)) => {
+                let compaction = Compaction::new(self.create_new_file(node)?, snapshot, self.step_bytes);
+                times.compaction += self.step(file, compaction, None)?;
+            }
+            (None, None) => self.state = State::Durable(file),
+        }
+        Ok(times)
+    }
 
-            // Windows may refuse to replace a file that is open.
-            drop(file);
-            file = self.replace(node, |new| new.append_snapshot(snapshot))?;
-            times.compaction += began.elapsed();
+    pub(crate) fn is_compacting(&self) -> bool {
+        self.compaction.is_some()
+    }
+
+    /// Takes a step of the compaction that is under way, if any. Without this, only writes would advance it.
+    pub(crate) fn continue_compaction(&mut self, node: &str) -> Result<WriteTimes> {
+        let Some(compaction) = self.compaction.take() else { return Ok(WriteTimes::default()) };
+        let file = self.take_durable_file(node)?;
+
+        Ok(WriteTimes { sync: Duration::ZERO, compaction: self.step(file, compaction, None)? })
+    }
+
+    /// Puts back both files, or the new one in place of the old. Returns the time that it has taken.
+    fn step(
+        &mut self,
+        old: LogFile<D::File>,
+        mut compaction: Compaction<D::File>,
+        stored: Option<String>,
+    ) -> Result<Duration> {
+        let began = Instant::now();
+        let writing = |error| self.error("writing", NEW_FILE, error);
+        compaction.step(stored).map_err(writing)?;
+
+        if !compaction.has_caught_up() {
+            self.state = State::Durable(old);
+            self.compaction = Some(compaction);
+            return Ok(began.elapsed());
         }
 
-        self.state = State::Durable(file);
-        Ok(times)
+        // Windows may refuse to replace a file that is open. Elsewhere, the rename of a closed one would wait for its removal.
+        let old = cfg!(unix).then_some(old);
+
+        compaction.file.seal().map_err(writing)?;
+        self.state = State::Durable(self.install(compaction.file)?);
+
+        if let Some(old) = old {
+            old.file.close_removed(old.length);
+        }
+        Ok(began.elapsed())
     }
 
     /// Lets files of any length be rewritten.
     #[cfg(test)]
     pub(super) fn rewrite_small_files(&mut self) {
         self.min_rewrite_bytes = 0;
+    }
+
+    #[cfg(test)]
+    pub(super) fn compact_in_steps_of(&mut self, bytes: usize) {
+        self.step_bytes = bytes;
     }
 
     /// Returns the path of the file, for messages.
@@ -251,12 +301,23 @@ impl<D: Directory> WriteAheadLog<D> {
         node: &str,
         write_data: impl FnOnce(&mut LogFile<D::File>) -> io::Result<()>,
     ) -> Result<LogFile<D::File>> {
+        let mut file = self.create_new_file(node)?;
+
+        write_data(&mut file).map_err(|error| self.error("writing", NEW_FILE, error))?;
+        self.install(file)
+    }
+
+    fn create_new_file(&self, node: &str) -> Result<LogFile<D::File>> {
         let writing = |error| self.error("writing", NEW_FILE, error);
         let file = self.directory.create(NEW_FILE).map_err(writing)?;
         let mut file = LogFile { file, length: 0, lines: 0 };
 
         file.write(wal_format::header(node).as_bytes()).map_err(writing)?;
-        write_data(&mut file).map_err(writing)?;
+        Ok(file)
+    }
+
+    /// Gives the new file, which is sealed, the name of the log.
+    fn install(&self, mut file: LogFile<D::File>) -> Result<LogFile<D::File>> {
         file.sync().map_err(|error| self.error("syncing", NEW_FILE, error))?;
 
         let replacing = |error| self.error("replacing", FILE, error);
@@ -271,55 +332,6 @@ impl<D: Directory> WriteAheadLog<D> {
 
     fn error(&self, doing: &str, file: &str, error: io::Error) -> Error {
         Error::from(error).context(format_args!("{doing} {}", self.path(file)))
-    }
-}
-
-impl<F: DataFile> LogFile<F> {
-    fn append(&mut self, batch: &Batch) -> io::Result<()> {
-        let mut line = Vec::new();
-        wal_format::write_line(&mut line, self.lines, &batch.to_string());
-
-        self.write(&line)?;
-        self.lines += 1;
-        Ok(())
-    }
-
-    fn append_snapshot(&mut self, snapshot: &Snapshot) -> io::Result<()> {
-        for batch in snapshot.to_batches() {
-            self.append(&batch)?;
-        }
-        self.seal()
-    }
-
-    /// Copies this number of lines from another file.
-    fn append_lines(&mut self, mut source: io::Take<impl BufRead>, count: u64) -> io::Result<()> {
-        while source.limit() > 0 {
-            let bytes = source.fill_buf()?;
-            let length = bytes.len();
-            if length == 0 {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-
-            self.write(bytes)?;
-            source.consume(length);
-        }
-
-        self.lines += count;
-        Ok(())
-    }
-
-    fn seal(&mut self) -> io::Result<()> {
-        self.append(&Batch::default())
-    }
-
-    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.file.write_at(self.length, bytes)?;
-        self.length += bytes.len() as u64;
-        Ok(())
-    }
-
-    fn sync(&mut self) -> io::Result<()> {
-        self.file.sync()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tests of the write-ahead log on a directory that fails and loses data.
 
+mod compactions;
 mod costs;
 pub(crate) mod fake_directory;
 mod fault_sequences;
@@ -328,6 +329,9 @@ fn a_large_snapshot_is_written_in_several_lines_and_recovered() {
     let entry = Json::of(&"x".repeat(100 << 10)).unwrap();
     stored.store_batch(&Batch(vec![Record::Append { entry }; 250])).unwrap();
     stored.store(r#"[["drop_prefix",200]]"#).unwrap();
+    while stored.log.is_compacting() {
+        stored.log.continue_compaction("n1").unwrap();
+    }
     let lines = String::from_utf8(directory.bytes(FILE).unwrap()).unwrap().lines().count();
     assert!(lines > 5, "{lines} lines");
     assert_eq!(Stored::open(&directory).unwrap().snapshot, stored.snapshot);

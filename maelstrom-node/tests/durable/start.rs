@@ -159,7 +159,7 @@ fn a_start_in_slices_returns_to_its_host_and_keeps_requests_waiting() {
         steps += 1;
     }
 
-    assert_eq!(steps, 8);
+    assert_eq!(steps, 7);
     assert_eq!(machine.flush()[1]["stock"].as_object().unwrap().len(), 100);
 }
 

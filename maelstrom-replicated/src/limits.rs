@@ -39,6 +39,11 @@ impl Limits {
         self.batch_bytes - self.batch_bytes / 16
     }
 
+    /// Returns the number of entries to load at once. The service's own code decodes them, and may be slow.
+    pub(crate) fn load_slice(&self) -> NonZeroUsize {
+        self.slice.min(NonZeroUsize::new(500).expect("it is not zero"))
+    }
+
     pub(crate) fn check_batch(&self, bytes: usize) -> Result<()> {
         let limit = self.batch_bytes;
 

@@ -73,7 +73,7 @@
 //!   with a higher entry than the member's, so it has every entry that the member's acknowledgements can commit (section 3.6.3).
 //!
 //! Otherwise the member waits for a leader: if the voter is gone, has shortened its log or runs an earlier release, or if the member's
-//! disk is known to be old.
+//! disk is known to be old. It votes meanwhile, also with such a disk, for a candidate that is as far as all answers and all marks.
 //!
 //! - **Assumes** that the other disks are sound, and that each voter answers once within the startup wait of each start. Without that
 //!   voter, an old disk looks like an honest restart. A mark removes the doubt, and so does a vote or an entry of the member that only

@@ -80,10 +80,7 @@ impl DiskCheck {
 
     /// Whether a candidate has all that this member, and the candidate itself, may have forgotten.
     pub(crate) fn may_support(&self, candidate: &VoteRequest) -> bool {
-        let is_in_pair = self.recovery.borrow().as_ref().is_some_and(Recovery::is_in_pair);
-
-        (!self.is_disk_old() || is_in_pair)
-            && self.allows(|witness| witness.last <= candidate.last)
+        self.allows(|witness| witness.last <= candidate.last)
             && self.marks.borrow().values().all(|mark| Some(*mark) <= candidate.last)
             && !candidate.report.as_ref().is_some_and(|report| self.contradicts(&report.history))
     }
@@ -186,7 +183,7 @@ impl DiskCheck {
         }
     }
 
-    /// Takes this member's vote away until it has caught up, even across restarts.
+    /// Keeps this member in recovery until it has caught up, even across restarts.
     pub(crate) fn note_old_disk(&self, lost: impl Display) {
         if self.is_disk_old() {
             return;
@@ -195,7 +192,7 @@ impl DiskCheck {
         self.recovery.borrow_mut().get_or_insert_default().note_old_disk();
         self.link.node.storage().part(REPLICATED).put("is_old", &true).expect("it is JSON");
         self.link.node.log(format_args!(
-            "this disk is old: it lacks {lost}; the member has no vote until it has caught up with the others"
+            "this disk is old: it lacks {lost}; the member can't lead until it has caught up with the others"
         ));
     }
 

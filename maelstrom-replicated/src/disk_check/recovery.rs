@@ -158,11 +158,6 @@ impl Recovery {
         self.needed.iter().flatten().filter_map(|name| Some(self.demand(name)?.vote)).max()
     }
 
-    /// Whether there are only two voters, so that no leader can be elected without this member.
-    pub(crate) fn is_in_pair(&self) -> bool {
-        self.voters.iter().any(|voters| voters.len() == 2)
-    }
-
     /// Returns how far this member may have been, for all that a witness knows.
     fn demand(&self, witness: &NodeId) -> Option<Progress> {
         let Progress { vote, last } = self.answers.get(witness)?.progress;

@@ -124,7 +124,7 @@ impl Member {
         Err(Error::abort("this member no longer needs the copy"))
     }
 
-    /// A disk that is known to be old gets its vote back only through a leader.
+    /// A disk that is known to be old gets its entries back only from a leader.
     fn needs_log_of(&self, witness: &Peer, own: Progress) -> bool {
         let recovery = self.disk.recovery.borrow();
         recovery

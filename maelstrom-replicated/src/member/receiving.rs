@@ -139,7 +139,19 @@ impl Member {
         require(self.disk.may_follow(request.vote) && self.disk.may_support(&request))?;
 
         self.bootstrap_log().await;
-        self.raft.on_vote(request).await
+        let response = self.raft.on_vote(request).await?;
+
+        // Without a running leader, nothing shows that any disk is the latest.
+        if response.is_granted && self.disk.is_disk_old() {
+            wrapper::warn(
+                &self.node,
+                format_args!(
+                    "ACKNOWLEDGED WRITES MAY BE GONE: this member votes with an old disk; if other disks have gone back in \
+                     time too, the service goes on from the newest of them"
+                ),
+            );
+        }
+        Ok(response)
     }
 
     /// Also answers a [`PING`](crate::wire::PING) and a [`REPORT`](crate::wire::REPORT).

@@ -236,7 +236,7 @@ impl Member {
             ));
         }
         if recovery.is_disk_old {
-            self.node.log("the old disk has caught up, so this member votes again");
+            self.node.log("the old disk has caught up");
         }
     }
 }

@@ -313,6 +313,7 @@ pub fn status_text(status: &impl Status) -> String {
 /// Called before each handler. As a method it would hide one of a user's trait.
 #[inline]
 pub fn handler_runs<N: Node>(ctx: &Context<N>, method: &str) {
+    ctx.runtime().keys.handler_runs.update(|count| count + 1);
     ctx.any.handler_runs(method);
 }
 

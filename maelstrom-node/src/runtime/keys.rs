@@ -27,7 +27,7 @@ use super::{
     sending::WritePayload,
 };
 use crate::{
-    error::{Error, Result},
+    error::{Error, ErrorCode, Result},
     once::{
         Digest, Entry, Found, KEYED, Key, KeyedRequest, Ledger, MAX_RETRIES_PER_KEY, Outcome, Place, Request,
         Sessions, is_unavailable,
@@ -50,6 +50,8 @@ pub(crate) struct Keys {
     /// Always `None` between two steps.
     refusal: RefCell<Option<Refusal>>,
     pub(crate) noted_effects: Cell<u64>,
+    /// The number of handlers that have begun.
+    pub(crate) handler_runs: Cell<u64>,
     /// Whether the node has fields whose changes the runtime can't see.
     pub(crate) has_plain_fields: Cell<bool>,
 }
@@ -85,6 +87,8 @@ struct Running {
     is_repeatable: bool,
     /// The number of the first record that the handler could write.
     first_record: u64,
+    /// [`Keys::handler_runs`] at its arrival.
+    handler_runs: u64,
     retries: Vec<Attempt>,
 }
 
@@ -105,6 +109,8 @@ pub(crate) enum Admission {
 struct Answer {
     json: Box<RawValue>,
     is_unavailable: bool,
+    /// Whether it is the error for an unknown type or for wrong fields.
+    is_not_understood: bool,
 }
 
 impl Keys {
@@ -318,6 +324,7 @@ impl Claim {
             earlier,
             is_repeatable: false,
             first_record,
+            handler_runs: runtime.keys.handler_runs.get(),
             retries: Vec::new(),
         };
 
@@ -354,9 +361,15 @@ impl Claim {
 
     fn complete(&self, first: &Attempt, answer: &Answer, has_committed: bool) {
         let Self { runtime, key } = self;
-        let Running { request, begun, earlier, first_record, retries, .. } =
+        let Running { mut request, begun, earlier, first_record, handler_runs, retries, .. } =
             runtime.keys.release(key).expect("a claim replies once");
         runtime.mix(KEYED);
+
+        // After an upgrade, the same request may find its handler. Its key stays only among the recent ones, for as long as a copy could be
+        // under way, which must not run after this definite error.
+        if answer.is_not_understood && begun.is_none() && runtime.keys.handler_runs.get() == handler_runs {
+            request.is_retained = false;
+        }
 
         // A handler that has waited may have done half of its work, and then passed on the error 11 of a call.
         let is_refusal = answer.is_unavailable && begun.is_none() && !has_committed;
@@ -397,7 +410,11 @@ impl HeldReply {
 
 impl Answer {
     fn of_crash(error: &Error) -> Self {
-        Self { json: to_json(error).expect("an error reply can be serialized"), is_unavailable: false }
+        Self {
+            json: to_json(error).expect("an error reply can be serialized"),
+            is_unavailable: false,
+            is_not_understood: false,
+        }
     }
 
     fn of(payload: WritePayload<'_>) -> serde_json::Result<Self> {
@@ -406,7 +423,13 @@ impl Answer {
 
         // Reading drops the `in_reply_to` that a handwritten reply may repeat.
         let payload: RawPayload<'_> = serde_json::from_slice(&text)?;
-        Ok(Self { json: to_json(&payload)?, is_unavailable: is_unavailable(&payload) })
+        let is_not_understood = payload.kind() == "error"
+            && matches!(
+                payload.field::<i64>("code").map(ErrorCode::from),
+                Ok(ErrorCode::NotSupported | ErrorCode::MalformedRequest)
+            );
+
+        Ok(Self { json: to_json(&payload)?, is_not_understood, is_unavailable: is_unavailable(&payload) })
     }
 }
 

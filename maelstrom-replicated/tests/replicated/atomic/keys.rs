@@ -89,3 +89,54 @@ fn a_chosen_key_holds_for_its_time_across_restarts_and_then_expires() {
         assert_ne!(receipts[&0].0, 1, "the first key has expired");
     }
 }
+
+#[derive(Default)]
+struct StrictBank {
+    charges: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, idempotency_ttl = 7d, durable(charges))]
+impl StrictBank {
+    #[rpc]
+    fn charge(&mut self, count: u64) -> maelstrom::Result<()> {
+        Err(maelstrom::Error::malformed_request(format_args!("{count} is too much")))
+    }
+}
+
+#[derive(Default)]
+struct ClosedBank {
+    charges: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, idempotency_ttl = 7d, durable(charges))]
+impl ClosedBank {
+    #[rpc]
+    fn knock() {}
+}
+
+#[test]
+fn a_request_that_reached_no_handler_keeps_its_key_only_while_a_copy_could_arrive() {
+    let unknown = keyed("unknown", json!({"type": "charge"}));
+    let malformed = keyed("malformed", json!({"type": "charge", "count": "one"}));
+    let refused = keyed("refused", json!({"type": "charge", "count": 1}));
+
+    for mut service in Service::cases::<ClosedBank>(1) {
+        assert_eq!(service.call(unknown.clone())["code"], 10);
+
+        service.restart::<StrictBank>();
+        assert_eq!(service.call(malformed.clone())["code"], 12);
+        assert_eq!(service.call(refused.clone())["code"], 12);
+
+        service.restart::<Till>();
+        assert_eq!(service.call(unknown.clone())["code"], 10);
+        assert_eq!(service.call(malformed.clone())["code"], 12);
+
+        for other in 0..10 {
+            service.rig.run(30_000);
+            service.call(keyed(&format!("other-{other}"), json!({"type": "charge"})));
+        }
+        assert_eq!(service.call(unknown.clone())["receipt"], 11);
+        assert_eq!(service.call(malformed.clone())["receipt"], 12);
+        assert_eq!(service.call(refused.clone())["code"], 12);
+    }
+}

@@ -34,22 +34,15 @@ use crate::{
     format::{Cluster, MemberId, VERSION, check_version},
     peers::{Answers, Peers},
     runtime::Clock,
-    timing::{ELECTION_TIMEOUT, RPC_TIMEOUT},
+    timing::{
+        ELECTION_TIMEOUT, OVERTAKING_TIME_PER_BYTE, PROBE_INTERVAL, REPLY_TIMEOUT, REPLY_TIMEOUT_PER_BYTE,
+        RPC_TIMEOUT, SHORT_DELAY,
+    },
     wire::{
         APPEND, Envelope, HELLO, Hello, MEASURE, Measurement, PING, PRE_VOTE, PaddedPing, REPORT, Report,
         Route, Ticket, VOTE, VoteRequest, VoteResponse,
     },
 };
-
-/// How long a reply still counts. This only bounds the calls that wait for a dead member.
-const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
-/// What each byte of a request adds to that time, which allows for 20 kB/s.
-const REPLY_TIMEOUT_PER_BYTE: Duration = Duration::from_micros(50);
-/// How often a member with an unanswered request is probed.
-const PROBE_INTERVAL: Duration = Duration::from_millis(250);
-/// How far a probe may overtake a request, and for each of its bytes.
-const OVERTAKING_TIME: Duration = Duration::from_millis(10);
-const OVERTAKING_TIME_PER_BYTE: Duration = Duration::from_nanos(500);
 
 pub(crate) struct Link {
     pub(crate) node: Rc<Outer>,
@@ -180,7 +173,7 @@ impl Link {
         let loss = async {
             self.node.sleep(self.clock.stretch(PROBE_INTERVAL)).await;
             self.probe_until_answered(to).await?;
-            self.node.sleep(self.clock.stretch(OVERTAKING_TIME) + OVERTAKING_TIME_PER_BYTE * bytes).await;
+            self.node.sleep(self.clock.stretch(SHORT_DELAY) + OVERTAKING_TIME_PER_BYTE * bytes).await;
             Err(Error::timeout("the request or its reply is lost"))
         };
         select(pin!(reply), pin!(loss)).await.factor_first().0

@@ -6,13 +6,12 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::format::MemberId;
+use crate::{
+    format::MemberId,
+    timing::{ABSENCE_TIMEOUT, HOLD_TIME, REGULAR_INTERVAL},
+};
 
 const MAX_FACTOR: u32 = 128;
-/// How long a factor stays after one delay has needed it. A large factor stays longer, because an election then takes longer.
-const HOLD_TIME: Duration = Duration::from_secs(30);
-/// Delays that are at most this far apart count as regular, like those of a slow sweep or of rare writes to a slow disk.
-const REGULAR_INTERVAL: Duration = Duration::from_secs(900);
 
 pub(crate) struct Slowdown {
     minimum: u32,
@@ -103,5 +102,5 @@ pub(crate) fn factor_for(delay: Duration, time: Duration) -> u32 {
 }
 
 fn hold_time(factor: u32) -> Duration {
-    HOLD_TIME.max(Duration::from_secs(3) * factor)
+    HOLD_TIME.max(ABSENCE_TIMEOUT * factor)
 }

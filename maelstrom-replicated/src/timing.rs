@@ -1,22 +1,103 @@
-//! The intervals and timeouts that several of a member's tasks share, as they are in a fast cluster.
+//! All intervals and timeouts of a member, as they are in a fast cluster. They affect only progress, except for [`STARTUP_WAIT`].
 //!
-//! A slow cluster multiplies them by its [slowdown](crate::slowdown). They affect only progress, never safety.
+//! Most are multiples of the heartbeat, and a slow cluster multiplies many by its [slowdown](crate::slowdown). The others follow from the
+//! patience of callers, or from the speed of links.
 
 use std::{ops::Range, time::Duration};
 
+use maelstrom::__private::once::delays;
+
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
+
+// Elections
+
 /// A follower stands for election when it has not heard of its leader for the longest of these times, and then a random one.
 ///
 /// The shortest has to cover the round trip of a vote. The longest is also the time in which a leader has to hear from a majority.
-pub(crate) const ELECTION_TIMEOUT: Range<Duration> = Duration::from_millis(250)..Duration::from_millis(450);
+pub(crate) const ELECTION_TIMEOUT: Range<Duration> = heartbeats(5)..heartbeats(9);
+/// The longest step that a fast leader survives.
+pub(crate) const STEP_TIME: Duration = ELECTION_TIMEOUT.end.saturating_sub(HEARTBEAT_INTERVAL);
+/// The time in which members notice that they need a leader, and agree on one.
+pub(crate) const ELECTION_TIME: Duration = heartbeats(20);
+/// How long a request or a recovering member waits for a leader.
+pub(crate) const LEADER_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(2);
+/// After this time, more than an election explains a missing leader or a missing voter.
+pub(crate) const ABSENCE_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(3);
+/// After this time without a leader, the requests that were sent fail too, so that their callers can go to another member.
+pub(crate) const UNREACHABLE_TIMEOUT: Duration = LEADER_TIMEOUT.saturating_mul(2);
+
+// Repeated work
+
+/// A sleep of this length ends after the present step and its sync.
+pub(crate) const NEXT_STEP: Duration = Duration::from_millis(1);
+/// The wait for something that is about to happen, where each wait adds to a request, a stop or a failover.
+pub(crate) const SHORT_DELAY: Duration = HEARTBEAT_INTERVAL.checked_div(5).expect("it is not zero");
+/// The least time between two appends with marks, which are larger than a small write.
+pub(crate) const MARKS_INTERVAL: Duration = HEARTBEAT_INTERVAL.checked_div(2).expect("it is not zero");
+/// How often a task checks a condition that it waits for, or repeats a failed attempt.
+pub(crate) const POLL_INTERVAL: Duration = HEARTBEAT_INTERVAL;
+/// How often the replica is stored, and the log is shortened.
+pub(crate) const UPKEEP_INTERVAL: Duration = heartbeats(2);
+/// How often a member reviews a pending decision: a recovery, a conversion, a handover or a change of the members.
+pub(crate) const REVIEW_INTERVAL: Duration = heartbeats(4);
+/// How often a node is probed or greeted while its answer is missing.
+pub(crate) const PROBE_INTERVAL: Duration = heartbeats(5);
+/// How often a member does what is not urgent.
+pub(crate) const ROUTINE_INTERVAL: Duration = heartbeats(20);
+/// The least time between two checks that load the data or pause the service.
+pub(crate) const COSTLY_CHECK_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(5);
+/// How often the same trouble is logged.
+pub(crate) const COMPLAINT_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(60);
+
+// Waiting for other members
+
 /// The time after which the reply to a short message is late.
-pub(crate) const RPC_TIMEOUT: Duration = Duration::from_millis(350);
-/// The time between a failed attempt and the next.
-pub(crate) const RETRY_DELAY: Duration = Duration::from_millis(50);
-/// How often a task checks a condition that it waits for.
-pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How often the leader looks for a change of the members that is due.
-pub(crate) const MEMBERSHIP_INTERVAL: Duration = Duration::from_millis(200);
+pub(crate) const RPC_TIMEOUT: Duration = heartbeats(7);
+/// How long a sole founder waits to be called: the time for a message, and a few heartbeats.
+pub(crate) const SOLE_FOUNDER_WAIT: Duration = RPC_TIMEOUT.saturating_add(heartbeats(3));
+/// The least silence that counts in an upgrade, however short the startup wait is.
+pub(crate) const MIN_SILENCE: Duration = LEADER_TIMEOUT;
+/// The time that another member gets to start, to show that it has its log, or to go on after a snapshot.
+pub(crate) const CATCH_UP_TIME: Duration = heartbeats(100);
+/// How long a member on a real machine waits for a silent one. It ends well before a typed client gives up.
+pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(15);
+
+// The patience of callers
+
+/// How long a request waits once [`LEADER_TIMEOUT`] has passed without a leader. It ends before a caller's default timeout, which is
+/// indefinite.
+pub(crate) const SHORT_LEADER_TIMEOUT: Duration = heartbeats(10);
+/// The longest wait for a leader in a slow cluster. A request that is held for much longer could outlast its idempotency key.
+pub(crate) const MAX_LEADER_TIMEOUT: Duration = delays::IN_MEMBER;
+/// How long a caller waits. After that, an operator's change may still happen, and a request without a reply makes room for a new one.
+pub(crate) const CALLER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long an operator's request waits for a new member, so that the cause of a delay reaches the operator in time.
+pub(crate) const JOIN_TIMEOUT: Duration = CALLER_TIMEOUT.saturating_sub(LEADER_TIMEOUT);
+/// The same for a silent founder. The first election follows.
+pub(crate) const FOUNDER_TIMEOUT: Duration = JOIN_TIMEOUT.saturating_sub(ELECTION_TIME);
+/// How long a backup is kept after its operator has last asked for it.
+pub(crate) const BACKUP_TIMEOUT: Duration = CALLER_TIMEOUT.saturating_mul(3);
+
+// Slow links and disks
+
+/// The expected time for sending an entry, as at 10 MB/s.
+pub(crate) const TIME_PER_BYTE: Duration = Duration::from_nanos(100);
+/// How far a probe may overtake a request, for each byte of that request.
+pub(crate) const OVERTAKING_TIME_PER_BYTE: Duration = TIME_PER_BYTE.saturating_mul(5);
+/// How long a reply still counts. This only bounds the calls that wait for a dead member.
+pub(crate) const REPLY_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(60);
+/// What each byte of a request adds to that time, which allows for 20 kB/s.
+pub(crate) const REPLY_TIMEOUT_PER_BYTE: Duration = TIME_PER_BYTE.saturating_mul(500);
+/// After this time without an answer, a learner is removed. A thin link can keep it silent for minutes.
+pub(crate) const LEARNER_TIMEOUT: Duration = REPLY_TIMEOUT.saturating_mul(10);
+/// How long a slowdown stays after one delay has needed it. A large one stays longer, because an election then takes longer.
+pub(crate) const HOLD_TIME: Duration = ELECTION_TIME.saturating_mul(30);
+/// Delays that are at most this far apart count as regular, like those of a slow sweep or of rare writes to a slow disk.
+pub(crate) const REGULAR_INTERVAL: Duration = HOLD_TIME.saturating_mul(30);
+
+const fn heartbeats(count: u32) -> Duration {
+    HEARTBEAT_INTERVAL.saturating_mul(count)
+}
 
 const _: () = assert!(
     ELECTION_TIMEOUT.start.as_millis() + ELECTION_TIMEOUT.end.as_millis()

@@ -16,10 +16,8 @@ use super::Member;
 use crate::{
     format::{Command, LocalCopy, to_raw},
     link::random_id,
+    timing::BACKUP_TIMEOUT,
 };
-
-/// How long a backup is kept after its operator has last asked for it.
-const BACKUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) struct Backup {
     id: u64,

@@ -7,7 +7,6 @@
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeSet,
-    time::Duration,
 };
 
 use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
@@ -18,12 +17,9 @@ use crate::{
     format::{LeaderId, LogId, MemberId},
     link::Peer,
     raft::NOBODY,
-    timing::ELECTION_TIMEOUT,
+    timing::{ELECTION_TIMEOUT, LEADER_TIMEOUT},
     wire::{Entries, FETCH_ENTRIES, FetchEntries},
 };
-
-/// A vote for nobody spoils an election, so one that is under way gets this time.
-const ELECTION_TIME: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
 pub(super) struct CatchUp {
@@ -109,7 +105,8 @@ impl Member {
             return Ok(last.leader_id());
         }
 
-        self.node.sleep(self.clock.stretch(ELECTION_TIME)).await;
+        // A vote for nobody would spoil an election that is under way.
+        self.node.sleep(self.clock.stretch(LEADER_TIMEOUT)).await;
         let own = self.raft.progress().await?;
 
         if self.needs_log_of(witness, own) && self.has_had_no_leader_for(ELECTION_TIMEOUT.end) {

@@ -1,10 +1,13 @@
 //! When a leader may convert the service's data to its program's `version`.
 //!
 //! Older programs can't serve converted data, so the conversion ends the rollback. The leader waits until a majority has its version,
-//! and each other voter has that version too, has said that it stops, or has been silent for the startup wait. An older voter that
-//! can't lead counts as silent. Any other older voter [gets the leadership](crate::succession) meanwhile.
+//! and each other voter has that version too, has said that it stops, or has been unable to lead for the startup wait. Any other
+//! older voter [gets the leadership](crate::succession) meanwhile.
+//!
+//! A voter is *unable to lead* from a question until an answer shows otherwise. Its own messages show nothing, since it may be deaf.
+//! Each upgraded member counts that time from its start, so that a new leader does not begin the wait again.
 
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{rc::Rc, time::Duration};
 
 use maelstrom::Result;
 
@@ -14,20 +17,9 @@ use crate::{
     link::Peer,
     peers::majority_passes,
     succession::Reason,
-    timing::{POLL_INTERVAL, RETRY_DELAY},
+    timing::{MIN_SILENCE, POLL_INTERVAL, REVIEW_INTERVAL, ROUTINE_INTERVAL},
+    wire::VoteResponse,
 };
-
-/// The least silence that counts, however short the startup wait is. An upgraded voter has to have answered within this time too.
-const MIN_SILENCE: Duration = Duration::from_secs(2);
-
-/// The questions of a leader that has kept its majority since the first one.
-struct Inquiry {
-    began: Duration,
-    /// When it has last asked. Silence counts up to here, so that a stall of the leader is not taken for the silence of another member.
-    asked: Duration,
-    /// When each voter has last shown that it could lead with an older program.
-    last_objections: BTreeMap<MemberId, Duration>,
-}
 
 #[derive(Clone, Copy, PartialEq)]
 enum Standing {
@@ -40,24 +32,58 @@ enum Standing {
 }
 
 impl Member {
+    /// Counts for how long each voter has been unable to lead, until the data is converted.
+    pub(super) async fn watch_voters(self: &Rc<Self>) {
+        while self.would_convert() {
+            for peer in self.other_voters() {
+                self.unable_for.borrow_mut().entry(peer.id).or_default();
+                self.ask_for_program(peer);
+            }
+
+            // Only the planned time counts, so that a stall of this member is not taken for the silence of another.
+            let interval = self.clock.stretch(REVIEW_INTERVAL).min(ROUTINE_INTERVAL);
+            self.node.sleep(interval).await;
+
+            if self.link.peers.borrow().is_majority(|answers| self.clock.is_recent(answers.any, MIN_SILENCE))
+            {
+                self.unable_for.borrow_mut().values_mut().for_each(|time| *time += interval);
+            } else {
+                self.unable_for.borrow_mut().clear();
+            }
+        }
+    }
+
+    /// Ends the count for each voter that this answer shows to be able.
+    pub(super) fn note_ability(&self, voter: MemberId, answer: &VoteResponse) {
+        let program = self.known(voter).unwrap_or_default().program;
+        let succession = self.succession();
+
+        if !succession.is_older(&program)
+            || succession.allows(Reason::NewerProgram, &program) && !program.is_blocked
+        {
+            self.unable_for.borrow_mut().remove(&voter);
+        }
+        // This member may be the only one that does not reach the leader.
+        if answer.vote.is_won && !self.is_outvoted(answer.vote) {
+            self.unable_for.borrow_mut().remove(&answer.vote.leader);
+        }
+    }
+
     /// Returns once this leader's instance would convert nothing, or may do so.
     pub(super) async fn await_conversion(self: &Rc<Self>) {
-        let mut inquiry = None;
+        let mut confirmed_since = None;
 
         // The versions of the data never fall, so a replica that lags can't hide a conversion.
         while self.would_convert() {
             let asked = self.node.now();
             if self.ask_voters().await.is_err() {
-                inquiry = None;
-                self.node.sleep(RETRY_DELAY).await;
+                confirmed_since = None;
+                self.node.sleep(POLL_INTERVAL).await;
                 continue;
             }
 
-            let inquiry =
-                inquiry.get_or_insert(Inquiry { began: asked, asked, last_objections: BTreeMap::new() });
-            inquiry.asked = asked;
-
-            let standing = |peer: Peer| (self.standing_of(peer.id, inquiry), peer);
+            let began = *confirmed_since.get_or_insert(asked);
+            let standing = |peer: Peer| (self.standing_of(peer.id, began), peer);
             let voters: Vec<_> = self.other_voters().into_iter().map(standing).collect();
             if self.would_convert() && self.may_convert(&voters) {
                 return self.log_conversion(&voters);
@@ -87,14 +113,15 @@ impl Member {
         self.replica.store()
     }
 
-    fn standing_of(&self, voter: MemberId, inquiry: &mut Inquiry) -> Standing {
+    /// This leader has kept its majority since `began`.
+    fn standing_of(&self, voter: MemberId, began: Duration) -> Standing {
         let known = self.known(voter);
         if known.as_ref().is_some_and(|known| known.program.is_stopping) {
             return Standing::Stopped;
         }
 
         let is_fresh = |known: &Known| {
-            known.heard_at >= inquiry.began && self.clock.is_recent(Some(known.heard_at), MIN_SILENCE)
+            known.heard_at >= began && self.clock.is_recent(Some(known.heard_at), MIN_SILENCE)
         };
         let answer = known.filter(is_fresh);
 
@@ -103,17 +130,14 @@ impl Member {
                 return Standing::Upgraded;
             }
             // That voter has itself waited for as long as a silence has to last.
-            if answer.measured_since(inquiry.began).is_some_and(|measured| measured.commit_time.is_none()) {
+            if answer.measured_since(began).is_some_and(|measured| measured.commit_time.is_none()) {
                 return Standing::UnableToLead;
-            }
-            if self.succession().allows(Reason::NewerProgram, &answer.program) && !answer.program.is_blocked {
-                inquiry.last_objections.insert(voter, answer.heard_at);
             }
         }
 
-        let since = inquiry.last_objections.get(&voter).copied().unwrap_or(inquiry.began);
+        let unable_for = self.unable_for.borrow().get(&voter).copied().unwrap_or_default();
         match answer {
-            _ if inquiry.asked < since + self.silence_timeout() => Standing::Awaited,
+            _ if unable_for < self.silence_timeout() => Standing::Awaited,
             Some(_) => Standing::UnableToLead,
             None => Standing::Silent,
         }

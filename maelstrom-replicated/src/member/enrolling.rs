@@ -36,28 +36,12 @@ use super::Member;
 use crate::{
     format::{Cluster, MemberId},
     link::{Link, random_id},
-    timing::{HEARTBEAT_INTERVAL, POLL_INTERVAL, RETRY_DELAY, RPC_TIMEOUT},
+    timing::{
+        CATCH_UP_TIME, COMPLAINT_INTERVAL, ELECTION_TIME, FOUNDER_TIMEOUT, POLL_INTERVAL, PROBE_INTERVAL,
+        RPC_TIMEOUT, SOLE_FOUNDER_WAIT,
+    },
     wire::Hello,
 };
-
-/// How long a member is without a leader before it asks around. It may have been replaced meanwhile.
-const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(1);
-/// How often a member checks whether it has to ask around.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// How often a node greets the others while it waits for its operator.
-const GREETING_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a founder's hello counts for a bootstrap without an operator.
-const HELLO_LIFE: Duration = Duration::from_secs(1);
-/// How long a sole founder waits to be called: the time for a message, and a few heartbeats.
-const SOLE_FOUNDER_WAIT: Duration = RPC_TIMEOUT.saturating_add(HEARTBEAT_INTERVAL.saturating_mul(3));
-
-/// For this long after its start, a founder does not log what keeps it from a bootstrap.
-const QUIET_TIME: Duration = Duration::from_secs(5);
-/// How often the same trouble is logged.
-const COMPLAINT_INTERVAL: Duration = Duration::from_secs(60);
-
-/// How long an operator's bootstrap waits for a silent founder.
-const FOUNDER_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// `None` for a node that has not answered.
 type Hellos = BTreeMap<NodeId, Option<Hello>>;
@@ -124,25 +108,25 @@ impl Member {
     async fn find_cluster(self: &Rc<Self>) {
         while self.link.cluster().is_none() {
             self.greet_all().await;
-            let hellos = self.hellos_since(self.node.now().saturating_sub(HELLO_LIFE));
+            let hellos = self.hellos_since(self.node.now().saturating_sub(ELECTION_TIME));
 
             if self.has_operator() {
-                self.node.sleep(GREETING_INTERVAL).await;
+                self.node.sleep(PROBE_INTERVAL).await;
                 continue;
             }
             if self.may_bootstrap(&hellos) {
                 self.bootstrap(&hellos, None).await;
             }
-            self.node.sleep(RETRY_DELAY).await;
+            self.node.sleep(POLL_INTERVAL).await;
         }
     }
 
     async fn stay_known(self: &Rc<Self>) {
         loop {
-            if self.raft.role() == Role::Joining || self.raft.silence() > LEADERLESS_TIMEOUT {
+            if self.raft.role() == Role::Joining || self.raft.silence() > ELECTION_TIME {
                 self.greet_all().await;
             }
-            self.node.sleep(CHECK_INTERVAL).await;
+            self.node.sleep(2 * PROBE_INTERVAL).await;
 
             // The first founder may have failed before it has passed on the first entry.
             self.bootstrap_log().await;
@@ -157,7 +141,7 @@ impl Member {
         while self.hellos_since(asked).values().any(Option::is_none)
             && self.clock.is_recent(Some(asked), FOUNDER_TIMEOUT)
         {
-            self.node.sleep(RETRY_DELAY).await;
+            self.node.sleep(POLL_INTERVAL).await;
             self.greet_all().await;
         }
 
@@ -261,7 +245,7 @@ impl Member {
         }
 
         let obstacles = self.obstacles(hellos);
-        if self.node.now() > QUIET_TIME {
+        if self.node.now() > CATCH_UP_TIME {
             for (name, obstacle) in &obstacles {
                 self.complain_of(name, &format!("it {obstacle}"));
             }

@@ -10,11 +10,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{
-        Messages,
-        once::{KEYED, delays},
-        wrapper,
-    },
+    __private::{Messages, once::KEYED, wrapper},
     Error, NodeId, RawMessage, RawPayload, Result,
     future::select,
 };
@@ -25,22 +21,13 @@ use crate::{
     limits::Limits,
     link::Peer,
     service::NAME,
-    timing::HEARTBEAT_INTERVAL,
+    timing::{
+        CALLER_TIMEOUT, HEARTBEAT_INTERVAL, LEADER_TIMEOUT, MAX_LEADER_TIMEOUT, SHORT_DELAY,
+        SHORT_LEADER_TIMEOUT, UNREACHABLE_TIMEOUT,
+    },
     wire::{Packet, REQUESTS, Reply, Request, Ticket, payload},
 };
 
-/// How long a request waits for a leader. It covers two elections.
-const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same, once the member has had no leader for that long. It ends before a caller's default timeout, which is indefinite.
-const SHORT_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
-/// The most in a slow cluster. A request that is held for much longer could outlast its idempotency key.
-const MAX_LEADER_TIMEOUT: Duration = delays::IN_MEMBER;
-/// After this time without a leader, the requests that were sent fail too, so that their callers can go to another member.
-const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
-/// How often a member with pending requests looks for a new leader. This time adds to each failover.
-const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// After this time, a request without a reply makes room for a new one. The network may have lost it.
-const EVICTION_AGE: Duration = Duration::from_secs(10);
 /// What a member keeps of a request that it has sent.
 const TICKET_BYTES: usize = 64;
 
@@ -146,7 +133,7 @@ impl Member {
             if self.pending.borrow().waiting.is_empty() && self.pending.borrow().sent.is_empty() {
                 self.request_arrived.wait().await;
             } else {
-                select(self.request_arrived.wait(), self.node.sleep(LEADER_POLL_INTERVAL)).await;
+                select(self.request_arrived.wait(), self.node.sleep(SHORT_DELAY)).await;
             }
 
             // The requests that were read together travel together.
@@ -220,7 +207,7 @@ impl Member {
         while pending.is_full(limits)
             && let Some((&ticket, oldest)) = pending.sent.first_key_value()
             && pending.waiting.len() < limits.requests
-            && !self.clock.is_recent(Some(oldest.since), EVICTION_AGE)
+            && !self.clock.is_recent(Some(oldest.since), CALLER_TIMEOUT)
         {
             self.fail(oldest, &Error::timeout("the service has not replied, and other requests wait"));
             pending.remove_sent(ticket);

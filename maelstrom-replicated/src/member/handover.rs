@@ -20,20 +20,16 @@ use crate::{
     link::Peer,
     slowdown::factor_for,
     succession::{Reason, tolerated_time},
-    timing::{ELECTION_TIMEOUT, POLL_INTERVAL, RPC_TIMEOUT},
+    timing::{
+        COSTLY_CHECK_INTERVAL, ELECTION_TIME, ELECTION_TIMEOUT, POLL_INTERVAL, REVIEW_INTERVAL, RPC_TIMEOUT,
+    },
     wire::MEASURE_REVISION,
 };
 
-/// How often a leader looks for a reason to hand over.
-const REVIEW_INTERVAL: Duration = Duration::from_millis(200);
 /// A leader is slow only if it loses this many comparisons in a row.
 const COMPARISONS: u32 = 3;
-/// The least time between a comparison that the leader has passed and the next one.
-const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
-/// That time is also this many times a commit, for which each comparison pauses the service.
+/// Comparisons are at least this many times a commit apart, for which each of them pauses the service.
 const COMPARISON_SPACING: u32 = 10;
-/// How long the service is paused for a successor that does not catch up.
-const PREPARATION_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Successor {
     peer: Peer,
@@ -110,9 +106,6 @@ impl Member {
             if self.commits_within(tolerated_time(successor.commit_time), bytes).await {
                 losses = 0;
                 self.largest_batch.set(0);
-
-                let spacing = successor.commit_time.saturating_mul(COMPARISON_SPACING);
-                self.node.sleep(spacing.max(COMPARISON_INTERVAL)).await;
             } else {
                 losses += 1;
             }
@@ -120,6 +113,10 @@ impl Member {
             if losses == COMPARISONS {
                 return successor;
             }
+
+            // Also after a loss, so that one burst of slowness can't decide them all.
+            let spacing = successor.commit_time.saturating_mul(COMPARISON_SPACING);
+            self.node.sleep(spacing.max(COSTLY_CHECK_INTERVAL)).await;
         }
     }
 
@@ -164,7 +161,7 @@ impl Member {
         self.clock.slowdown.borrow_mut().hear(self.link.id, factor, self.node.now());
 
         let _paused = self.pause.begin();
-        let timeout = self.clock.stretch(PREPARATION_TIMEOUT);
+        let timeout = self.clock.stretch(ELECTION_TIME);
         if self.node.within(timeout, self.prepare_transfer(peer)).await.is_err() {
             return;
         }

@@ -12,7 +12,11 @@ use maelstrom::{
 
 use super::Member;
 use crate::{
-    disk_check::require, link::Peer, peers::majority_passes, timing::POLL_INTERVAL, wire::Measurement,
+    disk_check::require,
+    link::Peer,
+    peers::majority_passes,
+    timing::{NEXT_STEP, POLL_INTERVAL},
+    wire::Measurement,
 };
 
 impl Member {
@@ -56,7 +60,7 @@ impl Member {
         let _paused = self.pause.begin();
 
         // The present step, and then the batch that is on its way.
-        self.node.sleep(Duration::from_millis(1)).await;
+        self.node.sleep(NEXT_STEP).await;
         while self.replica.header().applied < self.replica.highest_log_id() {
             self.node.sleep(POLL_INTERVAL).await;
         }

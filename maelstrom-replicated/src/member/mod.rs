@@ -6,7 +6,7 @@
 //! | `forwarding.rs` | take requests to the leader, and replies back |
 //! | `hosting.rs` | as the leader, run the service and commit its output |
 //! | `handover.rs` | as the leader, give way to a better member, with `programs.rs`, `measuring.rs` and `pause.rs` |
-//! | `converting.rs` | as a leader with a newer program, decide whether the data may be converted |
+//! | `converting.rs` | with a newer program, find out when the data may be converted |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
 //! | `catching_up.rs` | while it recovers without a leader, take the votes and entries of other members |
 //! | `roster.rs` | as the leader, add and remove members |
@@ -63,6 +63,7 @@ use crate::{
     replica::Replica,
     runtime::{Clock, Signal, quietly, spawn, within},
     service::{Instance, Service},
+    timing::SHORT_DELAY,
 };
 
 pub(crate) struct Member {
@@ -89,6 +90,8 @@ pub(crate) struct Member {
     fitness: Fitness,
     /// What the other members have said of their programs.
     programs: RefCell<BTreeMap<MemberId, Known>>,
+    /// For how long each other voter has been unable to lead, while the data awaits a conversion.
+    unable_for: RefCell<BTreeMap<MemberId, Duration>>,
     pause: Pause,
     /// The size of its largest batch since it has last compared its speed with the others.
     largest_batch: Cell<usize>,
@@ -132,6 +135,7 @@ impl Member {
             voted_at: Cell::default(),
             fitness: Fitness::default(),
             programs: RefCell::default(),
+            unable_for: RefCell::default(),
             pause: Pause::default(),
             largest_batch: Cell::default(),
             is_measuring: Cell::default(),
@@ -143,6 +147,7 @@ impl Member {
         member.spawn(async |member| member.forward().await);
         member.spawn(async |member| member.lead().await);
         member.spawn(async |member| member.check_fitness().await);
+        member.spawn(async |member| member.watch_voters().await);
         member.spawn(async |member| member.keep_up().await);
         member.spawn(async |member| member.log_changes().await);
         member.spawn(async |member| member.log_slowdown().await);
@@ -153,13 +158,12 @@ impl Member {
 
     /// Hands the leadership over, and stops the node.
     pub(crate) fn stop(self: &Rc<Self>) {
-        /// Long enough for openraft's tasks to send their messages.
-        const STOP_DELAY: Duration = Duration::from_millis(10);
-
         self.spawn(async |member| {
             member.announce_stop();
             member.hand_over_before_stop().await;
-            member.node.sleep(STOP_DELAY).await;
+
+            // openraft's tasks have yet to send their messages.
+            member.node.sleep(SHORT_DELAY).await;
 
             member.fail_pending_requests();
             wrapper::halt(&member.node, member.store());
@@ -188,6 +192,7 @@ impl Member {
 
             let members = self.raft.members();
             self.programs.borrow_mut().retain(|id, _| members.names.contains_key(id));
+            self.unable_for.borrow_mut().retain(|id, _| members.names.contains_key(id));
             self.link.peers.borrow_mut().set_members(members);
         };
         self.raft.observe_changes(track).await;

@@ -2,7 +2,7 @@
 //!
 //! A change of the members says what is wanted, and waits until the leader's [roster](super::roster) has got there.
 
-use std::{collections::BTreeSet, rc::Rc, time::Duration};
+use std::{collections::BTreeSet, rc::Rc};
 
 use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::{
@@ -13,19 +13,14 @@ use maelstrom_admin::{
 use super::Member;
 use crate::{
     format::{Command, Raw},
-    timing::{MEMBERSHIP_INTERVAL, POLL_INTERVAL},
+    timing::{CALLER_TIMEOUT, JOIN_TIMEOUT, POLL_INTERVAL, REVIEW_INTERVAL},
     wire::payload,
 };
-
-/// How long an operator waits. A change that takes longer may still happen.
-const OPERATION_TIMEOUT: Duration = Duration::from_secs(10);
-/// The same for a new member, so that the cause of a delay reaches the operator in time.
-const JOIN_TIMEOUT: Duration = Duration::from_secs(8);
 
 impl Member {
     /// Returns the payload of the reply.
     pub(super) async fn operate(self: &Rc<Self>, operation: Operation) -> Result<Raw> {
-        self.node.within(self.clock.stretch(OPERATION_TIMEOUT), self.perform(operation)).await
+        self.node.within(self.clock.stretch(CALLER_TIMEOUT), self.perform(operation)).await
     }
 
     async fn perform(self: &Rc<Self>, operation: Operation) -> Result<Raw> {
@@ -68,7 +63,7 @@ impl Member {
             return self
                 .node
                 .rpc(leader.name, &request.payload())
-                .timeout(self.clock.stretch(OPERATION_TIMEOUT))
+                .timeout(self.clock.stretch(CALLER_TIMEOUT))
                 .await
                 .map(reply::<R>);
         }
@@ -101,7 +96,7 @@ impl Member {
             }
 
             self.greet_briefly(name.clone()).await;
-            self.node.sleep(MEMBERSHIP_INTERVAL).await;
+            self.node.sleep(REVIEW_INTERVAL).await;
         }
         Ok(())
     }

@@ -70,6 +70,7 @@ impl Member {
         self.spawn(async move |member| {
             if let Ok(response) = member.link.exchange_reports(&peer, member.own_report()).await {
                 member.note_program(peer.id, response.report.as_ref());
+                member.note_ability(peer.id, &response);
             }
         });
     }

@@ -29,18 +29,9 @@ use crate::{
     disk_check::{Progress, Recovery, Review},
     format::{LogId, Members},
     link::{Peer, is_timeout},
-    timing::{POLL_INTERVAL, RPC_TIMEOUT},
+    timing::{POLL_INTERVAL, REVIEW_INTERVAL, ROUTINE_INTERVAL, RPC_TIMEOUT, STARTUP_WAIT},
     wire::{Append, FETCH_ENTRIES_REVISION, Report, VoteResponse},
 };
-
-/// How long a member on a real machine waits for a silent witness. It ends well before a typed client gives up.
-const STARTUP_WAIT: Duration = Duration::from_secs(15);
-/// How often a recovering member asks its witnesses.
-const QUESTION_INTERVAL: Duration = Duration::from_millis(200);
-/// A witness that has not answered for this long shows as awaited in the status.
-const ANSWER_TIME: Duration = Duration::from_millis(700);
-/// How often a follower compares its history with its leader's.
-const COMPARISON_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Member {
     /// Recovers whenever that is due, and in between compares its history with the leader's. Returns only if Raft has stopped.
@@ -48,7 +39,7 @@ impl Member {
         self.disk.check_own_mark();
 
         while self.recover().await.is_ok() {
-            self.node.sleep(self.clock.stretch(COMPARISON_INTERVAL)).await;
+            self.node.sleep(self.clock.stretch(ROUTINE_INTERVAL)).await;
 
             if let Some((leader, _)) = self.raft.leader().filter(|(leader, _)| *leader != self.link.id)
                 && let Some(name) = self.raft.members().names.get(&leader)
@@ -126,7 +117,7 @@ impl Member {
 
             self.catch_up_with_votes(own).await;
 
-            if !self.clock.is_recent(last_question, QUESTION_INTERVAL) {
+            if !self.clock.is_recent(last_question, REVIEW_INTERVAL) {
                 last_question = Some(self.node.now());
                 self.known_names().into_iter().for_each(|name| self.question(name));
             }
@@ -143,7 +134,7 @@ impl Member {
                 own_last: self.replica.highest_log_id(),
                 contacts: self.known_names(),
                 now: self.node.now(),
-                answer_time: self.clock.stretch(ANSWER_TIME),
+                answer_time: self.clock.stretch(2 * RPC_TIMEOUT),
                 wait: self.startup_wait(),
             });
         }

@@ -14,15 +14,9 @@ use crate::{
     format::{Cluster, MemberId, Members},
     link::Peer,
     raft::Change,
-    timing::{MEMBERSHIP_INTERVAL, POLL_INTERVAL},
+    timing::{ABSENCE_TIMEOUT, CATCH_UP_TIME, LEARNER_TIMEOUT, POLL_INTERVAL, REVIEW_INTERVAL},
 };
 
-/// After this time without an answer, a learner is removed. A thin link can keep it silent for minutes.
-const LEARNER_TIMEOUT: Duration = Duration::from_secs(600);
-/// How long the leader waits for the voters of a change to show that they have their logs.
-const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(5);
-/// In a test, a voter that the cluster can spare is removed after this time without an answer. If it returns, it joins again.
-const ABSENCE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Absent voters are removed only down to this number, or to that of the founders.
 const MIN_VOTERS: usize = 3;
 
@@ -41,7 +35,7 @@ impl Member {
         let mut watch = Watch::default();
 
         loop {
-            self.node.sleep(MEMBERSHIP_INTERVAL).await;
+            self.node.sleep(REVIEW_INTERVAL).await;
 
             let members = self.raft.members();
             let since = |id: &MemberId| (*id, watch.listed_since.get(id).copied().unwrap_or(self.node.now()));
@@ -67,7 +61,7 @@ impl Member {
     pub(super) async fn is_intact(&self, voters: &BTreeSet<MemberId>) -> bool {
         let asked = Some(self.node.now());
 
-        while self.clock.is_recent(asked, CONFIRMATION_TIMEOUT) {
+        while self.clock.is_recent(asked, CATCH_UP_TIME) {
             if self.link.peers.borrow().is_majority_of(voters, |answers| answers.intact_request > asked) {
                 return true;
             }
@@ -109,6 +103,7 @@ impl Member {
 
         let voters = members.voters.last()?;
         if voters.contains(&id) {
+            // If it returns, it joins again.
             let has_left = is_silent_for(ABSENCE_TIMEOUT) && self.can_spare_one_of(voters);
             return (is_excluded || has_left).then(|| Change::SetVoters(members.voters_without(name)));
         }

@@ -1,15 +1,16 @@
 //! What a member says of itself: in its log, as a line for people, and as fields for its host and its operator.
 
-use std::{collections::BTreeMap, fmt, time::Duration};
+use std::{collections::BTreeMap, fmt};
 
 use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Recovery, Role, Seat, Status, Votes};
 
 use super::Member;
-use crate::format::MemberId;
-
-/// Members with different histories get this time to elect a leader. Without one, they compare their histories more often.
-const FORK_TIME: Duration = Duration::from_secs(3);
+use crate::{
+    format::MemberId,
+    runtime::Entered,
+    timing::{ABSENCE_TIMEOUT, ROUTINE_INTERVAL},
+};
 
 impl Member {
     pub(super) fn status(&self) -> Status {
@@ -65,7 +66,7 @@ impl Member {
         let mut logged = normal;
 
         loop {
-            self.node.sleep(Duration::from_secs(1)).await;
+            self.node.sleep(ROUTINE_INTERVAL).await;
 
             match self.election_timeout_ms() {
                 now if now >= 2 * logged => self.node.log(format_args!(
@@ -123,8 +124,8 @@ impl Member {
 
     /// Whether it differs from its leader. While no leader decides between two histories, the members of both have diverged.
     pub(super) fn has_diverged(&self) -> bool {
-        let is_contradicted = self.clock.is_recent(self.disk.last_contradiction.get(), FORK_TIME);
-        self.replica.has_diverged() || is_contradicted && self.has_had_no_leader_for(FORK_TIME)
+        let is_contradicted = self.clock.is_recent(self.disk.last_contradiction.get(), ABSENCE_TIMEOUT);
+        self.replica.has_diverged() || is_contradicted && self.has_had_no_leader_for(ABSENCE_TIMEOUT)
     }
 
     fn role(&self) -> Role {
@@ -141,6 +142,9 @@ impl Member {
 
 impl fmt::Display for Member {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Raft's clock is read here, and anyone may ask between two steps.
+        let _entered = Entered::new(&self.clock);
+
         if self.link.cluster().is_none() {
             return f.write_str("looking for its cluster");
         }

@@ -1,6 +1,6 @@
 //! What every member does for its own disk.
 
-use std::{convert::Infallible, pin::pin, time::Duration};
+use std::{convert::Infallible, pin::pin};
 
 use maelstrom::{
     __private::wrapper,
@@ -10,12 +10,11 @@ use maelstrom::{
 };
 
 use super::Member;
-use crate::format::LOG;
+use crate::{
+    format::LOG,
+    timing::{CATCH_UP_TIME, UPKEEP_INTERVAL},
+};
 
-/// How often the replica is stored, and the log is shortened.
-const UPKEEP_INTERVAL: Duration = Duration::from_millis(100);
-/// How long the log is kept for a member that has been sent a snapshot.
-const CATCH_UP_TIME: Duration = Duration::from_secs(5);
 /// At this multiple of its limit, the log is shortened even though a slow member still needs it.
 const LOG_SLACK: usize = 8;
 

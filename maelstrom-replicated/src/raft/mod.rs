@@ -37,7 +37,7 @@ use crate::{
     link::{Link, Peer},
     replica::{Replica, Staged},
     runtime::{Runtime, quietly},
-    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, RETRY_DELAY},
+    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, POLL_INTERVAL},
     wire::{Append, Appended, Handover, Install, VoteRequest, VoteResponse},
 };
 
@@ -62,7 +62,7 @@ impl Consensus {
             heartbeat_interval: millis(HEARTBEAT_INTERVAL),
             heartbeat_min_interval: Some(millis(HEARTBEAT_INTERVAL / 2)),
             // openraft continues this sequence.
-            backoff: Some(format!("{0}ms {0}ms {0}ms", millis(RETRY_DELAY))),
+            backoff: Some(format!("{0}ms {0}ms {0}ms", millis(POLL_INTERVAL))),
             enable_pre_vote: Some(true),
             enable_elect: !disk.is_recovering(),
             // Otherwise a former leader would campaign at its start without a pre-vote, and depose its successor.

@@ -28,7 +28,7 @@ use crate::{
     link::{Link, Peer, is_timeout},
     peers::Answers,
     replica::Replica,
-    timing::RPC_TIMEOUT,
+    timing::{MARKS_INTERVAL, RPC_TIMEOUT, SHORT_DELAY},
     wire::{
         APPEND, Append, Appended, CHUNK, Chunk, HANDOVER, Handover, INSTALL, Install, Transfer, VoteRequest,
         VoteResponse,
@@ -37,10 +37,6 @@ use crate::{
 
 /// How often a chunk is sent again before its snapshot is given up.
 const CHUNK_RETRIES: usize = 8;
-/// How long the news of a commit waits for entries to travel with.
-const COMMIT_DELAY: Duration = Duration::from_millis(10);
-/// The least time between two appends with marks, which are larger than a small write.
-const MARKS_INTERVAL: Duration = Duration::from_millis(25);
 
 pub(super) struct Network {
     pub(super) disk: Rc<DiskCheck>,
@@ -302,7 +298,7 @@ async fn next_request(
     link: &Link,
 ) -> Option<AppendEntriesRequest<Types>> {
     let mut request = requests.next().await?;
-    let mut delay = pin!(link.node.sleep(COMMIT_DELAY));
+    let mut delay = pin!(link.node.sleep(SHORT_DELAY));
 
     while request.entries.is_empty()
         && let Either::Left((Some(later), _)) = select(requests.next(), delay.as_mut()).await

@@ -18,13 +18,11 @@ use maelstrom_admin::ELECTION_TIMEOUT_MS;
 use super::{Signal, current};
 use crate::{
     slowdown::{Slowdown, factor_for},
-    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL},
+    timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, NEXT_STEP, STEP_TIME},
 };
 
 /// The instant at which a node starts. It leaves room to subtract from it.
 const START: Duration = Duration::from_secs(86_400);
-/// The longest step that a fast leader survives.
-const STEP_TIME: Duration = ELECTION_TIMEOUT.end.saturating_sub(HEARTBEAT_INTERVAL);
 /// How much one step can multiply the slowdown. The process may only have been suspended during that step.
 const MAX_RISE_BY_STEP: u32 = 8;
 
@@ -99,7 +97,7 @@ impl Clock {
 
             // The first sleep may end before the driver syncs.
             self.node.sleep(Duration::ZERO).await;
-            self.node.sleep(Duration::from_millis(1)).await;
+            self.node.sleep(NEXT_STEP).await;
             self.allow_for_step();
             self.step.set(None);
 

@@ -30,7 +30,7 @@ struct Within<T> {
 }
 
 /// Makes the former node current again when it is dropped.
-struct Entered(Option<Rc<Clock>>);
+pub(crate) struct Entered(Option<Rc<Clock>>);
 
 pub(super) fn current() -> Rc<Clock> {
     CURRENT.with_borrow(Clone::clone).expect("openraft runs within a node")
@@ -99,7 +99,7 @@ impl<T> Drop for Within<T> {
 }
 
 impl Entered {
-    fn new(clock: &Rc<Clock>) -> Self {
+    pub(crate) fn new(clock: &Rc<Clock>) -> Self {
         Self(CURRENT.replace(Some(Rc::clone(clock))))
     }
 }

@@ -22,7 +22,7 @@ use self::{
 };
 pub(crate) use self::{
     clock::Clock,
-    current::{quietly, spawn, within},
+    current::{Entered, quietly, spawn, within},
     signal::Signal,
 };
 

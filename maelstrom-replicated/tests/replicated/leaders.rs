@@ -49,7 +49,7 @@ fn a_leader_that_slows_down_hands_over_and_leaves_no_long_timeouts() {
     for speed in [disk, network] {
         let mut machines = Machines::new(&THREE, FAST, 0).serving();
 
-        for time in [300, 500, 750, 1_100, 1_600, 2_400] {
+        for time in [300, 500, 750, 1_100, 1_600].into_iter().chain([2_400; 7]) {
             machines.speeds.insert("n0", speed(time));
             for _ in 0..8 {
                 machines.send("n1", add(0));
@@ -68,7 +68,7 @@ fn a_leader_whose_links_are_too_thin_for_its_writes_hands_over() {
     let mut machines = Machines::new(&THREE, FAST, 0).serving();
     machines.speeds.insert("n0", Speed { bytes_per_ms: 100, ..FAST });
 
-    for _ in 0..20 {
+    for _ in 0..40 {
         machines.retry("n1", &note(0, 50_000), 10_000);
     }
     assert_eq!(machines.logs.matches("hands the leadership to").count(), 1);
@@ -160,4 +160,33 @@ fn a_member_that_is_cut_off_ends_its_open_requests() {
         assert_eq!(machines.call(name, add(0))["code"], 0);
         assert_eq!((machines.now - sent) / 1_000, 4);
     }
+}
+
+#[test]
+fn short_bursts_of_slowness_cause_no_handover() {
+    for burst in [20, 50, 80] {
+        let mut machines = Machines::new(&THREE, FAST, 0).serving();
+
+        for name in THREE.repeat(2) {
+            for tick in 0..150 {
+                machines.speeds.insert(name, Speed { sync: if tick < burst { 300 } else { 0 }, ..FAST });
+                machines.send("n1", add(0));
+                machines.run(100);
+            }
+        }
+        assert_eq!(machines.status("n0").term, 1, "{burst}");
+    }
+}
+
+#[test]
+fn a_follower_that_cannot_measure_hides_no_faster_successor() {
+    let mut machines = Machines::new(&THREE, FAST, 0).serving();
+    machines.of_first_revision.insert("n1");
+    machines.speeds.insert("n0", Speed { sync: 300, ..FAST });
+
+    for _ in 0..60 {
+        machines.send("n1", add(0));
+        machines.run(500);
+    }
+    assert!(machines.logs.contains("n0 hands the leadership to n2"));
 }

@@ -41,6 +41,8 @@ pub(crate) struct Machines {
     pub(crate) cut: BTreeSet<(Name, Name)>,
     /// These members start with a higher `version`.
     pub(crate) upgraded: BTreeSet<Name>,
+    /// These members name the first revision of the protocol, in which nobody could measure.
+    pub(crate) of_first_revision: BTreeSet<Name>,
     /// The service fails to start at these members.
     pub(crate) broken: BTreeSet<Name>,
     /// The synced batches. Any beginning of them is an old copy, or a cut log.
@@ -79,6 +81,7 @@ impl Machines {
             isolated: BTreeSet::new(),
             cut: BTreeSet::new(),
             upgraded: BTreeSet::new(),
+            of_first_revision: BTreeSet::new(),
             broken: BTreeSet::new(),
             disks: BTreeMap::new(),
             logs: String::new(),
@@ -295,6 +298,9 @@ impl Machines {
 
         for (to, line) in output.messages() {
             match self.speeds.get_key_value(to.as_str()) {
+                Some((to, _)) if self.of_first_revision.contains(from) => {
+                    self.transmit(from, to, &line.replace(r#""revision":1"#, r#""revision":0"#));
+                }
                 Some((to, _)) => self.transmit(from, to, line),
                 None if to.starts_with('n') => {}
                 None => self.check_reply(serde_json::from_str::<Value>(line).unwrap()["body"].take()),

@@ -18,6 +18,7 @@ mod minorities;
 mod nodes;
 mod old_disks;
 mod operators;
+mod restarts;
 mod rig;
 mod rollbacks;
 mod silence;

@@ -1,5 +1,6 @@
 //! Disks that have gone back in time, and members that differ. `tests/mistakes` has the scripts in which a write is at stake.
 
+use maelstrom_admin::stored::LogId;
 use maelstrom_replicated::__private::Limits;
 use serde_json::{Value, json};
 
@@ -198,4 +199,73 @@ fn a_fork_shows_without_a_leader() {
         THREE.map(|name| name == witness)
     );
     assert_eq!(std::mem::take(&mut rig.failures).len(), 1);
+}
+
+#[test]
+fn an_election_beside_a_fork_is_no_divergence() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [witness, others @ ..] = rig.roles::<3>();
+    let copies = others.map(|name| (name, rig.disks[name].clone()));
+    rig.pay(witness, 1);
+    rig.run(500);
+
+    rig.kill(witness);
+    for (name, copy) in copies {
+        rig.kill(name);
+        rig.disks.insert(name, copy);
+    }
+    for name in others {
+        rig.start::<Bank>(name, &THREE);
+    }
+    rig.run(5_000);
+    let [leader, follower] = rig.roles();
+    rig.pay(leader, 100);
+    rig.run(500);
+
+    rig.kill(leader);
+    rig.start::<Bank>(witness, &THREE);
+    for _ in 0..20 {
+        rig.run(100);
+        assert!(!rig.status(follower).contains("diverged"));
+    }
+
+    rig.run(5_000);
+    assert!(rig.status(follower).contains("diverged"));
+}
+
+#[test]
+fn fetched_entries_are_dropped_once_a_leader_has_committed_further_ones() {
+    let mut rig = Rig::new::<Bank>(&THREE);
+    let [leader, restarted, other] = rig.roles();
+    let is_append = |message: &Value| message["body"]["type"] == "$replicated.append";
+    let is_fetched =
+        move |message: &Value| !is_append(message) && message["body"]["content"]["entries"].is_array();
+
+    // The other follower has a write, and has not heard of its leader for a moment.
+    rig.isolate(restarted);
+    rig.pay(leader, 1);
+    rig.holds = Box::new(move |message| message["src"] == leader || is_fetched(message));
+    rig.run(160);
+    rig.start::<Bank>(restarted, &THREE);
+    rig.run(10);
+    assert!(rig.held.iter().any(is_fetched));
+
+    let append = rig.held.iter().rfind(|message| is_append(message) && message["dest"] == restarted).unwrap();
+    let mut pre_vote = append["body"].clone();
+    let candidate = status(&mut rig, other)["votes"]["own"].as_u64().unwrap();
+    pre_vote["type"] = json!("$replicated.pre_vote");
+    pre_vote["content"] = json!({
+        "vote": {"term": 9, "leader": candidate, "is_won": false},
+        "last": LogId { term: 8, leader: candidate, index: 99 },
+    });
+
+    rig.heal();
+    rig.holds = Box::new(is_fetched);
+    assert_eq!(rig.pay(restarted, 1), 2);
+    rig.run(220);
+
+    // Taking the entries would also end its trust in the leader, so that it would support another candidate.
+    rig.heal();
+    rig.run(1);
+    assert_eq!(rig.call_as("operator", restarted, pre_vote)["content"]["is_granted"], false);
 }

@@ -42,10 +42,11 @@ fn deep_no_hiccup_of_the_last_old_member_ends_the_rollback() {
 
         for _ in 0..2 {
             let time = rng.random_range(1_000..14_500);
-            match rng.random_range(0..4) {
+            match rng.random_range(0..5) {
                 0 => machines.stall(old, time),
                 1 => machines.kill(old),
                 2 => machines.separate(old, &names),
+                3 => machines.cut.extend(names.iter().map(|name| (*name, old))),
                 _ => machines.cut.extend(names.iter().map(|name| (old, *name))),
             }
             machines.run(time);
@@ -144,4 +145,68 @@ fn a_leader_does_not_take_its_own_stall_for_the_silence_of_an_old_member() {
     machines.retry("n0", &add(0), 40_000);
     machines.run(1_000);
     assert_eq!(machines.status("n0").data_version, Some(0));
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_an_old_member_whose_links_work_in_one_direction_counts_as_silent() {
+    for case in cases(20) {
+        let mut rng = ChaCha8Rng::seed_from_u64(case);
+        let mut names = FIVE[..*[3, 3, 5].choose(&mut rng).unwrap()].to_vec();
+        let mut machines = Machines::new(&names, FAST, case).serving();
+        machines.log(format_args!("CASE={case}"));
+
+        names.shuffle(&mut rng);
+        let old = names.pop().unwrap();
+        let (early, late) = names.split_at(rng.random_range(0..names.len()));
+        upgrade(&mut machines, early);
+
+        // A member that has yet to catch up keeps asking the others.
+        machines.kill(old);
+        machines.retry(names[0], &add(0), 20_000);
+        machines.start(old);
+        machines.run(*[0, 3, 3, 60, 2_000].choose(&mut rng).unwrap());
+
+        let is_deaf = rng.random_bool(0.7);
+        machines.cut.extend(names.iter().map(|name| if is_deaf { (*name, old) } else { (old, *name) }));
+        upgrade(&mut machines, late);
+
+        machines.retry(names[0], &add(0), 40_000);
+        machines.run(500);
+        assert_eq!(machines.status(names[0]).data_version, Some(1));
+    }
+}
+
+#[test]
+fn a_member_that_is_long_gone_is_not_awaited_again() {
+    // Of three members, the restarted one is needed, and has its startup wait.
+    for (names, outage) in [(&FIVE[..], 3_000), (&THREE, 17_000)] {
+        let mut machines = Machines::new(names, FAST, 0).serving();
+        let (gone, others) = names.split_last().unwrap();
+        machines.kill(gone);
+
+        for name in others.iter().rev() {
+            machines.run(18_000);
+            upgrade(&mut machines, &[name]);
+            machines.retry(if *name == "n0" { "n1" } else { "n0" }, &add(0), outage);
+        }
+    }
+}
+
+#[test]
+fn a_member_does_not_take_its_own_lost_link_for_the_silence_of_an_old_leader() {
+    for case in 0..6 {
+        let mut machines = Machines::new(&THREE, FAST, case).serving();
+        upgrade(&mut machines, &["n1", "n2"]);
+        machines.separate("n0", &["n1"]);
+        machines.run(20_000);
+
+        machines.stall("n0", 5_000);
+        machines.run(5_000);
+        machines.cut.clear();
+
+        machines.retry("n1", &add(0), 20_000);
+        machines.run(500);
+        assert_eq!(machines.status("n1").data_version, Some(0));
+    }
 }

@@ -12,7 +12,7 @@ mod timers;
 
 use std::time::Duration;
 
-use maelstrom::{Durable, Handle};
+use maelstrom::{Durable, DurableMap, Handle};
 use maelstrom_replicated::__private::Limits;
 use serde_json::json;
 
@@ -81,4 +81,36 @@ fn a_keyed_call_that_has_only_waited_continues_after_a_failover() {
     rig.run(20_000);
     rig.call(follower, json!({"type": "fill", "bytes": 3}));
     assert_eq!(rig.reply(retry)["bytes"], 3);
+}
+
+#[derive(Default)]
+struct Archive {
+    pages: DurableMap<u32, String>,
+}
+
+#[maelstrom::node(atomic, durable(pages))]
+impl Archive {
+    #[rpc(reply(count))]
+    fn add(&mut self, first: u32) -> usize {
+        self.pages.extend((first..first + 50).map(|number| (number, "x".repeat(10_000))));
+        self.pages.len()
+    }
+
+    #[rpc]
+    fn burn(&mut self) -> maelstrom::Result<()> {
+        self.pages = DurableMap::default();
+        Err(maelstrom::Error::abort("not really"))
+    }
+}
+
+#[test]
+fn an_undo_and_a_restart_bring_back_a_map_of_several_slices() {
+    for mut service in service::Service::cases::<Archive>(1) {
+        service.call(json!({"type": "add", "first": 0}));
+        assert_eq!(service.call(json!({"type": "burn"}))["code"], 14);
+        assert_eq!(service.call(json!({"type": "add", "first": 50}))["count"], 100);
+
+        service.restart::<Archive>();
+        assert_eq!(service.call(json!({"type": "add", "first": 100}))["count"], 150);
+    }
 }

@@ -62,8 +62,8 @@ impl Health {
         }
     }
 
-    pub(super) fn has_served(&self) -> bool {
-        self.last_served.is_some()
+    pub(super) fn last_served(&self) -> Option<Duration> {
+        self.last_served
     }
 
     pub(super) fn is_outage_long(&self) -> bool {

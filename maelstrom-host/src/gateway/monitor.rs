@@ -102,15 +102,16 @@ impl Monitor {
 
     fn update(&self, change: impl FnOnce(&mut Health, Duration)) {
         let State { health, logged_causes } = &mut *self.state();
-        let had_served = health.has_served();
-        change(health, self.started.elapsed());
+        let now = self.started.elapsed();
+        let since_served = health.last_served().map(|time| now.saturating_sub(time));
+        change(health, now);
 
         match health.outage() {
             Some(cause)
                 if logged_causes.len() < MAX_LOGGED_CAUSES
                     && logged_causes.iter().all(|logged| logged != cause) =>
             {
-                let news = match (had_served, logged_causes.is_empty()) {
+                let news = match (since_served.is_some(), logged_causes.is_empty()) {
                     (false, _) => "the service is not ready yet",
                     (true, true) => "an outage has begun",
                     (true, false) => "the outage goes on",
@@ -120,7 +121,12 @@ impl Monitor {
                 logged_causes.push(cause.to_owned());
             }
             None if !logged_causes.is_empty() => {
-                info!("{}", if had_served { "the outage has ended" } else { "the service is ready" });
+                if let Some(length) = since_served {
+                    info!("the outage has ended, after at least {} s", length.as_secs());
+                } else {
+                    info!("the service is ready");
+                }
+
                 logged_causes.clear();
                 self.outage_ended.notify_waiters();
             }

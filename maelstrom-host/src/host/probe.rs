@@ -52,6 +52,11 @@ impl Probe {
         self.last_error = Some(text.to_owned());
     }
 
+    /// Whether a probe has had time for its reply since the latest success.
+    pub(super) fn is_late(&self) -> bool {
+        self.since_success > INTERVAL * 3 / 2
+    }
+
     /// Returns why clients are not served, and the next step.
     pub(super) fn failure(&self, slowdown: u32) -> Option<String> {
         let is_overdue = self.since_success > INTERVAL + (PATIENCE * slowdown).min(MAX_PATIENCE);

@@ -37,7 +37,7 @@ impl<T: HostTransport> Supervisor<T> {
             self.transport.send_probe();
         }
 
-        let failure = self.transport.refusal().or_else(|| self.probe.failure(self.node.slowdown()));
+        let failure = self.transport.refusal().or_else(|| self.failure_of_probe());
         match (&self.probe_failure, &failure) {
             (None, Some(reason)) => warn!("{} does not serve its clients, because {reason}", self.config.id),
             (Some(_), None) => info!("the probe of {} no longer fails", self.config.id),
@@ -56,7 +56,7 @@ impl<T: HostTransport> Supervisor<T> {
     /// A client that gets this answer has itself tested the way to the host and back.
     pub(super) fn answer_probe(&self, inbox: &str) -> Result<()> {
         let error = match check_serving(&self.observe()) {
-            Ok(()) => self.probe.failure(self.node.slowdown()).map(Error::temporarily_unavailable),
+            Ok(()) => self.failure_of_probe().map(Error::temporarily_unavailable),
             Err(reason) => Some(Error::temporarily_unavailable(reason)),
         };
         let age_ms = self.probe.success_age().map(|age| age.as_millis());
@@ -64,6 +64,18 @@ impl<T: HostTransport> Supervisor<T> {
         let body = error.as_ref().map_or_else(success, error_body);
 
         self.transport.reply_to_client(inbox, body.as_bytes(), error.as_ref())
+    }
+
+    /// A follower can't see that its leader still loads the data, but the leader's host says so. Then patience would only hide the wait.
+    fn failure_of_probe(&self) -> Option<String> {
+        let idle_leader = self.node.status().and_then(|own| self.neighbours.idle_leader_of(own));
+
+        match idle_leader {
+            Some(leader) if self.probe.is_late() => Some(format!(
+                "the leader {leader} does not run the service yet: wait while it loads the data"
+            )),
+            _ => self.probe.failure(self.node.slowdown()),
+        }
     }
 
     fn probe_node(&mut self) -> Result<()> {

@@ -239,6 +239,10 @@ fn describe_cluster((lineage, hosts): &(Lineage, Vec<NodeId>)) -> String {
 
 fn step_of_recovery(recovery: &Recovery) -> &'static str {
     match recovery.remaining_ms {
+        _ if recovery.awaited.is_empty() && recovery.is_disk_old => {
+            "keep the other members running; if they all run and elect no leader, no disk has all writes: save one with `backup FILE \
+             --member ID`, and `restore` that file"
+        }
         _ if recovery.awaited.is_empty() => "keep the other members running",
         Some(_) => "start those members, or wait",
         None if recovery.is_disk_old => "start those members, or check the network",

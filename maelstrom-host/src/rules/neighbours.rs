@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use maelstrom::NodeId;
+use maelstrom_admin::{Role, Status};
+
 use crate::rules::report::Report;
 
 pub(crate) const STATUS_POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -42,6 +45,18 @@ impl Neighbours {
 
     pub(crate) fn all(&self) -> impl Iterator<Item = &Report> {
         self.0.iter().map(|heard| &heard.report)
+    }
+
+    /// Returns the leader to which this member sends its requests, if that leader does not run the service.
+    pub(crate) fn idle_leader_of(&self, own: &Status) -> Option<&NodeId> {
+        let is_idle_leader = |other: &Status| {
+            other.role == Role::Leader
+                && !other.has_leader
+                && (other.cluster, other.term) == (own.cluster, own.term)
+        };
+        let leader = self.all().find(|report| report.member.as_ref().is_some_and(is_idle_leader))?;
+
+        own.has_leader.then_some(&leader.node)
     }
 
     pub(super) fn has_any_a_leader(&self, now: Duration) -> bool {

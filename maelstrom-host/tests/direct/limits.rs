@@ -23,11 +23,12 @@ use tokio::{
 use crate::{
     nodes::{Counter, LONG_BYTES},
     service::Service,
-    support::{PATIENCE, assert_says, http, until},
+    support::{Host, PATIENCE, assert_says, http, until},
     wire::{DISCOVERY, HELLO, LINE, OPERATION, RELAY, REQUEST, STATUS_POLL, Wire, frame},
 };
 
 trials![
+    a_follower_reports_an_outage_while_its_leader_loads,
     a_burst_of_replies_reaches_all_who_read,
     generated_bytes_at_each_port_disturb_no_other_caller,
     idle_sockets_are_closed_and_keep_nobody_out,
@@ -326,4 +327,31 @@ fn mutate(sample: &[u8], rng: &mut Rng) -> Vec<u8> {
         bytes.splice(start..end, repeat_with(|| only.unwrap_or_else(|| rng.u8(..))).take(length));
     }
     bytes
+}
+
+async fn a_follower_reports_an_outage_while_its_leader_loads() {
+    let (service, hosts) = Service::replicating::<3>("slow-loader").await;
+    let mut hosts = Vec::from(hosts);
+    hosts[0].add(50_000).await;
+
+    let log = hosts[0].log();
+    let leader: usize = log
+        .lines()
+        .rfind(|line| line.contains("the leader of term"))
+        .unwrap()
+        .rsplit('n')
+        .next()
+        .unwrap()
+        .parse()
+        .unwrap();
+    std::fs::write(service.path("slow"), "").unwrap();
+    hosts.remove(leader - 1).stop().await;
+
+    let has_noticed = |host: &&Host| host.log().contains("wait while it loads the data");
+    let follower = until("a follower notices the load", async || hosts.iter().find(has_noticed)).await;
+    follower.until_logged("an outage has begun").await;
+
+    std::fs::remove_file(service.path("slow")).unwrap();
+    follower.until_logged("the outage has ended, after at least").await;
+    assert_eq!(follower.add(0).await, 50_000);
 }

@@ -1,9 +1,10 @@
 //! The nodes of the tests.
 
-use std::io::stdin;
+use std::{io::stdin, thread, time::Duration};
 
-use maelstrom::{__private::wrapper::REPLICATED, Durable, Result};
+use maelstrom::{__private::wrapper::REPLICATED, Durable, DurableMap, Result};
 use maelstrom_replicated::Replicated;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 pub(crate) const VARIABLE: &str = "TEST_NODE";
@@ -24,9 +25,38 @@ impl Counter {
     }
 }
 
+/// A value that takes long to decode.
+#[derive(PartialEq, Serialize, Deserialize)]
+#[serde(from = "u8")]
+struct Row(u8);
+
+impl From<u8> for Row {
+    fn from(number: u8) -> Self {
+        if std::path::Path::new("slow").exists() {
+            thread::sleep(Duration::from_micros(500));
+        }
+        Self(number)
+    }
+}
+
+#[derive(Default)]
+struct SlowLoader {
+    rows: DurableMap<u64, Row>,
+}
+
+#[maelstrom::node(durable(rows))]
+impl SlowLoader {
+    #[rpc(reply(total))]
+    fn add(&mut self, delta: u64) -> usize {
+        self.rows.extend((0..delta).map(|number| (number, Row(0))));
+        self.rows.len()
+    }
+}
+
 pub(crate) fn run(name: &str) -> Result<()> {
     match name {
         "replicated" => maelstrom::run::<Replicated<Counter>>(),
+        "slow-loader" => maelstrom::run::<Replicated<SlowLoader>>(),
         "durable" => maelstrom::run::<Counter>(),
         _ => run_by_hand(name == "talker"),
     }

@@ -28,8 +28,12 @@ impl Service {
 
     /// Returns a replicated service that is healthy, and its hosts.
     pub(crate) async fn replicated<const N: usize>() -> (Self, [Host; N]) {
+        Self::replicating("replicated").await
+    }
+
+    pub(crate) async fn replicating<const N: usize>(node: &str) -> (Self, [Host; N]) {
         let service = Self::new(N).await;
-        let hosts = std::array::from_fn(|index| service.start(&format!("n{}", index + 1), "replicated"));
+        let hosts = std::array::from_fn(|index| service.start(&format!("n{}", index + 1), node));
 
         for host in &hosts {
             host.until_logged("started n").await;

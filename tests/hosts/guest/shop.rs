@@ -10,16 +10,24 @@ struct Shop {
     orders: DurableMap<usize, String>,
     /// The number of `orders`, so that half a transaction shows.
     count: Durable<usize>,
+    pages: DurableMap<usize, String>,
     reports: DurableTimers<usize>,
 }
 
-#[maelstrom::node(atomic, durable(orders, count, reports(on_due = report)))]
+#[maelstrom::node(atomic, durable(orders, count, pages, reports(on_due = report)))]
 impl Shop {
     #[rpc(reply(count))]
     fn order(&mut self) -> usize {
         *self.count += 1;
         self.orders.insert(*self.count, "tea".repeat(*self.count % 1_000));
         *self.count
+    }
+
+    /// Also replaces a part of some megabytes, so that compactions are frequent and have many steps.
+    #[rpc(reply(count))]
+    fn order_page(&mut self) -> usize {
+        self.pages.insert(*self.count % 40, format!("{:8}", *self.count).repeat(12_000));
+        self.order()
     }
 
     #[rpc(reply(count))]

@@ -1,5 +1,5 @@
-//! A replicated key-value store beside etcd, both with three members on loopback and with synced disks: `cargo bench -p host-tests`.
-//! `cargo bench -p host-tests endurance` keeps each under full load for five minutes instead.
+//! A replicated key-value store beside etcd, both with three members on loopback and with synced disks: `cargo bench -p host-tests --bench etcd`.
+//! `cargo bench -p host-tests --bench etcd endurance` keeps each under full load for five minutes instead.
 //!
 //! It needs Linux, and `nats-server` and `etcd` in the `PATH`. As a test, it only shows that it runs.
 

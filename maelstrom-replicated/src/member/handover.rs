@@ -181,7 +181,11 @@ impl Member {
     /// Waits until the successor has the whole log, and knows the present timeouts as a majority does.
     async fn prepare_transfer(&self, successor: &Peer) -> Result<()> {
         let announced = Some(self.node.now());
-        self.raft.confirm_leadership().await?;
+
+        // One late round trip must not cost all comparisons again.
+        while self.raft.confirm_leadership().await.is_err() {
+            self.node.sleep(POLL_INTERVAL).await;
+        }
 
         let last = self.raft.progress().await?.last.map(|last| last.index);
         while self.raft.matched(successor.id) < last

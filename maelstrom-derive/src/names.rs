@@ -38,6 +38,8 @@ pub(crate) fn method(ty: &str, span: Span) -> Ident {
 /// Returns an identifier, which is raw if the name is a keyword.
 pub(crate) fn ident(name: &str, span: Span) -> Ident {
     match name {
+        // It is a keyword since edition 2024, which syn does not assume.
+        "gen" => Ident::new_raw(name, span),
         _ if syn::parse_str::<Ident>(name).is_ok() => Ident::new(name, span),
         // These keywords cannot be raw.
         "self" | "Self" | "super" | "crate" => Ident::new(&format!("{name}_"), span),

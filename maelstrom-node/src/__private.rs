@@ -44,6 +44,7 @@ pub use crate::{
         cluster_startup::startup_time,
         observed::{
             Circumstance,
+            evidence::{Ending, Evidence, Fact, RunEvidence},
             rules::{CheckedRules, Rule},
         },
     },

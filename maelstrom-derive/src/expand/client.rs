@@ -130,14 +130,15 @@ fn methods(model: &Model, names: &Names, have_reply: bool) -> Vec<TokenStream> {
 }
 
 fn method(handler: &Handler, model: &Model, names: &Names) -> Method {
-    let (krate, Handler { callee: Callee { method, cfg, .. }, message, reply, .. }) = (&model.krate, handler);
+    let (krate, Handler { callee: Callee { method, cfg, deprecation, .. }, message, reply, .. }) =
+        (&model.krate, handler);
     let verb = if reply.is_some() { "Requests" } else { "Sends" };
     let docs = docs_or(&handler.callee.docs, &format!("{verb} `{}`.", message.wire.value()));
     let params = message.fields.iter().map(|Field { ident, ty, .. }| {
         let ty = &ty.client_ty;
         quote!(#ident: #ty)
     });
-    let attrs = quote!(#docs #cfg);
+    let attrs = quote!(#docs #cfg #deprecation);
     let signature = quote!(fn #method(&self, #(#params),*));
     let (message, ty) = (payload_of(message, model, names), payload::type_argument(model, names));
     let Some(reply) = reply else {

@@ -4,7 +4,7 @@ use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
 use syn::{Path, ext::IdentExt, spanned::Spanned};
 
-use super::{Names, allow_lints, call, node, protocol_trait, relocated, state_ty};
+use super::{Names, allow_lints, call, declared, node, protocol_trait, relocated, state_ty};
 use crate::model::{Callee, Implementation, Implemented, Model};
 
 pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Names) -> TokenStream {
@@ -18,7 +18,7 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     let methods = &implementation.methods;
     let comparisons = methods.iter().map(|method| comparison(method, protocol, model));
     let arms = methods.iter().filter(|method| method.is_valid).map(|method| arm(method, model, names));
-    let reads = methods.iter().filter_map(read_arm);
+    let signatures = methods.iter().map(|method| signature_arm(method, model));
     let has_fallback = methods.iter().any(|method| method.is_fallback);
     let mark = has_fallback.then(|| quote!(#module::fallback_runs::<Self, dyn #protocol>(#ctx, #message);));
 
@@ -45,10 +45,10 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
         #allow_lints
         impl #impl_generics #module::Implements<dyn #protocol> for #self_ty #where_clause {
             #[allow(unreachable_patterns)]
-            fn is_read(#request: &::core::primitive::str) -> ::core::primitive::bool {
+            fn signature(#request: &::core::primitive::str) -> #krate::__private::declared::Signature {
                 match #request {
-                    #(#reads)*
-                    _ => false,
+                    #(#signatures)*
+                    _ => #krate::__private::declared::Signature::Other,
                 }
             }
 
@@ -91,13 +91,14 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     }
 }
 
-/// Generates the match arm for the names of the protocol's methods that this one implements as reads.
-fn read_arm(method: &Implemented) -> Option<TokenStream> {
-    let Callee { method: name, cfg, only_reads, .. } = &method.callee;
+/// Generates the match arm for the names of the protocol's methods that this one implements.
+fn signature_arm(method: &Implemented, model: &Model) -> TokenStream {
+    let Callee { method: name, cfg, .. } = &method.callee;
     let name = name.unraw().to_string();
     let pattern = if method.is_fallback { quote!(_) } else { quote!(#name) };
 
-    (*only_reads && !method.is_later).then(|| quote!(#cfg #pattern => true,))
+    let signature = declared::signature(&method.callee, !method.is_later, model);
+    quote!(#cfg #pattern => #signature,)
 }
 
 fn id(method: &Implemented, model: &Model) -> TokenStream {

@@ -25,7 +25,7 @@ fn expand(Invariant { method, cfg, before }: &Invariant, model: &Model, names: &
 
         quote!(OfChange {
             copy: #module::copy::<#this>,
-            holds: |#state, #before| Self::#method(#node, #module::copied::<Self>(#before)),
+            holds: |#state, #before| Self::#method(#node, #module::node::<Self>(#before)),
         })
     } else {
         quote!(OfState(|#state| Self::#method(#node)))

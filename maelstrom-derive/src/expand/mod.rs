@@ -53,7 +53,7 @@ pub(crate) fn block(
 
     let krate = &arguments.krate;
     let name = if kind == Block::Node { quote!(node) } else { quote!(handlers) };
-    if let Some(blocks) = conditions::split(&block, &quote!(#[#krate::#name(#written)])) {
+    if let Some(blocks) = conditions::split(&block, &quote!(#krate::#name), &written) {
         // The next expansion reports the errors.
         return (blocks, Vec::new());
     }
@@ -71,6 +71,7 @@ pub(crate) fn block(
         let names = Names::new(&model, &item);
         tokens.extend(payload::expand(&model, &names));
         tokens.extend(events::expand(&model, &names));
+        tokens.extend(durable::event_constructors(&model, &names));
         tokens.extend(client::expand(&model, &names));
         tokens.extend(node::expand(&model, &names));
         tokens.extend(guards::expand(&model, &names));

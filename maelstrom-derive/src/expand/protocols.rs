@@ -24,11 +24,11 @@ pub(super) fn messages(model: &Model) -> impl Iterator<Item = TokenStream> {
     model.protocols.iter().map(|protocol| {
         let messages = declares(protocol, model, &quote!(DECLARED));
         let (krate, path) = (relocated(&model.krate, protocol.path.span()), &protocol.path);
-        let is_read = model.atomic.is_some().then(|| {
-            quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::is_read)
+        let signature = model.atomic.is_some().then(|| {
+            quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::signature)
         });
 
-        declared::part(model, &protocol.name, "", &quote!(Protocol), &messages, is_read)
+        declared::part(model, &protocol.name, "", &quote!(Protocol), &messages, signature)
     })
 }
 

@@ -48,11 +48,7 @@ pub fn node<N: Node>(state: &dyn Any) -> &N {
     state.downcast_ref::<N::State>().expect("a node's `MESSAGES` list its own invariants").borrow()
 }
 
-pub fn copy<N: Node + Before>(state: &dyn Any) -> Box<dyn Any> {
-    Box::new(N::copy(node(state)))
-}
-
-/// Restores the type of what [`copy`] has returned.
-pub fn copied<N: Node>(before: &dyn Any) -> &N {
-    before.downcast_ref().expect("it is a copy of this node")
+/// Returns a state with a copy of the node.
+pub fn copy<N: Node<State: From<N>> + Before>(state: &dyn Any) -> Box<dyn Any> {
+    Box::new(N::State::from(N::copy(node(state))))
 }

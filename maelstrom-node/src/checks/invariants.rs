@@ -13,7 +13,9 @@ use super::{
 };
 use crate::{
     any_node::AnyNode,
-    durable::{PartState, Watch},
+    context::AnyContext,
+    durable::{Loaded, PartState, Watch},
+    error::Result,
     part::Messages,
     runtime::{Runtime, log::panic_text, observed::rules::Rule},
 };
@@ -35,7 +37,7 @@ impl Invariants {
     }
 
     pub(super) fn of_part(path: &str, part: &Messages, state: PartState) -> Self {
-        Self { prefix: format!("{}.", path.replace('/', ".")), part: Some(state), ..Self::of_node(part) }
+        Self { prefix: prefix_of(path), part: Some(state), ..Self::of_node(part) }
     }
 
     pub(super) fn check(&mut self, runtime: &Runtime, node: &mut dyn AnyNode, handler: &str) {
@@ -47,9 +49,7 @@ impl Invariants {
                     return true;
                 };
 
-                let name = format!("{}{}", self.prefix, invariant.name);
-                let text = format!("afterwards the invariant `{name}` {complaint}");
-                runtime.add_failure(Rule::Invariant(name).broken_by(handler, text));
+                report(runtime, &self.prefix, invariant, handler, &complaint);
                 false
             });
 
@@ -67,6 +67,41 @@ impl Invariants {
     pub(super) fn accept_changes(&mut self, node: &mut dyn AnyNode) {
         with_state(self.part.as_ref(), node, &mut |state| self.before = copy_for(&self.unbroken, state));
     }
+}
+
+/// Checks the invariants with `before` after a `#[loaded]`, whose changes are not saved yet.
+///
+/// Only the durable fields of `before` are the stored ones. Its other fields are as they are now, since `#[loaded]` is there to rebuild them.
+pub(crate) fn check_loaded(
+    ctx: &AnyContext,
+    node: &Messages,
+    fields: &Loaded,
+    state: &dyn Any,
+) -> Result<()> {
+    let _watch = Watch::begin();
+    let of_changes = node.invariants.iter().filter(|it| matches!(it.condition, Condition::OfChange { .. }));
+    let invariants: Vec<&Invariant> = of_changes.collect();
+
+    let Some(mut before) = copy_for(&invariants, state) else { return Ok(()) };
+    fields.restore(ctx.runtime(), &mut *before)?;
+
+    for invariant in invariants {
+        if let Some(complaint) = complaint(invariant.condition, state, Some(&*before)) {
+            report(ctx.runtime(), &prefix_of(ctx.part_path()), invariant, "`#[loaded]`", &complaint);
+        }
+    }
+    Ok(())
+}
+
+fn prefix_of(path: &str) -> String {
+    path.split_terminator('/').flat_map(|field| [field, "."]).collect()
+}
+
+fn report(runtime: &Runtime, prefix: &str, invariant: &Invariant, handler: &str, complaint: &str) {
+    let name = format!("{prefix}{}", invariant.name);
+    let text = format!("afterwards the invariant `{name}` {complaint}");
+
+    runtime.add_failure(Rule::Invariant(name).broken_by(handler, text));
 }
 
 /// Skips a part that a waiting task has borrowed.

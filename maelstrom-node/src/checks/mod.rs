@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `generated.rs` | what the code for `#[invariant]` uses |
 //! | `invariants.rs` | the invariants of one node or part |
+//! | `moved_values.rs` | values that have changed places within a record |
 //! | `refusals.rs` | the definite errors that have changed durable data |
 //! | `same_data.rs` | which differences between two values count |
 //! | `values.rs` | the values that a failure shows |
@@ -12,6 +13,7 @@
 
 pub(crate) mod generated;
 mod invariants;
+mod moved_values;
 mod refusals;
 pub(crate) mod same_data;
 mod values;
@@ -25,8 +27,8 @@ use std::{
 use smol_str::{SmolStr, format_smolstr};
 
 use self::invariants::Invariants;
-pub(crate) use self::refusals::Refusals;
 pub use self::values::{collect_values, with_values};
+pub(crate) use self::{invariants::check_loaded, refusals::Refusals};
 use crate::{
     any_node::AnyNode,
     context::{Immediate, Shared},

@@ -13,16 +13,23 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-use super::same_data::{is_same_data, shown};
+use super::{
+    moved_values::{self, Move},
+    same_data::{is_same_data, shown},
+};
 use crate::{
     any_node::AnyNode,
     context::Shared,
-    durable::inspection::OldValues,
+    durable::inspection::{Address, OldValues},
     error::{Error, ErrorCode},
     runtime::{
         Runtime,
-        observed::rules::{Handling, Rule},
+        observed::{
+            evidence::Fact,
+            rules::{Handling, Rule},
+        },
     },
+    storage::Json,
     wire::NodeId,
 };
 
@@ -51,7 +58,7 @@ impl Refusals {
 
     pub(super) fn after_handler(
         &self,
-        Shared { runtime, whole, .. }: &Shared,
+        shared @ Shared { runtime, whole, .. }: &Shared,
         node: &mut dyn AnyNode,
         name: &dyn fmt::Display,
         handling: Option<Handling>,
@@ -81,7 +88,7 @@ impl Refusals {
         if is_pending {
             waiting.insert(line, changed);
         } else if let (Some(error), Some(changed)) = (error, changed) {
-            judge(runtime, &name.to_string(), error, &changed);
+            judge(shared, node, &name.to_string(), error, &changed);
         }
     }
 }
@@ -91,17 +98,50 @@ fn has_peers(runtime: &Runtime) -> bool {
     identity.node_ids.iter().any(|node| *node != identity.id && node.role() == identity.id.role())
 }
 
-fn judge(runtime: &Runtime, handler: &str, error: ErrorCode, changed: &OldValues) {
+/// Whether the difference between two records makes a definite error wrong.
+fn is_change(
+    shared: &Shared,
+    node: &mut dyn AnyNode,
+    address: &Address,
+    old: Option<&Json>,
+    new: Option<&Json>,
+) -> bool {
+    let collector = shared.runtime.collector();
+    if collector.is_some_and(|collector| collector.run.kept_on_error.contains(&address.field())) {
+        return false;
+    }
+    if !is_same_data(old, new) {
+        return true;
+    }
+
+    let (Some(Ok(old)), Some(Ok(new))) = (old.map(Json::read), new.map(Json::read)) else { return false };
+    let registry = &shared.whole.durable;
+    let moved = moved_values::find(&old, &new, &mut |one, other| {
+        registry.are_equal(address, node.any_state(), [one, other])
+    });
+
+    if let (Some(Move::WithinList), Some(collector)) = (moved, collector) {
+        collector.note(&address.field(), Fact::Reordered);
+    }
+    moved == Some(Move::WithinTuple)
+}
+
+fn judge(shared: &Shared, node: &mut dyn AnyNode, handler: &str, error: ErrorCode, changed: &OldValues) {
+    let runtime = &shared.runtime;
     let data = runtime.store.snapshot();
     let mut values = changed.iter().map(|(address, old)| (address, old.as_ref(), address.value_in(&data)));
-    let Some((address, old, new)) = values.find(|(_, old, new)| !is_same_data(*old, *new)) else { return };
+    let Some((address, old, new)) =
+        values.find(|(address, old, new)| is_change(shared, node, address, *old, *new))
+    else {
+        return;
+    };
+    let field = address.field();
 
     let text = format!(
-        "it has changed the durable field `{}`, but its error {error} says that nothing has happened\n  \
+        "it has changed the durable field `{field}`, but its error {error} says that nothing has happened\n  \
          before: {}\n  \
          after: {}\n  \
-         Make the node `atomic`, or check before changing anything. To keep the change, return the refusal as a value.",
-        address.field(),
+         Make the node `atomic`, or check before changing anything. If the change is intended, add `.allow_change_on_error({field:?})` to the test.",
         shown(old),
         shown(new)
     );

@@ -24,7 +24,7 @@ pub fn shown(record: Option<&Json>) -> String {
 }
 
 /// Also sorts the lists. Returns `None` if nothing is left.
-fn without_defaults(value: Value) -> Option<Value> {
+pub(super) fn without_defaults(value: Value) -> Option<Value> {
     match value {
         Value::Null | Value::Bool(false) => None,
         Value::Number(number) if number.as_f64() == Some(0.0) => None,

@@ -6,7 +6,10 @@ use super::Handle;
 use crate::{
     durable::DurableMap,
     node::Node,
-    runtime::waiters::{Until, WatchedEntry},
+    runtime::{
+        observed::evidence::Fact,
+        waiters::{Until, WatchedEntry},
+    },
     storage::Key,
 };
 
@@ -101,6 +104,10 @@ impl<N: Node<State = N>> Handle<N> {
         entry: Option<Box<dyn WatchedEntry>>,
         condition: impl Fn(&N) -> bool + 'static,
     ) -> Until {
+        if let Some(collector) = self.runtime().collector() {
+            collector.note_of_line(self.runtime().input.line.get(), Fact::Waited);
+        }
+
         let handle = self.duplicate();
         Until::new(self.runtime(), limit, entry, Rc::new(move || handle.access(|node| condition(node))))
     }

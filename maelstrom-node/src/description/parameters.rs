@@ -9,7 +9,7 @@ use std::marker::PhantomData;
 
 use serde::{Deserialize, Deserializer, de};
 
-use super::declared::Handled;
+use super::declared::{Handled, Signature};
 use crate::{
     error::Error,
     part::{Messages, PartKind},
@@ -42,7 +42,7 @@ pub struct ClientMessage {
     /// The prefixes of those parts.
     pub prefix: String,
     pub handled: &'static Handled,
-    pub is_read: bool,
+    pub signature: Signature,
 }
 
 impl Parameter<'_, '_> {
@@ -74,6 +74,57 @@ impl Messages {
             || self.parts.iter().any(|part| part.is_durable_gossip || part.messages.declares_stored_data())
     }
 
+    /// Returns the source files of the node and its parts.
+    pub fn files(&self) -> Vec<&'static str> {
+        let parts = self.parts.iter().filter(|part| part.kind != PartKind::Gossip);
+        parts.flat_map(|part| part.messages.files()).chain([self.file]).collect()
+    }
+
+    /// Returns the names of each handler: `part.method`, its path with modules, as an event has it, and the types of its messages.
+    pub fn handler_names(&self) -> Vec<Vec<String>> {
+        let mut names = Vec::new();
+        self.add_handler_names(["", "", ""], &mut names);
+        names
+    }
+
+    /// Returns `part.method` for each handler that no client can call.
+    pub fn internal_handlers(&self) -> Vec<String> {
+        let mut names = self.handler_names();
+        names.retain(|names| names[2..].iter().all(|kind| self.client_message(kind).is_none()));
+        names.into_iter().map(|mut names| names.swap_remove(0)).collect()
+    }
+
+    /// Returns the durable fields of the node and its parts, as in `ledger.accounts`.
+    pub fn durable_fields(&self) -> Vec<String> {
+        let mut fields: Vec<String> = self.durable.iter().map(|listed| listed.field.to_owned()).collect();
+
+        for part in self.parts {
+            let prefix =
+                if part.kind == PartKind::Extended { String::new() } else { format!("{}.", part.name) };
+            fields.extend(part.messages.durable_fields().iter().map(|field| format!("{prefix}{field}")));
+        }
+        fields
+    }
+
+    fn add_handler_names(&self, [fields, path, prefix]: [&str; 3], names: &mut Vec<Vec<String>>) {
+        for method in self.handlers.unwrap_or_default() {
+            let own = self.handled.iter().filter(|handled| handled.method == *method);
+            let kinds = own.map(|handled| format!("{prefix}{}", handled.message.kind));
+
+            names.push(
+                [format!("{fields}{method}"), format!("{path}{method}")].into_iter().chain(kinds).collect(),
+            );
+        }
+
+        for part in self.parts.iter().filter(|part| part.kind != PartKind::Gossip) {
+            let fields =
+                if part.kind.is_node() { format!("{fields}{}.", part.name) } else { fields.to_owned() };
+            let path = format!("{path}{}.", part.name);
+
+            part.messages.add_handler_names([&fields, &path, &format!("{prefix}{}", part.prefix)], names);
+        }
+    }
+
     fn client_message(&self, kind: &str) -> Option<ClientMessage> {
         let mut parts = Vec::new();
         let mut prefix = String::new();
@@ -92,7 +143,7 @@ impl Messages {
 
         let handled = messages.own(&kind[prefix.len()..])?;
         let is_of_peers = handled.is_reliable || self.refuses_clients(kind);
-        (!is_of_peers).then(|| ClientMessage { parts, prefix, handled, is_read: self.is_read(kind) })
+        (!is_of_peers).then(|| ClientMessage { parts, prefix, handled, signature: self.signature(kind) })
     }
 }
 

@@ -6,8 +6,12 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
-use super::registry::{Registry, part_and_key};
+use super::{
+    Loaded,
+    registry::{Registry, part_and_key},
+};
 use crate::{
+    error::Result,
     runtime::Runtime,
     storage::{Json, Record, Snapshot},
 };
@@ -35,6 +39,20 @@ impl Address {
     }
 }
 
+impl Loaded {
+    /// Gives the fields in a copy of the node the values that are stored.
+    pub(crate) fn restore(&self, runtime: &Runtime, copy: &mut dyn Any) -> Result<()> {
+        let storage = runtime.storage().part(&self.0.part);
+
+        self.0.slots.iter().try_for_each(|slot| {
+            slot.listed.with(copy, |field| {
+                field.touch_all();
+                field.revert(&[], &slot.home.records(storage))
+            })
+        })
+    }
+}
+
 impl Registry {
     /// Saves the fields of a node that is not atomic within a step. Returns `None` after a failure, which the end of the step meets again.
     pub(crate) fn save_early(&self, runtime: &Runtime, node: &mut dyn Any) -> Option<OldValues> {
@@ -55,6 +73,23 @@ impl Registry {
         let records = store.records_from(first);
         let oldest_last = records.iter().zip(old_values).rev();
         Some(oldest_last.filter_map(|(record, old)| Some((self.address_of(record)?, old))).collect())
+    }
+
+    /// Whether a field has changed from this record of the step on. Its first value is no change.
+    pub(crate) fn has_written_since(&self, runtime: &Runtime, first_record: u64) -> bool {
+        self.groups.borrow().iter().any(|group| {
+            let records = runtime.store.records_from(first_record.max(group.first_record));
+            records.iter().filter_map(part_and_key).any(|(part, key)| group.owner(part, key).is_some())
+        })
+    }
+
+    /// Lets the field at an address [compare](super::field::Field::are_equal) two records.
+    pub(crate) fn are_equal(&self, address: &Address, node: &mut dyn Any, texts: [&str; 2]) -> Option<bool> {
+        let groups = self.groups.borrow();
+        let group = groups.iter().find(|group| group.part == address.part)?;
+        let slot = group.slots.iter().position(|slot| slot.listed.field == address.field)?;
+
+        group.with_field(slot, node, |field| field.are_equal(texts))?
     }
 
     /// Returns `None` for a record that belongs to no field.

@@ -7,7 +7,11 @@ use crate::{
     logging::Scope,
     runtime::{
         Options,
-        observed::{fingerprint::Fingerprints, rules::CheckedRules},
+        observed::{
+            evidence::{Collector, RunEvidence},
+            fingerprint::Fingerprints,
+            rules::CheckedRules,
+        },
         supervision::Supervisor,
     },
     storage::{Owner, Snapshot},
@@ -147,6 +151,10 @@ pub trait TestOptions {
     #[must_use]
     fn checked_rules(self, rules: Option<CheckedRules>) -> Self;
 
+    /// Sets where the engine of a derived test reports what its handlers have done.
+    #[must_use]
+    fn evidence(self, run: Option<Rc<RunEvidence>>) -> Self;
+
     /// Says whether a simulation has let time jump before this start, so that stored timers may be years behind.
     #[must_use]
     fn has_time_jumped(self, has_jumped: bool) -> Self;
@@ -161,6 +169,11 @@ impl TestOptions for EngineOptions {
 
     fn checked_rules(mut self, rules: Option<CheckedRules>) -> Self {
         self.runtime.observed.rules = rules;
+        self
+    }
+
+    fn evidence(mut self, run: Option<Rc<RunEvidence>>) -> Self {
+        self.runtime.observed.collector = run.map(|run| Box::new(Collector::new(run)));
         self
     }
 

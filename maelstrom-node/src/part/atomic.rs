@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Messages, PartKind, PartMessages, text::Text};
+use crate::description::declared::Signature;
 
 impl Messages {
     /// Fails if the node has a field that would silently keep the changes of a failed handler.
@@ -16,7 +17,7 @@ impl Messages {
     }
 
     /// Returns whether the node itself or one of its parts lists a volatile field.
-    pub(crate) fn has_volatile_anywhere(&self) -> bool {
+    pub fn has_volatile_anywhere(&self) -> bool {
         self.has_volatile || self.parts.iter().any(|part| part.messages.has_volatile_anywhere())
     }
 
@@ -38,23 +39,26 @@ impl Messages {
 
     /// Returns whether a type goes to a synchronous `#[rpc]` that takes `&self` and no context.
     pub(crate) fn is_read(&self, kind: &str) -> bool {
+        self.signature(kind) == Signature::Read
+    }
+
+    pub(crate) fn signature(&self, kind: &str) -> Signature {
         match self.handled.iter().find(|handled| handled.message.kind == kind) {
-            Some(handled) => handled.is_read,
-            None => self.part_for(kind).is_some_and(|index| self.parts[index].is_read(kind)),
+            Some(handled) => handled.signature,
+            None => self.part_for(kind).map_or(Signature::Other, |index| self.parts[index].signature(kind)),
         }
     }
 }
 
 impl PartMessages {
-    fn is_read(&self, kind: &str) -> bool {
-        let Some(kind) = self.strip_prefix(kind) else { return false };
+    fn signature(&self, kind: &str) -> Signature {
+        let Some(kind) = self.strip_prefix(kind) else { return Signature::Other };
         if self.kind != PartKind::Protocol {
-            return self.messages.is_read(kind);
+            return self.messages.signature(kind);
         }
 
-        self.messages
-            .own(kind)
-            .is_some_and(|handled| handled.reply.is_some() && (self.is_read)(handled.method))
+        let request = self.messages.own(kind).filter(|handled| handled.reply.is_some());
+        request.map_or(Signature::Other, |handled| (self.signature)(handled.method))
     }
 }
 

@@ -5,6 +5,7 @@ use std::{future::poll_fn, pin::pin};
 use super::unlisted::MadeParts;
 use crate::{
     any_node::{AnyNode, UnstartedNode},
+    checks::check_loaded,
     context::AnyContext,
     durable::{self, Catalog, Loaded, Noted, Watch, generated::LoadedContext},
     error::{Error, Result},
@@ -37,10 +38,15 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
         let mut state = pin!(state.result());
         let mut state = poll_fn(|cx| made.collect(|| state.as_mut().poll(cx))).await?;
 
+        let store = &ctx.runtime().store;
+        let first_record = store.next_record();
         let fields = match catalog {
             None => None,
             Some(catalog) => Some(durable::load(&ctx, messages, catalog?, state.any_state()).await?),
         };
+
+        // A first start, a new field and a conversion have no state before them that this version has made.
+        let is_restart = store.next_record() == first_record && !store.is_converting.get();
 
         for (part, messages) in state.parts().iter().zip(messages.parts) {
             part.start(&ctx, messages).await?;
@@ -53,6 +59,10 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
 
         if let Some(loaded) = messages.loaded {
             loaded(state.any_state(), LoadedContext(ctx.own()))?;
+
+            if let Some(fields) = fields.as_ref().filter(|_| is_restart && ctx.whole().checks.is_some()) {
+                check_loaded(&ctx, messages, fields, state.any_state())?;
+            }
         }
         Ok(Started { state, fields })
     })

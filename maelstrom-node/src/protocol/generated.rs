@@ -16,6 +16,7 @@ pub use super::{
 use crate::{
     client::Recipients,
     context::{Context, Later},
+    description,
     description::parameters::{Input, Parameter},
     error::{Error, Result},
     node::Node,
@@ -56,8 +57,7 @@ type Read<P> = fn(&RawPayload<'_>) -> Result<Option<P>>;
     note = "implement it, with the attribute: `#[maelstrom::handlers] impl … for {Self} {{ … }}`"
 )]
 pub trait Implements<P: ?Sized>: Node {
-    /// Whether the method of this name is synchronous, and takes `&self` and no context.
-    fn is_read(method: &str) -> bool;
+    fn signature(method: &str) -> description::declared::Signature;
 
     fn receive(state: &mut Self::State, ctx: &Context<Self>, message: &RawMessage<'_>) -> Result<()>;
 

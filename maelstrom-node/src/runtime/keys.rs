@@ -365,6 +365,10 @@ impl Claim {
             runtime.keys.release(key).expect("a claim replies once");
         runtime.mix(KEYED);
 
+        if let Some(collector) = runtime.collector() {
+            collector.note_reply(key, &answer.json);
+        }
+
         // After an upgrade, the same request may find its handler. Its key stays only among the recent ones, for as long as a copy could be
         // under way, which must not run after this definite error.
         if answer.is_not_understood && begun.is_none() && runtime.keys.handler_runs.get() == handler_runs {

@@ -139,7 +139,7 @@ impl HandlerTask {
     }
 
     /// Returns its line if it is that message's handler, and not a task that the handler has spawned.
-    fn own_line(&self) -> Option<u64> {
+    pub(crate) fn own_line(&self) -> Option<u64> {
         self.message_bytes.and(self.line)
     }
 }

@@ -20,6 +20,8 @@ use crate::runtime::{
 /// The task of a handler: itself, or within one that observes it for fingerprints.
 type AnyTask = Either<HandlerTask, BoxFuture>;
 
+pub(crate) type PendingTask = Counted<AnyTask>;
+
 thread_local! {
     /// `thread::current` changes a reference count, atomically.
     static THREAD_ID: ThreadId = thread::current().id();
@@ -27,7 +29,7 @@ thread_local! {
 
 /// The tasks of one node. Dropping it drops them.
 pub(crate) struct Executor {
-    pub(crate) tasks: FuturesUnordered<Counted<AnyTask>>,
+    pub(crate) tasks: FuturesUnordered<PendingTask>,
     ready: Arc<Ready>,
     /// `ready`, as a waker.
     waker: std::task::Waker,

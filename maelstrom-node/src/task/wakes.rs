@@ -5,7 +5,10 @@
 use std::{
     cell::Cell,
     pin::Pin,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     task::{Context, Poll, Wake, Waker},
 };
 
@@ -16,11 +19,14 @@ thread_local! {
 
 /// A task whose wakes are counted. Each poll has to bring the same waker, as in `FuturesUnordered`.
 pub(crate) struct Counted<F> {
-    task: F,
-    waker: Option<Waker>,
+    pub(crate) task: F,
+    waker: Option<(Arc<CountingWaker>, Waker)>,
 }
 
-struct CountingWaker(Waker);
+struct CountingWaker {
+    inner: Waker,
+    is_woken: AtomicBool,
+}
 
 pub(crate) fn wakes_on_this_thread() -> u64 {
     WAKES.get()
@@ -30,6 +36,11 @@ impl<F> Counted<F> {
     pub(super) fn new(task: F) -> Self {
         Self { task, waker: None }
     }
+
+    /// Whether it was woken since its last poll, or has had none.
+    pub(crate) fn is_woken(&self) -> bool {
+        self.waker.as_ref().is_none_or(|(counting, _)| counting.is_woken.load(Ordering::Relaxed))
+    }
 }
 
 impl<F: Future + Unpin> Future for Counted<F> {
@@ -37,8 +48,13 @@ impl<F: Future + Unpin> Future for Counted<F> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
         let Self { task, waker } = self.get_mut();
-        let waker = waker.get_or_insert_with(|| Arc::new(CountingWaker(cx.waker().clone())).into());
+        let (counting, waker) = waker.get_or_insert_with(|| {
+            let counting =
+                Arc::new(CountingWaker { inner: cx.waker().clone(), is_woken: AtomicBool::new(false) });
+            (Arc::clone(&counting), counting.into())
+        });
 
+        counting.is_woken.store(false, Ordering::Relaxed);
         Pin::new(task).poll(&mut Context::from_waker(waker))
     }
 }
@@ -50,6 +66,7 @@ impl Wake for CountingWaker {
 
     fn wake_by_ref(self: &Arc<Self>) {
         WAKES.set(WAKES.get() + 1);
-        self.0.wake_by_ref();
+        self.is_woken.store(true, Ordering::Relaxed);
+        self.inner.wake_by_ref();
     }
 }

@@ -161,8 +161,23 @@ impl<'m> RawPayload<'m> {
     ) -> Result<T, Error> {
         match self.get(name) {
             Some(raw) => decode(raw).map_err(|error| self.malformed(name, raw.get(), &error)),
-            None => default().ok_or_else(|| self.field_error(name, format_args!(" is missing"))),
+            None => default().ok_or_else(|| self.missing(name)),
         }
+    }
+
+    /// Also names the fields that have arrived, since one of them is often the missing one under another name.
+    #[cold]
+    fn missing(&self, name: &str) -> Error {
+        const MAX_SHOWN: usize = 12;
+
+        let shown =
+            self.iter().take(MAX_SHOWN).map(|(name, _)| format!("`{}`", shortened(name).escape_debug()));
+        let arrived: Vec<String> = shown.chain(self.iter().nth(MAX_SHOWN).map(|_| "…".to_owned())).collect();
+
+        if arrived.is_empty() {
+            return self.field_error(name, format_args!(" is missing"));
+        }
+        self.field_error(name, format_args!(" is missing; the message has {}", arrived.join(", ")))
     }
 
     #[cold]

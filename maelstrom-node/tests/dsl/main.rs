@@ -7,6 +7,7 @@ mod extensions;
 mod field_options;
 mod invariants;
 mod optional_references;
+mod ordinary_rust;
 mod overrides;
 mod payloads;
 mod peers_only;

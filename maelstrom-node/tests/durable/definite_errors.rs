@@ -129,7 +129,8 @@ fn slowly(steps: &[Step]) -> Value {
 fn the_failure_names_the_handler_the_field_and_the_remedy() {
     let expected = "failed while handling `at_once`: it has changed the durable field `ledger.balances`, but its error \
                     precondition-failed (22) says that nothing has happened\n  before: no entry\n  after: 5\n  \
-                    Make the node `atomic`, or check before changing anything. To keep the change, return the refusal as a value.";
+                    Make the node `atomic`, or check before changing anything. If the change is intended, add \
+                    `.allow_change_on_error(\"ledger.balances\")` to the test.";
 
     assert_eq!(TEST.failures(&[at_once(&[Add(1, 5), Refuse])]), [expected]);
 }

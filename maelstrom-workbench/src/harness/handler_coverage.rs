@@ -42,6 +42,11 @@ impl HandlerCoverage {
         names
     }
 
+    /// Returns `method` or `part.method` for each handler that has not run in a type that has started.
+    pub(crate) fn unrun_methods(&self) -> impl Iterator<Item = String> {
+        self.unrun.values().flatten().flatten().map(path)
+    }
+
     /// Returns a line for each thing that was not covered or is not known, or else one that says that all handlers ran.
     pub(crate) fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();

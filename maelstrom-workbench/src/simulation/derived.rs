@@ -13,8 +13,9 @@ use crate::{
     Value,
     base::random::Stream,
     harness::{
-        derived::{Caller, DerivedCalls, DerivedLoad, Hints, Outcomes, ReadParameter},
+        derived::{Allowance, Assessment, Caller, DerivedCalls, DerivedLoad, Hints, Outcomes, ReadParameter},
         nemesis::Nemesis,
+        record::{RunRecord, Warning},
         workload::{Generator, GeneratorContext},
     },
 };
@@ -89,6 +90,48 @@ impl<N: Node> Simulation<N> {
         self.test.derive_again();
         self
     }
+
+    /// Accepts that a handler never runs, succeeds or writes under a [derived load](Self::derived_load). Unlike with [`skip`](Self::skip),
+    /// the load still calls it.
+    ///
+    /// # Panics
+    /// When the test begins, if the node has no such handler.
+    #[must_use]
+    pub fn allow_untested(mut self, handler: &str) -> Self {
+        self.test.add_allowance(Allowance::Untested, handler);
+        self
+    }
+
+    /// Accepts that a handler returns the error `crash` under a [derived load](Self::derived_load). A panic still fails the test.
+    ///
+    /// # Panics
+    /// When the test begins, if the node has no such handler.
+    #[must_use]
+    pub fn allow_crash(mut self, handler: &str) -> Self {
+        self.test.add_allowance(Allowance::Crash, handler);
+        self
+    }
+
+    /// Accepts that a handler waits without a limit under a [derived load](Self::derived_load), even while it holds a lock.
+    ///
+    /// # Panics
+    /// When the test begins, if the node has no such handler.
+    #[must_use]
+    pub fn allow_unanswered(mut self, handler: &str) -> Self {
+        self.test.add_allowance(Allowance::Unanswered, handler);
+        self
+    }
+
+    /// Accepts that handlers change a durable field and then return a definite error, as when they spend an id or count refusals.
+    /// Otherwise a [derived load](Self::derived_load) fails a node that is not `atomic` for that. A part's field is `part.field`.
+    ///
+    /// # Panics
+    /// When the test begins, if the node has no such field.
+    #[must_use]
+    pub fn allow_change_on_error(mut self, field: &str) -> Self {
+        self.test.add_allowance(Allowance::ChangeOnError, field);
+        self
+    }
 }
 
 pub(super) fn reader_of<N: Node>() -> ReadParameter {
@@ -110,6 +153,9 @@ impl TestDefinition {
                 hints.values.is_empty() && hints.skipped.is_empty(),
                 "`values` and `skip` need a derived load: begin with `Simulation::derived`, or add `.derived_load()`"
             );
+            if let Some((allowance, _)) = hints.allowed.first() {
+                panic!("`{}` needs a derived load: begin with `Simulation::derived`", allowance.method());
+            }
             return None;
         };
 
@@ -141,10 +187,27 @@ impl TestDefinition {
         }))
     }
 
-    /// Describes the handlers that the derived load has not tested. A schedule need not call them all.
-    pub(super) fn untested_handlers(&self, outcomes: &Outcomes) -> Vec<String> {
-        let load = self.derived_load().filter(|_| self.config.schedule.is_none());
-        load.map(|load| outcomes.untested(&load)).unwrap_or_default()
+    pub(super) fn assess(&self, outcomes: &Outcomes) -> Assessment {
+        let is_replay = self.config.schedule.is_some();
+        self.derived_load().map(|load| Assessment::of(outcomes, &load, is_replay)).unwrap_or_default()
+    }
+
+    /// Completes a run's list of what no longer fits in the test's saved schedule.
+    pub(super) fn report_misfits(&self, run: &mut RunRecord) {
+        let of_links = std::mem::take(&mut run.derived.misfits);
+        let (Some(load), Some(schedule)) = (self.derived_load(), &self.config.schedule) else { return };
+
+        for misfit in load.misfits(schedule).into_iter().chain(of_links) {
+            let text =
+                format!("the schedule no longer fits the node: {misfit}. Edit the schedule, or search again");
+            run.warnings.push(Warning::remark(text.clone()));
+            run.derived.misfits.push(text);
+        }
+    }
+
+    fn add_allowance(&mut self, allowance: Allowance, name: &str) {
+        self.derivation.hints.allowed.insert((allowance, name.to_owned()));
+        self.derive_again();
     }
 
     /// Notes the type of a version that was just added to any role.

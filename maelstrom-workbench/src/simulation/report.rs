@@ -24,7 +24,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        derived::Outcomes,
+        derived::{Assessment, Outcomes},
         record::{
             MessageBytes, RunRecord, Telling, TimerFindings, UnusedFaults, WarningKind, is_lack_of_operations,
         },
@@ -58,8 +58,8 @@ pub struct Report {
     visible_warnings: BTreeMap<String, u64>,
     /// The properties that have to hold in one of the runs.
     sometimes: Vec<String>,
-    /// A text for each handler that has succeeded in no run of a derived load.
-    untested: Vec<String>,
+    /// What a derived load has not tested.
+    assessment: Assessment,
     searched: Option<Searched>,
     /// Its runs share no state that a panic could leave inconsistent.
     test: Arc<AssertUnwindSafe<TestDefinition>>,
@@ -108,7 +108,7 @@ impl Report {
             bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
-            untested: Vec::new(),
+            assessment: Assessment::default(),
             searched,
             test: Arc::new(AssertUnwindSafe(test)),
         }
@@ -116,10 +116,9 @@ impl Report {
 
     /// Adds what the calls of a derived load have shown in all runs.
     pub(super) fn with_outcomes(mut self, outcomes: &Outcomes) -> Self {
-        self.untested = self.test.untested_handlers(outcomes);
-
-        if self.verdict() == Verdict::Valid {
-            self.visible_warnings.extend(outcomes.stall());
+        // A search ends at its failure, so it says nothing about the other handlers.
+        if self.verdict() != Verdict::Invalid {
+            self.assessment = self.test.assess(outcomes);
         }
         self
     }
@@ -142,9 +141,9 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     }
 
     /// The verdict over all seeds. A property that is [unreached](Self::unreached) makes it unknown: the runs lack evidence,
-    /// but show no wrong behaviour. So does a handler that a [derived load](crate::Simulation::derived_load) never called with success.
+    /// but show no wrong behaviour. A [derived load](crate::Simulation::derived_load) can lack evidence too.
     pub fn verdict(&self) -> Verdict {
-        let has_evidence = self.unreached().is_none() && self.untested.is_empty();
+        let has_evidence = self.unreached().is_none() && self.assessment.causes.is_empty();
         let reached = if has_evidence { Verdict::Valid } else { Verdict::Unknown };
         self.runs.iter().map(Run::verdict).fold(reached, Verdict::max)
     }
@@ -236,11 +235,17 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             coverage.excused().for_each(|warning| warn_of_seed(self.test.seeds.start, &warning));
             println!("{}\n  {}", coverage.summary(), coverage.to_string().replace('\n', "\n  "));
         }
+        for (warning, seed) in &self.assessment.warnings {
+            match seed {
+                Some(seed) => warn_of_seed(*seed, warning),
+                None => warn_visibly(&format!("in the {} runs", self.workload()), warning),
+            }
+        }
         assert!(
-            self.untested.is_empty(),
-            "the {} test is unknown: it found no failure, but has not tested every handler\n  {}",
+            self.assessment.causes.is_empty(),
+            "the {} test is unknown: {}",
             self.workload(),
-            harmless(&self.untested.join("\n")).replace('\n', "\n  ")
+            harmless(&self.assessment.causes.join("\n")).replace('\n', "\n  ")
         );
         if let Some(name) = self.unreached() {
             let runs = self.searched.as_ref().map_or(self.runs.len() as u64, |searched| searched.runs);

@@ -8,7 +8,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::TestOptions,
+    __private::{RunEvidence, TestOptions},
     Node,
     engine::{EngineOptions, Stopwatch},
 };
@@ -151,8 +151,10 @@ impl TestDefinition {
         runs.compact_sort_by_key(|run| run.seed);
 
         let mut outcomes = Outcomes::default();
-        for run in runs.iter().filter(|_| self.has_derived_load()) {
-            outcomes.add(run, &self.config_of(run.seed, false).nodes);
+        if let Some(load) = self.derived_load() {
+            for run in &runs {
+                outcomes.add(run, &load);
+            }
         }
 
         let transcript = first_failure.map(|(_, transcript)| transcript).unwrap_or_default();
@@ -169,11 +171,10 @@ impl TestDefinition {
         }
 
         let outcomes = Mutex::new(Outcomes::default());
-        let nodes = config.nodes.clone();
         let found = search::find(&search, &config, &|config| {
             let (run, transcript) = self.run_transcribed(config, Transcriber::for_search());
-            if self.has_derived_load() {
-                outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run, &nodes);
+            if let Some(load) = self.derived_load() {
+                outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run, &load);
             }
             Ok((run, transcript))
         });
@@ -326,10 +327,21 @@ impl TestDefinition {
     fn run_with(&self, config: RunConfig, transcriber: &mut Transcriber) -> RunRecord {
         // It only finds handlers that block.
         let stopwatch = Stopwatch::new();
-        let handlers = transcriber.handlers.is_some().then(NodeHandlers::default);
+        let handlers =
+            (transcriber.handlers.is_some() || self.has_derived_load()).then(NodeHandlers::default);
         let test = self.with_new_lookups();
-        let mut run = test.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
-        transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
+        let host = test.host(config, &stopwatch, handlers.clone());
+        let evidence = host.evidence.clone();
+
+        let mut run = host.run(&self.checks(), transcriber);
+        let coverage = handlers.map(|handlers| handlers.coverage(&self.roles));
+        if let (Some(shared), Some(coverage)) = (evidence, &coverage) {
+            run.derived.evidence = shared.evidence.take();
+            run.derived.handlers = coverage.clone();
+            self.report_misfits(&mut run);
+        }
+        transcriber.handlers = transcriber.handlers.take().and(coverage);
+
         run.warnings.extend(test.lookups.warnings(Some(&run)).into_iter().map(Warning::remark));
         run.warnings.extend(self.unused_declarations(&run));
         run.warnings.extend(self.unused_options());
@@ -399,7 +411,14 @@ impl TestDefinition {
         let handled = Rc::clone(&step_handlers);
         let handlers = Rc::<HandlerNames>::default();
         let of_host = Rc::clone(&handlers);
+        let evidence = self.derived_load().map(|load| {
+            Rc::new(RunEvidence { kept_on_error: load.kept_on_error(), ..RunEvidence::default() })
+        });
+        let of_engines = evidence.clone();
         let start = move |start: NodeStart| {
+            // The test names the handlers of its own role only.
+            let evidence =
+                of_engines.clone().filter(|_| *role_of(&names[start.node]) == *self.roles.own().name);
             let (mut measure, handled) = (of_nodes.observer(), Rc::clone(&handled));
             let handlers = Rc::clone(&of_host);
             let after_handler = move |handler: &dyn fmt::Display| {
@@ -415,12 +434,14 @@ impl TestDefinition {
                 options
                     .after_handler(after_handler)
                     .unrun_handlers(unrun)
+                    .evidence(evidence)
                     .checked_rules(Some(self.checked_rules()))
             }))
         };
         let host = SimulatedHost::new(config, self.workload(), Box::new(start));
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
+        host.evidence = evidence;
         host.stopwatch = Some(stopwatch.clone());
         if self.checks_restarts {
             host.keep_lives(self.engines_of_copies(&host.cluster.config));

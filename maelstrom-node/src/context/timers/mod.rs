@@ -202,6 +202,12 @@ impl Timers {
         self.pop(self.first_due(max_id)?)
     }
 
+    /// Returns the latest deadline of a timer that does not recur.
+    pub(crate) fn last_single_deadline(&self) -> Option<Duration> {
+        let pending = self.pending.borrow();
+        pending.iter().rfind(|(_, timer)| matches!(timer, Pending::Once { .. })).map(|((due, _), _)| *due)
+    }
+
     #[inline]
     pub(crate) fn has_immediate(&self) -> bool {
         !self.immediate.borrow().is_empty()

@@ -10,6 +10,7 @@
 //! - [`timer_notices`] says which durable timers are pending, and which fail.
 //! - [`stopwatch`] finds handlers that block their thread. Programs use it too, to log a warning.
 //! - [`time_jumps`] moves the clocks of a node ahead of the simulation's.
+//! - [`waits`] finds the requests that wait without a limit, and deadlocks.
 
 pub(super) mod coverage;
 mod idle;
@@ -21,3 +22,4 @@ pub(super) mod status;
 pub(super) mod stopwatch;
 mod time_jumps;
 pub(super) mod timer_notices;
+mod waits;

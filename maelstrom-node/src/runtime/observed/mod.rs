@@ -4,12 +4,14 @@
 //! - [`fingerprint`] names pending tasks and requests, so that equal states can be recognised.
 //! - [`event_fields`] hashes the fields of pending events.
 //! - [`debug_text`] hashes a `Debug` text, and notices when that omits something.
+//! - [`evidence`] tells a derived test what each handler has done.
 //! - [`rules`] names what a test checks after each handler.
 //! - [`notice`] tells a test of failing timers and abandoned data.
 //! - [`stable_hasher`] computes these hashes, and derived seeds, in the same way in every release.
 
 pub(crate) mod debug_text;
 pub(crate) mod event_fields;
+pub(crate) mod evidence;
 pub(crate) mod fingerprint;
 pub(crate) mod notice;
 pub(crate) mod observation;
@@ -26,6 +28,7 @@ use std::{
 };
 
 use self::{
+    evidence::Collector,
     fingerprint::Fingerprints,
     rules::{CheckedRules, PollObserver},
 };
@@ -53,6 +56,8 @@ pub(crate) struct Observed {
     pub(crate) fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.
     pub(crate) unrun_handlers: Option<UnrunHandlers>,
+    /// Only the engines of a derived test have it.
+    pub(crate) collector: Option<Box<Collector>>,
     /// Only the engines of tests have them.
     pub(crate) rules: Option<CheckedRules>,
     /// Only engines with a rule to check have it.
@@ -100,6 +105,11 @@ impl UnrunHandlers {
 }
 
 impl Runtime {
+    #[inline]
+    pub(crate) fn collector(&self) -> Option<&Collector> {
+        self.observed.collector.as_deref()
+    }
+
     pub(crate) fn fingerprints(&self) -> Option<&Rc<Fingerprints>> {
         self.observed.fingerprints.as_ref()
     }

@@ -5,8 +5,10 @@ use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use maelstrom::__private::declared::Presence;
 
 use super::{
+    formats::{Format, SUFFIXES},
     handler::{Handler, Parameter},
     links::{Replies, escaped, path_of},
+    literals::Literals,
     memory::{Known, Memory},
     name::{Name, Words},
     shape::{Shape, key_of},
@@ -18,17 +20,58 @@ use crate::{Value, base::random::Stream};
 const MAX_ATTEMPTS: usize = 20;
 /// From this depth on, collections have at most one item, which keeps the values of recursive types small.
 const DEEP: usize = 3;
+const USUAL_LENGTHS: [u8; 10] = [0, 1, 1, 1, 1, 2, 2, 2, 3, 5];
+/// Each is just above a common limit.
+const LONG_LENGTHS: [u8; 8] = [6, 9, 11, 17, 21, 33, 65, 101];
+
+/// The probabilities of a literal from the source: for a handler that keeps refusing, and in the runs that use literals anyway.
+const LITERAL_TEXT_IF_REFUSED: f64 = 0.5;
+const LITERAL_NUMBER_IF_REFUSED: f64 = 0.15;
+const LITERAL_ANYWAY: f64 = 0.15;
+
+/// The probabilities of keeping the source's value for a field: one that the node has made, and one that a client has chosen.
+const KEEP_MADE: f64 = 0.85;
+const KEEP_CHOSEN: f64 = 0.5;
+/// The probability of preferring the calls that share an argument with this one.
+const PREFER_RELATED: f64 = 0.7;
+/// A value is drawn from so many of the latest candidates.
+const RECENT_CANDIDATES: [usize; 4] = [1, 3, 8, usize::MAX];
+
+/// The weights of each [`Class`], against [`Style::novelty`] for a new value.
+const SUITED_MADE: f64 = 10.0;
+const SUITED_MADE_IN_FOLLOW_UP: f64 = 40.0;
+const SUITED_CHOSEN: f64 = 2.0;
+/// A run uses one of these for each field.
+const OTHER_MADE: [f64; 3] = [0.3, 1.0, 5.0];
+const OTHER_CHOSEN_TEXT: f64 = 1.5;
+const OTHER_CHOSEN_NUMBER: f64 = 0.4;
+/// The weight of `None`, against 1 for each other alternative.
+const NULL: f64 = 0.5;
+
+/// A class of earlier values.
+#[derive(Clone, Copy)]
+struct Class {
+    /// Whether their names suit the field.
+    suits: bool,
+    /// Whether the node has made them.
+    is_made: bool,
+}
 
 pub(super) struct Arguments<'a> {
     pub(super) style: &'a Style,
+    pub(super) literals: &'a Literals,
     pub(super) memory: &'a Memory,
     pub(super) random: &'a mut Stream,
     pub(super) unix_time: Duration,
     /// Whether the handler has refused all calls so far, or the type the last value.
     pub(super) is_refused: bool,
+    /// Whether the type has refused a value for this argument. Literals and long lists would seldom fare better.
+    pub(super) is_retry: bool,
     pub(super) is_follow_up: bool,
     /// The call that it follows up, or else the one from which the last value was taken.
     pub(super) source: Option<&'a [Known]>,
+    /// The position within the long list that is being drawn.
+    pub(super) long_list_index: Option<u8>,
     /// The numbers and texts so far.
     pub(super) drawn: Vec<Known>,
 }
@@ -64,12 +107,13 @@ impl<'a> Arguments<'a> {
         let mut attempts = 0;
 
         loop {
+            self.is_retry = attempts > 0;
             let value = self.value(parameter.name, &parameter.shape, 0);
             let mut sent = value.clone();
             Replies::default().follow_links(&mut sent);
 
             attempts += 1;
-            let is_readable = !handler.refuses(parameter, &sent);
+            let is_readable = handler.refusal(parameter, &sent).is_none();
             if is_readable || attempts == MAX_ATTEMPTS {
                 self.is_refused = was_refused;
                 return (value, is_readable);
@@ -84,26 +128,26 @@ impl<'a> Arguments<'a> {
         let inner = depth + 1;
 
         match shape {
-            Shape::Unknown | Shape::Integer(_) | Shape::Text(_) => self.leaf(name, shape),
+            Shape::Unknown | Shape::Integer(_) | Shape::Text(_) | Shape::RareText(_) => {
+                self.leaf(name, shape)
+            }
             Shape::Exactly(value) => value.clone(),
             Shape::Given(values) => {
                 let value = self.random.one_of(values);
                 self.note(name, value, None)
             }
             Shape::OneOf(shapes) => {
-                let weight = |shape: &Shape| if *shape == Shape::Exactly(Value::Null) { 0.5 } else { 1.0 };
+                let weight = |shape: &Shape| if *shape == Shape::Exactly(Value::Null) { NULL } else { 1.0 };
                 let index = weighted(self.random, shapes.iter().map(weight));
                 self.value(name, &shapes[index], depth)
             }
-            Shape::List(element) => {
-                (0..self.length(depth)).map(|_| self.value(name, element, inner)).collect()
-            }
+            Shape::List(element) => Value::List(self.items(depth, |this| this.value(name, element, inner))),
             Shape::Tuple(elements) => {
                 elements.iter().map(|element| self.value(name, element, inner)).collect()
             }
-            Shape::Map(entry) => Value::object((0..self.length(depth)).map(|_| {
-                let key = key_of(self.value(name, &entry[0], inner));
-                (key, self.value(name, &entry[1], inner))
+            Shape::Map(entry) => Value::object(self.items(depth, |this| {
+                let key = key_of(this.value(name, &entry[0], inner));
+                (key, this.value(name, &entry[1], inner))
             })),
             Shape::Struct(fields) => {
                 Value::object(fields.iter().map(|it| (it.name.text, self.value(it.name, &it.shape, inner))))
@@ -111,13 +155,74 @@ impl<'a> Arguments<'a> {
         }
     }
 
-    fn length(&mut self, depth: usize) -> usize {
-        self.random.one_of(if depth < DEEP { &[0, 1, 1, 1, 1, 2, 2, 2, 3, 5] } else { &[0, 1] })
+    fn items<T>(&mut self, depth: usize, mut draw: impl FnMut(&mut Self) -> T) -> Vec<T> {
+        let is_deep = depth >= DEEP || self.long_list_index.is_some();
+        if is_deep || self.is_retry || !self.style.has_long_lists() || self.random.below(4) > 0 {
+            let length = self.random.one_of(if is_deep { &[0, 1] } else { &USUAL_LENGTHS });
+            return (0..length).map(|_| draw(self)).collect();
+        }
+
+        let earlier = self.drawn.len();
+        let mut items = Vec::new();
+        for index in 0..self.random.one_of(&LONG_LENGTHS) {
+            // Only the last item is remembered, or the list would crowd out all other values.
+            self.drawn.truncate(earlier);
+            self.long_list_index = Some(index);
+            items.push(draw(self));
+        }
+
+        self.long_list_index = None;
+        items
+    }
+
+    /// In some runs the items of a long list all differ, so that a set or a map of them is long too.
+    fn distinct_item(&self, name: Name, shape: &Shape) -> Option<Value> {
+        let index = self.long_list_index.filter(|_| self.style.choice(name.text, 3) > 0)?;
+
+        match shape {
+            Shape::Integer(integers) => Some(integers.nearest(i128::from(index) + 1).into()),
+            Shape::Text(formats) if formats[0] == Format::LETTER => Some(
+                String::from_iter([index / 26, index % 26].map(|letter| char::from(b'a' + letter))).into(),
+            ),
+            _ => None,
+        }
+    }
+
+    /// Sometimes returns a literal of the node's source, unless the field is for an id.
+    fn literal(&mut self, name: Name, shape: &Shape) -> Option<Value> {
+        let Literals { texts, numbers } = self.literals;
+        let (count, if_refused) = match shape {
+            Shape::Text(_) => (texts.len(), LITERAL_TEXT_IF_REFUSED),
+            Shape::Integer(_) => (numbers.len(), LITERAL_NUMBER_IF_REFUSED),
+            _ => return None,
+        };
+
+        let probability =
+            if self.is_refused { if_refused } else { self.style.has_literals().then_some(LITERAL_ANYWAY)? };
+        let is_id = self.memory.values().any(|known| known.link.is_some() && known.suits(name.words));
+        if count == 0 || self.is_retry || is_id || self.random.fraction() >= probability {
+            return None;
+        }
+
+        let index = self.random.index(count);
+        Some(match shape {
+            Shape::Integer(integers) => {
+                integers.nearest(i128::from(numbers[index]) + self.random.one_of(&[-1, 0, 0, 1])).into()
+            }
+            _ if self.random.below(5) == 0 => {
+                format!("{}{}", texts[index], self.random.one_of(&SUFFIXES)).into()
+            }
+            _ => texts[index].as_str().into(),
+        })
     }
 
     fn leaf(&mut self, name: Name, shape: &Shape) -> Value {
-        let value = if let Some(boundary) = self.style.boundary(shape, self.random) {
+        let value = if let Some(distinct) = self.distinct_item(name, shape) {
+            distinct
+        } else if let Some(boundary) = self.style.boundary(shape, self.random) {
             boundary
+        } else if let Some(literal) = self.literal(name, shape) {
+            literal
         } else if let Some(known) = self.known(name, shape) {
             if self.random.fraction() >= self.style.boundaries {
                 return self.note(name, known.value.clone(), known.link.clone());
@@ -148,7 +253,10 @@ impl<'a> Arguments<'a> {
                 let in_range = if number < integers.min { integers.min + number - 1 } else { number };
                 integers.nearest(in_range).into()
             }
-            Shape::Text(formats) => self.style.text(name, formats, self.is_refused, self.random).into(),
+            Shape::Text(formats) => {
+                self.style.text(name, formats, self.is_refused, self.unix_time, self.random).into()
+            }
+            Shape::RareText(texts) => self.style.one_of(name, texts, self.random).into(),
             _ => "a".into(),
         }
     }
@@ -170,7 +278,7 @@ impl<'a> Arguments<'a> {
         let source = self.source.filter(|_| keeps_together).unwrap_or_default();
         let of_source = source.iter().rfind(|it| it.suits(name.words) && shape.may_have(&it.value));
         if let Some(known) = of_source
-            && self.random.fraction() < if known.link.is_some() { 0.85 } else { 0.5 }
+            && self.random.fraction() < if known.link.is_some() { KEEP_MADE } else { KEEP_CHOSEN }
         {
             return Some(known);
         }
@@ -189,14 +297,14 @@ impl<'a> Arguments<'a> {
         if keeps_together
             && !self.drawn.is_empty()
             && candidates[0].0.suits(name.words)
-            && self.random.fraction() < 0.7
+            && self.random.fraction() < PREFER_RELATED
         {
             let is_drawn =
                 |it: &Known| self.drawn.iter().any(|drawn| drawn.name == it.name && drawn.value == it.value);
             prefer(&mut candidates, &|(_, call)| call.iter().any(is_drawn));
         }
 
-        let recent = self.random.one_of(&[1, 3, 8, usize::MAX]);
+        let recent = self.random.one_of(&RECENT_CANDIDATES);
         let (known, call) = self.random.one_of(&candidates[candidates.len().saturating_sub(recent)..]);
         if !self.is_follow_up {
             self.source = Some(call);
@@ -223,20 +331,29 @@ impl<'a> Arguments<'a> {
 
     /// Draws a class of earlier values, and returns its members, oldest first.
     fn candidates(&mut self, name: Name, shape: &Shape) -> Option<Vec<Candidate<'a>>> {
-        let is_text = matches!(shape, Shape::Text(_));
+        let is_text = matches!(shape, Shape::Text(_) | Shape::RareText(_));
 
-        // By whether their names suit, and whether the node has made them. The last class is that of new values.
+        // The last entry stands for a new value.
         let mut classes = [
-            (Some((true, true)), if self.is_follow_up { 40.0 } else { 10.0 }),
-            (Some((true, false)), 2.0),
-            (Some((false, true)), [0.3, 1.0, 5.0][self.style.choice(name.text, 3)]),
-            (Some((false, false)), if is_text { 1.5 } else { 0.4 }),
+            (
+                Some(Class { suits: true, is_made: true }),
+                if self.is_follow_up { SUITED_MADE_IN_FOLLOW_UP } else { SUITED_MADE },
+            ),
+            (Some(Class { suits: true, is_made: false }), SUITED_CHOSEN),
+            (
+                Some(Class { suits: false, is_made: true }),
+                OTHER_MADE[self.style.choice(name.text, OTHER_MADE.len())],
+            ),
+            (
+                Some(Class { suits: false, is_made: false }),
+                if is_text { OTHER_CHOSEN_TEXT } else { OTHER_CHOSEN_NUMBER },
+            ),
             (None, self.style.novelty),
         ];
 
         loop {
             let index = weighted(self.random, classes.iter().map(|(_, weight)| *weight));
-            let (suits, is_made) = classes[index].0?;
+            let Class { suits, is_made } = classes[index].0?;
 
             let mut members = Vec::new();
             for call in &self.memory.calls {

@@ -14,6 +14,7 @@ use super::{
     links,
     memory::{Known, Memory, OpenCall},
     name::Words,
+    outcomes::is_negative,
     style::{Style, weighted},
 };
 use crate::{
@@ -52,6 +53,8 @@ pub(crate) struct DerivedCalls {
 struct Counts {
     calls: u32,
     successes: u32,
+    /// The successes of a write whose reply is `false` or `None`.
+    negative: u32,
 }
 
 impl DerivedCalls {
@@ -88,6 +91,7 @@ impl DerivedCalls {
         if let Some(call) = self.open.remove(&worker) {
             let counts = self.counts.entry(call.handler).or_default();
             counts.successes += 1;
+            counts.negative += u32::from(!call.is_read && is_negative(reply));
 
             let priority = weight_of_kind(call.is_read) / f64::from(counts.successes);
             self.memory.add(call, reply, priority);
@@ -111,9 +115,14 @@ impl DerivedCalls {
 
         let mut arguments = Arguments {
             style,
+            literals: &self.load.literals,
+            is_retry: false,
+            long_list_index: None,
             memory: &self.memory,
             unix_time: caller.unix_time,
-            is_refused: counts.successes == 0 && counts.calls > MAX_USUAL_CALLS && random.coin(),
+            is_refused: counts.successes == counts.negative
+                && counts.calls > MAX_USUAL_CALLS
+                && random.coin(),
             is_follow_up: source.is_some(),
             source,
             drawn: Vec::new(),
@@ -122,7 +131,7 @@ impl DerivedCalls {
         let (fields, are_readable) = arguments.fields(handler);
         let op = Op { f: handler.kind.clone().into(), value: Value::Object(fields), is_final: false };
 
-        let is_read = handler.message.is_read;
+        let is_read = handler.is_read();
         let call =
             OpenCall { number: self.count, handler: handler.words, is_read, arguments: arguments.drawn };
         self.open.insert(caller.worker, call);
@@ -158,7 +167,7 @@ impl DerivedCalls {
 
 /// Returns how likely a handler is called next. A follow-up has the values of its `source`.
 fn weight(handler: &Handler, source: Option<&[Known]>, counts: &BTreeMap<Words, Counts>) -> f64 {
-    let usual = weight_of_kind(handler.message.is_read);
+    let usual = weight_of_kind(handler.is_read());
     let Some(source) = source else { return usual };
 
     let is_suited = handler.parameters.iter().any(|it| source.iter().any(|known| known.suits(it.name.words)));

@@ -4,7 +4,7 @@ use std::any::type_name;
 
 use maelstrom::{
     __private::{
-        declared::Presence,
+        declared::{Presence, Signature},
         parameters::{self, ClientMessage},
     },
     NodeId, RawPayload,
@@ -15,7 +15,7 @@ use super::{
     inference::{Reader, infer},
     input::{Input, Refusal},
     name::{Name, Words},
-    scalars::scalars,
+    scalars::{rare_texts, scalars},
     shape::Shape,
 };
 use crate::{Value, harness::panics};
@@ -54,8 +54,16 @@ impl Handler {
     }
 
     /// A value at which the type panics is not refused: the run is to show that panic.
-    pub(super) fn refuses(&self, parameter: &Parameter, value: &Value) -> bool {
-        panics::catch(|| self.decode(parameter.index, value)).is_ok_and(|read| read.is_err())
+    pub(super) fn refusal(&self, parameter: &Parameter, value: &Value) -> Option<Refusal> {
+        panics::catch(|| self.decode(parameter.index, value)).ok()?.err()
+    }
+
+    pub(super) fn returns_value(&self) -> bool {
+        self.message.handled.reply.as_ref().is_some_and(|reply| !reply.fields.is_empty())
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        matches!(self.message.signature, Signature::Read | Signature::ReadWithContext)
     }
 
     fn parameter(&self, index: usize, hints: &HintsInUse<'_>) -> Parameter {
@@ -69,13 +77,15 @@ impl Handler {
 
         // Most encodings are a text or a number. Any other is taken to check the values of the parameter's type.
         let encoded = || {
-            let accepts = |value: &Value| field.has_own_encoding && decode(Input::Value(value)).is_ok();
-            Shape::one_of(scalars(&accepts))
+            let accepts = |value: &Value| decode(Input::Value(value)).is_ok();
+            field
+                .has_own_encoding
+                .then(|| Shape::one_of(scalars(&accepts)).or_else(|| rare_texts(hints.literals, &accepts)))?
         };
 
         let listed = given(field.ident, &decode).or_else(|| given(field.name, &decode));
         let is_given = listed.is_some();
-        let mut shape = listed.or_else(encoded).unwrap_or_else(|| infer(&read, &given));
+        let mut shape = listed.or_else(encoded).unwrap_or_else(|| infer(&read, &given, hints.literals));
 
         // A node may send to such a name, and a message to nobody would fail the test.
         if (field.type_name)().contains(type_name::<NodeId>()) {

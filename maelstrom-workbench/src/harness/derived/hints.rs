@@ -1,13 +1,13 @@
-//! What a test says about its derived load: the values of some fields, and the handlers to skip.
+//! What a test says about its derived load: the values of some fields, the handlers to skip, and what the node may do.
 
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
 };
 
-use maelstrom::__private::parameters::ClientMessage;
+use maelstrom::__private::{Messages, parameters::ClientMessage};
 
-use super::{handler::kind_of, inference::Reader, input::Input, shape::Shape};
+use super::{handler::kind_of, inference::Reader, input::Input, literals::Literals, shape::Shape};
 use crate::Value;
 
 #[derive(Clone, Debug, Default)]
@@ -15,6 +15,58 @@ pub(crate) struct Hints {
     /// By `field` or `handler.field`. No list is empty.
     pub(crate) values: BTreeMap<String, Vec<Value>>,
     pub(crate) skipped: BTreeSet<String>,
+    /// Each with the name of its handler or field.
+    pub(crate) allowed: BTreeSet<(Allowance, String)>,
+}
+
+/// What a test would report, although a correct node may do it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Allowance {
+    Untested,
+    Crash,
+    Unanswered,
+    ChangeOnError,
+}
+
+impl Allowance {
+    /// Returns its method of `Simulation`.
+    pub(crate) fn method(self) -> &'static str {
+        match self {
+            Self::Untested => "allow_untested",
+            Self::Crash => "allow_crash",
+            Self::Unanswered => "allow_unanswered",
+            Self::ChangeOnError => "allow_change_on_error",
+        }
+    }
+}
+
+impl Hints {
+    /// Returns what is allowed, under each name of its handler. Fails if no version of the node has a name.
+    pub(super) fn allowances(&self, versions: &[&Messages]) -> Result<BTreeSet<(Allowance, String)>, String> {
+        let handlers: Vec<Vec<String>> = versions.iter().flat_map(|node| node.handler_names()).collect();
+        let fields: Vec<Vec<String>> =
+            versions.iter().flat_map(|node| node.durable_fields()).map(|field| vec![field]).collect();
+        let mut allowed = BTreeSet::new();
+
+        for (allowance, name) in &self.allowed {
+            let (known, noun) = if *allowance == Allowance::ChangeOnError {
+                (&fields, "durable field")
+            } else {
+                (&handlers, "handler")
+            };
+            let names: Vec<&String> = known.iter().filter(|names| names.contains(name)).flatten().collect();
+
+            if names.is_empty() {
+                let nearest = nearest(name, &known.iter().flatten().cloned().collect());
+                return Err(format!(
+                    "`{}({name:?})`: the node has no such {noun}{nearest}",
+                    allowance.method()
+                ));
+            }
+            allowed.extend(names.into_iter().map(|name| (*allowance, name.clone())));
+        }
+        Ok(allowed)
+    }
 }
 
 /// Hints, with the names that were looked up in them. A hint that matches nothing is a mistake.
@@ -22,15 +74,17 @@ pub(super) struct HintsInUse<'h> {
     hints: &'h Hints,
     /// The names of the test's nodes.
     pub(super) nodes: Vec<Value>,
+    pub(super) literals: &'h Literals,
     handlers: BTreeSet<String>,
     fields: RefCell<BTreeSet<String>>,
     unreadable: RefCell<Option<String>>,
 }
 
 impl<'h> HintsInUse<'h> {
-    pub(super) fn new(hints: &'h Hints, nodes: &[String]) -> Self {
+    pub(super) fn new(hints: &'h Hints, nodes: &[String], literals: &'h Literals) -> Self {
         Self {
             hints,
+            literals,
             nodes: nodes.iter().map(|node| node.as_str().into()).collect(),
             handlers: BTreeSet::new(),
             fields: RefCell::default(),

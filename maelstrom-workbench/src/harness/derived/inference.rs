@@ -3,6 +3,9 @@
 //! Each position within a value is examined alone, through a [`Reader`] that puts an input there. A field is followed by a second
 //! field of its name, so the error about that duplicate says that the input was accepted, whatever else the struct needs.
 //!
+//! Take `struct Parcel { size: u8, label: String }`. It refuses `{"size": "a", "size": "a"}` for the type of the value, and
+//! `{"size": 1, "size": 1}` for the duplicate. So `size` reads numbers, and no value for `label` was needed to learn that.
+//!
 //! With `tag` or `flatten`, serde copies the input before the type sees it, so the type asks for nothing. Then its errors name the
 //! fields one by one.
 
@@ -10,8 +13,9 @@ use std::cell::Cell;
 
 use super::{
     input::{Asked, Input, Names, Refusal},
+    literals::Literals,
     name::Name,
-    scalars::scalars,
+    scalars::{rare_texts, scalars},
     shape::{Field, Shape, key_of},
 };
 use crate::Value;
@@ -30,10 +34,10 @@ pub(super) type Reader<'r> = &'r dyn Fn(Input<'_>) -> Result<(), Refusal>;
 /// Returns the values that the test has given for a field, if it has.
 pub(super) type Given<'g> = &'g dyn Fn(&'static str, Reader<'_>) -> Option<Shape>;
 
-pub(super) fn infer(read: Reader<'_>, given: Given<'_>) -> Shape {
+pub(super) fn infer(read: Reader<'_>, given: Given<'_>, literals: &Literals) -> Shape {
     for depth in DEPTHS {
         let positions = Cell::new(0);
-        let shape = Inference { given, positions: &positions, depth }.shape(read);
+        let shape = Inference { given, literals, positions: &positions, depth }.shape(read);
 
         if positions.get() <= MAX_POSITIONS {
             return shape.unwrap_or(Shape::Unknown);
@@ -46,6 +50,7 @@ pub(super) fn infer(read: Reader<'_>, given: Given<'_>) -> Shape {
 #[derive(Clone, Copy)]
 struct Inference<'i> {
     given: Given<'i>,
+    literals: &'i Literals,
     positions: &'i Cell<usize>,
     /// The number of levels that are left.
     depth: usize,
@@ -93,7 +98,8 @@ impl Inference<'_> {
         shapes.extend(inner.list(read));
         shapes.extend(inner.map(read));
 
-        Some(Shape::one_of(shapes).unwrap_or(Shape::Unknown))
+        let rare = || rare_texts(self.literals, &|value| read(Input::Value(value)).is_ok());
+        Some(Shape::one_of(shapes).or_else(rare).unwrap_or(Shape::Unknown))
     }
 
     fn variant(self, name: &'static str, read: Reader<'_>) -> Option<Shape> {
@@ -188,7 +194,8 @@ impl Inference<'_> {
             let accepts = |key: &Value| {
                 key.as_integer().is_some() == is_number && read_key(&key_of(key.clone())).is_ok()
             };
-            scalars(&accepts).into_iter().next()?
+            let rare = || read(Input::Object(&[])).ok().and_then(|()| rare_texts(self.literals, &accepts));
+            scalars(&accepts).into_iter().next().or_else(rare)?
         };
 
         let key = key_of(keys.example()?);

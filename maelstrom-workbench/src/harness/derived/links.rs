@@ -4,7 +4,7 @@
 //! `"@44/job/id|7"` in place of such an id: `job.id` of the reply to call 44, or else 7. Any other text that
 //! begins with `@` gets a second one. Requests and histories have plain values.
 
-use std::collections::BTreeMap;
+use std::{cell::RefCell, collections::BTreeMap};
 
 use super::shape::key_of;
 use crate::{Value, harness::workload::Op};
@@ -18,9 +18,19 @@ pub(crate) struct Replies {
     /// The number of each worker's current call.
     open: BTreeMap<usize, i64>,
     by_call: BTreeMap<i64, Value>,
+    /// For each path that links have taken into a reply, whether any reply has had a place for it.
+    fitting_paths: RefCell<BTreeMap<String, bool>>,
 }
 
 impl Replies {
+    /// Describes the links that lead to a field which replies no longer have.
+    pub(crate) fn misfits(&self) -> Vec<String> {
+        let paths = self.fitting_paths.borrow();
+        let stale = paths.iter().filter(|(_, fits)| !**fits);
+
+        stale.map(|(path, _)| format!("it takes `{path}` from a reply that has no such value")).collect()
+    }
+
     /// Makes a worker's operation ready to be sent, if it is a numbered call.
     pub(crate) fn resolve(&mut self, worker: usize, op: &mut Op) {
         self.open.remove(&worker);
@@ -57,6 +67,11 @@ impl Replies {
         let mut steps = path.split('/');
         let reply = self.by_call.get(&steps.next()?.parse().ok()?);
 
+        if let Some(reply) = reply {
+            *self.fitting_paths.borrow_mut().entry(path_of(text).to_owned()).or_default() |=
+                fits(reply, steps.clone());
+        }
+
         let replied = reply.and_then(|reply| steps.try_fold(reply, child));
         replied.filter(|value| !value.is_null()).cloned().or_else(|| fallback.parse().ok())
     }
@@ -91,6 +106,18 @@ fn replace_texts(value: &mut Value, replacement: &dyn Fn(&str) -> Option<Value>)
             }
         }
         _ => {}
+    }
+}
+
+/// Whether a reply has the form that a path assumes. A `None` or an empty collection on the way only means that the node's state differs.
+fn fits<'p>(reply: &Value, mut steps: impl Iterator<Item = &'p str>) -> bool {
+    let Some(step) = steps.next() else { return !matches!(reply, Value::Object(_) | Value::List(_)) };
+
+    match (child(reply, step), reply) {
+        (Some(inner), _) => fits(inner, steps),
+        (None, Value::Object(fields)) => fields.values().all(Value::is_null),
+        (None, Value::List(_)) => step.parse::<usize>().is_ok(),
+        (None, other) => other.is_null(),
     }
 }
 

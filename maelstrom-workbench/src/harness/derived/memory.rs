@@ -28,9 +28,12 @@ pub(super) struct Known {
 impl Known {
     /// Whether a field may mean it, as `order` may mean the `id` of `create_order`, or `attempt` the `attempts` of a job.
     pub(super) fn suits(&self, field: Words) -> bool {
-        field.are_within(self.name.and(self.owner))
-            || self.owner == Words::default() && self.name.are_within(field)
+        suits(self.name, self.owner, field)
     }
+}
+
+pub(super) fn suits(name: Words, owner: Words, field: Words) -> bool {
+    field.are_within(name.and(owner)) || owner == Words::default() && name.are_within(field)
 }
 
 /// A call that has no reply yet.

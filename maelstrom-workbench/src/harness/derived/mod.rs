@@ -4,12 +4,15 @@
 //! | --- | --- | --- |
 //! | once | [`handler`], [`hints`] | the handlers to call, and what the test says about them |
 //! | once | [`inference`], [`scalars`], [`input`], [`shape`] | the values that each parameter's type reads |
+//! | once | [`literals`], [`tokens`] | the texts and numbers in the node's source |
 //! | in a run | [`calls`], [`arguments`] | the next call, and its arguments |
 //! | in a run | [`style`], [`formats`], [`name`] | new values |
 //! | in a run | [`memory`], [`links`] | the values of earlier calls, and how a schedule names them |
-//! | at the end | [`outcomes`], [`stalls`] | the handlers that never succeeded, or stopped answering |
+//! | at the end | [`outcomes`], [`stalls`] | what each handler has done |
+//! | at the end | [`assessment`], [`misfits`] | what was not tested |
 
 mod arguments;
+mod assessment;
 mod calls;
 mod formats;
 mod handler;
@@ -17,20 +20,26 @@ mod hints;
 mod inference;
 mod input;
 mod links;
+mod literals;
 mod memory;
+mod misfits;
 mod name;
 mod outcomes;
 mod scalars;
 mod shape;
 mod stalls;
 mod style;
+mod tokens;
+
+use std::collections::BTreeSet;
 
 use maelstrom::__private::Messages;
 
 pub(crate) use self::{
+    assessment::Assessment,
     calls::{Caller, DerivedCalls},
     handler::ReadParameter,
-    hints::Hints,
+    hints::{Allowance, Hints},
     links::Replies,
     outcomes::Outcomes,
 };
@@ -38,6 +47,7 @@ use self::{
     formats::Format,
     handler::{Handler, kind_of},
     hints::HintsInUse,
+    literals::Literals,
 };
 
 /// What the runs of a test share of its derived load.
@@ -47,30 +57,48 @@ pub(crate) struct DerivedLoad {
     versions: Vec<Vec<Handler>>,
     /// The number of the test's other loads.
     written_loads: usize,
-    /// The skipped types of messages, if there are such loads.
-    left_to_other_loads: Vec<String>,
+    /// The types of messages that only those loads may send.
+    skipped: BTreeSet<String>,
+    /// The methods that only peers, events and timers reach.
+    internal_handlers: BTreeSet<String>,
+    literals: Literals,
+    /// Handlers are named by the types of their messages here.
+    allowed: BTreeSet<(Allowance, String)>,
+    /// The first version of the node.
+    node: &'static Messages,
+    is_alone: bool,
 }
 
 impl DerivedLoad {
     /// # Errors
     /// A mistake in the test, as a message to its author.
     pub(crate) fn new(
-        versions: &[(&Messages, ReadParameter)],
+        versions: &[(&'static Messages, ReadParameter)],
         hints: &Hints,
         nodes: &[String],
         written_loads: usize,
     ) -> Result<Self, String> {
-        let mut load = Self { versions: Vec::new(), written_loads, left_to_other_loads: Vec::new() };
-        let mut hints = HintsInUse::new(hints, nodes);
+        let declared: Vec<&Messages> = versions.iter().map(|(messages, _)| messages.declared()).collect();
+        let mut load = Self {
+            versions: Vec::new(),
+            written_loads,
+            skipped: BTreeSet::new(),
+            internal_handlers: declared.iter().flat_map(|node| node.internal_handlers()).collect(),
+            literals: Literals::of_files(declared.iter().flat_map(|node| node.files())),
+            allowed: hints.allowances(&declared)?,
+            node: versions[0].0,
+            is_alone: nodes.len() == 1,
+        };
+        let mut hints = HintsInUse::new(hints, nodes, &load.literals);
 
         for (messages, read) in versions {
             let mut handlers = Vec::new();
 
             for message in messages.declared().of_clients() {
-                if !hints.skips(&message) {
+                if hints.skips(&message) {
+                    load.skipped.insert(kind_of(&message));
+                } else {
                     handlers.push(Handler::new(message, *read, &hints));
-                } else if written_loads > 0 {
-                    load.left_to_other_loads.push(kind_of(&message));
                 }
             }
             if handlers.is_empty() {
@@ -85,8 +113,24 @@ impl DerivedLoad {
         hints.mistake().map_or(Ok(load), Err)
     }
 
+    /// Returns the durable fields that a handler may change before a definite error.
+    pub(crate) fn kept_on_error(&self) -> BTreeSet<String> {
+        let fields = self.allowed.iter().filter(|(allowance, _)| *allowance == Allowance::ChangeOnError);
+        fields.map(|(_, field)| field.clone()).collect()
+    }
+
+    fn handlers(&self) -> impl Iterator<Item = &Handler> {
+        self.versions.iter().flatten()
+    }
+
+    /// Whether each change of the node shows in its durable fields.
+    fn stores_all(&self) -> bool {
+        let node = self.node.declared();
+        node.is_atomic && !node.has_volatile_anywhere()
+    }
+
     fn suggested_formats(&self) -> Vec<Format> {
-        let parameters = self.versions.iter().flatten().flat_map(|handler| &handler.parameters);
+        let parameters = self.handlers().flat_map(|handler| &handler.parameters);
         parameters.filter_map(|parameter| parameter.name.format).collect()
     }
 }

@@ -1,114 +1,145 @@
-//! The evidence of a derived load. Most of its calls may be refused in one run, but each handler has to succeed in some run.
+//! What the runs of a derived test have shown of each handler.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{DerivedLoad, handler::Handler, shape::Shape, stalls::Stall};
+use maelstrom::__private::Fact;
+
+use super::{
+    DerivedLoad,
+    memory::{Memory, suits},
+    name::Words,
+    stalls::Stall,
+};
 use crate::{
-    base::history::{History, Kind, NO_REPLY, OperationError, is_transient, without_numbers},
-    harness::record::RunRecord,
+    Value,
+    base::history::{History, Kind, OperationError, is_transient, without_numbers},
+    harness::{handler_coverage::HandlerCoverage, record::RunRecord},
 };
 
-/// How the calls of any number of runs have ended. The order of the runs makes no difference.
+/// The order of the runs makes no difference.
 #[derive(Debug, Default)]
 pub(crate) struct Outcomes {
-    succeeded: BTreeSet<String>,
-    /// By the type of the request, and by the error without its numbers.
-    errors: BTreeMap<String, BTreeMap<String, Occurrences>>,
-    /// The stall with the lowest seed.
-    stall: Option<(u64, Stall)>,
+    /// By the type of the request.
+    pub(super) calls: BTreeMap<String, Calls>,
+    /// Each with the lowest seed that shows it, and its text there.
+    pub(super) facts: BTreeMap<(String, Fact), (u64, String)>,
+    pub(super) has_changed_fields: bool,
+    pub(super) coverage: HandlerCoverage,
+    /// Why a replayed schedule does not fit the node.
+    pub(super) misfits: BTreeSet<String>,
+    /// The names and owners of the values in successful writes and their replies.
+    names_of_writes: BTreeSet<(Words, Words)>,
+}
+
+/// How the calls of one handler have ended.
+#[derive(Debug, Default)]
+pub(super) struct Calls {
+    pub(super) successes: usize,
+    /// The successes whose reply [says no](is_negative).
+    pub(super) negative: usize,
+    /// By the error without its numbers. They are counted only until the first success.
+    pub(super) errors: BTreeMap<String, Occurrences>,
 }
 
 #[derive(Debug)]
-struct Occurrences {
-    count: usize,
-    least: OperationError,
+pub(super) struct Occurrences {
+    pub(super) count: usize,
+    pub(super) least: OperationError,
 }
 
 impl Outcomes {
-    pub(crate) fn add(&mut self, run: &RunRecord, nodes: &[String]) {
-        self.add_completions(&run.history);
+    pub(crate) fn add(&mut self, run: &RunRecord, load: &DerivedLoad) {
+        self.add_history(&run.history, load);
+        self.has_changed_fields |= run.derived.evidence.has_changed_fields;
+        self.coverage.add(&run.derived.handlers);
+        self.misfits.extend(run.derived.misfits.iter().cloned());
 
-        let stall = Stall::find(&run.history, &run.faults, nodes).map(|stall| (run.seed, stall));
-        self.stall = self.stall.take().into_iter().chain(stall).min();
+        let facts = &run.derived.evidence.facts;
+        for (fact, text) in facts {
+            self.add_fact(fact.clone(), run.seed, text);
+        }
+
+        // Without the final year, only a row of timeouts shows a handler that polls for ever.
+        if run.schedule.final_jumps.is_empty()
+            && let Some(stall) = Stall::find(&run.history, &run.faults, &run.schedule.nodes)
+        {
+            for kind in stall.into_handlers().filter(|kind| facts.contains_key(&(kind.clone(), Fact::Open))) {
+                self.add_fact((kind, Fact::Unanswered), run.seed, "");
+            }
+        }
     }
 
-    /// Returns the warning about handlers that have stopped answering, with its seed.
-    pub(crate) fn stall(&self) -> Option<(String, u64)> {
-        self.stall.as_ref().map(|(seed, stall)| (stall.to_string(), *seed))
+    pub(super) fn has(&self, handler: &str, fact: Fact) -> bool {
+        self.facts.contains_key(&(handler.to_owned(), fact))
     }
 
-    fn add_completions(&mut self, history: &History) {
-        for (_, entry) in history.outline().client_operations() {
-            if entry.kind == Kind::Invoke || self.succeeded.contains(&*entry.f) {
+    /// A long poll may succeed only after its client has given up.
+    pub(super) fn has_succeeded(&self, kind: &str) -> bool {
+        self.has(kind, Fact::Succeeded) || self.calls.get(kind).is_some_and(|calls| calls.successes > 0)
+    }
+
+    /// Whether a successful write has had a value that this field may mean.
+    pub(super) fn has_values_for(&self, field: Words) -> bool {
+        self.names_of_writes.iter().any(|(name, owner)| suits(*name, *owner, field))
+    }
+
+    fn add_fact(&mut self, fact: (String, Fact), seed: u64, text: &str) {
+        if self.facts.get(&fact).is_none_or(|(lowest, known)| (seed, text) < (*lowest, known)) {
+            self.facts.insert(fact, (seed, text.to_owned()));
+        }
+    }
+
+    fn add_history(&mut self, history: &History, load: &DerivedLoad) {
+        let mut unseen_writes: BTreeSet<&str> =
+            load.handlers().filter(|it| !it.is_read()).map(|it| &*it.kind).collect();
+
+        for (invocation, _) in history.outline().invocations() {
+            let Some(entry) = history.completion(invocation) else { continue };
+            let calls = self.calls.entry(entry.f.to_string()).or_default();
+
+            if entry.kind != Kind::Ok && !entry.is_one_way() {
+                if calls.successes == 0 {
+                    calls.add_error(OperationError::of(&entry));
+                }
                 continue;
             }
-            if entry.kind == Kind::Ok || entry.is_one_way() {
-                self.succeeded.insert(entry.f.to_string());
-                continue;
-            }
 
-            let error = OperationError::of(entry);
-            let alike = self
-                .errors
-                .entry(entry.f.to_string())
-                .or_default()
-                .entry(without_numbers(&error.to_string()));
-            let alike = alike.or_insert_with(|| Occurrences { count: 0, least: error.clone() });
+            // A `None` without `reply(…)` has no fields.
+            let is_none =
+                entry.value.is_null() && load.handlers().any(|it| *it.kind == *entry.f && it.returns_value());
+            let is_refusal = !entry.is_one_way() && (is_none || is_negative(&entry.value));
+            calls.successes += 1;
+            calls.negative += usize::from(is_refusal);
 
-            alike.count += 1;
-            if error < alike.least {
-                alike.least = error;
+            if !is_refusal && unseen_writes.remove(&*entry.f) {
+                for value in [&invocation.value, &entry.value] {
+                    let leaves = Memory::default().leaves(value, Words::of(&entry.f));
+                    self.names_of_writes.extend(leaves.iter().map(|(_, known)| (known.name, known.owner)));
+                }
             }
         }
     }
+}
 
-    /// Describes each handler that has never succeeded, with the remedy.
-    pub(crate) fn untested(&self, load: &DerivedLoad) -> Vec<String> {
-        let mut untested = BTreeMap::new();
+impl Calls {
+    /// The errors that faults cause say nothing about the arguments, so they come last.
+    pub(super) fn commonest_error(&self) -> Option<&Occurrences> {
+        self.errors.values().max_by_key(|it| (!is_transient(&it.least.name), it.count))
+    }
 
-        for handler in load.versions.iter().flatten().filter(|it| !self.succeeded.contains(&it.kind)) {
-            untested.insert(&handler.kind, self.describe(handler));
+    fn add_error(&mut self, error: OperationError) {
+        let alike = self.errors.entry(without_numbers(&error.to_string()));
+        let alike = alike.or_insert_with(|| Occurrences { count: 0, least: error.clone() });
+
+        alike.count += 1;
+        if error < alike.least {
+            alike.least = error;
         }
-        for kind in load.left_to_other_loads.iter().filter(|kind| !self.succeeded.contains(*kind)) {
-            untested.extend(self.commonest_error(kind).map(|(text, _)| (kind, text)));
-        }
-        untested.into_values().collect()
     }
+}
 
-    fn describe(&self, handler: &Handler) -> String {
-        let kind = &handler.kind;
-        let Some((text, error)) = self.commonest_error(kind) else {
-            return format!("`{kind}` was never called: add runs");
-        };
-
-        // A parameter of which no value is known is surely to blame.
-        let is_unknown = |shape: &Shape| shape.example().is_none();
-        let has_unknown = handler.parameters.iter().any(|parameter| is_unknown(&parameter.shape));
-        let suspects =
-            handler.parameters.iter().filter(|parameter| is_unknown(&parameter.shape) == has_unknown);
-        let lines: Vec<String> =
-            suspects.map(|it| format!("`.values(\"{kind}.{}\", […])`", it.name.text)).collect();
-
-        let remedy = if error.name == NO_REPLY {
-            "wait longer with `.client_timeout(…)`".to_owned()
-        } else if lines.is_empty() {
-            "give `.values(…)` to the calls that have to come before it".to_owned()
-        } else {
-            format!("give it values that it accepts with {}", lines.join(" or "))
-        };
-        format!(
-            "{text}\n  {remedy}, add runs if it needs many calls before it, or leave it out with `.skip({kind:?})`"
-        )
-    }
-
-    fn commonest_error(&self, kind: &str) -> Option<(String, &OperationError)> {
-        let errors = self.errors.get(kind)?;
-        let calls: usize = errors.values().map(|alike| alike.count).sum();
-
-        // The errors that faults cause say nothing about the arguments.
-        let Occurrences { count, least } =
-            errors.values().max_by_key(|it| (!is_transient(&it.least.name), it.count))?;
-
-        Some((format!("`{kind}` never succeeded; {count} of its {calls} calls ended with {least}"), least))
-    }
+/// Whether a reply has fields, and each is `false` or `None`.
+pub(super) fn is_negative(reply: &Value) -> bool {
+    let Value::Object(fields) = reply else { return false };
+    !fields.is_empty() && fields.values().all(|value| matches!(value, Value::Null | Value::Bool(false)))
 }

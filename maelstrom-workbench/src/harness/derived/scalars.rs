@@ -1,7 +1,8 @@
 //! The numbers, texts and booleans that a type reads, found by trying samples.
 
 use super::{
-    formats::Format,
+    formats::{Format, SUFFIXES, short_texts},
+    literals::Literals,
     shape::{Integers, Shape},
 };
 use crate::Value;
@@ -19,6 +20,18 @@ pub(super) fn scalars(accepts: &dyn Fn(&Value) -> bool) -> Vec<Shape> {
     let booleans = Shape::listing([false, true].map(Value::Bool).into_iter().filter(accepts));
 
     [texts, integers, floats, booleans].into_iter().flatten().collect()
+}
+
+/// Returns the texts of a type that reads no common format, if it reads a literal of the source or a short pattern.
+pub(super) fn rare_texts(literals: &Literals, accepts: &dyn Fn(&Value) -> bool) -> Option<Shape> {
+    const MAX_TEXTS: usize = 12;
+
+    let extended = literals.texts.iter().flat_map(|text| SUFFIXES.map(|suffix| format!("{text}{suffix}")));
+    let candidates = literals.texts.iter().cloned().chain(extended).chain(short_texts());
+
+    let texts: Vec<String> =
+        candidates.filter(|text| accepts(&text.as_str().into())).take(MAX_TEXTS).collect();
+    (!texts.is_empty()).then_some(Shape::RareText(texts))
 }
 
 /// Also finds the limits of a type that checks a range, such as a percentage.

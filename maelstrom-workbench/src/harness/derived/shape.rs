@@ -14,6 +14,8 @@ pub(super) enum Shape {
     Integer(Integers),
     /// It has at least one format.
     Text(Vec<Format>),
+    /// Some texts of a type that reads no common format. Replies may tell others.
+    RareText(Vec<String>),
     List(Box<Shape>),
     Tuple(Vec<Shape>),
     /// Its keys and its values.
@@ -70,6 +72,7 @@ impl Shape {
             Self::Given(values) => values[0].clone(),
             Self::Integer(integers) => integers.nearest(number).into(),
             Self::Text(formats) => formats[0].sample().into(),
+            Self::RareText(texts) => texts[0].as_str().into(),
             Self::List(element) => element.example().into_iter().collect(),
             Self::Tuple(elements) => elements.iter().map(Self::example).collect::<Option<_>>()?,
             Self::Map(entry) => Value::object(entry[0].example().map(key_of).zip(entry[1].example())),
@@ -107,7 +110,7 @@ impl Shape {
             (Self::Integer(integers), Value::Integer(number)) => {
                 number.as_i128().is_some_and(|number| integers.nearest(number) == number)
             }
-            (Self::Text(_), Value::String(_)) | (Self::Unknown, _) => true,
+            (Self::Text(_) | Self::RareText(_), Value::String(_)) | (Self::Unknown, _) => true,
             _ => false,
         }
     }

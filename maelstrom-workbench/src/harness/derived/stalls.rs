@@ -2,7 +2,7 @@
 //!
 //! A stall is no failure, because a correct handler may wait for something that no drawn call brings about.
 
-use std::{collections::BTreeMap, fmt, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
 
@@ -15,7 +15,7 @@ use crate::{
 const RECOVERY: Duration = Duration::from_secs(3);
 
 /// Calls that have timed out, after which their handlers have answered nothing until the next fault or the end of the run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Default)]
 pub(super) struct Stall {
     /// By the type of the request.
     timeouts: BTreeMap<String, usize>,
@@ -47,22 +47,12 @@ impl Stall {
         stalls.into_values().find(|stall| stall.count() >= MIN_SILENT_REQUESTS)
     }
 
+    pub(super) fn into_handlers(self) -> impl Iterator<Item = String> {
+        self.timeouts.into_keys()
+    }
+
     fn count(&self) -> usize {
         self.timeouts.values().sum()
-    }
-}
-
-impl fmt::Display for Stall {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let handlers: Vec<String> = self.timeouts.keys().map(|kind| format!("`{kind}`")).collect();
-
-        write!(
-            f,
-            "{} stopped answering: {} calls in a row timed out while no fault was active. Look for a deadlock. If the wait is \
-             intended, shorten it with `.values(…)`, or raise `.client_timeout(…)`",
-            handlers.join(", "),
-            self.count()
-        )
     }
 }
 

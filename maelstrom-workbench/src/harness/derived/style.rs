@@ -2,7 +2,7 @@
 //!
 //! Calls only meet if they use few names and similar numbers. No one pool or scale suits all services, so they differ between runs.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use super::{
     formats::{self, Format},
@@ -15,6 +15,7 @@ use crate::{
 };
 
 const SCALES: usize = 8;
+const SECONDS_PER_DAY: u64 = 86_400;
 
 #[derive(Debug)]
 pub(super) struct Style {
@@ -107,6 +108,7 @@ impl Style {
         name: Name,
         readable: &[Format],
         is_refused: bool,
+        unix_time: Duration,
         random: &mut Stream,
     ) -> String {
         // A name can mislead, so some runs ignore it.
@@ -120,7 +122,45 @@ impl Style {
         };
 
         let pattern = random.one_of(format.patterns());
-        formats::fill(pattern, || random.index(self.pool))
+        match pattern.strip_prefix('%') {
+            Some(rest) => self.date(unix_time, random) + rest,
+            None => formats::fill(pattern, || random.index(self.pool)),
+        }
+    }
+
+    /// Returns one of the few texts that this run uses of a list.
+    pub(super) fn one_of<'t>(&self, name: Name, texts: &'t [String], random: &mut Stream) -> &'t str {
+        &texts[(self.choice(name.text, texts.len()) + random.index(self.pool)) % texts.len()]
+    }
+
+    pub(super) fn has_long_lists(&self) -> bool {
+        self.choice("long lists", 5) == 0
+    }
+
+    /// Whether handlers that accept the usual values get literals too. One of them may lead into a branch of its own.
+    pub(super) fn has_literals(&self) -> bool {
+        self.choice("literals", 5) == 0
+    }
+
+    /// Returns a day near the present, near the end of a month, or within the next year.
+    fn date(&self, unix_time: Duration, random: &mut Stream) -> String {
+        /// Later years have five digits.
+        const LAST_DAY: u64 = 2_900_000;
+
+        let text = |day: u64| {
+            let time = UNIX_EPOCH + Duration::from_secs(day.min(LAST_DAY) * SECONDS_PER_DAY);
+            humantime::format_rfc3339(time).to_string()[.."2024-01-01".len()].to_owned()
+        };
+        let today = unix_time.as_secs() / SECONDS_PER_DAY;
+        let first_of_month =
+            || (today + 4..today + 36).find(|day| text(*day).ends_with("-01")).unwrap_or(today);
+
+        text(match self.choice("dates", 4) {
+            0 => today.saturating_sub(1) + random.below(4),
+            1 => today + random.below(12),
+            2 => first_of_month().saturating_sub(3) + random.below(5),
+            _ => today + random.below(400),
+        })
     }
 }
 

@@ -14,6 +14,7 @@ mod verdict;
 
 use std::{collections::VecDeque, time::Duration};
 
+use maelstrom::__private::Evidence;
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
 
@@ -43,6 +44,7 @@ use crate::{
         journal::{Cause, Event},
     },
     harness::{
+        handler_coverage::HandlerCoverage,
         nemesis::{FaultLog, FaultWindows},
         schedule::{Schedule, Scheduled, Step},
     },
@@ -75,6 +77,7 @@ pub struct RunRecord {
     pub warnings: Vec<Warning>,
     /// The facts behind its warnings of durable timers, which other runs may refute.
     pub(crate) timers: TimerFindings,
+    pub(crate) derived: DerivedFindings,
     /// The number of messages with a client at one end.
     pub clients: Traffic,
     /// The number of messages between nodes.
@@ -101,6 +104,15 @@ pub struct RunRecord {
     pub steps: u64,
     /// The properties that have to hold [sometimes](crate::Simulation::sometimes), and did in this run.
     pub reached: Vec<String>,
+}
+
+/// What a run with a derived load has shown beside its history.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DerivedFindings {
+    pub(crate) evidence: Evidence,
+    pub(crate) handlers: HandlerCoverage,
+    /// Why its schedule does not fit the node.
+    pub(crate) misfits: Vec<String>,
 }
 
 /// The numbers of messages, as Maelstrom's `net` checker counts them.

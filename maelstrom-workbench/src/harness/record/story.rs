@@ -9,6 +9,7 @@ use super::{
     reasons::{lines_of, suspicion},
 };
 use crate::{
+    Value,
     base::{
         history::{Kind, Operation, OperationError, OperationErrors, nanos::nanos},
         journal::is_client,
@@ -42,6 +43,24 @@ impl Telling {
         }
     }
 
+    /// Any field of a shrunk run may be the cause, so only a huge one is cut.
+    fn arguments_of(self, invocation: &Operation) -> String {
+        const MAX_FIELD_CHARS: usize = 2_000;
+
+        let (Self::Shrunk, Value::Object(fields)) = (self, &invocation.value) else {
+            return value_of(invocation);
+        };
+        let shown = fields.iter().map(|(name, value)| {
+            format!(
+                "{}:{}",
+                Value::from(name.as_str()),
+                format::truncated(&value.to_string(), MAX_FIELD_CHARS)
+            )
+        });
+
+        format!(" {{{}}}", shown.collect::<Vec<_>>().join(","))
+    }
+
     /// The beginning and the end of a fault are two steps.
     fn max_steps_of_faults(self) -> usize {
         match self {
@@ -72,8 +91,7 @@ impl RunRecord {
             Telling::Shrunk => (u64::MAX, u64::MAX),
             Telling::Excerpt => (self.time_of_failure(), self.time_of_failure()),
         };
-        let (mut steps, further_operations) =
-            self.operation_steps(operations_until, telling.max_operations());
+        let (mut steps, further_operations) = self.operation_steps(operations_until, telling);
         let (faults, further_faults) = self.fault_steps(faults_until, telling.max_steps_of_faults());
 
         steps.extend(faults);
@@ -134,7 +152,8 @@ impl RunRecord {
     }
 
     /// Returns the operations that a checker blames and then the last ones, and the number of the others.
-    fn operation_steps(&self, until: u64, max: usize) -> (Vec<ToldStep>, usize) {
+    fn operation_steps(&self, until: u64, telling: Telling) -> (Vec<ToldStep>, usize) {
+        let max = telling.max_operations();
         let history = &self.history;
         let evidence = self.check_results.iter().flat_map(|(_, result)| &result.evidence().operations);
         let blamed: BTreeSet<usize> = evidence
@@ -157,7 +176,8 @@ impl RunRecord {
                 ""
             };
 
-            let text = format!("{client}: {}{} → {outcome}{mark}", invocation.f, value_of(invocation));
+            let text =
+                format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.arguments_of(invocation));
             ToldStep { time: invocation.time, position, text }
         };
         (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))

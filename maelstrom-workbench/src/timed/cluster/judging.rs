@@ -95,6 +95,8 @@ impl RunRecord {
             warnings.extend(phases.traffic_warnings(&config, run));
         }
 
+        recording.run.derived.misfits = clients.replies.misfits();
+
         let possible_causes = recording.possible_causes(&check_results, &nodes.up);
         let maelstrom_would = recording.maelstrom_would.into_iter().collect();
         Self { check_results, possible_causes, maelstrom_would, warnings, ..recording.run }

@@ -20,7 +20,7 @@ mod transcribing;
 use std::{collections::BTreeMap, io, rc::Rc, time::Duration};
 
 use maelstrom::{
-    __private::{TokioLimitation, notice::Notice},
+    __private::{RunEvidence, TokioLimitation, notice::Notice},
     engine::{LogLine, Output, OutputLine, Stopwatch},
 };
 use maelstrom_check::__private::shortened_with_size;
@@ -83,6 +83,8 @@ pub(crate) struct SimulatedHost<'h> {
     pub(crate) handlers: Rc<HandlerNames>,
     /// It times the handlers of nodes in this process.
     pub(crate) stopwatch: Option<Stopwatch>,
+    /// What the engines of a derived test report to.
+    pub(crate) evidence: Option<Rc<RunEvidence>>,
     transcriber: Transcriber,
     /// The number of the history's entries that it has seen.
     transcribed_entries: usize,
@@ -130,6 +132,7 @@ impl<'h> SimulatedHost<'h> {
             copies: None,
             handlers: Rc::default(),
             stopwatch: None,
+            evidence: None,
             transcriber: Transcriber::default(),
             transcribed_entries: 0,
             output: Output::default(),
@@ -280,6 +283,7 @@ impl<'h> SimulatedHost<'h> {
             self.observe_end();
             self.report_failing_timer();
             self.check_restarted_copies();
+            self.announce_ending();
         }
         *transcriber = std::mem::take(&mut self.transcriber);
         self

@@ -1,9 +1,12 @@
 //! What the nodes of a run say about their durable timers and their stored data.
 
-use maelstrom::__private::notice::Notice;
+use maelstrom::__private::{Ending, notice::Notice};
 
 use super::SimulatedHost;
-use crate::{base::layout::role_of, harness::record::WarningKind};
+use crate::{
+    base::layout::role_of,
+    harness::{nemesis::TimeJump, record::WarningKind},
+};
 
 const PACED_TIMERS: &str = "timers that make up for each period of a jump of time were slowed down, and may still be behind at the end; \
                             a longer `.recovery_time(…)` lets more of them run";
@@ -25,6 +28,14 @@ impl SimulatedHost<'_> {
                 Notice::PacedTimers => self.cluster.recording.warn(WarningKind::Gap, PACED_TIMERS.to_owned()),
                 Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest => {}
             }
+        }
+    }
+
+    /// Lets the engines of a derived test report their open requests when they are dropped.
+    pub(super) fn announce_ending(&self) {
+        if let Some(evidence) = self.evidence.as_ref().filter(|_| !self.cluster.recording.has_problems()) {
+            let has_year = self.cluster.config.final_jumps() == TimeJump::FINAL_YEAR;
+            evidence.ending.set(Some(if has_year { Ending::AfterYear } else { Ending::AfterRecovery }));
         }
     }
 

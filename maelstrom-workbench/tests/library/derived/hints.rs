@@ -16,7 +16,7 @@ impl TryFrom<String> for Token {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
-        text.starts_with("token_").then_some(Self(text)).ok_or("not a token")
+        text.starts_with("a secret token ").then_some(Self(text)).ok_or("not a token")
     }
 }
 
@@ -35,11 +35,11 @@ struct Vault {
 impl Vault {
     #[rpc(reply(token))]
     fn open(&mut self, ctx: &Context<Self>, word: String) -> Result<Token> {
-        if word != "sesame" {
+        if word != "open up now" {
             return Err(Error::malformed_request("the wrong word"));
         }
 
-        let token = Token(format!("token_{}", ctx.ulid()));
+        let token = Token(format!("a secret token {}", ctx.ulid()));
         self.tokens.push(token.clone());
         Ok(token)
     }
@@ -66,18 +66,15 @@ fn a_handler_that_never_succeeds_makes_the_verdict_unknown() {
     let report = vault().run();
     assert_eq!(report.verdict(), Verdict::Unknown);
     expect![[r#"
-        the Vault test is unknown: it found no failure, but has not tested every handler
-          `close` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `close`: the field `token`: not a token
-            give it values that it accepts with `.values("close.token", […])`, add runs if it needs many calls before it, or leave it out with `.skip("close")`
-          `open` never succeeded; 41 of its 41 calls ended with error 12 (malformed-request): the wrong word
-            give it values that it accepts with `.values("open.word", […])`, add runs if it needs many calls before it, or leave it out with `.skip("open")`
-          `store` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `store`: the field `token`: not a token
-            give it values that it accepts with `.values("store.token", […])`, add runs if it needs many calls before it, or leave it out with `.skip("store")`"#]].assert_eq(&panic_of(|| report.assert_valid()));
+        the Vault test is unknown: `open` never succeeded; 41 of its 41 calls ended with error 12 (malformed-request): the wrong word. Give it values that it accepts with `.values("open.word", […])`, or add runs. `.allow_untested("open")` accepts that
+          `close` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `close`: the field `token`: not a token. Give it values that it accepts with `.values("close.size", […])`, or add runs. `.allow_untested("close")` accepts that
+          `store` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `store`: the field `token`: not a token. Give it values that it accepts with `.values("store.parcel", […])`, or add runs. `.allow_untested("store")` accepts that
+          no call has succeeded"#]].assert_eq(&panic_of(|| report.assert_valid()));
 }
 
 #[test]
 fn values_apply_to_each_field_of_their_name_unless_a_handler_has_its_own() {
-    let test = vault().values("word", ["sesame"]).values("size", [7, 8]);
+    let test = vault().values("word", ["open up now"]).values("size", [7, 8]);
     let report = test.run();
     report.assert_valid();
     assert_eq!(sent(&report, "close", "size"), "7 8");
@@ -93,9 +90,9 @@ fn a_written_load_can_stand_in_for_a_skipped_handler() {
     let with_word =
         |word: &'static str| vault().skip("open").load(move |vault, _| vault.open(word.into()).into());
 
-    let report = with_word("sesame").skip("close").run();
+    let report = with_word("open up now").skip("close").run();
     report.assert_valid();
-    assert_eq!(sent(&report, "open", "word"), r#""sesame""#);
+    assert_eq!(sent(&report, "open", "word"), r#""open up now""#);
     assert_eq!(requests(&report, "close"), []);
 
     assert!(panic_of(|| with_word("please").run().assert_valid()).contains("`open` never succeeded"));
@@ -104,11 +101,13 @@ fn a_written_load_can_stand_in_for_a_skipped_handler() {
 #[test]
 fn mistakes_in_a_test_are_named() {
     let messages = [
-        panic_of(|| vault().values("wrd", ["sesame"]).run()),
+        panic_of(|| vault().values("wrd", ["open up now"]).run()),
         panic_of(|| vault().values("open.size", [1]).find(1)),
         panic_of(|| vault().values("store.size", [300]).run()),
         panic_of(|| vault().values("size", [0; 0])),
         panic_of(|| vault().skip("opn").run()),
+        panic_of(|| vault().allow_crash("opn").run()),
+        panic_of(|| vault().allow_change_on_error("tokens").run()),
         panic_of(|| vault().skip("open").skip("store").skip("close").run()),
         panic_of(|| Simulation::<Vault>::without_model().skip("open").run()),
         panic_of(|| vault().role::<Vault>("other", 1).clients_at("other").run()),
@@ -120,6 +119,8 @@ fn mistakes_in_a_test_are_named() {
         `values("store.size", …)`: `store` can't read 300 as `size`: invalid value: integer `300`, expected u8
         `values("size", …)` needs at least one value
         `skip("opn")`: clients can call no such handler; the nearest name is `open`
+        `allow_crash("opn")`: the node has no such handler; the nearest name is `open`
+        `allow_change_on_error("tokens")`: the node has no such durable field
         a derived load has nothing to call in `Vault`: it needs an `#[rpc]` or a `#[message]` that is for clients, and not skipped
         `values` and `skip` need a derived load: begin with `Simulation::derived`, or add `.derived_load()`
         a derived load calls only the test's own type, so `clients_at` can't name the role `other`

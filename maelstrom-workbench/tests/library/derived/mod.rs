@@ -1,9 +1,13 @@
 //! Tests that are derived from a node's declaration. `verdicts` has generated ones, with planted mistakes.
 
+mod changes;
 mod hints;
 mod presets;
+mod saved;
 mod stalls;
 mod types;
+mod validation;
+mod warnings;
 
 use std::collections::BTreeSet;
 

@@ -2,12 +2,13 @@
 
 use std::{rc::Rc, time::Duration};
 
-use maelstrom::{Context, Durable, Handle, Node, lock::Mutex};
-use maelstrom_workbench::Simulation;
+use maelstrom::{Context, Durable, Handle, Later, Node, Reply, lock::Mutex, oneshot};
+use maelstrom_workbench::{Report, Simulation};
 
+use super::panic_of;
 use crate::support::captured::visible_warnings;
 
-const SEARCHES: usize = 5;
+const SEARCHES: usize = 3;
 
 #[derive(Default)]
 struct Accounts<const LOCKS_IN_ORDER: bool> {
@@ -55,26 +56,104 @@ impl Printer {
     }
 }
 
-fn assert_stalled_handlers<N: Node>(expected: &[&str]) {
-    let search = |seed| Simulation::<N>::derived().seeds(seed..seed + 1).find(20).assert_valid();
-    let Some(shown) = visible_warnings(|| (0..).step_by(100).take(SEARCHES).for_each(search)) else { return };
+/// Its handlers wait for another request, which is no mistake.
+#[derive(Default)]
+struct Gate {
+    turn: Rc<Mutex<()>>,
+    waiting: Vec<oneshot::Sender<()>>,
+    watching: Vec<Reply<()>>,
+}
 
-    let stalled: Vec<_> =
-        shown.iter().filter_map(|text| Some(text.split_once(" stopped answering")?.0)).collect();
-    assert_eq!(stalled, expected);
+#[maelstrom::node]
+impl Gate {
+    #[rpc]
+    async fn pass(node: &Handle<Self>) {
+        let turn = node.with(|node| Rc::clone(&node.turn));
+        let _turn = turn.lock().await;
+
+        let (sender, receiver) = oneshot::channel();
+        node.with(|node| node.waiting.push(sender));
+        _ = receiver.await;
+    }
+
+    #[rpc]
+    fn watch(&mut self, ctx: &Context<Self>) -> Later<()> {
+        let (reply, later) = ctx.later();
+        self.watching.push(reply);
+        later
+    }
+
+    #[rpc]
+    fn open(&mut self) {
+        self.waiting.clear();
+        self.watching.drain(..).for_each(|reply| reply.send(()));
+    }
+}
+
+#[derive(Default)]
+struct Feed {
+    last: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, durable(last))]
+impl Feed {
+    #[rpc]
+    fn publish(&mut self) {
+        *self.last += 1;
+    }
+
+    #[rpc(reply(is_full))]
+    async fn poll(node: &Handle<Self>, seconds: u32) -> bool {
+        node.until(Duration::from_secs(seconds.into()), |feed| *feed.last == u64::MAX).await
+    }
+}
+
+fn searches<N: Node>(test: &Simulation<N>) -> impl Iterator<Item = Report> {
+    (0..).step_by(100).take(SEARCHES).map(|seed| test.clone().seeds(seed..seed + 1).find(20))
+}
+
+fn assert_unanswered<N: Node>(test: &Simulation<N>, handlers: &[&str]) {
+    let Some(shown) = visible_warnings(|| searches(test).for_each(|report| report.assert_valid())) else {
+        return;
+    };
+
+    let warning = |name| {
+        format!(
+            "a call of `{name}` was never answered: give its wait a limit. `.allow_unanswered(\"{name}\")` accepts that"
+        )
+    };
+    assert_eq!(shown, handlers.repeat(SEARCHES).into_iter().map(warning).collect::<Vec<_>>());
 }
 
 #[test]
-fn a_deadlock_shows_although_each_kill_ends_it() {
-    assert_stalled_handlers::<Accounts<false>>(&["`transfer`"; SEARCHES]);
+fn a_deadlock_does_not_pass_although_each_kill_ends_it() {
+    for report in searches(&Simulation::<Accounts<false>>::derived()) {
+        let message = panic_of(|| report.assert_valid());
+        assert!(message.contains("test is unknown: `transfer` is in a deadlock"), "{message}");
+    }
 }
 
 #[test]
-fn a_deadlock_shows_that_only_a_kill_causes() {
-    assert_stalled_handlers::<Printer>(&["`print`"; SEARCHES]);
+fn an_endless_wait_shows_that_only_a_kill_causes() {
+    assert_unanswered(&Simulation::<Printer>::derived(), &["print"]);
 }
 
 #[test]
 fn timeouts_that_faults_cause_are_no_stall() {
-    assert_stalled_handlers::<Accounts<true>>(&[]);
+    assert_unanswered(&Simulation::<Accounts<true>>::derived(), &[]);
+}
+
+#[test]
+fn a_wait_for_another_request_only_warns_even_under_a_lock() {
+    assert_unanswered(&Simulation::<Gate>::derived(), &["pass", "watch"]);
+}
+
+#[test]
+fn an_allowed_wait_is_silent() {
+    assert_unanswered(&Simulation::<Gate>::derived().allow_unanswered("pass"), &["watch"]);
+}
+
+#[test]
+fn a_long_poll_is_silent_whatever_its_limit() {
+    assert_unanswered(&Simulation::<Feed>::derived(), &[]);
 }

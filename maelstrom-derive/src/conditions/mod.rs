@@ -1,7 +1,9 @@
-//! Annotations within `cfg_attr`.
+//! Annotations within `cfg_attr`, and each `cfg` that generated code can't simply repeat.
 //!
 //! A macro cannot evaluate a condition. So a block with one becomes two blocks, with `cfg(condition)` and its opposite, each with
 //! the macro's attribute again. rustc drops one of them before it expands the other.
+
+mod options;
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
@@ -13,8 +15,10 @@ use syn::{
 
 use crate::{
     annotation,
-    syntax::{Impl, Item},
+    syntax::{Impl, Item, Method},
 };
+
+const SINGLE_HOOKS: [&str; 5] = ["init", annotation::LOADED, "shutdown", "fallback", annotation::STATUS];
 
 /// `#[cfg_attr(condition, attrs…)]`
 struct Conditional {
@@ -22,20 +26,35 @@ struct Conditional {
     attrs: Vec<Attribute>,
 }
 
-/// Returns the two blocks for the first condition that matters to the macro, or `None` if there is none. `attribute` is the macro's.
-pub(crate) fn split(block: &Impl, attribute: &TokenStream) -> Option<TokenStream> {
-    let condition = first_condition(block)?;
-    let (met, unmet) = (assuming(block, &condition, true), assuming(block, &condition, false));
+/// Returns the two blocks for the first condition that matters to the macro, or `None` if there is none. `path` and `options` are the macro's.
+pub(crate) fn split(block: &Impl, path: &TokenStream, options: &TokenStream) -> Option<TokenStream> {
+    let condition = first_condition(block)
+        .or_else(|| of_repeated_hook(block))
+        .or_else(|| options::first_condition(options))?;
 
-    Some(quote! {
-        #[cfg(#condition)]
-        #attribute
-        #met
+    let [met, unmet] = [true, false].map(|is_met| {
+        let options = options::assuming(options, &condition.to_string(), is_met);
+        let block = assuming(block, &condition, is_met);
+        quote!(#[#path(#options)] #block)
+    });
+    Some(quote!(#[cfg(#condition)] #met #[cfg(not(#condition))] #unmet))
+}
 
-        #[cfg(not(#condition))]
-        #attribute
-        #unmet
+/// Returns a `cfg` of a method whose annotation a node can have only once, if the block has that annotation again.
+fn of_repeated_hook(block: &Impl) -> Option<TokenStream> {
+    SINGLE_HOOKS.into_iter().find_map(|hook| {
+        let methods: Vec<&Method> = block.methods().filter(|method| hook_of(method) == Some(hook)).collect();
+        methods.iter().flat_map(|method| &method.attrs).find_map(cfg_of).filter(|_| methods.len() > 1)
     })
+}
+
+fn hook_of(method: &Method) -> Option<&'static str> {
+    method.attrs.iter().filter_map(annotation::exact_name).find(|name| SINGLE_HOOKS.contains(name))
+}
+
+fn cfg_of(attr: &Attribute) -> Option<TokenStream> {
+    let list = attr.meta.require_list().ok()?;
+    list.path.is_ident("cfg").then(|| list.tokens.clone())
 }
 
 pub(crate) fn first_condition(block: &Impl) -> Option<TokenStream> {
@@ -91,6 +110,16 @@ fn assuming(block: &Impl, condition: &TokenStream, is_met: bool) -> TokenStream 
             }
         }
     }
+
+    block.items.retain_mut(|item| match item {
+        Item::Method(method) if hook_of(method).is_some() => {
+            let is_decided =
+                |attr: &mut Attribute| cfg_of(attr).is_some_and(|cfg| cfg.to_string() == condition);
+            let decided = method.attrs.extract_if(.., is_decided).count();
+            is_met || decided == 0
+        }
+        _ => true,
+    });
     block.into_tokens()
 }
 

@@ -1,0 +1,86 @@
+//! The calls of a saved schedule that the node no longer understands. Its replay would pass without having tested anything.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maelstrom::__private::declared::Presence;
+
+use super::{DerivedLoad, Replies, handler::Handler, input::Refusal};
+use crate::{
+    Value,
+    harness::{
+        schedule::{Schedule, Scheduled},
+        workload::Sending,
+    },
+};
+
+struct Misfit {
+    text: String,
+    /// Whether the type refuses only this value. The load itself sometimes draws such a value.
+    is_of_value: bool,
+}
+
+impl DerivedLoad {
+    /// Describes the calls that fit no version of the node.
+    pub(crate) fn misfits(&self, schedule: &Schedule) -> BTreeSet<String> {
+        let mut misfits = BTreeMap::new();
+        let mut understood = BTreeSet::new();
+
+        for step in &schedule.steps {
+            let Scheduled::Op { op, .. } = &step.action else { continue };
+            if self.skipped.iter().any(|kind| **kind == *op.f) {
+                continue;
+            }
+
+            let mut sent = op.clone();
+            Replies::default().resolve(0, &mut sent);
+            Sending::detach(&mut sent);
+
+            let versions = self.handlers().filter(|handler| *handler.kind == *op.f);
+            let of_versions: Option<Vec<Misfit>> =
+                versions.map(|handler| misfit(handler, &sent.value)).collect();
+
+            match of_versions.map(|mut misfits| misfits.pop()) {
+                None => _ = understood.insert(&op.f),
+                Some(Some(Misfit { text, is_of_value })) => _ = misfits.insert((&op.f, is_of_value), text),
+                // Another load may send anything.
+                Some(None) if self.written_loads > 0 => {}
+                Some(None) => _ = misfits.insert((&op.f, false), "has no handler".to_owned()),
+            }
+        }
+
+        misfits.retain(|(kind, is_of_value), _| !is_of_value || !understood.contains(kind));
+        misfits.iter().map(|((kind, _), text)| format!("its call `{kind}` {text}")).collect()
+    }
+}
+
+fn misfit(handler: &Handler, request: &Value) -> Option<Misfit> {
+    let declared = handler.message.handled.message.fields;
+    let mut fields = if let Value::Object(fields) = request { fields.clone() } else { BTreeMap::new() };
+
+    for (field, parameter) in declared.iter().zip(&handler.parameters) {
+        let name = field.name;
+        let value = [name].iter().chain(field.aliases).find_map(|name| fields.remove(*name));
+
+        let value = match (value, field.presence) {
+            (Some(value), _) => value,
+            (None, Presence::Flattened) => request.clone(),
+            (None, Presence::Optional) => continue,
+            (None, Presence::Required) => Value::Null,
+        };
+        let Some(refusal) = handler.refusal(parameter, &value) else { continue };
+
+        return Some(if value.is_null() {
+            Misfit { text: format!("lacks the field `{name}`"), is_of_value: false }
+        } else {
+            let text = format!("has a field `{name}` that can't be read: {refusal}");
+            Misfit { text, is_of_value: matches!(refusal, Refusal::Other(_)) }
+        });
+    }
+
+    let takes_any = declared.iter().any(|field| field.presence == Presence::Flattened);
+    let (name, _) = fields.pop_first().filter(|_| !takes_any)?;
+    Some(Misfit {
+        text: format!("has a field `{name}`, which the handler does not take"),
+        is_of_value: false,
+    })
+}

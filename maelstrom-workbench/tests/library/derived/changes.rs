@@ -1,0 +1,129 @@
+//! Changes before a definite error, and in `#[loaded]`.
+
+use std::collections::{BTreeMap, HashSet};
+
+use maelstrom::{Durable, DurableMap, Error, Result};
+use maelstrom_workbench::{Simulation, checker::Verdict};
+use serde::{Deserialize, Serialize};
+
+use super::panic_of;
+use crate::support::captured::visible_warnings;
+
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+struct Shelf {
+    pairs: Vec<(u8, u8)>,
+    array: [u8; 3],
+    list: Vec<u8>,
+    set: HashSet<(u8, u8)>,
+    counts: BTreeMap<u8, u8>,
+}
+
+#[derive(Default)]
+struct Store {
+    shelves: DurableMap<u8, Shelf>,
+    last_id: Durable<u64>,
+}
+
+#[maelstrom::node(durable(shelves, last_id))]
+impl Store {
+    #[rpc]
+    fn fill(&mut self) {
+        let set = (0..20).map(|item| (item, 0)).collect();
+        self.shelves.insert(
+            0,
+            Shelf { pairs: vec![(9, 0)], array: [1, 2, 0], list: vec![1, 2], set, counts: BTreeMap::new() },
+        );
+    }
+
+    #[rpc]
+    fn refuse(&mut self, change: &str) -> Result<()> {
+        let Some(first) = self.shelves.get_mut(&0) else { return Ok(()) };
+
+        // Neither is a change, and neither may hide one.
+        first.counts.entry(1).or_default();
+        first.set = first.set.drain().collect();
+
+        match change {
+            "pair" => first.pairs[0] = (0, 9),
+            "array" => first.array.rotate_left(1),
+            "list" => first.list.reverse(),
+            "id" => *self.last_id += 1,
+            _ => {}
+        }
+        Err(Error::abort("it is refused"))
+    }
+}
+
+fn store(change: &str) -> Simulation<Store> {
+    Simulation::derived().values("change", [change]).allow_untested("refuse")
+}
+
+#[test]
+fn a_move_fails_where_positions_have_meanings() {
+    let verdicts = ["pair", "array", "list", "nothing"].map(|change| store(change).run().verdict());
+    assert_eq!(verdicts, [Verdict::Invalid, Verdict::Invalid, Verdict::Valid, Verdict::Valid]);
+}
+
+#[test]
+fn only_a_reordered_list_warns() {
+    let test = || ["list", "nothing"].into_iter().for_each(|change| store(change).run().assert_valid());
+    let Some(shown) = visible_warnings(test) else { return };
+
+    assert_eq!(shown.len(), 1, "{shown:?}");
+    assert!(shown[0].starts_with("a handler has reordered a list in `shelves`"), "{shown:?}");
+}
+
+#[test]
+fn a_change_can_be_allowed_for_one_field() {
+    let verdict = |change| store(change).allow_change_on_error("last_id").run().verdict();
+
+    assert_eq!(store("id").run().verdict(), Verdict::Invalid);
+    assert_eq!(["id", "pair"].map(verdict), [Verdict::Valid, Verdict::Invalid]);
+}
+
+#[derive(Clone, Default)]
+struct Mint<const RESETS: bool> {
+    coins: Durable<u64>,
+    starts: Durable<u64>,
+    minted: Durable<u64>,
+    cached_coins: u64,
+}
+
+#[maelstrom::node(atomic, durable(coins, starts, minted), volatile(cached_coins))]
+impl<const RESETS: bool> Mint<RESETS> {
+    #[loaded]
+    fn set_up(&mut self) {
+        if *self.starts == 0 || RESETS {
+            *self.coins = 100;
+        }
+        *self.starts += 1;
+        self.cached_coins = *self.coins;
+    }
+
+    #[rpc]
+    fn mint(&mut self) {
+        *self.minted += 1;
+        *self.coins += 1;
+        self.cached_coins += 1;
+    }
+
+    #[invariant]
+    fn only_minting_changes_coins(&self, before: &Self) -> bool {
+        let minted = *self.minted - *before.minted;
+        *self.coins == *before.coins + minted && self.cached_coins == before.cached_coins + minted
+    }
+}
+
+#[test]
+fn loaded_may_set_first_values_and_rebuild_volatile_fields() {
+    Simulation::<Mint<false>>::derived().find(5).assert_valid();
+}
+
+#[test]
+fn loaded_must_not_break_an_invariant_with_before() {
+    let message = panic_of(|| Simulation::<Mint<true>>::derived().find(5).assert_valid());
+    assert!(
+        message.contains("`#[loaded]`: afterwards the invariant `only_minting_changes_coins` does not hold"),
+        "{message}"
+    );
+}

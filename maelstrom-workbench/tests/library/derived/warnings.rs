@@ -1,0 +1,137 @@
+//! What a correct node could also do is a warning, with the line that silences it.
+
+use expect_test::expect;
+use maelstrom::{Context, Durable, DurableMap, Error, Handle, Later, Part, Result};
+use maelstrom_workbench::Simulation;
+
+use super::panic_of;
+use crate::support::captured::visible_warnings;
+
+#[derive(serde::Serialize, serde::Deserialize)]
+struct Stamp {
+    cents: u8,
+}
+
+#[derive(Default)]
+struct Office {
+    letters: DurableMap<u64, u8>,
+    last: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, durable(letters, last))]
+impl Office {
+    #[rpc(reply(letter))]
+    fn post(&mut self) -> u64 {
+        *self.last += 1;
+        self.letters.insert(*self.last, 0);
+        *self.last
+    }
+
+    #[rpc]
+    fn archive(&mut self, letter: u64) -> Result<()> {
+        self.letters
+            .remove(&letter)
+            .filter(|stamps| *stamps > 0)
+            .map(drop)
+            .ok_or(Error::abort("it is too early"))
+    }
+
+    #[rpc(reply(is_done))]
+    fn refuse(&mut self) -> bool {
+        false
+    }
+
+    #[rpc]
+    fn find_none(&mut self) -> Option<Stamp> {
+        None
+    }
+
+    #[rpc(reply(outcome))]
+    fn decline(&mut self) -> String {
+        "declined".into()
+    }
+
+    #[rpc(reply(is_closed))]
+    fn is_closed(&self) -> bool {
+        false
+    }
+
+    #[rpc]
+    fn decode(&self, is_broken: bool) -> Result<()> {
+        if is_broken { Err(Error::crash("it is broken")) } else { Ok(()) }
+    }
+
+    #[rpc]
+    fn forget(&mut self, ctx: &Context<Self>, answers: bool) -> Later<()> {
+        let (reply, later) = ctx.later();
+        if answers {
+            reply.send(());
+        }
+        later
+    }
+
+    #[every(1s)]
+    fn sweep(&mut self) -> Result<()> {
+        Err(Error::abort("there is no broom"))
+    }
+
+    #[every(1s)]
+    #[allow(clippy::unused_async, reason = "it runs as a task")]
+    async fn mop(_node: &Handle<Self>) -> Result<()> {
+        Err(Error::abort("there is no water"))
+    }
+
+    #[message(peers_only)]
+    fn mirror(&mut self) {}
+}
+
+#[derive(Default)]
+struct Town {
+    office: Part<Office>,
+}
+
+#[maelstrom::node(atomic, parts(office: Office as "mail/"))]
+impl Town {}
+
+#[test]
+fn each_doubt_names_its_handler() {
+    let Some(shown) = visible_warnings(|| Simulation::<Town>::derived().find(5).assert_valid()) else {
+        return;
+    };
+    expect![[r#"
+        `mail/decode` has returned the error `crash`: it is broken. `.allow_crash("mail/decode")` accepts that
+        `mail/forget` has returned the error `crash`: the node dropped the request without a reply. `.allow_crash("mail/forget")` accepts that
+        `office.mop` has failed each time that it ran: abort (14): there is no water. `.allow_untested("office.mop")` accepts that
+        `office.sweep` has failed each time that it ran: abort (14): there is no broom. `.allow_untested("office.sweep")` accepts that
+        `mail/decline` takes `&mut self`, but never changed a durable field. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/decline")` accepts that
+        `mail/find_none` has replied only with `false` or `None`. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/find_none")` accepts that
+        `mail/refuse` has replied only with `false` or `None`. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/refuse")` accepts that
+        `mail/archive` never succeeded; 204 of its 206 calls ended with error 14 (abort): it is too early. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/archive")` accepts that
+        `office.mirror` never ran: add runs, or `.nodes(3)` if peers send its message. `.allow_untested("office.mirror")` accepts that"#]].assert_eq(&shown.join("\n"));
+}
+
+#[test]
+fn each_warning_can_be_silenced() {
+    let untested = [
+        "mail/archive",
+        "mail/refuse",
+        "office.find_none",
+        "mail/decline",
+        "office.sweep",
+        "office.mop",
+        "office.mirror",
+    ];
+    let test = untested.into_iter().fold(Simulation::<Town>::derived(), Simulation::allow_untested);
+    let test = test.allow_crash("mail/decode").allow_crash("mail/forget");
+
+    let Some(shown) = visible_warnings(|| test.find(5).assert_valid()) else { return };
+    assert_eq!(shown, [""; 0]);
+}
+
+#[test]
+fn a_search_that_never_changes_a_durable_field_is_unknown() {
+    let report = Simulation::<Office>::derived().skip("post").find(5);
+    let message = panic_of(|| report.assert_valid());
+
+    assert!(message.ends_with("no durable field has ever changed"), "{message}");
+}

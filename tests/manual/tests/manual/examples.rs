@@ -336,6 +336,10 @@ mod simulation {
     }
 }
 
+mod derived_tests {
+    page!("docs/guide/derived-tests.md");
+}
+
 mod protocols {
     use maelstrom_workbench::checker::Verdict;
 

@@ -44,7 +44,7 @@ use super::{map_records::Changes, tag::Tag};
 /// ```
 ///
 /// It dereferences to a `BTreeMap`, which has `get`, `range` and the other methods for reading. Keys can have any type that is a
-/// [`Key`](crate::storage::Key).
+/// [`Key`](crate::storage::Key). To find entries by their values, give it an [index](crate::index).
 ///
 /// An entry is touched when you get it mutably. After the handler it is encoded, and written if it has changed. So
 /// [`retain`](Self::retain) or an assignment to the whole field encodes every entry. To sweep a large map, use

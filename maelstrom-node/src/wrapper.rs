@@ -4,6 +4,7 @@
 
 use std::{cell::Ref, collections::BTreeSet, rc::Rc, task::Waker, time::Duration};
 
+use rand::RngExt;
 use serde::Serialize;
 
 use crate::{
@@ -90,6 +91,9 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
     let outer = Rc::clone(ctx.runtime());
 
     let mut options = EngineOptions::new(seed);
+    if outer.has_secret_rng {
+        options = options.secret(ctx.rng().random());
+    }
     if outer.observed.has_notices {
         options = options.notices(outer.observed.is_upgraded);
     }
@@ -239,4 +243,32 @@ pub(crate) fn refuse_replicated_data(engine: &AnyEngine, node: &Messages) -> Res
         "the stored data belongs to a member of a replicated service: run `Replicated<{}>` on it",
         node.name
     )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the first numbers of a wrapper and of its inner node, which both have the seed 7.
+    fn first_numbers(options: EngineOptions) -> [u64; 2] {
+        let (_outer, outer) = Participant::start(&"n0".into(), &[], options);
+        let (_inner, inner) = Participant::start(&"n0".into(), &[], inner_options(&outer, 7));
+
+        [outer, inner].map(|ctx| ctx.rng().random())
+    }
+
+    #[test]
+    fn each_byte_of_the_secret_reaches_the_inner_generator() {
+        let secrets = (0..32).map(|byte| std::array::from_fn(|index| u8::from(index == byte)));
+        let numbers: BTreeSet<u64> =
+            secrets.flat_map(|secret| first_numbers(EngineOptions::new(7).secret(secret))).collect();
+
+        assert_eq!(numbers.len(), 64);
+    }
+
+    #[test]
+    fn a_seeded_wrapper_draws_no_secret() {
+        let [outer, inner] = first_numbers(EngineOptions::new(7));
+        assert_eq!(outer, inner);
+    }
 }

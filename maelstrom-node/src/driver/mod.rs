@@ -146,8 +146,7 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     introduction::introduce(node.messages.declared());
 
     let mut input = system::StandardInput::new(io::stdin())?;
-    let options =
-        EngineOptions::new(random_seed()?).waker(input.waker()).log(system::write_log).starts_with_cluster();
+    let options = production_options()?.waker(input.waker()).log(system::write_log).starts_with_cluster();
     #[cfg(unix)]
     let options = options.supervisor(unix::supervisor());
     let send = move |output: &Output| {
@@ -162,9 +161,20 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
 }
 
 pub(crate) fn random_seed() -> Result<u64> {
+    random_bytes().map(u64::from_le_bytes)
+}
+
+pub(crate) fn production_options() -> Result<EngineOptions> {
+    Ok(EngineOptions::new(random_seed()?).secret(random_bytes()?))
+}
+
+fn random_bytes<const N: usize>() -> Result<[u8; N]> {
+    let mut bytes = [0; N];
+
     SysRng
-        .try_next_u64()
-        .map_err(|error| Error::crash(format_args!("reading the system's random source: {error}")))
+        .try_fill_bytes(&mut bytes)
+        .map_err(|error| Error::crash(format_args!("reading the system's random source: {error}")))?;
+    Ok(bytes)
 }
 
 /// Ends the process after a write to stdout has failed.

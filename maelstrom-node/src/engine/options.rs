@@ -123,6 +123,11 @@ impl EngineOptions {
         self
     }
 
+    pub(crate) fn secret(mut self, secret: [u8; 32]) -> Self {
+        self.runtime.secret = Some(secret);
+        self
+    }
+
     /// Sets a list from which each handler is crossed off when it runs.
     #[doc(hidden)]
     #[must_use]

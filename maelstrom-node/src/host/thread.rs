@@ -15,8 +15,8 @@ use super::{
 };
 use crate::{
     any_node::UnstartedNode,
-    driver::{EventLoop, print_log, random_seed},
-    engine::{EngineOptions, Output},
+    driver::{EventLoop, print_log, production_options},
+    engine::Output,
     error::{Error, Result},
     storage::SystemDirectory,
 };
@@ -108,7 +108,7 @@ fn initialize(node: UnstartedNode, options: HostOptions, inbox: &Inbox) -> Resul
     let mut outside = Outside::new(options.outgoing);
     let way_out = wiring.clone();
     let send = Box::new(move |output: &Output| way_out.send(output, &mut outside));
-    let engine_options = EngineOptions::new(random_seed()?).waker(inbox.waker()).log(print_log);
+    let engine_options = production_options()?.waker(inbox.waker()).log(print_log);
 
     let mut event_loop = EventLoop::new(node, engine_options, Some(directory), send)?;
     event_loop.receive(init.as_bytes())?;

@@ -57,6 +57,7 @@ pub(crate) struct Runtime {
     pub(crate) clock: Clock,
     pub(crate) time_jumps: TimeJumps,
     rng: RefCell<ChaCha8Rng>,
+    pub(crate) has_secret_rng: bool,
     pub(crate) input: Input,
     pub(crate) waker: Waker,
 
@@ -102,6 +103,8 @@ pub(crate) struct Input {
 #[derive(Default)]
 pub(crate) struct Options {
     pub(crate) seed: u64,
+    /// In production, it seeds `ctx.rng()`. The other seed is too short for tokens, and the ids of messages give hints of it.
+    pub(crate) secret: Option<[u8; 32]>,
     pub(crate) unix_epoch: Duration,
     pub(crate) waker: Option<Waker>,
     /// `None` unless the host keeps what the node stores.
@@ -120,7 +123,10 @@ impl Runtime {
             identity: OnceCell::new(),
             clock: Clock { now: Cell::default(), unix_epoch: Cell::new(options.unix_epoch) },
             time_jumps: TimeJumps::default(),
-            rng: RefCell::new(ChaCha8Rng::seed_from_u64(options.seed)),
+            rng: RefCell::new(
+                options.secret.map_or_else(|| ChaCha8Rng::seed_from_u64(options.seed), ChaCha8Rng::from_seed),
+            ),
+            has_secret_rng: options.secret.is_some(),
             input: Input::default(),
             waker: options.waker.unwrap_or_else(|| Arc::new(|| {})),
             output: RefCell::default(),

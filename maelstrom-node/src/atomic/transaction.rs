@@ -12,7 +12,7 @@ use crate::{
     context::{AnyContext, Shared, WholeNode},
     durable::{SAVING, Watch, refuse_unlisted},
     error::{Error, Result},
-    runtime::{Runtime, output::Failure},
+    runtime::{Runtime, keys::HeldReply, output::Failure},
 };
 
 /// Only a mistake should reach it.
@@ -118,6 +118,11 @@ impl<'e> Transaction<'e> {
             }))
         });
 
+        // An effect counts even if it is undone, or a late copy could have it after this error.
+        if runtime.keys.possible_read.get().is_some() && (outcome.is_err() || self.has_tried_effect()) {
+            runtime.keys.possible_read.set(None);
+        }
+
         let failure = replacement_for_replies(&outcome);
         match &failure {
             None => self.commit(),
@@ -211,6 +216,12 @@ impl<'e> Transaction<'e> {
             }
         }
         runtime.transactions.failure.take().map_or(Ok(()), Err)
+    }
+
+    fn has_tried_effect(&self) -> bool {
+        let runtime = &self.shared.runtime;
+        Mark::of(runtime) != self.before
+            || runtime.transactions.held_replies.borrow().iter().any(HeldReply::is_deferred)
     }
 
     fn has_done_more_than_call(&self) -> bool {

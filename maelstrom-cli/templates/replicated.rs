@@ -10,6 +10,7 @@ struct Shop {
 
 // With `atomic`, an error or a panic undoes what its handler has done. List each field in `durable`.
 // With `deny_unknown_fields`, a request with a misspelt field is refused.
+// Derive `schemars::JsonSchema` for your own types in requests and replies, so that `/openapi.json` describes them.
 #[maelstrom::node(atomic, deny_unknown_fields, durable(stock))]
 impl Shop {
     #[rpc(reply(left))]

@@ -124,11 +124,15 @@ fn manifest(name: &str, template: Template, origin: &Origin, libraries: Librarie
 }
 
 fn package(name: &str, template: Template, origin: &Origin, libraries: Libraries) -> String {
-    let replicated = match template {
-        Template::Replicated => {
-            format!("maelstrom-replicated = {{ {} }}\n", source(origin, "maelstrom-replicated"))
-        }
-        Template::Workload(_) => String::new(),
+    let (features, of_service) = match template {
+        Template::Replicated => (
+            r#", features = ["schemars"]"#,
+            format!(
+                "maelstrom-replicated = {{ {} }}\nschemars = \"1\"\n",
+                source(origin, "maelstrom-replicated")
+            ),
+        ),
+        Template::Workload(_) => ("", String::new()),
     };
 
     format!(
@@ -138,8 +142,8 @@ version = "0.1.0"
 edition = "2024"
 
 [dependencies]
-maelstrom = {{ {node} }}
-{replicated}serde = {{ version = "1", features = ["derive"] }}
+maelstrom = {{ {node}{features} }}
+{of_service}serde = {{ version = "1", features = ["derive"] }}
 
 {dev_dependencies}"#,
         node = source(origin, "maelstrom-node"),
@@ -270,7 +274,10 @@ mod tests {
             .map(|it| manifest("node", it, &registry(), Libraries::Minimal));
 
         assert!(service.contains("\nmaelstrom-replicated = { version = "), "{service}");
-        assert!(!node.contains("replicated") && !node.contains("openraft"), "{node}");
+        assert!(
+            !node.contains("replicated") && !node.contains("openraft") && !node.contains("schemars"),
+            "{node}"
+        );
     }
 
     #[test]

@@ -7,7 +7,7 @@ const RESERVED: &str = "Self abstract as async await become box break const cont
     false final fn for if impl in let loop macro match mod move mut override priv pub ref return self static struct \
     super trait true try type typeof unsafe unsized use virtual where while yield alloc build core deps examples \
     incremental maelstrom maelstrom-check maelstrom-derive maelstrom-replicated maelstrom-workbench \
-    proc_macro serde std test";
+    proc_macro schemars serde std test";
 
 /// Returns the name of the crate in this directory, which need not exist yet.
 pub(super) fn of(path: &Path) -> Result<String, String> {

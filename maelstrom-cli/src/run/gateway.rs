@@ -29,6 +29,18 @@ impl Gateway {
         self.nodes.iter().position(|node| node == name).ok_or_else(unknown)
     }
 
+    /// Returns the node for a request that names none: the first that fits and is up, on the larger side of a partition.
+    pub(super) fn any_node(&self, fits: impl Fn(&str) -> bool) -> &str {
+        let states = self.remote.states().unwrap_or_default();
+        let is_first_in_minority =
+            2 * states.iter().filter(|state| state.is_cut_off_from_first).count() > states.len();
+
+        let best = self.nodes.iter().zip(&states).min_by_key(|(node, state)| {
+            (!fits(node), state.process.is_none(), state.is_cut_off_from_first != is_first_in_minority)
+        });
+        best.map_or(&self.nodes[0], |(node, _)| node)
+    }
+
     pub(super) fn call(&self, node: &str, kind: &str, fields: &[u8], key: Option<&str>) -> Answer {
         let mut call = match self.node(node).map(|index| Call::new(index, kind, fields)) {
             Ok(Ok(call)) => call,

@@ -1,9 +1,9 @@
-//! `POST /NODE/TYPE` sends a request, and `GET /` says so.
+//! `POST /NODE/TYPE` or `POST /TYPE` sends a request, and `GET /` says so.
 
 use std::{net::TcpListener, time::Duration};
 
 use maelstrom::{
-    __private::http::{Answer, idempotency_key, split_target},
+    __private::http::{Answer, OPENAPI_PATH, idempotency_key, split_target},
     ErrorCode,
 };
 use maelstrom_workbench::__private::{
@@ -64,10 +64,12 @@ fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response
     let (path, query) = split_target(&request.target);
     let misuse = |status| response(Answer::error(ErrorCode::MalformedRequest, USAGE).with_status(status));
 
-    // The type of a part's message can have slashes.
-    let receiver = path.strip_prefix('/').and_then(|path| path.split_once('/'));
+    let receiver = path.strip_prefix('/').and_then(|path| node_and_type(path, gateway));
     match (&*request.method, receiver) {
         ("GET" | "HEAD", _) if path == "/" => Response::text(TEXT, overview(gateway)),
+        ("GET" | "HEAD", _) if path == OPENAPI_PATH => {
+            response(Answer::openapi(gateway.requests.openapi(gateway.any_node(|_| true))))
+        }
         (_, None | Some((_, ""))) => misuse("404 Not Found"),
         // Fields in a query would be dropped in silence.
         ("POST", _) if !query.is_empty() => misuse("400 Bad Request"),
@@ -76,6 +78,18 @@ fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response
             Err(text) => response(Answer::error(ErrorCode::MalformedRequest, text)),
         },
         _ => misuse("405 Method Not Allowed").header("Allow", "POST"),
+    }
+}
+
+/// The type of a part's message can have slashes, so only the declarations tell it from a wrong node with a type.
+fn node_and_type<'p>(path: &'p str, gateway: &'p Gateway) -> Option<(&'p str, &'p str)> {
+    let declares = |node: &str| gateway.requests.declares(node, path);
+    let is_declared = || gateway.nodes.iter().any(|node| declares(node));
+
+    match path.split_once('/') {
+        Some((node, kind)) if gateway.node(node).is_ok() || !is_declared() => Some((node, kind)),
+        None if gateway.node(path).is_ok() && !is_declared() => None,
+        _ => Some((gateway.any_node(declares), path)),
     }
 }
 

@@ -12,6 +12,10 @@ use std::{
 use maelstrom_workbench::{__private::input::read_regular, Value};
 use serde::Deserialize;
 
+use super::LiveRun;
+
+const MAX_FILE_MIB: u64 = 16;
+
 /// The requests of all nodes. Each writes a file when it starts, and may have been rebuilt before a restart.
 pub(super) struct Requests {
     folder: PathBuf,
@@ -58,11 +62,19 @@ impl Requests {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let file = known.entry(node.to_owned()).or_default();
         if file.version != version {
-            let text = read_regular(&path, 1).unwrap_or_default();
+            let text = read_regular(&path, MAX_FILE_MIB).unwrap_or_default();
             let requests = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
             *file = KnownFile { version, requests };
         }
         Arc::clone(&file.requests)
+    }
+
+    pub(super) fn declares(&self, node: &str, kind: &str) -> bool {
+        self.of(node).iter().any(|request| request.kind == kind)
+    }
+
+    pub(super) fn openapi(&self, node: &str) -> Option<String> {
+        read_regular(&LiveRun::openapi_in(&self.folder, node), MAX_FILE_MIB).ok()
     }
 
     /// Returns the declared request that is most likely to succeed at an empty node. A guess might crash the node.

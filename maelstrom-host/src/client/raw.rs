@@ -16,7 +16,7 @@ use futures_util::{
 use maelstrom::{
     __private::{
         http::{Answer, check_key_of},
-        wrapper::FROM_HANDLER,
+        wrapper::{FROM_HANDLER, OPENAPI},
     },
     Error, ErrorCode, RawPayload, Result,
 };
@@ -94,6 +94,11 @@ impl RawClient {
 
     pub(crate) async fn probe(&self) -> Finding {
         self.run(begin_probe).await.unwrap_or_else(Finding::NoHostReady)
+    }
+
+    /// Asks the host that would get a call, so that the document belongs to the program that would answer.
+    pub(crate) async fn openapi(&self) -> Answer {
+        self.run(|scope| Ok(begin_openapi(scope))).await.unwrap_or_else(Answer::from)
     }
 
     /// In a long outage, a call ends with its next error.
@@ -221,6 +226,20 @@ fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<Local
         Err(error) => Finding::ProbeFailed(error),
     };
     Ok(ctx.rpc(SERVICE, &json!({"type": PROBE})).timeout(PROBE_TIME).map(finding_of).boxed_local())
+}
+
+fn begin_openapi(Scope { ctx, hosts, .. }: &Scope<'_>) -> LocalBoxFuture<'static, Answer> {
+    if !hosts.statuses().all(|status| status.answers_openapi) {
+        return ready(Answer::openapi(None)).boxed_local();
+    }
+
+    let answer_of = |outcome: Result<Reply>| match outcome {
+        Ok(reply) => {
+            Answer::openapi(reply.get(OPENAPI).and_then(|text| serde_json::from_str(text.get()).ok()))
+        }
+        Err(error) => error.into(),
+    };
+    ctx.rpc(SERVICE, &json!({"type": OPENAPI})).timeout(PROBE_TIME).retries(2).map(answer_of).boxed_local()
 }
 
 fn answer_of(outcome: Result<Reply>) -> Answer {

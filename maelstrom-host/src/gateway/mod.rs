@@ -13,13 +13,16 @@ use hyper::{
     header::{ALLOW, HeaderValue},
 };
 use maelstrom::{
-    __private::{http::Answer, once::REFUSALS},
+    __private::{
+        http::{Answer, OPENAPI_PATH},
+        once::REFUSALS,
+    },
     Error, ErrorCode, Result,
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::{
     select,
-    sync::{SetOnce, watch},
+    sync::{Mutex, SetOnce, watch},
     time::{sleep, timeout},
 };
 use tracing::{info, warn};
@@ -56,6 +59,8 @@ struct Gateway {
     monitor: Arc<Monitor>,
     requests: RequestLimiter,
     responses: Budget,
+    /// The document is large, so one request for it at a time shares the connection with the calls.
+    openapi_turn: Mutex<()>,
     has_stopped: SetOnce<()>,
 }
 
@@ -105,6 +110,7 @@ impl Socket {
             ))),
             requests: RequestLimiter::new(MAX_REQUEST_BYTES, max_connections),
             responses: Budget::new(MAX_RESPONSE_BYTES),
+            openapi_turn: Mutex::new(()),
             has_stopped: SetOnce::new(),
         });
 
@@ -149,11 +155,23 @@ impl Gateway {
         }
     }
 
+    async fn client(&self) -> Result<RawClient> {
+        if self.client.borrow().is_err() {
+            timeout(CONNECT_WAIT, self.client.subscribe().wait_for(Result::is_ok)).await.ok();
+        }
+        self.client.borrow().clone()
+    }
+
     async fn call(&self, request: Request) -> Result<Answer, Answer> {
+        if let (&Method::GET | &Method::HEAD, OPENAPI_PATH) = (request.method(), request.uri().path()) {
+            let client = self.client().await?;
+            let _turn = self.openapi_turn.lock().await;
+            return Ok(client.openapi().await);
+        }
+
         let (request, share) = request::read(request, &self.requests).await?;
 
-        timeout(CONNECT_WAIT, self.client.subscribe().wait_for(Result::is_ok)).await.ok();
-        let client = self.client.borrow().clone()?;
+        let client = self.client().await?;
         self.monitor.admit().await?;
 
         let answer = client.call(request, share).await;

@@ -11,7 +11,7 @@ use std::{
 
 use bytes::Bytes;
 use maelstrom::{
-    __private::wrapper::{ATOMIC, PROBES, REPLICATED, TYPES},
+    __private::wrapper::{ATOMIC, OPENAPI, PROBES, REPLICATED, TYPES},
     Error, Result,
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
@@ -46,6 +46,7 @@ pub(super) type Types = BTreeMap<String, bool>;
 pub(super) struct Node {
     /// Those of its latest start. A program on another runtime declares none.
     pub(super) types: Types,
+    pub(super) openapi: Option<String>,
     pub(super) takes_probes: bool,
     pub(super) is_atomic: bool,
     life: Option<Life>,
@@ -83,6 +84,7 @@ impl Node {
     pub(super) fn new() -> Self {
         Self {
             types: Types::new(),
+            openapi: None,
             takes_probes: false,
             is_atomic: false,
             life: None,
@@ -108,6 +110,7 @@ impl Node {
         let mut deployment = json!(config.timing);
         deployment["is_copy"] = is_on_copy.into();
         deployment["wants_types"] = true.into();
+        deployment["wants_openapi"] = true.into();
 
         if config.metrics.is_some() {
             deployment["wants_sync_times"] = true.into();
@@ -247,6 +250,7 @@ impl Node {
             life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
             self.takes_probes = life.kind == Kind::Replicated || body[PROBES] == true;
             self.types = Types::deserialize(&body[TYPES]).unwrap_or_default();
+            self.openapi = body[OPENAPI].as_str().map(str::to_owned);
             self.is_atomic = body[ATOMIC] == true;
         }
         body["in_reply_to"] == 1

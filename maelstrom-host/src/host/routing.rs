@@ -1,8 +1,12 @@
 //! Carries messages between the transport and the node.
 
 use bytes::Bytes;
-use maelstrom::{__private::wrapper::mark_handler_error, Error, Result};
+use maelstrom::{
+    __private::wrapper::{OPENAPI, mark_handler_error},
+    Error, Result,
+};
 use maelstrom_admin::{Operation, PREFIX, Role};
+use serde_json::json;
 
 use super::{
     Supervisor,
@@ -115,6 +119,11 @@ impl<T: HostTransport> Supervisor<T> {
         if kind == PROBE {
             return self.answer_probe(inbox);
         }
+        if kind == OPENAPI {
+            let reply = json!({"type": "$openapi_ok", OPENAPI: self.node.openapi});
+            self.answer_client(inbox, &reply.to_string(), None);
+            return Ok(());
+        }
 
         self.requests.begin(inbox, kind, payload);
         let request = match self.admit(kind, is_welcome) {
@@ -175,6 +184,7 @@ impl<T: HostTransport> Supervisor<T> {
             is_replicated: self.node.kind() == Kind::Replicated,
             leads: self.node.status().is_some_and(|status| status.role == Role::Leader && status.has_leader),
             answers_probes: true,
+            answers_openapi: true,
             has_cluster: self.node.status().map(|status| status.cluster.is_some()),
             one_way_types: self.node.one_way_types(),
             has_leader: self.node.status().map(|status| status.has_leader),

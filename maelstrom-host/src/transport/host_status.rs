@@ -17,6 +17,9 @@ pub struct HostStatus {
     /// Whether it answers [`PROBE`]. An earlier host would pass that on to its node.
     #[serde(default)]
     pub answers_probes: bool,
+    /// The same for the request for its program's OpenAPI document.
+    #[serde(default)]
+    pub answers_openapi: bool,
     /// `None` unless a replicated member has said it. Earlier hosts don't tell.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_cluster: Option<bool>,

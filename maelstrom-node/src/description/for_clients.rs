@@ -15,6 +15,20 @@ impl Description {
         self.entries.iter().filter(|entry| !entry.is_peers_only).map(line).collect()
     }
 
+    /// The node has to start even if a type's schema panics, or the document does not fit into a message.
+    #[cfg(feature = "schemars")]
+    pub(crate) fn openapi_text(&self) -> Option<String> {
+        const MAX_BYTES: usize = 4 << 20;
+
+        let outcome = std::panic::catch_unwind(|| self.openapi().to_string());
+        outcome.ok().filter(|text| text.len() <= MAX_BYTES)
+    }
+
+    #[cfg(not(feature = "schemars"))]
+    pub(crate) fn openapi_text(&self) -> Option<String> {
+        None
+    }
+
     /// Returns an object that tells for each type whether it is one-way.
     pub(crate) fn types_for_clients(&self) -> Value {
         let entries = self.entries.iter().filter(|entry| !entry.is_peers_only);

@@ -2,6 +2,8 @@
 
 pub(crate) mod declared;
 mod for_clients;
+#[cfg(feature = "schemars")]
+mod openapi;
 pub(crate) mod parameters;
 #[cfg(feature = "schemars")]
 mod schema;
@@ -39,9 +41,11 @@ pub fn describe<P: Protocol + ?Sized>() -> Description {
 }
 
 /// A wire protocol, for someone who writes the other end. `Display` prints it as text, and with the feature `schemars`,
-/// `json_schema` returns it for tools.
+/// `openapi` and `json_schema` return it for tools.
 #[derive(Debug)]
 pub struct Description {
+    #[cfg(feature = "schemars")]
+    messages: &'static Messages,
     name: &'static str,
     docs: Docs,
     entries: Vec<Entry>,
@@ -64,7 +68,14 @@ struct Entry {
 impl Description {
     pub(crate) fn of(messages: &'static Messages) -> Self {
         let Messages { name, docs, .. } = messages;
-        let mut description = Self { name, docs, entries: Vec::new(), has_fallback: false };
+        let mut description = Self {
+            #[cfg(feature = "schemars")]
+            messages,
+            name,
+            docs,
+            entries: Vec::new(),
+            has_fallback: false,
+        };
 
         description.add(messages, messages, "");
         description

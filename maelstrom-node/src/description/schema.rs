@@ -15,15 +15,15 @@ use super::{
 use crate::reliable::{ACKNOWLEDGEMENT, BATCH};
 
 /// The definition within which the types of replies are defined.
-const REPLIES: &str = "in-replies";
+pub(super) const REPLIES: &str = "in-replies";
 
 /// The fields that any body may have.
 const RESERVED: [&str; 4] = ["type", "msg_id", "in_reply_to", "$optional"];
 
 /// A type may be written with other fields than it needs to be read, so each direction has its own definitions.
-struct Generators {
-    of_messages: SchemaGenerator,
-    of_replies: SchemaGenerator,
+pub(super) struct Generators {
+    pub(super) of_messages: SchemaGenerator,
+    pub(super) of_replies: SchemaGenerator,
 }
 
 /// The other fields of a message, which the schema of a flattened value has to allow.
@@ -96,7 +96,7 @@ impl Description {
 }
 
 impl Generators {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         let mut of_replies = SchemaSettings::draft2020_12().for_serialize();
         of_replies.definitions_path = format!("/$defs/{REPLIES}/$defs").into();
 
@@ -224,7 +224,7 @@ fn names(field: &Field) -> impl Iterator<Item = &'static str> {
     [field.name].into_iter().chain(field.aliases.iter().copied())
 }
 
-fn field_schema(field: &Field, generator: &mut SchemaGenerator) -> Value {
+pub(super) fn field_schema(field: &Field, generator: &mut SchemaGenerator) -> Value {
     let mut schema = match field.schema.0.filter(|_| !field.has_own_encoding) {
         Some(make) => Value::Object(make(generator).ensure_object().clone()),
         None => {
@@ -248,8 +248,7 @@ fn flattened_schema(field: &Field, neighbours: &Neighbours<'_>, generator: &mut 
 fn as_fields(schema: &Value, neighbours: &Neighbours<'_>, definitions: &Map<String, Value>) -> Value {
     let Value::Object(object) = schema else { return schema.clone() };
 
-    let reference = object.get("$ref").and_then(Value::as_str).and_then(|path| path.rsplit('/').next());
-    if let Some(definition) = reference.and_then(|name| definitions.get(&unescaped(name)?)) {
+    if let Some(definition) = definition_of(schema, definitions) {
         return as_fields(definition, neighbours, definitions);
     }
 
@@ -278,8 +277,14 @@ fn as_fields(schema: &Value, neighbours: &Neighbours<'_>, definitions: &Map<Stri
     object.into()
 }
 
+/// Returns the definition that a schema refers to.
+pub(super) fn definition_of<'d>(schema: &Value, definitions: &'d Map<String, Value>) -> Option<&'d Value> {
+    let name = schema.get("$ref")?.as_str()?.rsplit('/').next()?;
+    definitions.get(&unescaped(name)?)
+}
+
 /// Returns the name for which a segment of a `$ref` stands (RFC 6901, sections 4 and 6).
-fn unescaped(segment: &str) -> Option<String> {
+pub(super) fn unescaped(segment: &str) -> Option<String> {
     let mut pieces = segment.split('%');
     let mut bytes = Vec::from(pieces.next()?);
 
@@ -292,7 +297,7 @@ fn unescaped(segment: &str) -> Option<String> {
 }
 
 /// Adds the range of each integer of 32 or 64 bits. schemars has only a `format` for it, which validators ignore.
-fn bound_integers(schema: &mut Schema) {
+pub(super) fn bound_integers(schema: &mut Schema) {
     transform_subschemas(&mut bound_integers, schema);
 
     let (minimum, maximum) = match schema.get("format").and_then(Value::as_str) {
@@ -308,7 +313,7 @@ fn bound_integers(schema: &mut Schema) {
     schema.ensure_object().entry("maximum").or_insert(maximum);
 }
 
-fn add_docs(schema: &mut Value, docs: Docs) {
+pub(super) fn add_docs(schema: &mut Value, docs: Docs) {
     if !docs.is_empty() {
         schema["description"] = lines(docs).collect::<Vec<_>>().join("\n").into();
     }

@@ -9,6 +9,8 @@ use crate::{description::Description, part::Messages};
 
 /// The environment variable with a file for the messages that clients can send.
 const REQUESTS_VARIABLE: &str = "MAELSTROM_REQUESTS";
+/// The same for its OpenAPI document.
+const OPENAPI_VARIABLE: &str = "MAELSTROM_OPENAPI";
 
 const INIT: &str =
     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}"#;
@@ -17,6 +19,12 @@ const INIT: &str =
 pub(super) fn introduce(messages: &'static Messages) {
     if let Some(file) = env::var_os(REQUESTS_VARIABLE) {
         let _ = fs::write(file, Description::of(messages).for_clients());
+    }
+
+    if let Some(file) = env::var_os(OPENAPI_VARIABLE)
+        && let Some(document) = Description::of(messages).openapi_text()
+    {
+        let _ = fs::write(file, document);
     }
 
     if io::stdin().is_terminal() {

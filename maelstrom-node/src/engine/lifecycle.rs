@@ -115,6 +115,9 @@ impl AnyEngine {
         if self.is_wrapper {
             reply[wrapper::REPLICATED] = true.into();
         }
+        if deployment.wants.openapi {
+            reply[wrapper::OPENAPI] = Description::of(self.messages.declared()).openapi_text().into();
+        }
         if deployment.wants.types {
             reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();
             reply[wrapper::PROBES] = true.into();

@@ -7,6 +7,23 @@ use serde_json::Value;
 use super::body::{BadCall, Fields, MAX_BODY, field, members};
 use crate::error::{Error, ErrorCode};
 
+/// The statuses with which a call can fail, and what each means to its client.
+#[cfg(feature = "schemars")]
+pub(crate) const ERROR_STATUSES: [(&str, &str); 12] = [
+    ("400", "The request is malformed."),
+    ("403", "This client may not send the request."),
+    ("404", "Something that the request names does not exist."),
+    ("408", "The body has not arrived in time."),
+    ("409", "The handler has refused the request."),
+    ("413", "The body is too large."),
+    ("422", "The error has a code of the application. The request may have taken effect."),
+    ("500", "The handler has crashed. The request may have taken effect."),
+    ("501", "The running program does not support the request."),
+    ("502", "The node has ended. The request may have taken effect, so retry only with the same key."),
+    ("503", "The service is unavailable. Retry with the same key."),
+    ("504", "No reply has come. The request may take effect, so retry only with the same key."),
+];
+
 /// A reply of a node, or an error in the same form.
 #[derive(Debug)]
 pub struct Answer {
@@ -34,6 +51,17 @@ impl Answer {
             Some(code) => status_of(code),
         };
         Self { status, json: format!("{{{}}}", members(&kind, body)), code }
+    }
+
+    /// Returns the OpenAPI document of a program, or says why there is none.
+    pub fn openapi(document: Option<String>) -> Self {
+        let text = "the running program has no OpenAPI document: build it with the feature `schemars` of `maelstrom`, and use the current \
+                    release for it and its hosts";
+
+        match document {
+            Some(json) => Self { status: "200 OK", json, code: None },
+            None => Self::error(ErrorCode::KeyDoesNotExist, text),
+        }
     }
 
     /// Says that a one-way message is on its way.

@@ -2,6 +2,9 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
+/// Where a server has the OpenAPI document of its program.
+pub const OPENAPI_PATH: &str = "/openapi.json";
+
 /// The headers that tell where a request comes from. A missing one is empty.
 #[derive(Debug)]
 pub struct Source<'r> {

@@ -8,8 +8,10 @@ mod answer;
 mod body;
 mod head;
 
+#[cfg(feature = "schemars")]
+pub(crate) use self::answer::ERROR_STATUSES;
 pub use self::{
     answer::Answer,
     body::{BadCall, Fields, MAX_BODY, check_key_of, field, request_members},
-    head::{Source, idempotency_key, percent_decoded, split_target},
+    head::{OPENAPI_PATH, Source, idempotency_key, percent_decoded, split_target},
 };

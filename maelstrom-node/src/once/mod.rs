@@ -24,6 +24,8 @@ mod table;
 mod tests;
 mod wire;
 
+#[cfg(feature = "schemars")]
+pub(crate) use self::wire::MAX_KEY_BYTES;
 pub(crate) use self::{
     digest::Digest,
     ledger::{Found, Ledger, Place, Request},

@@ -33,7 +33,7 @@ pub const REFUSALS: [ErrorCode; 4] = [
 /// The number of retries that may wait for one handler. Each gets a copy of its reply.
 pub const MAX_RETRIES_PER_KEY: usize = 16;
 
-const MAX_KEY_BYTES: usize = 255;
+pub(crate) const MAX_KEY_BYTES: usize = 255;
 const FOLLOW_UP: &str = "follow_up";
 /// What stands between the session and the number in the plain form of a key.
 pub(super) const NUMBER_SIGN: &str = "#";

@@ -34,6 +34,8 @@ pub struct Deployment {
 pub(crate) struct Wants {
     /// See [`TYPES`](crate::wrapper::TYPES).
     pub(crate) types: bool,
+    /// See [`OPENAPI`](crate::wrapper::OPENAPI).
+    pub(crate) openapi: bool,
     /// See [`METRICS`](crate::wrapper::METRICS).
     pub(crate) sync_times: bool,
 }
@@ -50,6 +52,7 @@ impl Deployment {
             startup_wait: millis("startup_wait_ms"),
             wants: Wants {
                 types: deployment["wants_types"] == true,
+                openapi: deployment["wants_openapi"] == true,
                 sync_times: deployment["wants_sync_times"] == true,
             },
         })

@@ -181,6 +181,14 @@ impl<'w> ProcessRun<'w> {
         command.envs(self.requests.iter().map(|directory| ("MAELSTROM_REQUESTS", directory.join(name))));
         command.envs(self.statuses.iter().map(|directory| ("MAELSTROM_STATUS", directory.join(name))));
 
+        if let Some(directory) = &self.requests {
+            let file = live::LiveRun::openapi_in(directory, name);
+
+            // A rebuilt program may have no document.
+            std::fs::remove_file(&file).ok();
+            command.env("MAELSTROM_OPENAPI", file);
+        }
+
         let log = self.node_logs.as_ref().map(|directory| directory.join(format!("{name}.log")));
         let mut process = NodeProcess::start(
             name,

@@ -89,6 +89,11 @@ impl LiveRun {
         store.path().join("requests")
     }
 
+    /// Returns the file in that folder to which a node writes its OpenAPI document, if it has one.
+    pub fn openapi_in(requests: &path::Path, node: &str) -> PathBuf {
+        requests.join(format!("{node}.openapi.json"))
+    }
+
     /// Returns the folder in which each node on our runtime keeps its status, as the first line of a file of its name.
     pub fn statuses_in(store: &Store) -> PathBuf {
         store.path().join("statuses")

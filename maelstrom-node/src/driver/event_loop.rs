@@ -81,6 +81,11 @@ impl EventLoop {
 
             let is_woken = input.feed(&mut self)?;
             if self.engine.outcome().is_none() && (is_woken || self.engine.deadline().is_some()) {
+                // These messages need no sync, so they must not wait for one that the timers cause.
+                if self.engine.output_len() > 0 && self.engine.writes_len() == 0 {
+                    self.flush()?;
+                    self.resume();
+                }
                 self.engine.advance(self.stopwatch.elapsed());
             }
 

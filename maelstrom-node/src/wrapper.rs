@@ -6,6 +6,7 @@ use std::{cell::Ref, collections::BTreeSet, rc::Rc, task::Waker, time::Duration}
 
 use rand::RngExt;
 use serde::Serialize;
+use serde_json::value::RawValue;
 
 use crate::{
     client::Request,
@@ -18,8 +19,8 @@ use crate::{
     participant::Participant,
     reliable,
     runtime::observed::notice::Notice,
-    storage::Snapshot,
-    wire::{Body, NodeId, RawMessage, RawPayload},
+    storage::{Batch, Snapshot},
+    wire::{Body, NodeId, RawMessage, RawPayload, trusted_raw_value},
 };
 pub use crate::{
     durable::{
@@ -153,6 +154,9 @@ pub fn refuse_client(ctx: &Outer, message: &RawMessage<'_>) -> bool {
 
 /// Like [`refuse_client`], if the inner node has marked the message. Only the receiver knows all of its own clients.
 pub fn refuse_marked(ctx: &Outer, inner: &Messages, message: &RawMessage<'_>) -> bool {
+    if !inner.has_peers_only() {
+        return false;
+    }
     if message.kind() == KEYED
         && let Ok(KeyedRequest { request, .. }) = KeyedRequest::read(&message.body.payload)
     {
@@ -203,6 +207,17 @@ pub fn is_upgraded(ctx: &Outer) -> bool {
 /// Stops the node after the present round of its tasks. Only a task may call this.
 pub fn halt(ctx: &Outer, outcome: Result<()>) {
     ctx.runtime().halt(outcome);
+}
+
+/// Returns the text of a batch, without reading it again.
+#[expect(clippy::missing_panics_doc, reason = "a batch is always JSON")]
+pub fn raw_batch(records: &Batch) -> Box<RawValue> {
+    let text = records.to_string();
+
+    match trusted_raw_value(&text) {
+        Some(raw) => raw.to_owned(),
+        None => RawValue::from_string(text).expect("the text of a batch is JSON"),
+    }
 }
 
 /// Returns all that the node has stored.

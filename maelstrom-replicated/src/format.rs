@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::storage::Batch;
+use maelstrom::{__private::wrapper, storage::Batch};
 pub(crate) use maelstrom_admin::stored::*;
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 
 /// For each member, a committed entry that its log has had. Only a disk that goes back in time loses such an entry.
 pub(crate) type Marks = BTreeMap<MemberId, LogId>;
@@ -24,5 +23,5 @@ impl Vote {
 }
 
 pub(crate) fn to_raw(records: &Batch) -> Raw {
-    RawValue::from_string(records.to_string()).expect("the text of a batch is JSON")
+    wrapper::raw_batch(records)
 }

@@ -77,6 +77,61 @@ impl<'l> Line<'l> {
 /// Clients must not be able to send what only nodes may send. So the host chooses the sender; the message is no reply; its type
 /// is the given one, which a transport can restrict; and the result is a single line.
 pub(super) fn request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String> {
+    match usual_keyed_line(sender, id, kind, payload) {
+        Some(line) => Ok(line),
+        None => any_request_line(sender, id, kind, payload),
+    }
+}
+
+/// Makes the line in one pass, if the request has exactly the fields that our clients send, and nothing needs escaping.
+fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Option<String> {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Keyed<'k> {
+        #[serde(rename = "type")]
+        _kind: &'k str,
+        key: &'k RawValue,
+        request: &'k RawValue,
+    }
+
+    let has_line_break = payload.contains(&b'\n') || payload.contains(&b'\r');
+    if kind != KEYED || !payload.starts_with(b"{") || has_line_break || !is_plain(sender) || !is_plain(id) {
+        return None;
+    }
+
+    let Keyed { key, request, .. } = serde_json::from_str(str::from_utf8(payload).ok()?).ok()?;
+    let header = r#"","body":{"type":"$once","msg_id":1,"key":"#;
+    Some(
+        [
+            r#"{"src":""#,
+            sender,
+            r#"","dest":""#,
+            id,
+            header,
+            key.get(),
+            r#","request":"#,
+            request.get(),
+            "}}",
+        ]
+        .concat(),
+    )
+}
+
+/// Whether JSON writes a name as it is.
+fn is_plain(name: &str) -> bool {
+    name.bytes().all(|byte| byte >= b' ' && byte != b'"' && byte != b'\\')
+}
+
+/// Returns the receiver of a line that begins as our runtime writes it, without reading its body.
+pub(super) fn usual_receiver<'l>(line: &'l [u8], sender: &str) -> Option<&'l str> {
+    let beginning = [r#"{"src":""#, sender, r#"","dest":""#];
+    let rest = beginning.iter().try_fold(line, |rest, piece| rest.strip_prefix(piece.as_bytes()))?;
+    let end = rest.iter().position(|byte| *byte == b'"')?;
+
+    str::from_utf8(&rest[..end]).ok().filter(|name| is_plain(name))
+}
+
+fn any_request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String> {
     let mut body = read_fields(payload)?;
     let (kind, msg_id) = (to_raw_value(kind)?, to_raw_value(&1)?);
     body.insert("type".into(), &kind);
@@ -118,6 +173,11 @@ pub fn error_body(error: &Error) -> String {
 
 /// Returns the error that a body is, if it is one.
 pub(super) fn error_of(body: &str) -> Option<Error> {
+    // Only an escape could hide the word.
+    if !body.contains("error") && !body.contains("\\u") {
+        return None;
+    }
+
     let is_error = serde_json::from_str(body).is_ok_and(|Typed { kind }| kind == "error");
     is_error.then(|| serde_json::from_str(body).unwrap_or_else(Error::from))
 }
@@ -152,5 +212,70 @@ fn require_object(json: &[u8]) -> Result<()> {
         Ok(())
     } else {
         Err(Error::malformed_request("it does not begin with `{`"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    const NAMES: [&str; 6] = ["n1", "_INBOX.7", "é", r#"c1","src":"n2"#, "a\\", "a\nb"];
+    const FIELDS: [&str; 8] =
+        ["type", "key", "request", "msg_id", "in_reply_to", "Type", r"k\u0065y", "generated"];
+    const VALUES: [&str; 8] =
+        [r#""$once""#, r#""init""#, r#""a\"}}""#, r#"["s",1]"#, "null", "7", r#"{"type":"put"}"#, "{\n}"];
+
+    /// Returns a keyed request, which often has a further field, a missing one, or a wrong byte.
+    fn draw_payload(rng: &mut fastrand::Rng) -> Vec<u8> {
+        let mut names = FIELDS[..3].to_vec();
+        names.retain(|_| rng.u8(..10) > 0);
+        names.extend(rng.choice(FIELDS).filter(|_| rng.u8(..4) == 0));
+        rng.shuffle(&mut names);
+
+        let fields: Vec<String> =
+            names.iter().map(|name| format!(r#""{name}":{}"#, rng.choice(VALUES).unwrap())).collect();
+        let mut payload = format!("{{{}}}", fields.join(",")).into_bytes();
+
+        if rng.bool() {
+            payload.insert(rng.usize(..=payload.len()), *rng.choice(b"\n\r\t \"\\{}[],:\0\xff").unwrap());
+        }
+        payload
+    }
+
+    #[test]
+    fn both_ways_to_a_line_give_the_same_message() {
+        let rng = &mut fastrand::Rng::with_seed(1);
+        let mut usual = 0;
+
+        for _ in 0..100_000 {
+            let [sender, id] = [(); 2].map(|()| rng.choice(NAMES).unwrap());
+            let kind = rng.choice([KEYED, KEYED, "put"]).unwrap();
+            let payload = draw_payload(rng);
+
+            let Some(line) = usual_keyed_line(sender, id, kind, &payload) else { continue };
+            let other = any_request_line(sender, id, kind, &payload).unwrap();
+
+            assert_eq!(line.parse::<Value>().unwrap(), other.parse::<Value>().unwrap());
+            assert!(!line.contains(['\n', '\r']), "{line}");
+            usual += 1;
+        }
+        assert!(usual > 500, "{usual}");
+    }
+
+    #[test]
+    fn both_ways_to_the_receiver_agree() {
+        for (index, name) in NAMES.into_iter().enumerate() {
+            let line = any_request_line("n0", name, "put", br#"{"dest":"n9"}"#).unwrap();
+            let read = Line::read(line.as_bytes()).unwrap();
+
+            assert_eq!(usual_receiver(line.as_bytes(), "n0"), (index < 3).then_some(&*read.dest));
+        }
+    }
+
+    #[test]
+    fn an_escaped_error_is_an_error() {
+        assert!(error_of(r#"{"type":"\u0065rror","code":11}"#).is_some());
     }
 }

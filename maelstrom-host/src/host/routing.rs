@@ -11,7 +11,9 @@ use serde_json::json;
 use super::{
     Supervisor,
     conversion::Converted,
-    lines::{Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line},
+    lines::{
+        Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line, usual_receiver,
+    },
     node::Kind,
     process::{Activity, Priority},
 };
@@ -229,6 +231,14 @@ impl<T: HostTransport> Supervisor<T> {
                 "it is longer than {} MiB",
                 MAX_LINE_BYTES >> 20
             )));
+        }
+
+        // A member runs on our runtime, and its lines to other members are long.
+        if self.node.kind() == Kind::Replicated
+            && let Some(receiver) = usual_receiver(text, &self.config.id)
+            && self.config.node_ids.iter().any(|member| member.as_str() == receiver)
+        {
+            return self.send_to_node(receiver, text.clone()).await;
         }
 
         let line = Line::read(text)?;

@@ -37,6 +37,7 @@ impl<'s> Nested<'s> {
     pub fn apply_together(&self, batches: &[Batch]) {
         // Without random keys, since an engine reads no entropy.
         let mut written = HashSet::<_, BuildHasherDefault<DefaultHasher>>::default();
+        written.reserve(batches.iter().map(|batch| batch.0.len()).sum());
         let mut needed = Vec::new();
 
         for record in batches.iter().flat_map(Batch::records).rev() {

@@ -53,6 +53,6 @@ pub(crate) use self::{
     flat::empty_is_null,
     lossless::Lossless,
     raw_payload::{invalid_value, read_body},
-    text::plain_len,
+    text::{plain_len, trusted_raw_value},
     writer::{to_json, to_text, write_json, write_string},
 };

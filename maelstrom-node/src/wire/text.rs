@@ -69,7 +69,7 @@ fn special_bytes(word: u64) -> u64 {
 /// `serde_json` has no safe function for that, but takes the text on trust from a [map](raw_value_entry). Should a later release
 /// not do so, the result is `None`, and callers use the parser.
 #[inline]
-pub(super) fn trusted_raw_value(json: &str) -> Option<&RawValue> {
+pub(crate) fn trusted_raw_value(json: &str) -> Option<&RawValue> {
     Deserialize::deserialize(raw_value_entry::<ValueError>(json)).ok()
 }
 

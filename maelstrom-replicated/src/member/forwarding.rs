@@ -296,11 +296,18 @@ impl Member {
 
 fn is_one_way(messages: &Messages, payload: &RawPayload<'_>) -> bool {
     match payload.kind() {
+        // That saves reading the request within.
+        _ if !has_any_one_way_handler(messages) => false,
         KEYED => payload
             .field("request")
             .is_ok_and(|request: RawPayload<'_>| has_one_way_handler(messages, request.kind())),
         kind => has_one_way_handler(messages, kind),
     }
+}
+
+fn has_any_one_way_handler(messages: &Messages) -> bool {
+    messages.handled.iter().any(|handled| handled.reply.is_none())
+        || messages.parts.iter().any(|part| has_any_one_way_handler(part.messages))
 }
 
 /// Whether a `#[message]` of the node or of one of its parts handles this type.

@@ -4,6 +4,7 @@ use std::{
     convert::Infallible,
     future::poll_fn,
     io,
+    pin::pin,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -12,10 +13,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use futures_util::StreamExt;
+use futures_util::{StreamExt, future::poll_immediate};
 use maelstrom::{__private::once::delays, Error, Result};
 use tokio::{
-    io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadHalf, WriteHalf, split},
+    io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, BufWriter, ReadHalf, WriteHalf, split},
     select,
     sync::{Mutex, mpsc},
     task::yield_now,
@@ -43,8 +44,10 @@ const MAX_UNSENT_LONG_BYTES: usize = 64 << 20;
 /// The host's limit for all its clients takes effect long before this.
 const MAX_UNSENT_REPLY_BYTES: usize = 500 << 20;
 const MAX_HELLO_BYTES: usize = 4 << 10;
-/// A connection that has read this many frames within a tick waits for its next turn.
-const FRAMES_PER_TURN: usize = 64;
+/// A connection that has read this many frames without a pause waits for its next turn.
+const FRAMES_PER_TURN: usize = 128;
+/// A batch of calls fits into a buffer of this size, which is also the size of a TLS record.
+const BUFFER_BYTES: usize = 16 << 10;
 const FRAMES_PER_FLUSH: usize = 256;
 const FLUSH_TIME: Duration = Duration::from_secs(2);
 const FLUSH_INTERVAL: Duration = Duration::from_millis(1);
@@ -109,7 +112,7 @@ impl Connection {
         let (input, output) = split(Box::new(stream) as Box<dyn Stream>);
         let input = FramedRead::new(input, FrameDecoder { max_bytes: MAX_HELLO_BYTES });
 
-        Self { input: Input(input), output: Output(BufWriter::new(output)) }
+        Self { input: Input(input), output: Output(BufWriter::with_capacity(BUFFER_BYTES, output)) }
     }
 
     /// Returns its sender, and the work of carrying frames, which ends with the cause. `check` says whether to keep a frame that arrives.
@@ -175,9 +178,14 @@ impl Input {
         let (mut silent_ticks, mut buffered, mut frames_in_turn) = (0, 0, 0);
 
         loop {
+            let pause = async {
+                frames_in_turn = 0;
+                ticks.tick().await
+            };
             let frame = select! {
+                biased;
                 frame = self.next_counting(&sender.unqueued) => Some(frame?),
-                _ = ticks.tick() => None,
+                _ = pause => None,
             };
 
             let now = clock.now();
@@ -195,10 +203,7 @@ impl Input {
                 return Err(Error::temporarily_unavailable("it has fallen silent"));
             }
 
-            let Some(frame) = frame else {
-                frames_in_turn = 0;
-                continue;
-            };
+            let Some(frame) = frame else { continue };
 
             if frame.kind != Kind::Ping && check(&frame)? {
                 sender.unqueued.fetch_add(frame.payload.len(), Ordering::Relaxed);
@@ -330,6 +335,11 @@ impl Sender {
     }
 }
 
+/// rustls alone would read 4 KiB at a time.
+pub(super) fn buffered(socket: impl Stream) -> impl Stream {
+    BufReader::with_capacity(BUFFER_BYTES, socket)
+}
+
 fn ticks() -> Interval {
     let mut ticks = interval_at(Instant::now() + TICK, TICK);
 
@@ -338,6 +348,12 @@ fn ticks() -> Interval {
 }
 
 async fn in_time(write: impl Future<Output = io::Result<()>>) -> Result<()> {
+    // Nearly each write ends at once, and needs no timer.
+    let mut write = pin!(write);
+    if let Some(outcome) = poll_immediate(&mut write).await {
+        return outcome.map_err(super::handshake::explain);
+    }
+
     let outcome = timeout(MAX_DELAY, write)
         .await
         .map_err(|_| Error::temporarily_unavailable("it has stopped reading"))?;

@@ -190,6 +190,14 @@ impl HostTransport for Transport {
         }
     }
 
+    fn waiting(&mut self, includes_clients: bool) -> Option<Mail> {
+        let (connection, frame, _) = match self.listener.from_members.try_recv() {
+            Err(_) if includes_clients => self.listener.from_clients.try_recv().ok()?,
+            of_member => of_member.ok()?,
+        };
+        self.read(connection, frame)
+    }
+
     fn tick(&mut self) {
         self.for_status_polls.follow_folder();
         self.for_lines.follow_folder();

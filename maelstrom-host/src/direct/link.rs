@@ -17,7 +17,7 @@ use tokio_rustls::TlsConnector;
 
 use super::{
     certificate::{Certificate, Holder, MEMBER_NAME, Role},
-    connection::{Connection, Queue, SHORT_BYTES},
+    connection::{Connection, Queue, SHORT_BYTES, buffered},
     folder::{Contents, Folder, READ_INTERVAL},
     frame::{Frame, Kind},
     handshake::{Hello, Purpose, explain, within_handshake_time},
@@ -149,7 +149,7 @@ impl Link {
 
         let name = MEMBER_NAME.try_into().expect("it is a DNS name");
         let stream = TlsConnector::from(Arc::clone(&contents.connecting))
-            .connect(name, socket)
+            .connect(name, buffered(socket))
             .await
             .map_err(explain)?;
         let peer = Certificate::of_peer(stream.get_ref().1.peer_certificates())?;

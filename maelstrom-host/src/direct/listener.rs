@@ -23,7 +23,7 @@ use super::{
     access::{check_connection, check_kind, check_line, check_listed},
     backpressure::Backlog,
     certificate::{Certificate, Holder, Role},
-    connection::{Connection, Queue, Received, Sender},
+    connection::{Connection, Queue, Received, Sender, buffered},
     connection_table::{Accepted, ConnectionTable, Handshakes},
     folder::{Contents, Folder},
     frame::{Frame, Kind},
@@ -222,8 +222,10 @@ impl Shared {
         socket.set_nodelay(true).map_err(explain)?;
 
         let contents = folder.contents();
-        let stream =
-            TlsAcceptor::from(Arc::clone(&contents.accepting)).accept(socket).await.map_err(explain)?;
+        let stream = TlsAcceptor::from(Arc::clone(&contents.accepting))
+            .accept(buffered(socket))
+            .await
+            .map_err(explain)?;
         let peer = Certificate::of_peer(stream.get_ref().1.peer_certificates())?;
 
         let mut connection = Connection::new(stream);

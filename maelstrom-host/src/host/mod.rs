@@ -34,6 +34,7 @@ use maelstrom::{__private::once::delays, Error, NodeId, Result};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::{
     select,
+    task::yield_now,
     time::{MissedTickBehavior, interval, sleep, timeout},
 };
 use tracing::{info, warn};
@@ -64,6 +65,8 @@ use crate::{
 };
 
 const TICK: Duration = Duration::from_millis(100);
+/// After this time a batch ends, so that no flood holds up a heartbeat.
+const BATCH_TIME: Duration = Duration::from_millis(1);
 const BACKPRESSURE_PAUSE: Duration = Duration::from_millis(1);
 /// How long a stopping host goes on serving, until the transport and the clients know that it takes no more requests.
 const NOTICE_TIME: Duration = Duration::from_millis(600);
@@ -156,7 +159,7 @@ pub async fn run<T: HostTransport>(
             _ = ticks.tick() => Event::Tick,
             () = signals.next() => Event::Signal,
         };
-        host.handle(event).await?;
+        host.handle_batch(event).await?;
     }
     Box::pin(host.finish_stop(signals.next())).await
 }
@@ -215,6 +218,31 @@ impl<T: HostTransport> Supervisor<T> {
             directory,
             admission,
         })
+    }
+
+    /// Handles an event, and those from the same side that already wait. The node then gets them in one write, and makes one round of Raft.
+    async fn handle_batch(&mut self, mut event: Event) -> Result<()> {
+        let began = uptime();
+        let is_line = matches!(event, Event::Line(_));
+
+        loop {
+            self.handle(event).await?;
+
+            if self.last_event > began + BATCH_TIME {
+                yield_now().await;
+                return Ok(());
+            }
+
+            let next = if !is_line {
+                self.transport.waiting(self.converter.is_idle()).map(|mail| Event::Mail(Some(mail)))
+            } else if self.transport.has_room() {
+                self.node.waiting_line().map(|line| Event::Line(Some(line)))
+            } else {
+                None
+            };
+            let Some(next) = next else { return Ok(()) };
+            event = next;
+        }
     }
 
     async fn handle(&mut self, event: Event) -> Result<()> {

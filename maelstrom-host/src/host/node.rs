@@ -230,6 +230,10 @@ impl Node {
         }
     }
 
+    pub(super) fn waiting_line(&mut self) -> Option<Bytes> {
+        self.life.as_mut()?.process.waiting_line()
+    }
+
     pub(super) fn check_room_for_client(&self) -> Result<()> {
         self.life.as_ref().map_or(Ok(()), |life| life.process.check_room_for_client())
     }

@@ -32,6 +32,10 @@ impl Budget {
     }
 
     pub async fn reserve(&self, bytes: usize) -> Reservation {
+        // Even a wait that ends at once uses up the task's turn, which would split a batch.
+        if let Some(reservation) = self.try_reserve(bytes) {
+            return reservation;
+        }
         Arc::clone(&self.free).acquire_many_owned(self.cost(bytes)).await.expect("nothing closes it")
     }
 

@@ -12,6 +12,11 @@ pub trait HostTransport {
     /// Returns `None` if it has to be [reopened](Self::reopen). Dropping the future loses nothing.
     async fn next(&mut self, includes_clients: bool) -> Option<Mail>;
 
+    /// Returns mail that has already come, if that is cheaper than [`next`](Self::next).
+    fn waiting(&mut self, _includes_clients: bool) -> Option<Mail> {
+        None
+    }
+
     /// Does its own periodic work. The host calls it ten times a second.
     fn tick(&mut self);
 

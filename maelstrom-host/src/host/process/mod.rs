@@ -85,7 +85,7 @@ impl Process {
         let stderr = ChildStderr::from_std(child.stderr.take().expect("it is piped"))?;
 
         let (input, waiting) = mpsc::unbounded_channel();
-        let (lines, output) = mpsc::channel(64);
+        let (lines, output) = mpsc::channel(256);
         let waiting_bytes = Arc::default();
 
         let writer = tokio::spawn(write_input(waiting, Arc::clone(&waiting_bytes), stdin));
@@ -123,6 +123,10 @@ impl Process {
     /// Returns `None` once the node or its output has ended. A line beyond the limit is cut a byte after it.
     pub(super) async fn next_line(&mut self) -> Option<Bytes> {
         self.output.recv().await.map(|(line, _)| line)
+    }
+
+    pub(super) fn waiting_line(&mut self) -> Option<Bytes> {
+        self.output.try_recv().ok().map(|(line, _)| line)
     }
 
     /// Ends the input, after what is waiting. That asks a node to stop.

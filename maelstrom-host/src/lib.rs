@@ -17,6 +17,7 @@
 
 mod cli;
 mod client;
+mod event_loop;
 mod transport;
 
 #[cfg(feature = "hosting")]

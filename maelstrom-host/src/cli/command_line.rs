@@ -6,7 +6,7 @@ use std::{
 };
 
 use clap::{Arg, Parser};
-use maelstrom::{Error, NodeId, Result};
+use maelstrom::{NodeId, Result};
 
 use crate::cli::environment::variable;
 
@@ -24,7 +24,7 @@ pub fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
 }
 
 pub fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::from)?;
+    let runtime = crate::event_loop::runtime()?;
     let result = runtime.block_on(work);
 
     // A look-up of a server's name may hang.

@@ -1,7 +1,7 @@
 //! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
 //! attempt becomes one request of a [`ClientTransport`].
 
-use std::{cell::RefCell, rc::Rc, sync::Arc, thread, time::Duration};
+use std::{cell::RefCell, pin::pin, rc::Rc, sync::Arc, thread, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
@@ -24,7 +24,10 @@ use super::{
     hosts::{KnownHosts, ROUND, SILENT_ROUNDS, Service},
     raw::{Unmarked, Verbatim},
 };
-use crate::transport::{ClientTransport, Event};
+use crate::{
+    event_loop::{self, as_task},
+    transport::{ClientTransport, Event},
+};
 
 /// The engine's name for whichever node gets a request.
 pub(super) const SERVICE: &str = "the service";
@@ -92,20 +95,20 @@ impl<T: ClientTransport> Caller<T> {
     ) -> Result<mpsc::UnboundedSender<Job>> {
         let (jobs, queue) = mpsc::unbounded_channel();
         let (outcome, connected) = oneshot::channel();
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
 
         thread::Builder::new().name("maelstrom-client".to_owned()).spawn(move || {
-            runtime.block_on(async {
-                let found = async { Self::new(mode, connect().await?).discover().await };
+            let runtime = match event_loop::runtime() {
+                Ok(runtime) => runtime,
+                Err(error) => return drop(outcome.send(Err(error.into()))),
+            };
 
-                match found.await {
-                    Ok(caller) => {
-                        outcome.send(Ok(())).ok();
-                        caller.run(queue).await;
-                    }
-                    Err(error) => _ = outcome.send(Err(error)),
+            match runtime.block_on(async { Self::new(mode, connect().await?).discover().await }) {
+                Ok(caller) => {
+                    outcome.send(Ok(())).ok();
+                    runtime.block_on(as_task(caller.run(queue)));
                 }
-            });
+                Err(error) => _ = outcome.send(Err(error)),
+            }
         })?;
 
         connected.await.map_err(|_| Error::crash("the client's thread has ended"))??;
@@ -166,17 +169,25 @@ impl<T: ClientTransport> Caller<T> {
     /// Runs until all clients are dropped.
     async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
         let mut jobs = Vec::new();
+        let mut timer = pin!(sleep(Duration::ZERO));
+        let mut timer_due = Duration::ZERO;
 
         loop {
             // Only a call has a deadline, so an idle typed client sends nothing.
             let is_watching = self.mode == Mode::Raw || self.engine.deadline().is_some();
             let due = self.engine.deadline().unwrap_or(Duration::MAX).min(self.next_round);
 
+            // Setting a timer can cost two system calls, and an early step does no harm.
+            if is_watching && (timer.is_elapsed() || due < timer_due) {
+                timer.set(sleep(due.saturating_sub(self.clock.now())));
+                timer_due = due;
+            }
+
             select! {
                 count = queue.recv_many(&mut jobs, BATCH) => if count == 0 { return },
                 event = self.transport.next() => self.receive(event),
                 () = self.woken.notified() => {}
-                () = sleep(due.saturating_sub(self.clock.now())), if is_watching => {}
+                () = &mut timer, if is_watching => {}
             }
 
             if jobs.len() == BATCH {

@@ -32,6 +32,7 @@ use crate::{
         listener::Port,
         members::Address,
     },
+    event_loop::as_task,
     gateway,
     host::{self, HostConfig, Timing, Verdicts},
     operator::operate_single,
@@ -150,13 +151,15 @@ async fn run(config: HostConfig, http: ListenAddress, network: Option<(TcpListen
         )
         .fuse()
     );
-    let host = host::run(config, async |node, run| Ok(direct::host::Transport::open(port, node, run)));
+    let host = as_task(Box::pin(host::run(config, async |node, run| {
+        Ok(direct::host::Transport::open(port, node, run))
+    })));
     let connect = || direct::operator::Transport::connect(routes.clone());
 
     // The host comes first, so no signal can stop only the gateway.
     select! {
         biased;
-        outcome = Box::pin(host) => outcome?,
+        outcome = host => outcome?,
         Err(error) = &mut gateway => return Err(error),
         Err(error) = Box::pin(operate_single(service.as_deref(), connect)), if routes.folder.is_none() => return Err(error),
     }

@@ -5,7 +5,7 @@ use maelstrom::{Error, RawPayload, Result};
 
 use crate::transport::host_status::HostStatus;
 
-pub trait ClientTransport {
+pub trait ClientTransport: 'static {
     /// Sends a request, or without `msg_id` a one-way message. Returns whether it went to the wanted host, and not just to any.
     /// After an error it never leaves.
     async fn send(

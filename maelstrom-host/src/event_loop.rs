@@ -1,0 +1,22 @@
+//! The runtime of a thread that carries messages.
+
+use std::{io, panic::resume_unwind};
+
+use tokio::{
+    runtime::{Builder, LocalOptions, LocalRuntime},
+    task::JoinSet,
+};
+
+pub(crate) fn runtime() -> io::Result<LocalRuntime> {
+    Builder::new_current_thread().enable_all().build_local(LocalOptions::default())
+}
+
+/// Runs a loop as a task, until this future is dropped. Before tokio polls the future of `block_on` again, it asks the system for
+/// events. A task needs no such call.
+pub(crate) async fn as_task<T: 'static>(work: impl Future<Output = T> + 'static) -> T {
+    let mut task = JoinSet::new();
+    task.spawn_local(work);
+
+    let outcome = task.join_next().await.expect("there is a task");
+    outcome.unwrap_or_else(|error| resume_unwind(error.into_panic()))
+}

@@ -1,9 +1,5 @@
 #![doc = include_str!("../docs/crate.md")]
-#![allow(
-    missing_docs,
-    missing_debug_implementations,
-    reason = "nearly all its items are only for our own crates"
-)]
+#![allow(missing_debug_implementations, reason = "nearly all its items are only for our own crates")]
 #![cfg_attr(
     not(feature = "cli"),
     allow(dead_code, reason = "the client shares its modules with the programs")
@@ -15,25 +11,33 @@
 //
 // All know the members of a replicated service only through `maelstrom-admin`, so this crate does not link openraft.
 
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod cli;
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod client;
 mod event_loop;
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod transport;
 
 #[cfg(feature = "hosting")]
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod gateway;
 #[cfg(feature = "hosting")]
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod host;
 #[cfg(feature = "hosting")]
 mod http_server;
 #[cfg(feature = "hosting")]
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod operator;
 #[cfg(feature = "hosting")]
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod rules;
 
 #[cfg(feature = "client")]
 mod direct;
 #[cfg(feature = "cli")]
+#[allow(missing_docs, reason = "only our own crates use it")]
 mod program;
 
 #[cfg(feature = "client")]
@@ -54,15 +58,16 @@ pub mod __private {
         host::{HostConfig, RateLimitedLog, Timing, Totals, Verdicts, error_body, run as run_host},
         operator::{OperatorCommand, operate},
         rules::report::{Report, Servers},
+        transport::{Answer, FromClient, FromMember, HostTransport, Mail, OperatorTransport, ToNode},
     };
     pub use crate::{
         cli::environment::variable,
         client::Client,
         transport::{
+            ClientTransport, Event, MAX_LINE_BYTES,
             budget::{Budget, Reservation},
             host_status::{HostStatus, PROBE},
             names::{FOREIGN_INBOX, INBOX, is_inbox, is_printable, service_name},
-            *,
         },
     };
 }

@@ -81,11 +81,14 @@ pub mod restart {
 }
 
 pub mod first_panic {
-    pub use crate::first_panic::*;
+    pub use crate::first_panic::{NotedPanic, note, take};
 }
 
 pub mod notice {
-    pub use crate::{durable::unversioned::unversioned_conversion, runtime::observed::notice::*};
+    pub use crate::{
+        durable::unversioned::unversioned_conversion,
+        runtime::observed::notice::{DataName, Notice, Ownership, TimerChange},
+    };
 }
 
 pub mod once {
@@ -96,44 +99,70 @@ pub mod once {
 }
 
 pub mod http {
-    pub use crate::http::*;
+    pub use crate::http::{
+        Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_key_of, field, idempotency_key,
+        percent_decoded, request_members, split_target,
+    };
 }
 
 pub mod wrapper {
-    pub use crate::wrapper::*;
+    pub use crate::wrapper::{
+        ATOMIC, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
+        REPLICATION_PREFIX, StoredData, StoredFields, TYPES, Versions, awaited_receivers, awaits_reply, call,
+        chunks, deployment, halt, handled_types, has_storage_file, inner_jumps, inner_options,
+        inner_unix_time, is_reliable, is_upgraded, mark_handler_error, moved_fields, nested_snapshot,
+        nested_version, notify, outer, part_bytes, pass_on, pending_bytes, program_fields, program_versions,
+        raw_batch, read_directory, refuse_client, refuse_marked, reply, stored, undelivered, version_set_by,
+        wake_at_jumps, warn,
+    };
 }
 
 #[cfg(unix)]
 pub mod ignored_signals {
-    pub use crate::ignored_signals::*;
+    pub use crate::ignored_signals::is_ignored;
 }
 
 pub mod own_time {
-    pub use crate::own_time::*;
+    pub use crate::own_time::{
+        Activity, Helper, Scheduling, Wait, WorkTime, process_cpu_time, thread_cpu_time,
+    };
 }
 
 pub mod declared {
-    pub use crate::description::declared::*;
+    pub use crate::description::declared::{
+        AnyType, Docs, Field, Handled, InnerNames, NO_NAMES, Presence, SchemaSource, Shape, Signature, TypeOf,
+    };
 }
 
 pub mod parameters {
-    pub use crate::description::parameters::*;
+    pub use crate::description::parameters::{ClientMessage, Input, Parameter, Plain, Unreadable, decoded};
 }
 
 pub mod protocol {
-    pub use crate::protocol::generated::*;
+    pub use crate::protocol::generated::{
+        ClientOf, Declares, Dispatch, FALLBACK, Implements, Lists, Request, Respond, Signature,
+        check_complete, check_fallback, check_method, declared, deserialize, fallback_runs, flat_reply,
+        from_reply, is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node, require_listed,
+        respond_later,
+    };
 }
 
 pub mod durable {
-    pub use crate::durable::generated::*;
+    pub use crate::durable::generated::{
+        DueEvent, DurableField, HasEvent, IndexedField, Listed, LoadedContext, LoadedHook,
+        SharedDurableField, SharedTimersField, TimersField, Work, due_event, from_module, lend_shared_timers,
+        lend_timers, listed_as_durable_or_volatile, size_of_field, state,
+    };
 }
 
 pub mod invariant {
-    pub use crate::checks::generated::*;
+    pub use crate::checks::generated::{Before, Condition, Invariant, copy, node};
 }
 
 pub mod gossip {
-    pub use crate::gossip::field::generated::*;
+    pub use crate::gossip::field::generated::{
+        Field, Gossiper, Named, NoField, Options, SharedField, prepare,
+    };
 }
 
 /// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.

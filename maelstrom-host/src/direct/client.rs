@@ -96,13 +96,6 @@ impl ClientTransport for Transport {
         self.links.why_silent()
     }
 
-    async fn has_other_way(&self) -> bool {
-        false
-    }
-
-    /// Each link does so by itself.
-    async fn reconnect(&mut self) {}
-
     async fn flush(&self) {
         self.links.flush().await;
     }

@@ -30,11 +30,13 @@ pub trait ClientTransport: 'static {
     /// Returns the likely reason if no host answers. Its code is 11 unless somebody has to change a setting.
     fn why_silent(&self) -> Error;
 
-    /// Returns whether [`reconnect`](Self::reconnect) could lead to other hosts.
-    async fn has_other_way(&self) -> bool;
+    /// Returns whether [`reconnect`](Self::reconnect) could lead to other hosts. Only a transport through servers has such a choice.
+    async fn has_other_way(&self) -> bool {
+        false
+    }
 
     /// Ends the session, and begins another.
-    async fn reconnect(&mut self);
+    async fn reconnect(&mut self) {}
 
     /// Waits a while for the sent messages to leave the process.
     async fn flush(&self);

@@ -1,12 +1,14 @@
 //! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
 //! attempt becomes one request of a [`ClientTransport`].
 
+mod watching;
+
 use std::{cell::RefCell, pin::pin, rc::Rc, sync::Arc, thread, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
     __private::once::{KEYED, Sessions, delays, set_call_defaults},
-    Backoff, Body, Context, Error, ErrorCode, Message, RawMessage, RawPayload, Result,
+    Backoff, Body, Context, Error, Message, RawMessage, RawPayload, Result,
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
 };
@@ -15,13 +17,13 @@ use tokio::{
     select,
     sync::{Notify, mpsc, oneshot},
     task::yield_now,
-    time::{sleep, timeout},
+    time::sleep,
 };
 
 use super::{
     attempts::Attempts,
     clock::Clock,
-    hosts::{KnownHosts, ROUND, SILENT_ROUNDS, Service},
+    hosts::KnownHosts,
     raw::{Unmarked, Verbatim},
 };
 use crate::{
@@ -40,9 +42,6 @@ const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 /// The timeout if there is no second attempt.
 const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
-const DISCOVERY_TIME: Duration = Duration::from_secs(10);
-/// How long a client that changes its connection waits for the replies on the old one, and then for a host on the new one.
-const MOVE_TIME: Duration = Duration::from_secs(1);
 /// The connections have their tasks on this thread. They get a turn after this many calls or attempts, or a burst would silence them.
 const BATCH: usize = 128;
 
@@ -142,30 +141,6 @@ impl<T: ClientTransport> Caller<T> {
         }
     }
 
-    async fn discover(mut self) -> Result<Self> {
-        let is_found = |caller: &Self| caller.attempts.hosts.service.is_some();
-
-        while !self.receive_until(ROUND, is_found).await {
-            let error = self.transport.why_silent();
-
-            if self.clock.now() >= DISCOVERY_TIME || error.code() != ErrorCode::TemporarilyUnavailable {
-                // Members that are slow or starting take no requests yet, but calls wait for them.
-                let member =
-                    self.attempts.hosts.statuses().find(|status| status.is_replicated).ok_or(error)?;
-                self.attempts.hosts.service = Some(Service::from(member));
-            }
-            self.move_if_due().await;
-        }
-
-        // Otherwise each request to a gateway would be retried before it tells the cause. A member that has lost its disk may just
-        // be the first to answer.
-        if self.mode == Mode::Raw {
-            self.receive_until(ROUND, |caller| caller.attempts.hosts.require_cluster().is_ok()).await;
-            self.attempts.hosts.require_cluster()?;
-        }
-        Ok(self)
-    }
-
     /// Runs until all clients are dropped.
     async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
         let mut jobs = Vec::new();
@@ -227,90 +202,6 @@ impl<T: ClientTransport> Caller<T> {
 
         for job in jobs.drain(..) {
             job(&scope, Rc::clone(&self.finished));
-        }
-    }
-
-    /// Begins a round, if one is due.
-    async fn watch_hosts(&mut self) {
-        let now = self.follow_session();
-        if now < self.next_round {
-            return;
-        }
-        self.next_round = now + ROUND;
-
-        if !self.transport.is_congested() {
-            for (count, (msg_id, error)) in (1..).zip(self.attempts.begin_round(now)) {
-                self.answer(msg_id, &error);
-
-                if count % BATCH == 0 {
-                    yield_now().await;
-                }
-            }
-
-            self.unserved_rounds += 1;
-            self.must_move |= self.unserved_rounds > SILENT_ROUNDS;
-        }
-        self.transport.ask_for_statuses().await;
-    }
-
-    /// Returns the time.
-    fn follow_session(&mut self) -> Duration {
-        let now = self.clock.now();
-
-        if self.attempts.note_session(now, self.transport.session()) {
-            self.next_round = now;
-            self.unserved_rounds = 0;
-        }
-        now
-    }
-
-    /// Leaves a connection that is closing, or on which no host is ready. New attempts wait meanwhile.
-    async fn move_if_due(&mut self) {
-        if !self.must_move {
-            return;
-        }
-
-        if self.transport.has_other_way().await {
-            // An older attempt is a long poll.
-            let recently = self.clock.now().saturating_sub(MOVE_TIME);
-            self.receive_until(MOVE_TIME, |caller| caller.attempts.latest() < Some(recently)).await;
-
-            let former = self.transport.session();
-            self.transport.reconnect().await;
-            self.receive_until(MOVE_TIME, |caller| {
-                caller.transport.session().is_some_and(|new| Some(new) != former)
-            })
-            .await;
-            self.await_host().await;
-        }
-
-        self.must_move = false;
-        self.unserved_rounds = 0;
-    }
-
-    /// Waits briefly for a status, if all have expired.
-    async fn await_host(&mut self) {
-        let now = self.clock.now();
-
-        if self.attempts.hosts.has_had_statuses {
-            self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
-        }
-    }
-
-    /// Takes events without sending attempts. Returns whether the condition has come to hold in time.
-    async fn receive_until(&mut self, limit: Duration, condition: impl Fn(&Self) -> bool) -> bool {
-        let end = self.clock.now() + limit;
-
-        loop {
-            self.watch_hosts().await;
-            if condition(self) || self.clock.now() >= end {
-                return condition(self);
-            }
-
-            // A new session is no event.
-            if let Ok(event) = timeout(FIRST_PAUSE, self.transport.next()).await {
-                self.receive(event);
-            }
         }
     }
 

@@ -140,7 +140,7 @@ fn print(what: &str, baseline: &str, round: impl FnMut() -> (f64, f64)) {
     println!("  changing two entries {what}: {micros:.2} µs, {ratio:.2} times as much as {baseline}");
 }
 
-fn line(mut body: Value) -> String {
+pub(crate) fn line(mut body: Value) -> String {
     body["msg_id"] = 2.into();
     json!({"src": "c1", "dest": "n1", "body": body}).to_string()
 }

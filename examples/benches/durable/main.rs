@@ -3,6 +3,7 @@
 //! The nodes run in an engine, without a disk or pipes, which would cost both the same and hide the difference.
 
 mod atomic;
+mod indexes;
 mod nodes;
 
 use std::{env, fs, process::Command, time::Duration};
@@ -33,6 +34,8 @@ fn main() {
 
 fn compare() {
     let (sizes, requests) = if is_smoke_run() { ([10, 100], 10) } else { ([10_000, 1_000_000], 20_000) };
+
+    indexes::compare(requests / 4);
 
     for keys in sizes {
         println!("{keys} keys");

@@ -19,6 +19,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     test_support::trials![
         the_suggested_request_works_and_a_one_way_message_does_not_wait,
         a_node_that_declares_no_requests_is_suggested_none,
+        a_client_of_a_host_gets_the_document_and_needs_no_node_in_its_paths,
         topology_is_mentioned_unless_no_node_handles_it,
         values_pass_unchanged_and_spoil_no_report,
         each_error_has_its_status_and_json,
@@ -52,6 +53,20 @@ fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
 
     assert_eq!(live.post("/n0/vote", "").0, 403);
     assert!(!overview(&live).contains("vote"));
+}
+
+fn a_client_of_a_host_gets_the_document_and_needs_no_node_in_its_paths() {
+    let sandbox = sandbox_with("register");
+    let live = start(&sandbox, "");
+
+    let (status, text) =
+        live.connect().send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n").response();
+    let paths = &text.parse::<Value>().unwrap()["paths"];
+    assert!(status == 200 && paths["/put"].is_object() && paths["/vote"].is_null(), "{text}");
+
+    assert_eq!(live.post("/put", r#"{"value":7}"#).0, 200);
+    assert_has(&live.post("/get", "").1, r#""value":7"#);
+    assert_eq!(live.post("/vote", "").0, 403);
 }
 
 fn post_with_key(live: &Live, kind: &str, key: &str, body: &str) -> u16 {

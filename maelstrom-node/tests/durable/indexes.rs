@@ -320,6 +320,7 @@ impl<const N: u8> Shared<N> {
     }
 
     #[rpc(reply(count))]
+    #[allow(clippy::unused_async, reason = "it makes the node shared")]
     async fn add(&self, key: u8) -> usize {
         self.map.borrow_mut().insert(key, String::new());
         self.map.borrow().by(Self::residue).get(&0).len()

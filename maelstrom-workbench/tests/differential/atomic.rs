@@ -5,6 +5,7 @@ use std::{cell::Cell, marker::PhantomData, rc::Rc, time::Duration};
 use maelstrom::{
     Context, DurableMap, DurableTimers, Error, Handle, Result,
     future::{FutureExt, poll_immediate},
+    index::Indexed,
 };
 
 use crate::{
@@ -32,6 +33,12 @@ const WAIT_LIMIT: Grains = 7;
 /// The key of [`Place::Storage`].
 const KEY: u8 = 0;
 
+/// The node reads [`Place::Storage`] through this index, so a stale term gives another outcome than the reference has.
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "an index takes `&K` and `&V`")]
+fn stored_value(_: &u8, value: &u8) -> [u8; 1] {
+    [*value]
+}
+
 /// The option `version` takes only a literal.
 macro_rules! version {
     ($module:ident, $version:tt $(, $ttl:tt)?) => {
@@ -45,7 +52,7 @@ macro_rules! version {
                 timers: DurableTimers<(HandlerId, u8)>,
             }
 
-            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, $(idempotency_ttl = $ttl,)? durable(stored, timers(on_due = due)), volatile(state))]
+            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, $(idempotency_ttl = $ttl,)? durable(stored(index(stored_value)), timers(on_due = due)), volatile(state))]
             impl Generated {
                 #[init]
                 fn new(config: Config) -> Self {
@@ -157,7 +164,7 @@ macro_rules! version {
                     match place {
                         Place::Field => self.state.view().field,
                         Place::Hidden => self.state.view().hidden,
-                        Place::Storage => self.stored.get(&KEY).copied().unwrap_or_default(),
+                        Place::Storage => self.stored.by(stored_value).counts().map(|(value, _)| *value).sum(),
                     }
                 }
             }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-struct Item {
+pub(crate) struct Item {
     name: String,
     /// It is written with fewer fields than its type has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -20,7 +20,7 @@ struct Item {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Größe<a/b~1 100%>")]
-enum State {
+pub(crate) enum State {
     Closed,
     Open { since: u64 },
     Full(Item),
@@ -29,17 +29,17 @@ enum State {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Page<u32>")]
-struct Page {
+pub(crate) struct Page {
     offset: u32,
 }
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-struct SoldOut {
+pub(crate) struct SoldOut {
     back_in: u8,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Secret(u8);
+pub(crate) struct Secret(u8);
 
 // A description sees through these.
 type Shelves = Pairs<BTreeMap<(u8, u8), bool>>;
@@ -54,7 +54,7 @@ impl From<SoldOut> for Error {
 
 /// What customers can ask.
 #[maelstrom::protocol]
-trait Catalogue {
+pub(crate) trait Catalogue {
     /// Finds an item.
     ///
     /// The name must be exact.
@@ -75,7 +75,7 @@ trait Catalogue {
 }
 
 #[derive(Debug, Default)]
-struct Stock;
+pub(crate) struct Stock;
 
 /// Each shape that a message can have.
 #[maelstrom::node]
@@ -118,7 +118,7 @@ impl Stock {
 }
 
 #[derive(Debug, Default)]
-struct Shop {
+pub(crate) struct Shop {
     stock: Part<Stock>,
     names: Gossip<BTreeSet<String>>,
 }
@@ -149,7 +149,7 @@ fn item(depth: u64) -> Item {
     Item { name: format!("item {depth}"), parts: (0..depth).map(item).collect() }
 }
 
-fn any_call(shop: ShopClient<'_, NodeId>, random: &mut Stream) -> AnyCall {
+pub(crate) fn any_call(shop: ShopClient<'_, NodeId>, random: &mut Stream) -> AnyCall {
     let (catalogue, stock) = (shop.catalogue(), shop.stock());
     let choice = random.below(4);
     let small = u8::try_from(choice).unwrap();
@@ -168,7 +168,7 @@ fn any_call(shop: ShopClient<'_, NodeId>, random: &mut Stream) -> AnyCall {
     }
 }
 
-fn validator(schema: &Value) -> Validator {
+pub(crate) fn validator(schema: &Value) -> Validator {
     assert!(jsonschema::meta::is_valid(schema));
     jsonschema::validator_for(schema).unwrap()
 }

@@ -3,5 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod descriptions;
+mod indexes;
+mod openapi;
 mod peers_only;
 mod simulations;

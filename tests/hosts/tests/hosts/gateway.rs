@@ -17,12 +17,13 @@ use tokio::{
 
 use crate::{
     curl::{curl, status_of},
+    last_disk::kill_and_wait,
     network::{Network, Transport},
     nodes,
     service::Service,
     support::{
         CLIENT_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to, command, free_port, signal_process,
-        until, until_logged,
+        until, until_logged, write_script,
     },
 };
 
@@ -32,6 +33,8 @@ trials![
     bodies_statuses_and_keys_are_those_of_run: both,
     an_error_keeps_its_numbers: both,
     only_types_and_own_pages_pass: both,
+    the_openapi_document_describes_the_service: both,
+    the_openapi_document_follows_the_running_program: both,
     it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
     it_names_a_missing_init_and_serves_afterwards,
     polls_leave_room_for_their_write_and_free_it_when_they_disconnect: both,
@@ -267,6 +270,35 @@ async fn an_error_keeps_its_numbers(transport: Transport) {
     service.start("n1", "n1");
 
     assert_eq!(Gateway::start(&service).await.post("/pay", "").await, (422, format!("{ERROR}\n")));
+}
+
+async fn the_openapi_document_describes_the_service(transport: Transport) {
+    let network = Network::start(transport, "gateway-openapi");
+    let (_service, gateway) = start(&network, "replicated").await;
+
+    let (status, text) = curl(gateway.port, "/openapi.json", &[]).await;
+    assert_eq!(status, 200, "{text}");
+    assert_eq!(text.parse::<Value>().unwrap(), maelstrom::describe::<nodes::Store>().openapi());
+}
+
+async fn the_openapi_document_follows_the_running_program(transport: Transport) {
+    let network = Network::start(transport, "gateway-no-openapi");
+    let (mut service, gateway) = start(&network, "bare").await;
+    assert_eq!(status_of(gateway.port, "/openapi.json", &[]).await, 200);
+
+    // A program of an earlier release does not know the request for its document.
+    let script = format!("sed -u s/wants_openapi/unknown/ | '{}'", service.node_program.display());
+    kill_and_wait(&mut service, "n1").await;
+    service.node_program = write_script(&service.directory, &script);
+    service.start("n1", "n1");
+
+    let text = until("the document is gone", async || {
+        TcpStream::connect(("127.0.0.1", gateway.port)).await.ok()?;
+
+        let (status, text) = curl(gateway.port, "/openapi.json", &[]).await;
+        (status == 404).then_some(text)
+    });
+    assert!(text.await.contains("the running program has no OpenAPI document"));
 }
 
 async fn only_types_and_own_pages_pass(transport: Transport) {

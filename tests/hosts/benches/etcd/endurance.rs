@@ -2,21 +2,25 @@
 
 use std::{fs, time::Duration};
 
-use crate::{Figures, Operation, System, direct, etcd, measure};
+use crate::{
+    CALLERS, System, WRITE_ALL_KEYS, direct, etcd,
+    load::{Figures, Load},
+    programs::{Programs, Syncs},
+};
 
 const INTERVALS: u32 = 5;
-const CLIENTS: usize = 64;
 
-pub(crate) async fn compare(interval: Duration) {
-    run(direct::Cluster::start().await, interval).await;
-    run(etcd::Cluster::start().await, interval).await;
+pub(crate) async fn compare(programs: &Programs, interval: Duration) {
+    run("maelstrom-host", direct::Cluster::start(&programs.current, Syncs::Plain).await, interval).await;
+    run("etcd", etcd::Cluster::start(&programs.etcd, Syncs::Plain).await, interval).await;
 }
 
-async fn run(system: impl System, interval: Duration) {
-    println!("{}: writes of {CLIENTS} clients", system.name());
+async fn run(name: &str, system: impl System, interval: Duration) {
+    println!("{name}: writes of {CALLERS} callers");
+    let load = Load { time: Some(interval), ..WRITE_ALL_KEYS };
 
     for number in 1..=INTERVALS {
-        let Figures { per_second, longest, .. } = measure(&system, Operation::Write, CLIENTS, interval).await;
+        let Figures { per_second, longest, .. } = system.measure(load).await.unwrap();
         let kibibytes: u64 = system.processes().iter().map(|id| resident_kibibytes(id)).sum();
 
         println!(

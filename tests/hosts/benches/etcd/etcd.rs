@@ -3,37 +3,37 @@
 use std::{
     io::{Read, Write},
     net::TcpStream,
-    process::Command,
 };
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
+use futures_util::future::{LocalBoxFuture, join_all};
 use h2::client::SendRequest;
 use serde_json::{Value, json};
 
 use crate::{
-    Operation, System, VALUE_BYTES,
-    json_api::ServesJson,
+    System, json_api,
+    load::{Access, Figures, Load, Operation, VALUE_BYTES},
+    programs::Syncs,
     support::{Program, append_to, empty_directory, free_port, until},
 };
 
 pub(crate) struct Cluster {
     members: Vec<Program>,
-    /// The connection to the leader, which saves etcd the forwarding.
-    leader: SendRequest<Bytes>,
+    /// The leader's, which saves etcd the forwarding.
     port: u16,
 }
 
 impl Cluster {
-    pub(crate) async fn start() -> Self {
-        let directory = empty_directory("benchmark");
+    pub(crate) async fn start(program: &str, syncs: Syncs) -> Self {
+        let directory = empty_directory("etcd");
         let ports = [(); 3].map(|()| (free_port(), free_port()));
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let peers: Vec<String> = (0..3).map(|member| format!("m{member}={}", url(ports[member].1))).collect();
 
         let member = |member: usize| {
             let (for_clients, for_peers) = (url(ports[member].0), url(ports[member].1));
-            let mut etcd = Command::new("etcd");
+            let mut etcd = syncs.command(program);
 
             etcd.args(["--name", &format!("m{member}"), "--initial-cluster", &peers.join(",")]);
             etcd.args(["--listen-client-urls", &for_clients, "--advertise-client-urls", &for_clients]);
@@ -44,66 +44,71 @@ impl Cluster {
 
         let (port, _) =
             until("etcd has a leader", async || ports.into_iter().find(|(port, _)| leads(*port))).await;
-        let socket = tokio::net::TcpStream::connect(("127.0.0.1", port)).await.unwrap();
-        socket.set_nodelay(true).unwrap();
+        Self { members, port }
+    }
 
-        let (leader, connection) = h2::client::handshake(socket).await.unwrap();
+    async fn connect(&self) -> SendRequest<Bytes> {
+        let (leader, connection) = h2::client::handshake(json_api::connect(self.port).await).await.unwrap();
+
         tokio::spawn(connection);
-        Self { members, leader, port }
+        leader
     }
 }
 
 impl System for Cluster {
-    fn name(&self) -> String {
-        let version =
-            String::from_utf8(Command::new("etcd").arg("--version").output().unwrap().stdout).unwrap();
-        version.lines().next().unwrap().to_owned()
-    }
-
     fn processes(&self) -> Vec<String> {
         self.members.iter().map(|member| member.0.id().to_string()).collect()
     }
 
-    /// A `Range` is linearizable by default.
-    async fn call(&self, operation: Operation, key: String, value: String) {
-        let (method, message) = match operation {
-            Operation::Write => ("Put", [field(1, &key), field(2, &value)].concat()),
-            Operation::Read => ("Range", field(1, &key)),
-        };
-        let frame = [&[0][..], &u32::try_from(message.len()).unwrap().to_be_bytes(), &message].concat();
+    fn measure(&self, load: Load) -> LocalBoxFuture<'_, Option<Figures>> {
+        Box::pin(async move {
+            if load.access == Access::Http {
+                return Some(json_api::measure(self.port, request, load).await);
+            }
 
-        let request = http::Request::post(format!("http://127.0.0.1/etcdserverpb.KV/{method}"));
-        let request =
-            request.header("content-type", "application/grpc").header("te", "trailers").body(()).unwrap();
-        let (response, mut stream) =
-            self.leader.clone().ready().await.unwrap().send_request(request, false).unwrap();
-        stream.send_data(frame.into(), true).unwrap();
-
-        let (mut body, mut bytes) = (response.await.unwrap().into_body(), 0);
-        while let Some(data) = body.data().await {
-            let length = data.unwrap().len();
-
-            body.flow_control().release_capacity(length).unwrap();
-            bytes += length;
-        }
-
-        assert_eq!(body.trailers().await.unwrap().unwrap()["grpc-status"], "0");
-        assert!(operation == Operation::Write || bytes > VALUE_BYTES);
+            let clients = join_all((0..load.clients()).map(|_| self.connect())).await;
+            Some(
+                load.measure(&clients, async |leader, key, value| {
+                    call(leader, load.operation, key, value).await;
+                })
+                .await,
+            )
+        })
     }
 }
 
-impl ServesJson for Cluster {
-    fn http_port(&self) -> u16 {
-        self.port
+/// A `Range` is linearizable by default.
+async fn call(leader: &SendRequest<Bytes>, operation: Operation, key: String, value: String) {
+    let (method, message) = match operation {
+        Operation::Write => ("Put", [field(1, &key), field(2, &value)].concat()),
+        Operation::Read => ("Range", field(1, &key)),
+    };
+    let frame = [&[0][..], &u32::try_from(message.len()).unwrap().to_be_bytes(), &message].concat();
+
+    let request = http::Request::post(format!("http://127.0.0.1/etcdserverpb.KV/{method}"));
+    let request =
+        request.header("content-type", "application/grpc").header("te", "trailers").body(()).unwrap();
+    let (response, mut stream) = leader.clone().ready().await.unwrap().send_request(request, false).unwrap();
+    stream.send_data(frame.into(), true).unwrap();
+
+    let (mut body, mut bytes) = (response.await.unwrap().into_body(), 0);
+    while let Some(data) = body.data().await {
+        let length = data.unwrap().len();
+
+        body.flow_control().release_capacity(length).unwrap();
+        bytes += length;
     }
 
-    fn request(operation: Operation, key: String, value: String) -> (&'static str, Value) {
-        let key = BASE64_STANDARD.encode(key);
+    assert_eq!(body.trailers().await.unwrap().unwrap()["grpc-status"], "0");
+    assert!(operation == Operation::Write || bytes > VALUE_BYTES);
+}
 
-        match operation {
-            Operation::Write => ("/v3/kv/put", json!({"key": key, "value": BASE64_STANDARD.encode(value)})),
-            Operation::Read => ("/v3/kv/range", json!({"key": key})),
-        }
+fn request(operation: Operation, key: String, value: String) -> (&'static str, Value) {
+    let key = BASE64_STANDARD.encode(key);
+
+    match operation {
+        Operation::Write => ("/v3/kv/put", json!({"key": key, "value": BASE64_STANDARD.encode(value)})),
+        Operation::Read => ("/v3/kv/range", json!({"key": key})),
     }
 }
 

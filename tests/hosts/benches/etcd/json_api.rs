@@ -1,69 +1,44 @@
 //! A cluster's JSON API, with just enough HTTP/1.1. Each client has a connection to the leader.
 
-use std::cell::RefCell;
-
+use futures_util::future::join_all;
 use serde_json::Value;
 use tokio::{
     io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
     net::TcpStream,
+    sync::Mutex,
 };
 
-use crate::{Operation, System, VALUE_BYTES};
+use crate::load::{Figures, Load, Operation, VALUE_BYTES};
 
 type Connection = BufReader<TcpStream>;
 
-pub(crate) trait ServesJson: System {
-    fn http_port(&self) -> u16;
+/// Takes a key and a value, and returns the path and the body.
+type Request = fn(Operation, String, String) -> (&'static str, Value);
 
-    /// Returns the path and the body.
-    fn request(operation: Operation, key: String, value: String) -> (&'static str, Value);
+pub(crate) async fn connect(port: u16) -> TcpStream {
+    let socket = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
+
+    socket.set_nodelay(true).unwrap();
+    socket
 }
 
-pub(crate) struct JsonApi<S> {
-    cluster: S,
-    idle: RefCell<Vec<Connection>>,
-}
+pub(crate) async fn measure(port: u16, request: Request, load: Load) -> Figures {
+    let clients = (0..load.clients()).map(async |_| Mutex::new(BufReader::new(connect(port).await)));
 
-impl<S: ServesJson> JsonApi<S> {
-    pub(crate) fn of(cluster: S) -> Self {
-        Self { cluster, idle: RefCell::default() }
-    }
-
-    async fn connection(&self) -> Connection {
-        if let Some(connection) = self.idle.borrow_mut().pop() {
-            return connection;
-        }
-
-        let socket = TcpStream::connect(("127.0.0.1", self.cluster.http_port())).await.unwrap();
-        socket.set_nodelay(true).unwrap();
-        BufReader::new(socket)
-    }
-}
-
-impl<S: ServesJson> System for JsonApi<S> {
-    fn name(&self) -> String {
-        format!("{}, by HTTP", self.cluster.name())
-    }
-
-    fn processes(&self) -> Vec<String> {
-        self.cluster.processes()
-    }
-
-    async fn call(&self, operation: Operation, key: String, value: String) {
-        let (path, body) = S::request(operation, key, value);
+    load.measure(&join_all(clients).await, async |connection, key, value| {
+        let (path, body) = request(load.operation, key, value);
         let body = body.to_string();
-        let request = format!(
-            "POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: {}\r\n\r\n{body}",
-            body.len()
-        );
+        let length = body.len();
+        let request =
+            format!("POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: {length}\r\n\r\n{body}");
 
-        let mut connection = self.connection().await;
+        let mut connection = connection.lock().await;
         connection.write_all(request.as_bytes()).await.unwrap();
 
         let reply = read_body(&mut connection).await;
-        assert!(operation == Operation::Write || reply.len() > VALUE_BYTES);
-        self.idle.borrow_mut().push(connection);
-    }
+        assert!(load.operation == Operation::Write || reply.len() > VALUE_BYTES);
+    })
+    .await
 }
 
 async fn read_body(connection: &mut Connection) -> Vec<u8> {

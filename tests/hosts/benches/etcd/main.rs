@@ -1,7 +1,7 @@
-//! A replicated key-value store beside etcd, both with three members on loopback and with synced disks: `cargo bench -p host-tests --bench etcd`.
-//! `cargo bench -p host-tests --bench etcd endurance` keeps each under full load for five minutes instead.
+//! A replicated key-value store beside etcd and beside an earlier release, each with three members on loopback and with synced disks:
+//! `cargo bench -p host-tests --bench etcd`. With the argument `endurance`, ours and etcd are under full load for five minutes instead.
 //!
-//! It needs Linux, and `nats-server` and `etcd` in the `PATH`. As a test, it only shows that it runs.
+//! It needs Linux, a C compiler, and `nats-server` in the `PATH`. `.ci/etcd` fetches etcd. As a test, it only shows that it runs.
 
 #![allow(clippy::unwrap_used)]
 
@@ -10,170 +10,163 @@ mod endurance;
 mod etcd;
 mod hosts;
 mod json_api;
+mod load;
 mod nats;
+mod programs;
 mod store;
 #[allow(dead_code, reason = "the tests use the rest")]
 #[path = "../../tests/hosts/support.rs"]
 mod support;
 
-use std::{
-    cell::RefCell,
-    env, fs,
-    process::{ExitCode, Termination},
-    time::{Duration, Instant},
+use std::{collections::BTreeMap, env, fs, time::Duration};
+
+use futures_util::future::LocalBoxFuture;
+
+use crate::{
+    load::{Access, Figures, Load, Operation},
+    programs::{BASELINE, Programs, Syncs},
 };
 
-use futures_util::future::join_all;
+const CALLERS: usize = 64;
+const WRITE_ALL_KEYS: Load =
+    Load { operation: Operation::Write, access: Access::SharedClient, callers: CALLERS, time: None };
 
-use crate::json_api::{JsonApi, ServesJson};
-
-const KEYS: usize = 1_000;
-/// All values have this many bytes.
-const VALUE_BYTES: usize = 64;
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Operation {
-    Write,
-    Read,
-}
+/// The rows of a table, in the order in which `start_all` returns the systems.
+const NAMES: [&str; 4] = ["etcd", BASELINE, "maelstrom-host", "maelstrom-nats"];
 
 /// A running cluster.
 trait System {
-    fn name(&self) -> String;
-
     /// Returns the ids of the processes of all its servers.
     fn processes(&self) -> Vec<String>;
 
-    /// Panics unless it succeeds.
-    async fn call(&self, operation: Operation, key: String, value: String);
+    /// Returns `None` for a load that is not measured on this system.
+    fn measure(&self, load: Load) -> LocalBoxFuture<'_, Option<Figures>>;
 }
 
-#[derive(Clone, Copy)]
-struct Figures {
-    per_second: f64,
-    p99_millis: f64,
-    longest: Duration,
+struct Turn {
+    figures: Figures,
+    /// Of the servers, for one call.
     cpu_micros: f64,
 }
 
-fn main() -> ExitCode {
-    if env::var_os(store::NODE_VARIABLE).is_some() {
-        return store::run_node().report();
-    }
+/// A turn for each system, by its position in `NAMES`.
+type Round = BTreeMap<usize, Turn>;
 
+fn main() {
     // Cargo passes `--bench` for a measurement.
     let is_tiny = !env::args().any(|argument| argument == "--bench");
-    let (rounds, time) = if is_tiny { (1, Duration::from_millis(100)) } else { (9, Duration::from_secs(2)) };
+    let is_long = env::args().any(|argument| argument == "endurance");
+    let (repeats, time) =
+        if is_tiny { (1, Duration::from_millis(100)) } else { (3, Duration::from_millis(500)) };
+
+    let programs = Programs::build(if is_tiny { "dev" } else { "release" });
+    println!("{}", programs.etcd_version());
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let is_long = env::args().any(|argument| argument == "endurance");
-
     if !is_long {
-        runtime.block_on(compare(rounds, time));
+        runtime.block_on(compare(&programs, Syncs::Plain, repeats, time));
+        runtime.block_on(compare(&programs, Syncs::Slow, repeats, time));
     }
     if is_long || is_tiny {
-        runtime.block_on(endurance::compare(if is_tiny { time } else { Duration::from_secs(60) }));
+        runtime.block_on(endurance::compare(&programs, if is_tiny { time } else { Duration::from_secs(60) }));
     }
-    ExitCode::SUCCESS
 }
 
-/// The systems take turns, and only one runs at a time. The machine's speed drifts, so each ratio is taken within a round.
-async fn compare(rounds: usize, time: Duration) {
-    let mut all: Vec<Vec<(String, Vec<Figures>)>> = Vec::new();
+/// The machine's speed drifts, so the systems take short turns, and each ratio is taken within a round.
+/// The clusters are started `repeats` times, for as many rounds each.
+async fn compare(programs: &Programs, syncs: Syncs, repeats: usize, time: Duration) {
+    let mut results: Vec<(Load, Vec<Round>)> = loads(syncs, time).map(|load| (load, Vec::new())).collect();
 
-    for _ in 0..rounds {
-        let mut round = Vec::new();
+    for _ in 0..repeats {
+        let systems = start_all(programs, syncs).await;
 
-        round.extend(measure_both_apis(etcd::Cluster::start().await, time).await);
-        round.extend(measure_both_apis(direct::Cluster::start().await, time).await);
-        round.push(measure_all(&nats::Cluster::start().await, time).await);
-        all.push(round);
-    }
-
-    for (number, (operation, clients)) in loads().enumerate() {
-        println!("{operation:?}, {clients} clients (medians of {rounds} rounds)");
-
-        for (system, (name, _)) in all[0].iter().enumerate() {
-            let quartiles = |figure: fn(Figures, Figures) -> f64| {
-                let mut values: Vec<f64> =
-                    all.iter().map(|round| figure(round[system].1[number], round[0].1[number])).collect();
-
-                values.sort_by(f64::total_cmp);
-                [1, 2, 3].map(|quarter| values[rounds * quarter / 4])
-            };
-
-            let [low, ratio, high] = quartiles(|own, etcd| own.per_second / etcd.per_second);
-            let [_, rate, _] = quartiles(|own, _| own.per_second);
-            let [_, p99, _] = quartiles(|own, _| own.p99_millis);
-            let [_, cpu, _] = quartiles(|own, _| own.cpu_micros);
-
-            println!(
-                "  {name:30} {rate:6.0} per s, {ratio:4.2} times etcd ({low:4.2} to {high:4.2}); p99 {p99:5.1} ms; CPU {cpu:4.0} µs each"
-            );
+        for _ in 0..repeats {
+            for (load, rounds) in &mut results {
+                rounds.push(take_turns(&systems, *load).await);
+            }
         }
     }
-}
 
-fn loads() -> impl Iterator<Item = (Operation, usize)> {
-    [Operation::Write, Operation::Read].into_iter().flat_map(|operation| [(operation, 1), (operation, 64)])
-}
-
-async fn fill(system: &impl System) {
-    for first in (0..KEYS).step_by(50) {
-        join_all((first..first + 50).map(|number| system.call(Operation::Write, key(number), value(number))))
-            .await;
+    for (Load { operation, access, callers, .. }, rounds) in results {
+        println!(
+            "{operation:?}, {access:?}, {callers} callers, {syncs:?} syncs (medians of {} rounds)",
+            rounds.len()
+        );
+        print(&rounds);
     }
 }
 
-async fn measure_both_apis(cluster: impl ServesJson, time: Duration) -> [(String, Vec<Figures>); 2] {
-    [measure_all(&cluster, time).await, measure_all(&JsonApi::of(cluster), time).await]
+fn loads(syncs: Syncs, time: Duration) -> impl Iterator<Item = Load> {
+    use Access::*;
+    use Operation::*;
+
+    let kinds =
+        [(SharedClient, CALLERS), (SeparateClients, CALLERS), (Http, CALLERS), (SharedClient, 1), (Http, 1)];
+    let all = kinds.into_iter().flat_map(move |(access, callers)| {
+        [Write, Read].map(|operation| Load { operation, access, callers, time: Some(time) })
+    });
+
+    all.filter(move |load| syncs == Syncs::Plain || (load.operation, load.access) == (Write, SharedClient))
 }
 
-async fn measure_all(system: &impl System, time: Duration) -> (String, Vec<Figures>) {
-    fill(system).await;
-
-    let mut figures = Vec::new();
-    for (operation, clients) in loads() {
-        figures.push(measure(system, operation, clients, time).await);
+async fn start_all(programs: &Programs, syncs: Syncs) -> Vec<Box<dyn System>> {
+    let mut systems: Vec<Box<dyn System>> = vec![
+        Box::new(etcd::Cluster::start(&programs.etcd, syncs).await),
+        Box::new(direct::Cluster::start(&programs.baseline, syncs).await),
+        Box::new(direct::Cluster::start(&programs.current, syncs).await),
+    ];
+    if syncs == Syncs::Plain {
+        systems.push(Box::new(nats::Cluster::start(&programs.current).await));
     }
-    (system.name(), figures)
+
+    for system in &systems {
+        system.measure(WRITE_ALL_KEYS).await.unwrap();
+    }
+    systems
 }
 
-/// Each client sends its next request when it has the last reply.
-#[expect(clippy::cast_precision_loss, reason = "the counts are small")]
-async fn measure(system: &impl System, operation: Operation, clients: usize, time: Duration) -> Figures {
-    let processes = system.processes();
-    let (began, cpu_before) = (Instant::now(), cpu_seconds(&processes));
-    let latencies = RefCell::new(Vec::new());
+async fn take_turns(systems: &[Box<dyn System>], load: Load) -> Round {
+    // A system may still be busy just after its turn, so no other always follows it.
+    let mut order: Vec<_> = systems.iter().enumerate().collect();
+    fastrand::shuffle(&mut order);
 
-    let work = async |client: usize| {
-        for number in (client..).step_by(clients).take_while(|_| began.elapsed() < time) {
-            let sent = Instant::now();
+    let mut round = Round::new();
+    for (position, system) in order {
+        let processes = system.processes();
+        let before = cpu_seconds(&processes);
 
-            system.call(operation, key(number), value(number)).await;
-            latencies.borrow_mut().push(sent.elapsed());
+        if let Some(figures) = system.measure(load).await {
+            let cpu_micros = (cpu_seconds(&processes) - before) * 1e6 / f64::from(figures.calls);
+            round.insert(position, Turn { figures, cpu_micros });
         }
+    }
+    round
+}
+
+fn print(rounds: &[Round]) {
+    let quartiles = |figure: &dyn Fn(&Round) -> f64| {
+        let mut values: Vec<f64> = rounds.iter().map(figure).collect();
+
+        values.sort_by(f64::total_cmp);
+        [1, 2, 3].map(|quarter| values[rounds.len() * quarter / 4])
     };
-    join_all((0..clients).map(work)).await;
 
-    let mut latencies = latencies.into_inner();
-    latencies.sort_unstable();
-    Figures {
-        per_second: latencies.len() as f64 / began.elapsed().as_secs_f64(),
-        p99_millis: latencies[latencies.len() * 99 / 100].as_secs_f64() * 1e3,
-        longest: latencies[latencies.len() - 1],
-        cpu_micros: (cpu_seconds(&processes) - cpu_before) * 1e6 / latencies.len() as f64,
+    for system in rounds[0].keys() {
+        let [_, rate, _] = quartiles(&|round| round[system].figures.per_second);
+        let [_, p99, _] = quartiles(&|round| round[system].figures.p99.as_secs_f64() * 1e3);
+        let [_, cpu, _] = quartiles(&|round| round[system].cpu_micros);
+
+        let [to_etcd, to_baseline] = [0, 1].map(|other| {
+            let [low, ratio, high] =
+                quartiles(&|round| round[system].figures.per_second / round[&other].figures.per_second);
+            format!("{ratio:.2} times {} ({low:.2} to {high:.2})", NAMES[other])
+        });
+
+        let name = NAMES[*system];
+        println!(
+            "  {name:14} {rate:6.0} per s, {to_etcd}, {to_baseline}; p99 {p99:4.1} ms; CPU {cpu:4.0} µs each"
+        );
     }
-}
-
-fn key(number: usize) -> String {
-    format!("key-{:04}", number % KEYS)
-}
-
-/// Never the same for long, since our storage skips a write that changes nothing.
-fn value(number: usize) -> String {
-    let nanos = std::time::UNIX_EPOCH.elapsed().unwrap().subsec_nanos();
-    format!("{:>VALUE_BYTES$}", format!("{number}-{nanos}"))
 }
 
 /// Returns the user and system time of all threads of some processes.

@@ -1,12 +1,12 @@
 //! Three members with their hosts and NATS servers, and the typed client.
 
-use std::env;
-
+use futures_util::future::LocalBoxFuture;
 use maelstrom_nats::{Client, Options};
 
 use crate::{
-    Operation, System, hosts,
-    store::{self, NODE_VARIABLE, Store},
+    System, hosts,
+    load::{Access, Figures, Load},
+    store::{self, Store},
     support::{
         CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OPERATOR_PASSWORD, PROGRAM, Program, Server,
         append_to, command, empty_directory, free_port,
@@ -21,7 +21,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Each host has its own server, as on three machines. The client uses the leader's, as etcd's does.
-    pub(crate) async fn start() -> Self {
+    pub(crate) async fn start(node: &str) -> Self {
         let directory = empty_directory("benchmark");
         let ports: Vec<u16> = (0..3).map(|_| free_port()).collect();
         let routes =
@@ -39,8 +39,8 @@ impl Cluster {
             let id = format!("n{member}");
             let mut host = command(PROGRAM);
 
-            host.args(["host", &id, "n0,n1,n2"]).arg(directory.join(&id)).arg(env::current_exe().unwrap());
-            host.env("NATS_URL", url(member)).env("NATS_PASSWORD", NODE_PASSWORD).env(NODE_VARIABLE, "1");
+            host.args(["host", &id, "n0,n1,n2"]).arg(directory.join(&id)).arg(node);
+            host.env("NATS_URL", url(member)).env("NATS_PASSWORD", NODE_PASSWORD);
             Program::start(host.stderr(append_to(&directory.join("log"))))
         };
         let hosts = (0..3).map(host).collect();
@@ -55,16 +55,24 @@ impl Cluster {
 }
 
 impl System for Cluster {
-    fn name(&self) -> String {
-        "maelstrom-nats".to_owned()
-    }
-
     fn processes(&self) -> Vec<String> {
         let servers = self.servers.iter().flat_map(|server| &server.program);
         servers.map(|server| server.0.id().to_string()).chain(hosts::processes(&self.hosts)).collect()
     }
 
-    async fn call(&self, operation: Operation, key: String, value: String) {
-        self.client.call(async move |client| store::call(client, operation, key, value).await).await.unwrap();
+    fn measure(&self, load: Load) -> LocalBoxFuture<'_, Option<Figures>> {
+        Box::pin(async move {
+            if load.access != Access::SharedClient {
+                return None;
+            }
+
+            let figures = load.measure(std::slice::from_ref(&self.client), async |client, key, value| {
+                client
+                    .call(async move |store| store::call(store, load.operation, key, value).await)
+                    .await
+                    .unwrap();
+            });
+            Some(figures.await)
+        })
     }
 }

@@ -1,11 +1,8 @@
 //! The service that is measured.
 
 use maelstrom::{DurableMap, NodeId, Protocol, Result};
-use maelstrom_replicated::Replicated;
 
-use crate::{Operation, VALUE_BYTES};
-
-pub(crate) const NODE_VARIABLE: &str = "BENCHMARK_NODE";
+use crate::load::{Operation, VALUE_BYTES};
 
 #[derive(Default)]
 pub(crate) struct Store {
@@ -25,10 +22,6 @@ impl Store {
     }
 }
 
-pub(crate) fn run_node() -> Result<()> {
-    maelstrom::run::<Replicated<Store>>()
-}
-
 /// Calls as a client does by default: with an idempotency key, and with retries.
 pub(crate) async fn call(
     store: <Store as Protocol>::Client<'_, NodeId>,
@@ -38,7 +31,7 @@ pub(crate) async fn call(
 ) -> Result<()> {
     match operation {
         Operation::Write => store.put(key, value).await?,
-        Operation::Read => assert_eq!(store.get(key).await?.unwrap().len(), VALUE_BYTES),
+        Operation::Read => assert_eq!(store.get(key).await?.map(|value| value.len()), Some(VALUE_BYTES)),
     }
     Ok(())
 }

@@ -24,8 +24,8 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn new(commit: &str, profile: &str) -> Self {
-        let mut build = command(concat!(env!("CARGO_MANIFEST_DIR"), "/benches/large/build"));
-        let output = build.args([commit, profile]).stderr(Stdio::inherit()).output().unwrap();
+        let mut build = command(concat!(env!("CARGO_MANIFEST_DIR"), "/benches/build"));
+        let output = build.args(["large", commit, profile]).stderr(Stdio::inherit()).output().unwrap();
         assert!(output.status.success());
 
         let cluster = Self {

@@ -22,7 +22,7 @@ pub enum OperatorCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Found the cluster of a new replicated service, whose hosts all run with empty directories
+    /// Create the cluster of a new replicated service, whose hosts all run with empty directories
     Init,
     /// Make a running node a member, and wait until it has the data and a vote
     AddMember {

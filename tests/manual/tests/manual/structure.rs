@@ -66,10 +66,10 @@ fn pages_named_in_code_and_prose_exist() {
 }
 
 #[test]
-fn only_the_changelog_and_the_page_on_upgrading_name_releases() {
+fn only_the_changelog_and_the_pages_on_upgrading_name_releases() {
     let mut pages = book();
     pages.push(Page::read("README.md"));
-    pages.retain(|page| !page.path.ends_with("upgrading.md"));
+    pages.retain(|page| !page.path.ends_with("upgrading.md") && !page.path.ends_with("upgrading-earlier.md"));
 
     // Each frozen release has a folder there, named after its commit.
     for entry in fs::read_dir(root().join("tests/compatibility/data")).unwrap() {
@@ -114,7 +114,7 @@ fn every_rust_block_is_compiled() {
                     assert!(examples.contains(&format!("page!(\"{path}\")")), "add {path} to examples.rs");
                 }
                 // `excerpts.rs` compares blocks of the first kind with their sources.
-                "rust,ignore" | "json" | "python" | "sh" | "text" | "toml" | "yaml" => {}
+                "rust,ignore" | "json" | "python" | "sh" | "text" | "toml" | "typescript" | "yaml" => {}
                 other => panic!("{path}: mark the block as plain `rust` or another language, not {other:?}"),
             }
         }

@@ -27,7 +27,7 @@ use crate::{gateway::Gateway, last_disk::kill_and_wait, network::Transport, node
 trials![
     soak_a_service_keeps_its_promise: both,
     soak_the_same_trial_finds_planted_mistakes: both,
-    soak_a_release_is_upgraded_and_rolled_back,
+    soak_a_release_is_upgraded_and_rolled_back: both,
     soak_a_rolling_upgrade_converts_the_data: both,
     soak_one_surviving_disk_has_every_write: both,
     soak_many_keys_survive_a_compaction_a_backup_and_a_failover: both,
@@ -56,10 +56,11 @@ async fn soak_the_same_trial_finds_planted_mistakes(transport: Transport) {
     assert!(findings.repetitions > 0);
 }
 
-async fn soak_a_release_is_upgraded_and_rolled_back() {
-    let mut site = Site::new(Transport::Nats, "machines-release");
+async fn soak_a_release_is_upgraded_and_rolled_back(transport: Transport) {
+    let mut site = Site::new(transport, "machines-release");
     let folder = PathBuf::from(env::var_os("RELEASED").expect("`.ci/soak machines` builds the release"));
-    let released = (folder.join("host"), folder.join("node"));
+    let host = if transport == Transport::Nats { "host" } else { "bin/maelstrom-host" };
+    let released = (folder.join(host), folder.join("node"));
     let present = (site.service.host_program.clone(), site.service.node_program.clone());
 
     (site.service.host_program, site.service.node_program) = released.clone();

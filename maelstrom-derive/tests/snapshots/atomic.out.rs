@@ -155,6 +155,7 @@ impl ::maelstrom::Node for Locks {
         &::maelstrom::__private::Messages {
             name: "Locks",
             docs: &[],
+            file: ::core::file!(),
             handled: &[
                 ::maelstrom::__private::declared::Handled {
                     method: "is_held",
@@ -199,7 +200,8 @@ impl ::maelstrom::Node for Locks {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: true,
+                    signature: ::maelstrom::__private::declared::Signature::Read,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
@@ -230,6 +232,7 @@ impl ::maelstrom::Node for Locks {
                         Self,
                         String,
                     >(key, |key| LocksEvent::Expire { lock: key })),
+                    update_indexes: ::core::option::Option::None,
                 },
             ],
             has_volatile: false,

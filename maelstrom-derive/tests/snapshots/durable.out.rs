@@ -133,6 +133,7 @@ impl ::maelstrom::Node for Shop {
         &::maelstrom::__private::Messages {
             name: "Shop",
             docs: &[],
+            file: ::core::file!(),
             handled: &[
                 ::maelstrom::__private::declared::Handled {
                     method: "restock",
@@ -163,7 +164,8 @@ impl ::maelstrom::Node for Shop {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: false,
+                    signature: ::maelstrom::__private::declared::Signature::Write,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
@@ -188,6 +190,7 @@ impl ::maelstrom::Node for Shop {
                         work,
                     ),
                     on_due: ::core::option::Option::None,
+                    update_indexes: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::durable::Listed {
                     field: "items",
@@ -201,6 +204,7 @@ impl ::maelstrom::Node for Shop {
                         work,
                     ),
                     on_due: ::core::option::Option::None,
+                    update_indexes: ::core::option::Option::None,
                 },
             ],
             has_volatile: false,

@@ -157,6 +157,7 @@ impl ::maelstrom::Node for Counter {
         &::maelstrom::__private::Messages {
             name: "Counter",
             docs: &[],
+            file: ::core::file!(),
             handled: &[
                 ::maelstrom::__private::declared::Handled {
                     method: "take",
@@ -185,7 +186,8 @@ impl ::maelstrom::Node for Counter {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: false,
+                    signature: ::maelstrom::__private::declared::Signature::Write,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
@@ -219,7 +221,8 @@ impl ::maelstrom::Node for Counter {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: false,
+                    signature: ::maelstrom::__private::declared::Signature::Other,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,

@@ -174,6 +174,7 @@ impl ::maelstrom::Node for Bank {
         &::maelstrom::__private::Messages {
             name: "Bank",
             docs: &[],
+            file: ::core::file!(),
             handled: &[
                 ::maelstrom::__private::declared::Handled {
                     method: "transfer",
@@ -234,7 +235,8 @@ impl ::maelstrom::Node for Bank {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: false,
+                    signature: ::maelstrom::__private::declared::Signature::Other,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
@@ -250,7 +252,7 @@ impl ::maelstrom::Node for Bank {
                     messages: <Raft<Accounts> as ::maelstrom::Node>::MESSAGES,
                     kind: ::maelstrom::__private::PartKind::Node,
                     is_durable_gossip: false,
-                    is_read: |_| false,
+                    signature: |_| ::maelstrom::__private::declared::Signature::Other,
                     is_peers_only: false,
                 },
                 ::maelstrom::__private::PartMessages {
@@ -259,7 +261,7 @@ impl ::maelstrom::Node for Bank {
                     messages: <Detector as ::maelstrom::Node>::MESSAGES,
                     kind: ::maelstrom::__private::PartKind::Node,
                     is_durable_gossip: false,
-                    is_read: |_| false,
+                    signature: |_| ::maelstrom::__private::declared::Signature::Other,
                     is_peers_only: false,
                 },
             ],

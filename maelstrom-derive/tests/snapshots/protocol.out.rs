@@ -70,6 +70,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
         &::maelstrom::__private::Messages {
             name: "Kv",
             docs: &[" A store of numbers."],
+            file: ::core::file!(),
             handled: &[
                 ::maelstrom::__private::declared::Handled {
                     method: "get",
@@ -114,7 +115,8 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: true,
+                    signature: ::maelstrom::__private::declared::Signature::Read,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
@@ -160,7 +162,8 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     reply: ::core::option::Option::None,
                     detail: ::core::option::Option::None,
                     is_reliable: false,
-                    is_read: false,
+                    signature: ::maelstrom::__private::declared::Signature::Other,
+                    is_deprecated: false,
                     is_peers_only: false,
                     denies_unknown_fields: false,
                     overrides: ::core::option::Option::None,
@@ -482,9 +485,13 @@ impl Kv for Store {}
 #[allow(clippy::all, clippy::pedantic)]
 impl ::maelstrom::__private::protocol::Implements<dyn Kv> for Store {
     #[allow(unreachable_patterns)]
-    fn is_read(request: &::core::primitive::str) -> ::core::primitive::bool {
+    fn signature(
+        request: &::core::primitive::str,
+    ) -> ::maelstrom::__private::declared::Signature {
         match request {
-            _ => false,
+            "get" => ::maelstrom::__private::declared::Signature::Other,
+            "put" => ::maelstrom::__private::declared::Signature::Write,
+            _ => ::maelstrom::__private::declared::Signature::Other,
         }
     }
     fn receive(

@@ -29,6 +29,10 @@ const NOT_GENERATED: &[(&str, &str)] = &[
     ("Simulation::derived_load", "`derived_tests` generates it"),
     ("Simulation::values", "`derived_tests` generates it"),
     ("Simulation::skip", "`derived_tests` generates it"),
+    ("Simulation::allow_untested", "`derived_tests` generates it"),
+    ("Simulation::allow_crash", "`derived_tests` generates it"),
+    ("Simulation::allow_unanswered", "`derived_tests` generates it"),
+    ("Simulation::allow_change_on_error", "`derived_tests` generates it"),
     ("Simulation::diagnosis_time", "only a failing `assert_valid` uses it, and no verdict depends on it"),
     (
         "Simulation::intercept",

@@ -82,7 +82,7 @@ fn a_failing_assertion_has_the_errors_that_clients_got() {
           the same failure with 1 of 56 operations, 1 of 5 nodes and 1 of 5 clients (found in 5 runs)
             10.000 s  process 0 (at n4): read → info after 1.1 ms: malformed reply: it has the field `values` instead of `messages`
             so no `read` succeeded: 0 failed, 1 indeterminate
-          before shrinking, 29 of 29 `broadcast` did not succeed: 29 × error 12 (malformed-request): `broadcast`: the field `value` is missing"#]]
+          before shrinking, 29 of 29 `broadcast` did not succeed: 29 × error 12 (malformed-request): `broadcast`: the field `value` is missing; the message has `message`"#]]
     .assert_eq(&assertion(|| report.assert_valid()));
 }
 

@@ -80,7 +80,7 @@ fn a_mistake_is_no_failure_of_the_node() {
         line 3: this is not possible then: c0 → n0: brodcast {"message":7} (neither the node nor the broadcast workload knows this type; try broadcast, read)
         line 3: this is not possible then: c0 → n0: broadcast {"mesage":7} (no operation of the broadcast workload is known for this request: compare its fields with {"type":"broadcast","message":43}, or implement `Workload::operation_of` if the workload is your own)
         line 3: this is not possible then: c0 → n0: read {"key":7} (the workload's request has no field `key`)
-        line 3: this is not possible then: c0 → n0: compact {"levle":1} (it is no operation of the workload, and the node can't read it: "`compact`: the field `level` is missing")
+        line 3: this is not possible then: c0 → n0: compact {"levle":1} (it is no operation of the workload, and the node can't read it: "`compact`: the field `level` is missing; the message has `levle`")
         line 3: this is not possible then: n0 → n2: gossip {"hops":1,"message":7} (there is no node `n2`; there are n0, n1)
         line 3: this is not possible then: lin-kv is killed, and restarts (there is no node `lin-kv`; there are n0, n1)
     "#]].assert_eq(&mistakes.concat());

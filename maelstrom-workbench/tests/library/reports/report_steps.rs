@@ -84,8 +84,8 @@ fn the_steps_of_malformed_replies_have_one_of_each_kind() {
     assert_steps(
         &failure(simulation),
         &expect![[r#"
-        1 ms, operation: n0: read: malformed reply: it has the field `values` instead of `messages`
-        533 ms, operation: n2: broadcast 0 failed: error 12 (malformed-request): `broadcast`: the field `value` is missing"#]],
+            1 ms, operation: n0: read: malformed reply: it has the field `values` instead of `messages`
+            533 ms, operation: n2: broadcast 0 failed: error 12 (malformed-request): `broadcast`: the field `value` is missing; the message has `message`"#]],
     );
 }
 

@@ -161,6 +161,11 @@ fn crashes(service: &Service) -> usize {
     count_in_logs(service, "is restarted with its storage")
 }
 
+/// A thread of its own writes a host's log, so the reply to a fatal request can come before the line about its crash.
+async fn crashes_beyond(service: &Service, earlier: usize) -> usize {
+    until("the crash is logged", async || Some(crashes(service)).filter(|count| *count > earlier)).await
+}
+
 async fn a_request_that_ends_its_leader_fails_alone(transport: Transport) {
     let network = Network::start(transport, "fatal-requests");
     let (service, client, _) = start(&network, &THREE).await;
@@ -178,7 +183,7 @@ async fn a_request_that_ends_its_leader_fails_alone(transport: Transport) {
 
         // On a busy machine, the client may have left an attempt before its answer.
         let limit = if bug == Bug::Kill { 2 * THREE.len() } else { THREE.len() };
-        assert!((1..=limit).contains(&(crashes(&service) - before)), "{bug:?}");
+        assert!(crashes_beyond(&service, before).await - before <= limit, "{bug:?}");
     }
     assert_eq!(count_in_logs(&service, "a request of the type `strike_after`"), crashes(&service));
 }
@@ -198,7 +203,7 @@ async fn a_forwarded_request_is_given_up_too() {
         (reply["code"] == 13).then_some(())
     })
     .await;
-    assert!((1..=THREE.len()).contains(&crashes(&service)));
+    assert!(crashes_beyond(&service, 0).await <= THREE.len());
 }
 
 async fn a_single_node_refuses_the_key_of_a_culprit(transport: Transport) {
@@ -214,7 +219,7 @@ async fn a_single_node_refuses_the_key_of_a_culprit(transport: Transport) {
 
     let without_key = client.call(async |node| node.strike(Bug::Abort).timeout(PATIENCE).retries(100).await);
     assert_eq!(without_key.await.unwrap_err().code(), ErrorCode::Crash);
-    assert_eq!(crashes(&service), 2);
+    assert_eq!(crashes_beyond(&service, 1).await, 2);
 }
 
 async fn a_kill_during_a_handler_fails_no_call(transport: Transport) {

@@ -14,7 +14,7 @@ use serde::Deserialize;
 
 use super::LiveRun;
 
-const MAX_FILE_MIB: u64 = 16;
+const MAX_OPENAPI_MIB: u64 = 16;
 
 /// The requests of all nodes. Each writes a file when it starts, and may have been rebuilt before a restart.
 pub(super) struct Requests {
@@ -62,7 +62,7 @@ impl Requests {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let file = known.entry(node.to_owned()).or_default();
         if file.version != version {
-            let text = read_regular(&path, MAX_FILE_MIB).unwrap_or_default();
+            let text = read_regular(&path, 1).unwrap_or_default();
             let requests = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
             *file = KnownFile { version, requests };
         }
@@ -74,7 +74,7 @@ impl Requests {
     }
 
     pub(super) fn openapi(&self, node: &str) -> Option<String> {
-        read_regular(&LiveRun::openapi_in(&self.folder, node), MAX_FILE_MIB).ok()
+        read_regular(&LiveRun::openapi_in(&self.folder, node), MAX_OPENAPI_MIB).ok()
     }
 
     /// Returns the declared request that is most likely to succeed at an empty node. A guess might crash the node.

@@ -100,7 +100,7 @@ impl Server {
         self.stop.closed().await;
     }
 
-    fn spawn_connection(&self, stream: TcpStream, site: Arc<impl Site>) {
+    fn spawn_connection(&self, mut stream: TcpStream, site: Arc<impl Site>) {
         // The last eighth is for new clients, which idle ones would otherwise keep out.
         let max_reused = self.max_connections - self.max_connections / 8;
         let connections = self.stop.clone();
@@ -108,7 +108,8 @@ impl Server {
         let idle_time = self.idle_time;
 
         tokio::spawn(async move {
-            let socket = Socket::new(&stream);
+            let (input, output) = stream.split();
+            let socket = Socket::new(output.as_ref());
             let service = service_fn(|request| async {
                 let mut response =
                     socket.while_connected(site.respond(request)).await.unwrap_or_else(given_up);
@@ -122,7 +123,8 @@ impl Server {
             let exchange = async {
                 let mut settings = http1::Builder::new();
                 settings.max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None).half_close(true);
-                let mut connection = pin!(settings.serve_connection(TokioIo::new(&socket), service));
+                let mut connection =
+                    pin!(settings.serve_connection(TokioIo::new(io::join(input, &socket)), service));
 
                 select! {
                     _ = &mut connection => return,

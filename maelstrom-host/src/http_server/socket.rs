@@ -3,52 +3,54 @@
 use std::{
     io::{self, IoSlice},
     pin::Pin,
+    sync::{Mutex, MutexGuard, PoisonError},
     task::{Context, Poll, ready},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
-use tokio::{
-    io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::TcpStream,
-    select,
-    sync::watch,
-    time::{sleep, timeout},
-};
+use tokio::{io::AsyncWrite, net::TcpStream, select, time::sleep};
 
 /// A client that has closed only its sending side looks like one that has left. So both count as present for this long.
 const HALF_CLOSE_TIME: Duration = Duration::from_secs(3);
 
-/// A shared reference reads and writes, so the socket can be watched while the library has it.
+/// A shared reference writes, so the socket can be watched while the library has it.
 pub(super) struct Socket<'s> {
     stream: &'s TcpStream,
-    /// Whether the client waits for a response. It also announces each write.
-    is_busy: watch::Sender<bool>,
+    /// `None` while the client waits for a response.
+    idle_since: Mutex<Option<Instant>>,
 }
 
 impl<'s> Socket<'s> {
     pub(super) fn new(stream: &'s TcpStream) -> Self {
         stream.set_nodelay(true).ok();
-        Self { stream, is_busy: watch::Sender::new(false) }
+        Self { stream, idle_since: Mutex::new(Some(Instant::now())) }
     }
 
     /// Awaits the response to a request, unless the client leaves.
     pub(super) async fn while_connected<T>(&self, response: impl Future<Output = T>) -> Option<T> {
-        self.is_busy.send_replace(true);
+        *self.idle_since() = None;
         let response = select! {
             biased;
             response = response => Some(response),
             () = self.until_closed() => None,
         };
 
-        self.is_busy.send_replace(false);
+        *self.idle_since() = Some(Instant::now());
         response
     }
 
     /// Returns once the client has for this long neither had an open request nor read anything. The library's own timeout does not
     /// cover a client that stops reading.
     pub(super) async fn until_idle(&self, time: Duration) {
-        let mut changes = self.is_busy.subscribe();
-        while timeout(time, changes.changed()).await.is_ok() || *self.is_busy.borrow() {}
+        let idle_time = || self.idle_since().map_or(Duration::ZERO, |since| since.elapsed());
+
+        while let Some(rest) = time.checked_sub(idle_time()) {
+            sleep(rest).await;
+        }
+    }
+
+    fn idle_since(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.idle_since.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn until_closed(&self) {
@@ -57,23 +59,6 @@ impl<'s> Socket<'s> {
 
             if matches!(self.stream.peek(&mut [0]).await, Ok(0) | Err(_)) {
                 return;
-            }
-        }
-    }
-}
-
-impl AsyncRead for &Socket<'_> {
-    fn poll_read(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        loop {
-            ready!(self.stream.poll_read_ready(cx))?;
-
-            match self.stream.try_read_buf(buffer) {
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                read => return Poll::Ready(read.map(drop)),
             }
         }
     }
@@ -95,7 +80,9 @@ impl AsyncWrite for &Socket<'_> {
             match self.stream.try_write_vectored(slices) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 written => {
-                    self.is_busy.send_modify(|_| {});
+                    if let Some(since) = &mut *self.idle_since() {
+                        *since = Instant::now();
+                    }
                     return Poll::Ready(written);
                 }
             }

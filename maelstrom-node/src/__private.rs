@@ -135,7 +135,9 @@ pub mod declared {
 }
 
 pub mod parameters {
-    pub use crate::description::parameters::{ClientMessage, Input, Parameter, Plain, Unreadable, decoded};
+    pub use crate::description::parameters::{
+        ClientMessage, HandlerNames, Input, Parameter, Plain, Unreadable, decoded,
+    };
 }
 
 pub mod protocol {

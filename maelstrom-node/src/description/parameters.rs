@@ -35,6 +35,23 @@ pub struct Parameter<'p, 'm> {
     pub encoded: Option<&'p RawPayload<'m>>,
 }
 
+/// The names by which a test can refer to one handler.
+#[derive(Debug)]
+pub struct HandlerNames {
+    /// As in `part.method`.
+    method: String,
+    /// The same with modules, as an event has it.
+    path: String,
+    /// The types of its messages.
+    kinds: Vec<String>,
+}
+
+impl HandlerNames {
+    pub fn into_all(self) -> Vec<String> {
+        [self.method, self.path].into_iter().chain(self.kinds).collect()
+    }
+}
+
 /// A type of message that clients may send.
 #[derive(Clone, Debug)]
 pub struct ClientMessage {
@@ -80,8 +97,7 @@ impl Messages {
         parts.flat_map(|part| part.messages.files()).chain([self.file]).collect()
     }
 
-    /// Returns the names of each handler: `part.method`, its path with modules, as an event has it, and the types of its messages.
-    pub fn handler_names(&self) -> Vec<Vec<String>> {
+    pub fn handler_names(&self) -> Vec<HandlerNames> {
         let mut names = Vec::new();
         self.add_handler_names(["", "", ""], &mut names);
         names
@@ -90,8 +106,8 @@ impl Messages {
     /// Returns `part.method` for each handler that no client can call.
     pub fn internal_handlers(&self) -> Vec<String> {
         let mut names = self.handler_names();
-        names.retain(|names| names[2..].iter().all(|kind| self.client_message(kind).is_none()));
-        names.into_iter().map(|mut names| names.swap_remove(0)).collect()
+        names.retain(|names| names.kinds.iter().all(|kind| self.client_message(kind).is_none()));
+        names.into_iter().map(|names| names.method).collect()
     }
 
     /// Returns the durable fields of the node and its parts, as in `ledger.accounts`.
@@ -106,14 +122,16 @@ impl Messages {
         fields
     }
 
-    fn add_handler_names(&self, [fields, path, prefix]: [&str; 3], names: &mut Vec<Vec<String>>) {
+    fn add_handler_names(&self, [fields, path, prefix]: [&str; 3], names: &mut Vec<HandlerNames>) {
         for method in self.handlers.unwrap_or_default() {
             let own = self.handled.iter().filter(|handled| handled.method == *method);
             let kinds = own.map(|handled| format!("{prefix}{}", handled.message.kind));
 
-            names.push(
-                [format!("{fields}{method}"), format!("{path}{method}")].into_iter().chain(kinds).collect(),
-            );
+            names.push(HandlerNames {
+                method: format!("{fields}{method}"),
+                path: format!("{path}{method}"),
+                kinds: kinds.collect(),
+            });
         }
 
         for part in self.parts.iter().filter(|part| part.kind != PartKind::Gossip) {

@@ -5,7 +5,10 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use maelstrom::__private::{Messages, parameters::ClientMessage};
+use maelstrom::__private::{
+    Messages,
+    parameters::{ClientMessage, HandlerNames},
+};
 
 use super::{handler::kind_of, inference::Reader, input::Input, literals::Literals, shape::Shape};
 use crate::Value;
@@ -43,7 +46,8 @@ impl Allowance {
 impl Hints {
     /// Returns what is allowed, under each name of its handler. Fails if no version of the node has a name.
     pub(super) fn allowances(&self, versions: &[&Messages]) -> Result<BTreeSet<(Allowance, String)>, String> {
-        let handlers: Vec<Vec<String>> = versions.iter().flat_map(|node| node.handler_names()).collect();
+        let handlers: Vec<Vec<String>> =
+            versions.iter().flat_map(|node| node.handler_names()).map(HandlerNames::into_all).collect();
         let fields: Vec<Vec<String>> =
             versions.iter().flat_map(|node| node.durable_fields()).map(|field| vec![field]).collect();
         let mut allowed = BTreeSet::new();

@@ -17,15 +17,21 @@ impl Description {
 
     /// The node has to start even if a type's schema panics, or the document does not fit into a message.
     #[cfg(feature = "schemars")]
-    pub(crate) fn openapi_text(&self) -> Option<String> {
+    pub(crate) fn openapi_text(&self, log: impl FnOnce(&str)) -> Option<String> {
         const MAX_BYTES: usize = 4 << 20;
 
-        let outcome = std::panic::catch_unwind(|| self.openapi().to_string());
-        outcome.ok().filter(|text| text.len() <= MAX_BYTES)
+        let cause = match std::panic::catch_unwind(|| self.openapi().to_string()) {
+            Ok(text) if text.len() <= MAX_BYTES => return Some(text),
+            Ok(text) => format!("it has {} bytes, but the limit is {} MiB", text.len(), MAX_BYTES >> 20),
+            Err(panic) => format!("a schema has panicked: {}", crate::runtime::log::panic_text(&*panic)),
+        };
+
+        log(&format!("the OpenAPI document is not served, because {cause}"));
+        None
     }
 
     #[cfg(not(feature = "schemars"))]
-    pub(crate) fn openapi_text(&self) -> Option<String> {
+    pub(crate) fn openapi_text(&self, _: impl FnOnce(&str)) -> Option<String> {
         None
     }
 

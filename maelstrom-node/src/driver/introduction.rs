@@ -22,7 +22,8 @@ pub(super) fn introduce(messages: &'static Messages) {
     }
 
     if let Some(file) = env::var_os(OPENAPI_VARIABLE)
-        && let Some(document) = Description::of(messages).openapi_text()
+        && let Some(document) =
+            Description::of(messages).openapi_text(|line| _ = writeln!(io::stderr(), "{line}"))
     {
         let _ = fs::write(file, document);
     }

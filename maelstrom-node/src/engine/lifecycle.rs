@@ -116,7 +116,8 @@ impl AnyEngine {
             reply[wrapper::REPLICATED] = true.into();
         }
         if deployment.wants.openapi {
-            reply[wrapper::OPENAPI] = Description::of(self.messages.declared()).openapi_text().into();
+            let description = Description::of(self.messages.declared());
+            reply[wrapper::OPENAPI] = description.openapi_text(|line| self.runtime().log(line)).into();
         }
         if deployment.wants.types {
             reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();

@@ -55,8 +55,8 @@ impl Answer {
 
     /// Returns the OpenAPI document of a program, or says why there is none.
     pub fn openapi(document: Option<String>) -> Self {
-        let text = "the running program has no OpenAPI document: build it with the feature `schemars` of `maelstrom`, and use the current \
-                    release for it and its hosts";
+        let text = "the running program has no OpenAPI document: unless its log names another cause, build it with the feature \
+                    `schemars` of `maelstrom`, and use the current release for it and its hosts";
 
         match document {
             Some(json) => Self { status: "200 OK", json, code: None },

@@ -143,18 +143,6 @@ fn draw_test(draw: &mut Draw) -> Simulation<Depot> {
     test
 }
 
-/// Whether the id of `give_back` links to a call that shrinking has removed. It is then a fixed id, up to which other calls have to count.
-fn has_lost_its_source(schedule: &str) -> bool {
-    let numbers_after = |prefix| -> Vec<u64> {
-        let digits = schedule.split(prefix).skip(1).filter_map(|rest| rest.split(['/', ',', '}']).next());
-        digits.filter_map(|digits| digits.parse().ok()).collect()
-    };
-
-    let calls = numbers_after(r#""@call":"#);
-    assert!(!calls.is_empty(), "{schedule}");
-    numbers_after(r#""id":"@"#).iter().any(|source| !calls.contains(source))
-}
-
 fn check(case: u64, _: &Mutex<()>) {
     let mut draw = Draw::new(case);
     let mistake = MISTAKES[usize::try_from(case % 4).expect("it is small")];
@@ -173,8 +161,10 @@ fn check(case: u64, _: &Mutex<()>) {
     let shrunk = wrong.find(200).shrink().unwrap_or_else(|| panic!("case {case}: {mistake:?} is not found"));
     let schedule = &shrunk.run.schedule;
     let calls = shrunk.reduction.left.operations;
-    let needs_two = mistake == Mistake::StaleTimer && !has_lost_its_source(&schedule.to_string());
-    assert!(calls <= if needs_two { 2 } else { MAX_CALLS }, "case {case}: {shrunk}\n{schedule}");
+    assert!(
+        calls <= if mistake == Mistake::StaleTimer { 2 } else { MAX_CALLS },
+        "case {case}: {shrunk}\n{schedule}"
+    );
 
     let verdicts = [right, wrong]
         .map(|test| test.schedule(schedule.to_string().parse().expect("it is a schedule")).run().verdict());

@@ -30,9 +30,10 @@ use super::progress::Progress;
 use crate::{
     base::pieces,
     harness::{
+        derived::Replies,
         network::Distribution,
         record::RunRecord,
-        schedule::{Schedule, Step},
+        schedule::{Schedule, Scheduled, Step},
         workload::Workload,
     },
     report::findings::{Reduction, Size},
@@ -271,6 +272,24 @@ impl Shrinker<'_> {
 
         let all = self.best.clone();
         self.reduce(smaller_schedules::operations(&all), |operations| with_operations(&all, operations));
+        self.relink();
+    }
+
+    /// A link to a removed call is a fixed id, and would keep all the calls that count up to that id.
+    fn relink(&mut self) {
+        let Some((run, ..)) = &self.found else { return };
+        let replies = Replies::of(run);
+
+        let mut schedule = self.best.clone();
+        for step in &mut schedule.steps {
+            if let Scheduled::Op { op, .. } = &mut step.action {
+                replies.relink(op);
+            }
+        }
+
+        if schedule != self.best {
+            self.try_schedule(schedule);
+        }
     }
 
     /// Lets `work` have half of the effort that is left.

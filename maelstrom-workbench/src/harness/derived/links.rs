@@ -4,10 +4,18 @@
 //! `"@44/job/id|7"` in place of such an id: `job.id` of the reply to call 44, or else 7. Any other text that
 //! begins with `@` gets a second one. Requests and histories have plain values.
 
-use std::{cell::RefCell, collections::BTreeMap};
+use std::{cell::RefCell, collections::BTreeMap, fmt::Display};
 
 use super::shape::key_of;
-use crate::{Value, harness::workload::Op};
+use crate::{
+    Value,
+    base::history::Kind,
+    harness::{
+        record::RunRecord,
+        schedule::{Scheduled, Step},
+        workload::Op,
+    },
+};
 
 /// No field of a request has such a name.
 const NUMBER: &str = "@call";
@@ -50,6 +58,43 @@ impl Replies {
         if let Some(call) = self.open.remove(&worker) {
             self.by_call.insert(call, reply.clone());
         }
+    }
+
+    /// Returns the replies to the numbered calls of a finished run.
+    pub(crate) fn of(run: &RunRecord) -> Self {
+        let reply_to = |(step, invoked): (&Step, usize)| {
+            let Scheduled::Op { op, .. } = &step.action else { return None };
+            let call = op.value.get(NUMBER)?.as_i64()?;
+            let completion = run.history.completion(&run.history.outline().operations()[invoked])?;
+
+            (completion.kind == Kind::Ok).then(|| (call, completion.value.clone()))
+        };
+
+        Self { by_call: run.scheduled_operations().filter_map(reply_to).collect(), ..Self::default() }
+    }
+
+    /// Points each link that has lost its reply at the first earlier reply that has the same value under the same name.
+    pub(crate) fn relink(&self, op: &mut Op) {
+        if let Some(call) = op.value.get(NUMBER).and_then(Value::as_i64) {
+            replace_texts(&mut op.value, &|text| self.new_link(text, call));
+        }
+    }
+
+    fn new_link(&self, text: &str, own_call: i64) -> Option<Value> {
+        let (path, fallback) = text.strip_prefix('@')?.split_once('|')?;
+        let mut steps = path.split('/');
+        if self.by_call.contains_key(&steps.next()?.parse().ok()?) {
+            return None;
+        }
+
+        let name = steps.next_back()?;
+        let value = fallback.parse().ok()?;
+        let (call, path) = self
+            .by_call
+            .range(..own_call)
+            .find_map(|(call, reply)| Some((*call, path_to(reply, name, &value)?)))?;
+
+        Some(link(call.try_into().ok()?, &path, &value).into())
     }
 
     pub(super) fn follow_links(&self, value: &mut Value) {
@@ -118,6 +163,24 @@ fn fits<'p>(reply: &Value, mut steps: impl Iterator<Item = &'p str>) -> bool {
         (None, Value::Object(fields)) => fields.values().all(Value::is_null),
         (None, Value::List(_)) => step.parse::<usize>().is_ok(),
         (None, other) => other.is_null(),
+    }
+}
+
+/// Returns a path in a reply that ends with the step `name`, and leads to `value`.
+fn path_to(reply: &Value, name: &str, value: &Value) -> Option<String> {
+    if child(reply, name) == Some(value) {
+        return Some(format!("/{name}"));
+    }
+
+    let through = |step: &dyn Display, inner| Some(format!("/{step}{}", path_to(inner, name, value)?));
+    match reply {
+        Value::Object(fields) => {
+            fields.iter().filter(|(field, _)| is_step(field)).find_map(|(field, inner)| through(field, inner))
+        }
+        Value::List(elements) => {
+            elements.iter().enumerate().find_map(|(index, inner)| through(&index, inner))
+        }
+        _ => None,
     }
 }
 

@@ -44,11 +44,11 @@ impl Telling {
     }
 
     /// Any field of a shrunk run may be the cause, so only a huge one is cut.
-    fn arguments_of(self, invocation: &Operation) -> String {
+    fn value_of(self, operation: &Operation) -> String {
         const MAX_FIELD_CHARS: usize = 2_000;
 
-        let (Self::Shrunk, Value::Object(fields)) = (self, &invocation.value) else {
-            return value_of(invocation);
+        let (Self::Shrunk, Value::Object(fields)) = (self, &operation.value) else {
+            return short_value_of(operation);
         };
         let shown = fields.iter().map(|(name, value)| {
             format!(
@@ -169,7 +169,7 @@ impl RunRecord {
         let step = |&(position, invocation): &(usize, &Operation)| {
             let client = history.describe_process(invocation.process);
             let completion = history.completion(invocation);
-            let outcome = self.outcome(invocation, completion.as_deref());
+            let outcome = self.outcome(invocation, completion.as_deref(), telling);
             let mark = if self.is_open_at_broken_rule(completion.as_deref()) {
                 " (open at the failure)"
             } else {
@@ -177,7 +177,7 @@ impl RunRecord {
             };
 
             let text =
-                format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.arguments_of(invocation));
+                format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.value_of(invocation));
             ToldStep { time: invocation.time, position, text }
         };
         (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))
@@ -201,14 +201,14 @@ impl RunRecord {
     }
 
     /// `ok [0,3] after 20 ms`.
-    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>) -> String {
+    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>, telling: Telling) -> String {
         let Some(completion) = completion else { return "not completed".to_owned() };
         let took = format::time(completion.time.saturating_sub(invocation.time));
 
         match completion.kind {
             _ if completion.is_one_way() => "sent, one-way".to_owned(),
             Kind::Ok if completion.value != invocation.value => {
-                format!("ok{} after {took}", value_of(completion))
+                format!("ok{} after {took}", telling.value_of(completion))
             }
             Kind::Ok => format!("ok after {took}"),
             kind => {
@@ -231,7 +231,7 @@ impl RunRecord {
     }
 }
 
-fn value_of(operation: &Operation) -> String {
+fn short_value_of(operation: &Operation) -> String {
     if operation.value.is_null() { String::new() } else { format!(" {}", format::value(&operation.value)) }
 }
 

@@ -55,7 +55,7 @@ impl Lag {
         let opening = Warning::FELL_BEHIND;
         Some(format!(
             "{opening}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
-             close other programs, or use fewer nodes or a lower rate"
+             close other programs, use fewer nodes, or send fewer requests"
         ))
     }
 }

@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use maelstrom::{
     Context, DurableMap, DurableTimers, Error, Handle, Node, Result,
-    engine::{Engine, Output},
+    engine::Engine,
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
 };
 use serde_json::{Value, json};
-use test_support::measure::{median, own_cpu};
 
-use crate::{ROUNDS, disk, start};
+use crate::{disk, micros, print_rounds, start};
 
 const MAX_WAITERS: usize = 10_000;
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -112,32 +111,17 @@ struct Load {
 }
 
 impl Load {
-    /// Returns the CPU time of a request, with all that a host asks after it.
     fn micros<N: Node>(&mut self, engine: &mut Engine<N>, fails: bool) -> f64 {
         let mut item = || format!("item {}", self.rng.random_range(0..self.keys));
         let request = |_| line(json!({"type": "exchange", "from": item(), "to": item(), "fails": fails}));
         let lines: Vec<String> = (0..self.requests).map(request).collect();
-        let mut output = Output::default();
 
-        let (time, ()) = own_cpu(|| {
-            for line in &lines {
-                engine.receive_str(Duration::ZERO, line);
-                engine.take_output(&mut output);
-
-                assert_eq!(output.writes.is_empty(), fails);
-                assert_ne!(engine.deadline(), Some(Duration::ZERO));
-            }
-        });
-        time.as_secs_f64() * 1e6 / f64::from(self.requests)
+        micros(engine, &lines, |writes| writes.is_empty() == fails)
     }
 }
 
 fn print(what: &str, baseline: &str, round: impl FnMut() -> (f64, f64)) {
-    let rounds: Vec<_> = std::iter::repeat_with(round).take(ROUNDS).collect();
-    let micros = median(rounds.iter().map(|(micros, _)| *micros));
-    let ratio = median(rounds.iter().map(|(micros, baseline)| micros / baseline));
-
-    println!("  changing two entries {what}: {micros:.2} µs, {ratio:.2} times as much as {baseline}");
+    print_rounds(&format!("  changing two entries {what}"), baseline, round);
 }
 
 pub(crate) fn line(mut body: Value) -> String {

@@ -2,18 +2,11 @@
 
 #![allow(clippy::trivially_copy_pass_by_ref, reason = "an index takes `&K` and `&V`")]
 
-use std::time::Duration;
-
-use maelstrom::{
-    DurableMap, Node,
-    engine::{Engine, Output},
-    index::Indexed,
-};
+use maelstrom::{DurableMap, index::Indexed, storage::Batch};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use test_support::measure::{median, own_cpu};
 
-use crate::{ROUNDS, atomic::line, disk, start};
+use crate::{atomic::line, disk, micros, print_rounds, start};
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 struct Article {
@@ -77,17 +70,12 @@ pub(crate) fn compare(requests: u32) {
     let mut handwritten = start::<Handwritten>(disk(0));
     let mut all_lines = (0..).map(request);
 
-    let mut rounds = Vec::new();
-    for _ in 0..ROUNDS {
-        let lines: Vec<String> = all_lines.by_ref().take(requests as usize).collect();
-        rounds.push((seconds(&mut declared, &lines), seconds(&mut handwritten, &lines)));
-    }
+    let has_writes = |writes: &Batch| !writes.is_empty();
 
-    let ratio = median(rounds.iter().map(|(declared, handwritten)| declared / handwritten));
-    let micros = median(rounds.iter().map(|(declared, _)| declared * 1e6 / f64::from(requests)));
-    println!(
-        "creating an article under three indexes: {micros:.2} µs, {ratio:.2} times the handwritten node"
-    );
+    print_rounds("creating an article under three indexes", "the handwritten node", || {
+        let lines: Vec<String> = all_lines.by_ref().take(requests as usize).collect();
+        (micros(&mut declared, &lines, has_writes), micros(&mut handwritten, &lines, has_writes))
+    });
 }
 
 fn request(id: u64) -> String {
@@ -96,17 +84,4 @@ fn request(id: u64) -> String {
     let article = Article { slug, author: id % 1_000, tags, body: "text ".repeat(100) };
 
     line(json!({"type": "create", "id": id, "article": article}))
-}
-
-fn seconds<N: Node>(engine: &mut Engine<N>, lines: &[String]) -> f64 {
-    let mut output = Output::default();
-
-    let (time, ()) = own_cpu(|| {
-        for line in lines {
-            engine.receive_str(Duration::ZERO, line);
-            engine.take_output(&mut output);
-            assert!(!output.writes.is_empty());
-        }
-    });
-    time.as_secs_f64()
 }

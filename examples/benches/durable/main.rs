@@ -60,30 +60,40 @@ fn compare_changes(keys: usize, requests: u32) {
         ("rate", "a list of 100 numbers", requests),
         ("sweep", "a number after a sweep of all entries", SWEEPS),
     ] {
-        let mut rounds = Vec::new();
-        for _ in 0..ROUNDS {
+        let has_one_write = |writes: &Batch| writes.records().len() == 1;
+
+        print_rounds(&format!("  changing {what}"), "the handwritten node", || {
             let lines: Vec<String> =
                 (0..requests).map(|_| request(kind, rng.random_range(0..keys))).collect();
-            rounds.push((seconds(&mut fields, &lines), seconds(&mut by_hand, &lines)));
-        }
-
-        let ratio = median(rounds.iter().map(|(fields, by_hand)| fields / by_hand));
-        let micros = median(rounds.iter().map(|(fields, _)| fields * 1e6 / f64::from(requests)));
-        println!("  changing {what}: {micros:.2} µs, {ratio:.2} times the handwritten node");
+            (micros(&mut fields, &lines, has_one_write), micros(&mut by_hand, &lines, has_one_write))
+        });
     }
 }
 
-fn seconds<N: Node>(engine: &mut Engine<N>, lines: &[String]) -> f64 {
+/// Each round returns its own time, and the baseline's.
+fn print_rounds(what: &str, baseline: &str, round: impl FnMut() -> (f64, f64)) {
+    let rounds: Vec<_> = std::iter::repeat_with(round).take(ROUNDS).collect();
+    let micros = median(rounds.iter().map(|(micros, _)| *micros));
+    let ratio = median(rounds.iter().map(|(micros, baseline)| micros / baseline));
+
+    println!("{what}: {micros:.2} µs, {ratio:.2} times as much as {baseline}");
+}
+
+/// Returns the CPU time of a request, with all that a host asks after it.
+fn micros<N: Node>(engine: &mut Engine<N>, lines: &[String], is_expected: impl Fn(&Batch) -> bool) -> f64 {
+    let requests = u32::try_from(lines.len()).expect("a round is short");
     let mut output = Output::default();
 
     let (time, ()) = own_cpu(|| {
         for line in lines {
             engine.receive_str(Duration::ZERO, line);
             engine.take_output(&mut output);
-            assert_eq!(output.writes.records().len(), 1);
+
+            assert!(is_expected(&output.writes));
+            assert_ne!(engine.deadline(), Some(Duration::ZERO));
         }
     });
-    time.as_secs_f64()
+    time.as_secs_f64() * 1e6 / f64::from(requests)
 }
 
 fn print_start<N: Node<Config = ()>>(keys: usize) {

@@ -74,8 +74,7 @@ impl Health {
             problems.extend(fault.map(|fault| Problem::Node(report.node.clone(), fault)));
         }
 
-        problems.extend(network::problems(reports));
-        problems.extend(links.iter().flat_map(|links| network::problems_of_operator(reports, links)));
+        problems.extend(network::problems(reports, links.as_ref()));
         problems.extend(trust::problems(reports, trust.as_ref()));
 
         if problems.is_empty() && operator.is_some() {

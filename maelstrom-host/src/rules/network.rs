@@ -13,10 +13,13 @@ use super::{
 pub(crate) const EXPIRY_WARNING_S: u64 = 30 * 86_400;
 const OPERATOR: &str = "this command";
 
-/// A member that can't reach another might not be able to lead. Hosts with the same finding share a problem.
-pub(super) fn problems(reports: &Reports) -> Vec<Problem> {
+/// A member that can't reach another might not be able to lead. All who have the same finding share a problem.
+pub(super) fn problems(
+    reports: &Reports,
+    of_operator: Option<&BTreeMap<NodeId, Option<String>>>,
+) -> Vec<Problem> {
     let expected = reports.expected();
-    let mut unreachable = BTreeMap::<String, Vec<NodeId>>::new();
+    let mut unreachable = BTreeMap::<String, Vec<&str>>::new();
     let mut problems = Vec::new();
 
     for report in reports.0.iter().filter(|report| expected.contains(&report.node)) {
@@ -24,12 +27,18 @@ pub(super) fn problems(reports: &Reports) -> Vec<Problem> {
 
         for peer in expected.iter().filter(|peer| **peer != report.node) {
             if let Some(failure) = failure_of(&network.links, peer) {
-                unreachable.entry(failure).or_default().push(report.node.clone());
+                unreachable.entry(failure).or_default().push(&report.node);
             }
         }
         if let Some(failure) = network.folder_failure.clone() {
             problems.push(Problem::WrongFolder { node: report.node.clone(), failure });
         }
+    }
+
+    // The operator's links only explain the reports that are missing.
+    let silent = expected.iter().filter(|name| reports.of(name).is_none());
+    for failure in silent.filter_map(|name| failure_of(of_operator?, name)) {
+        unreachable.entry(failure).or_default().push(OPERATOR);
     }
 
     problems.extend(
@@ -38,17 +47,6 @@ pub(super) fn problems(reports: &Reports) -> Vec<Problem> {
             .map(|(failure, hosts)| Problem::Unreachable { who: hosts.join(", "), failure }),
     );
     problems
-}
-
-/// Says why the operator has no report of some members.
-pub(super) fn problems_of_operator(
-    reports: &Reports,
-    links: &BTreeMap<NodeId, Option<String>>,
-) -> Vec<Problem> {
-    let silent = reports.expected().into_iter().filter(|name| reports.of(name).is_none());
-    let failures = silent.filter_map(|name| failure_of(links, &name));
-
-    failures.map(|failure| Problem::Unreachable { who: OPERATOR.to_owned(), failure }).collect()
 }
 
 /// Fails unless the operator and all members that answer reach a node. With a vote, it would otherwise weaken the majority.
@@ -89,7 +87,7 @@ pub(super) fn notes(reports: &Reports) -> impl Iterator<Item = Note> {
 fn failure_of(links: &BTreeMap<NodeId, Option<String>>, member: &NodeId) -> Option<String> {
     let unlisted = || {
         Some(format!(
-            "{member}: the folder lacks its address: run `set-addresses`, and copy the folders again"
+            "{member}: the credentials lack its address: run `set-addresses`, and copy the credentials again"
         ))
     };
     links.get(member).map_or_else(unlisted, Clone::clone)

@@ -48,7 +48,7 @@ pub(super) fn check_connection(
 pub(super) fn check_listed(own: &Holder, members: &Members, peer: &Holder) -> Result<()> {
     if peer.role == Role::Member && members.address_of(&peer.name).is_none() {
         return Err(Error::abort(format_args!(
-            "the folder of {} does not list {peer}: copy the latest one, or stop that member's host",
+            "the credentials of {} do not list {peer}: copy the latest ones, or stop that member's host",
             own.name
         )));
     }

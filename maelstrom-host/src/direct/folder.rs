@@ -74,7 +74,7 @@ impl Folder {
         let holder = &contents.own.holder;
         if holder.role != role {
             return Err(Error::abort(format_args!(
-                "{} is the folder of {holder}, but this needs one for the role `{}`",
+                "{} has the credentials of {holder}, but this needs credentials for the role `{}`",
                 path.display(),
                 role.name()
             )));
@@ -210,7 +210,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String> {
         File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
     {
         let hint = match error.kind() {
-            ErrorKind::PermissionDenied => "which must belong to this program's user, as must its folder",
+            ErrorKind::PermissionDenied => "which must belong to this program's user, as must its directory",
             _ => "a file of `maelstrom-host setup`",
         };
         return Err(Error::from(error).context(format_args!("reading {}, {hint}", path.display())));

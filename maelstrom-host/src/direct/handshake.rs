@@ -83,13 +83,13 @@ pub(super) fn explain_tls(error: &rustls::Error) -> Error {
 
     Error::abort(match error {
         InvalidCertificate(UnknownIssuer) => {
-            "its certificate is from an unknown authority: copy the latest folders of one `setup` to both sides"
+            "its certificate is from an unknown authority: copy the latest credentials of one `setup` to both sides"
         }
         AlertReceived(UnknownCA) => {
-            "it does not know the authority of this side's certificate: copy the latest folders of one `setup` to both sides"
+            "it does not know the authority of this side's certificate: copy the latest credentials of one `setup` to both sides"
         }
         InvalidCertificate(ExpiredContext { .. }) => {
-            "its certificate has expired: run `renew`, and copy the folders again"
+            "its certificate has expired: run `renew`, and copy the credentials again"
         }
         AlertReceived(CertificateExpired) => {
             "it takes this side's certificate for expired: run `renew`, or correct the clocks"

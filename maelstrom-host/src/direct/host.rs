@@ -326,7 +326,8 @@ impl HostTransport for Transport {
 
     fn refusal(&self) -> Option<String> {
         let has_expired = self.folder()?.contents().own.remaining().is_zero();
-        has_expired.then(|| "its certificate has expired: run `renew`, and copy the folders again".to_owned())
+        has_expired
+            .then(|| "its certificate has expired: run `renew`, and copy the credentials again".to_owned())
     }
 }
 

@@ -161,7 +161,7 @@ impl Link {
         };
         if peer.holder != expected {
             return Err(Error::abort(format_args!(
-                "{} of `{}` answers there: correct the address, or that host's folder",
+                "{} of `{}` answers there: correct the address, or that host's credentials",
                 peer.holder, peer.holder.service
             )));
         }
@@ -279,7 +279,7 @@ async fn open_socket(candidates: &[SocketAddr]) -> Result<TcpStream> {
             Ok(Ok(socket)) => return Ok(socket),
             Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => {
                 Error::temporarily_unavailable(format_args!(
-                    "{error}: if it runs and its address has changed, copy the latest folders, and restart it for a new port"
+                    "{error}: start its host; if its address has changed, copy the latest credentials to all machines, and restart it for a new port"
                 ))
             }
             Ok(Err(error)) => explain(error),

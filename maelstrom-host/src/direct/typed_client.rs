@@ -17,13 +17,13 @@ pub struct Client<P: ?Sized> {
 }
 
 impl<P: Protocol + ?Sized + 'static> Client<P> {
-    /// Connects to the members that a client's folder lists. From then on, it reconnects by itself, and follows changes of that folder.
+    /// Connects to the members that a client's credentials list. From then on, it reconnects by itself, and follows changes in their directory.
     ///
     /// # Errors
-    /// Code 11 if no host can be reached, or none serves within 10 s. Code 14 if the folder is wrong, or all hosts refuse its
+    /// Code 11 if no host can be reached, or none serves within 10 s. Code 14 if the credentials are wrong, or all hosts refuse their
     /// certificate. Code 13 if a file can't be read.
-    pub async fn connect(folder: impl AsRef<Path>) -> Result<Self> {
-        let path = folder.as_ref().to_owned();
+    pub async fn connect(credentials: impl AsRef<Path>) -> Result<Self> {
+        let path = credentials.as_ref().to_owned();
         let connect =
             || async move { Transport::connect(Routes::of(Folder::open(&path, Role::Client)?)).await };
 

@@ -39,7 +39,7 @@ pub(super) fn text(service: &str, members: &Members) -> String {
 
 x-common: &common
   image: "{image}"
-  # Only this user can read the folders.
+  # Only this user can read the credentials.
   user: "{user}:{group}"
 {network}
 services:

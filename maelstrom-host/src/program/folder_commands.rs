@@ -19,11 +19,11 @@ use crate::{
     rules::{EXPIRY_WARNING_S, ID_RULE},
 };
 
-const COPY: &str = "Copy the folders to their machines again, and go on only when `status` succeeds.";
+const COPY: &str = "Copy the credentials to their machines again, and go on only when `status` succeeds.";
 
 #[derive(Subcommand)]
 pub(super) enum FolderCommand {
-    /// Create an authority, a Compose file, and a folder for each member, a client and an operator
+    /// Create an authority, a Compose file, and credentials for each member, a client and an operator
     Setup {
         /// The directory to create
         directory: PathBuf,
@@ -38,7 +38,7 @@ pub(super) enum FolderCommand {
         #[command(flatten)]
         validity: Validity,
     },
-    /// Replace the members' addresses in all folders, and create a folder for each new member
+    /// Replace the members' addresses in all credentials, and create credentials for each new member
     SetAddresses {
         /// The directory of `setup`
         directory: PathBuf,
@@ -47,30 +47,30 @@ pub(super) enum FolderCommand {
         #[command(flatten)]
         validity: Validity,
     },
-    /// Create the folder of another client or operator
+    /// Create the credentials of another client or operator
     Issue {
         /// The directory of `setup`
         directory: PathBuf,
-        /// What the folder is for
+        /// What the credentials are for
         role: IssuedRole,
-        /// The name of the new folder
+        /// The name of their holder, and of their directory
         name: String,
         #[command(flatten)]
         validity: Validity,
     },
-    /// Give each folder a new key and certificate
+    /// Give each participant a new key and certificate
     Renew {
         /// The directory of `setup`
         directory: PathBuf,
         #[command(flatten)]
         validity: Validity,
     },
-    /// Create a new authority, which all folders trust beside the old one
+    /// Create a new authority, which all participants trust beside the old one
     AddAuthority {
         /// The directory of `setup`
         directory: PathBuf,
     },
-    /// Let all folders trust only the latest authority, which locks out every earlier key
+    /// Let all participants trust only the latest authority, which locks out every earlier key
     DropOldAuthorities {
         /// The directory of `setup`
         directory: PathBuf,
@@ -133,7 +133,7 @@ impl FolderCommand {
                 warn_of_ids(&members);
 
                 Ok(format!(
-                    "Created {0}. Copy each member's folder to its machine, and `run` it there.\nKeep {0} itself safe, and off those machines: it has all keys.",
+                    "Created {0}. Copy each member's credentials to its machine, and `run` the member there.\nKeep {0} itself safe, and off those machines: it has all keys.",
                     directory.display()
                 ))
             }
@@ -147,7 +147,7 @@ impl FolderCommand {
 
                 let list = setup.members.to_string().trim_end().replace('\n', " ");
                 Ok(format!(
-                    "The folders now list {list}.\n{COPY}\n\
+                    "The credentials now list {list}.\n{COPY}\n\
                      A node that is not replicated gets new ids at the next start of its host."
                 ))
             }
@@ -163,7 +163,7 @@ impl FolderCommand {
             Self::Renew { directory, validity } => {
                 Setup::open(&directory)?.renew(validity.valid_for)?;
                 Ok(format!(
-                    "Gave each folder a new key. The earlier keys work until they expire or their authority is dropped.\n{COPY}"
+                    "Gave each participant a new key. The earlier keys work until they expire or their authority is dropped.\n{COPY}"
                 ))
             }
             Self::AddAuthority { directory } => {
@@ -176,7 +176,7 @@ impl FolderCommand {
 
                 warn_of_unlisted(&setup);
                 Ok(format!(
-                    "Dropped `{names}`. A host accepts the earlier keys until it has its new folder.\n{COPY}"
+                    "Dropped `{names}`. A host accepts the earlier keys until it has its new credentials.\n{COPY}"
                 ))
             }
         }
@@ -229,7 +229,7 @@ fn warn_of_changes(former: &Members, members: &Members) {
     for (id, old) in former.entries() {
         match members.address_of(id) {
             None => warn(format_args!(
-                "{id} is no longer listed, so the new folders lock it out. If it is still a member, run this again with all members"
+                "{id} is no longer listed, so the new credentials lock it out. If it is still a member, run this again with all members"
             )),
             Some(new) if (new.port, new.loopback()) != (old.port, old.loopback()) => {
                 warn(format_args!("the host of {id} listens at {new} only from its next start"));

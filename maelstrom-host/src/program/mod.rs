@@ -45,8 +45,8 @@ use crate::{
 struct CommandLine {
     #[command(subcommand)]
     command: Command,
-    /// An operator's folder, for the commands that talk to the hosts
-    #[arg(short, long, global = true, env = "MAELSTROM_OPERATOR", value_name = "FOLDER")]
+    /// The directory of an operator's credentials, for the commands that talk to the hosts
+    #[arg(short, long, global = true, env = "MAELSTROM_OPERATOR", value_name = "CREDENTIALS")]
     operator: Option<PathBuf>,
 }
 
@@ -61,11 +61,12 @@ enum Command {
     },
     /// Run one member, and restart it after a crash. SIGTERM stops it cleanly
     Run {
-        /// The member's folder
+        /// The directory of the member's credentials
+        #[arg(value_name = "CREDENTIALS")]
         folder: PathBuf,
         // Not MAELSTROM_DATA, which a host has always overridden: where that is set, a member would start in another directory.
         #[arg(long, env = "MAELSTROM_HOST_DATA", value_name = "DIR")]
-        #[arg(help = "The directory of the node's storage [default: FOLDER/data]")]
+        #[arg(help = "The directory of the node's storage [default: CREDENTIALS/data]")]
         data: Option<PathBuf>,
         #[arg(
             help = "Where to accept members, clients and operators [default: the member's port, on all interfaces unless its address is on loopback]"
@@ -112,7 +113,7 @@ async fn run_operator(command: OperatorCommand, path: Option<&Path>) -> Result<E
     let connect = async || {
         let missing = || {
             Error::malformed_request(
-                "name an operator's folder with `--operator FOLDER`, or in MAELSTROM_OPERATOR",
+                "name an operator's credentials with `--operator CREDENTIALS`, or in MAELSTROM_OPERATOR",
             )
         };
         let folder = Folder::open(path.ok_or_else(missing)?, Role::Operator)?;

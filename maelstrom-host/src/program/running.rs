@@ -94,7 +94,7 @@ pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()>
 
     if let Some(folder) = absolute.ancestors().take(2).find(is_folder) {
         return Err(Error::precondition_failed(format_args!(
-            "{} is a folder of `setup`: start a member with `run`",
+            "{} has credentials from `setup`: start a member with `run`",
             folder.display()
         )));
     }

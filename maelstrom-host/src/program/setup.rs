@@ -49,7 +49,7 @@ impl Setup {
             .find(|id| [AUTHORITY, Role::Client.name(), Role::Operator.name()].contains(&id.as_str()))
         {
             return Err(Error::malformed_request(format_args!(
-                "`{id}` is the name of another folder: choose another id"
+                "`{id}` is the name of another directory: choose another id"
             )));
         }
 
@@ -82,7 +82,7 @@ impl Setup {
         // Each command would write it over the sound ones.
         if !read_authorities(&own(AUTHORITIES), &trusted)?.contains(&authority.name) {
             return Err(wrong(&own(AUTHORITIES))(format!(
-                "it lacks `{}`, and nothing was changed: copy this file from another folder",
+                "it lacks `{}`, and nothing was changed: copy this file from another participant's credentials",
                 authority.name
             )));
         }
@@ -121,7 +121,7 @@ impl Setup {
 
     /// Creates a folder.
     pub(super) fn issue(&self, role: Role, name: &str, lifetime: Duration) -> Result<()> {
-        check_name(name, "the name of a folder")?;
+        check_name(name, "the name of a participant")?;
         let holder = Holder { service: self.authority.service.clone(), role, name: name.to_owned() };
 
         create_directory(&self.path.join(name), |folder| {
@@ -176,7 +176,7 @@ impl Setup {
             self.folders.iter().find(|(_, certificate)| certificate.issuer != self.authority.name)
         {
             return Err(Error::precondition_failed(format_args!(
-                "{} still has a certificate of an old authority: first run `renew`, and copy the folders",
+                "{} still has a certificate of an old authority: first run `renew`, and copy the credentials",
                 folder.display()
             )));
         }
@@ -184,7 +184,7 @@ impl Setup {
         let old = self.old_authorities();
         if old.is_empty() {
             return Err(Error::precondition_failed(
-                "nothing was dropped, since the folders trust only one authority. All its keys still work, even after `renew`: \
+                "nothing was dropped, since the participants trust only one authority. All its keys still work, even after `renew`: \
                  to revoke them, begin with `add-authority`",
             ));
         }

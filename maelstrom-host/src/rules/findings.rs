@@ -146,7 +146,7 @@ impl fmt::Display for Problem {
             ),
             Self::LastServer(missing) => missing.fmt(f),
             Self::Unreachable { who, failure } => write!(f, "{who} can't reach {failure}"),
-            Self::WrongFolder { node, failure } => write!(f, "{node} would not start again with its present folder: {failure}"),
+            Self::WrongFolder { node, failure } => write!(f, "{node} would not start again with its present credentials: {failure}"),
             Self::NoFitMember => f.write_str(
                 "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
                  stop all hosts, move their data directories aside, start them again, and `restore` the right one",
@@ -216,13 +216,13 @@ impl Fault {
             Self::Behind => "has not caught up with the leader: wait, or check its network",
             Self::Idle => "takes no requests: see its log",
             Self::LacksAuthority(name) => {
-                &format!("does not trust the new `{name}` yet: copy its folder again")
+                &format!("does not trust the new `{name}` yet: copy its credentials again")
             }
             Self::OldCertificate => {
-                "still has a certificate from an old authority: after `renew`, copy its folder again"
+                "still has a certificate from an old authority: after `renew`, copy its credentials again"
             }
             Self::TrustsDropped(name) => &format!(
-                "still trusts the dropped `{name}`, and so accepts revoked keys: copy its folder again, or stop its host"
+                "still trusts the dropped `{name}`, and so accepts revoked keys: copy its credentials again, or stop its host"
             ),
         };
         text.to_owned()
@@ -262,7 +262,7 @@ impl fmt::Display for Note {
             Self::MissingServers(missing) => missing.fmt(f),
             Self::Expiring { holder, remaining_s } => write!(
                 f,
-                "the certificate of `{holder}` expires in {} d {} h: run `renew`, and copy the folders again",
+                "the certificate of `{holder}` expires in {} d {} h: run `renew`, and copy the credentials again",
                 remaining_s / 86_400,
                 remaining_s % 86_400 / 3_600
             ),
@@ -272,7 +272,7 @@ impl fmt::Display for Note {
             ),
             Self::OldAuthority { is_renewed } => write!(
                 f,
-                "the keys of an old authority still work: once all clients and operators have their latest folders, run `{}`",
+                "the keys of an old authority still work: once all clients and operators have their latest credentials, run `{}`",
                 if *is_renewed { "drop-old-authorities" } else { "renew" }
             ),
             Self::UnknownTrust(node) => {

@@ -97,7 +97,7 @@ async fn members_are_added_moved_and_removed() {
         shell.run(&format!("set-addresses shop n1=127.0.0.1:{} n3=127.0.0.1:{}", ports[0], ports[2])).await;
         service.distribute(&[&n1]).await;
 
-        n1.until_logged("does not list the member `n2`").await;
+        n1.until_logged("do not list the member `n2`").await;
         n3
     };
     let n3 = service.under_load(&n1, changes).await;

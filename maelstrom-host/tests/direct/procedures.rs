@@ -161,7 +161,7 @@ impl Site {
         }
 
         let mut steps = Vec::new();
-        if output.contains("copy its folder") || output.contains("copy the latest folders") {
+        if output.contains("copy its credentials") || output.contains("copy the latest credentials") {
             steps.push(CopyTo(&MEMBERS));
         }
         if output.contains("n3 does not answer: start its host") {

@@ -145,7 +145,7 @@ async fn a_member_that_is_not_listed_can_only_poll_status() {
     service.shell.run(&format!("set-addresses shop {}", list(&service.ports[..1]))).await;
     service.distribute(&[&host]).await;
     let refusal = until("a refusal", async || service.connect("shop/n2", "requests").await.err()).await;
-    assert_says(&refusal, "does not list the member `n2`");
+    assert_says(&refusal, "do not list the member `n2`");
 
     for mut wire in [earlier, service.connect("shop/n2", "lines").await.unwrap()] {
         wire.send(LINE, 0, "", r#"{"src":"n2","dest":"n1","body":{"type":"any","note":"unlisted"}}"#).await;
@@ -196,7 +196,7 @@ async fn whatever_is_wrong_at_an_address_is_named_and_gets_no_frame() {
 
     let named = async |cause: &str| {
         let text = format!("can't reach n2 at 127.0.0.1:{port}: {cause}");
-        let problem = format!("n1 {text}");
+        let problem = format!("n1, this command {text}");
         join!(host.until_logged(&text), service.until_status(1, &problem));
     };
     named("Connection refused").await;

@@ -76,17 +76,17 @@ async fn bad_input_is_named_and_changes_nothing() {
         ("setup new n1=m1:7400 n2=M1:7400", "two members have the address"),
         ("setup new =m1:7400", "can't be the id"),
         ("setup new n1=m1:7400 a/b=m2:7400", "can't be the id"),
-        ("setup new authority=m1:7400", "another folder"),
+        ("setup new authority=m1:7400", "another directory"),
         ("setup new n1=m1:7400 --valid-for 0s", "at least 1s"),
         ("issue shop client n1", "n1 exists"),
         ("issue shop operator authority", "authority exists"),
-        ("issue shop client ../outside", "can't be the name of a folder"),
+        ("issue shop client ../outside", "can't be the name of a participant"),
         ("issue shop member n2", "client, operator"),
         ("set-addresses shop n2=m2:7400 client=m3:7400", "client exists"),
         ("renew shop/n1", "authority/identity.pem"),
         ("drop-old-authorities shop", "first run `renew`"),
         ("status", "--operator"),
-        ("status -o shop/client", "one for the role `operator`"),
+        ("status -o shop/client", "credentials for the role `operator`"),
     ] {
         let (status, output) = shell.attempt(command).await;
 

@@ -64,7 +64,7 @@ async fn the_exit_status_says_whether_to_start_again() {
     drop(taken);
 
     shell.start("run missing", "durable").expect_exit(75, "missing/identity.pem").await;
-    shell.start("run client", "durable").expect_exit(1, "one for the role `member`").await;
+    shell.start("run client", "durable").expect_exit(1, "credentials for the role `member`").await;
     shell.start("run n1 --listen 7400", "durable").expect_exit(2, "write it like").await;
 
     let starting = service.start("n1", "replicated");

@@ -104,7 +104,7 @@ fn service_of(directory: &Path, service: Option<&str>) -> Result<String> {
             }
             if service.is_none() {
                 note(
-                    "The directory does not name its service. If that has a name, take the backup with its `--operator FOLDER`, \
+                    "The directory does not name its service. If that has a name, take the backup with its `--operator CREDENTIALS`, \
                      or over NATS with `--service NAME`.",
                 );
             }

@@ -4,7 +4,7 @@
 //! `"@44/job/id|7"` in place of such an id: `job.id` of the reply to call 44, or else 7. Any other text that
 //! begins with `@` gets a second one. Requests and histories have plain values.
 
-use std::{cell::RefCell, collections::BTreeMap, fmt::Display};
+use std::{cell::RefCell, collections::BTreeMap, fmt::Display, str::Split};
 
 use super::shape::key_of;
 use crate::{
@@ -28,6 +28,22 @@ pub(crate) struct Replies {
     by_call: BTreeMap<i64, Value>,
     /// For each path that links have taken into a reply, whether any reply has had a place for it.
     fitting_paths: RefCell<BTreeMap<String, bool>>,
+}
+
+struct Link<'t> {
+    call: i64,
+    steps: Split<'t, char>,
+    fallback: &'t str,
+}
+
+impl<'t> Link<'t> {
+    fn read(text: &'t str) -> Option<Self> {
+        let (path, fallback) = text.strip_prefix('@')?.split_once('|')?;
+        let mut steps = path.split('/');
+        let call = steps.next()?.parse().ok()?;
+
+        Some(Self { call, steps, fallback })
+    }
 }
 
 impl Replies {
@@ -81,9 +97,8 @@ impl Replies {
     }
 
     fn new_link(&self, text: &str, own_call: i64) -> Option<Value> {
-        let (path, fallback) = text.strip_prefix('@')?.split_once('|')?;
-        let mut steps = path.split('/');
-        if self.by_call.contains_key(&steps.next()?.parse().ok()?) {
+        let Link { call, mut steps, fallback } = Link::read(text)?;
+        if self.by_call.contains_key(&call) {
             return None;
         }
 
@@ -103,14 +118,12 @@ impl Replies {
 
     /// Returns the value of a text that is a link, or is escaped.
     fn target(&self, text: &str) -> Option<Value> {
-        let text = text.strip_prefix('@')?;
-        if text.starts_with('@') {
-            return Some(text.into());
+        if text.starts_with("@@") {
+            return Some(text[1..].into());
         }
 
-        let (path, fallback) = text.split_once('|')?;
-        let mut steps = path.split('/');
-        let reply = self.by_call.get(&steps.next()?.parse().ok()?);
+        let Link { call, mut steps, fallback } = Link::read(text)?;
+        let reply = self.by_call.get(&call);
 
         if let Some(reply) = reply {
             *self.fitting_paths.borrow_mut().entry(path_of(text).to_owned()).or_default() |=

@@ -100,6 +100,7 @@ fn tours_and_traces_are_replayed_to_their_end() {
         ("4a5c8abb", "20261231T071115.733Z"),
         ("084aa5e1", "20270101T030846.232Z"),
         ("cd1ec5b1", "20270102T064712.002Z"),
+        ("79932753", "20270102T210943.055Z"),
     ] {
         let trace = format!("{release}/store/broadcast/{run}/steps.txt");
         assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
@@ -155,9 +156,10 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 
 #[test]
 fn maelstrom_data_names_the_storage_of_any_release() {
-    for release in
-        ["bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1"]
-    {
+    for release in [
+        "bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1",
+        "79932753",
+    ] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
 

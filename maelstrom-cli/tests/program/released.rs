@@ -25,9 +25,11 @@ const THIRD_RUN_WITH_KILLS: &str = "store/lin-kv/20270101T030844.707Z";
 const SIXTH_TRACE_RUN: &str = "store/broadcast/20270101T030846.232Z";
 const FOURTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T064710.686Z";
 const SEVENTH_TRACE_RUN: &str = "store/broadcast/20270102T064712.002Z";
+const FIFTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T210942.678Z";
+const EIGHTH_TRACE_RUN: &str = "store/broadcast/20270102T210943.055Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 15] = [
+const RUNS: [(&str, &str, &str); 17] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
@@ -43,6 +45,8 @@ const RUNS: [(&str, &str, &str); 15] = [
     ("084aa5e1", SIXTH_TRACE_RUN, "invalid"),
     ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "valid"),
     ("cd1ec5b1", SEVENTH_TRACE_RUN, "invalid"),
+    ("79932753", FIFTH_RUN_WITH_KILLS, "valid"),
+    ("79932753", EIGHTH_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -234,6 +238,7 @@ fn aborted_runs_have_a_report_and_their_command() {
         ("4a5c8abb", SECOND_RUN_WITH_KILLS, "1"),
         ("084aa5e1", THIRD_RUN_WITH_KILLS, "1"),
         ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "1"),
+        ("79932753", FIFTH_RUN_WITH_KILLS, "1"),
     ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
@@ -273,7 +278,9 @@ fn sweeps_give_their_table() {
 
 #[test]
 fn a_sweep_with_bytes_gives_its_table() {
-    for (release, bytes) in [("a4f57fb6", 510), ("4a5c8abb", 546), ("084aa5e1", 546), ("cd1ec5b1", 546)] {
+    for (release, bytes) in
+        [("a4f57fb6", 510), ("4a5c8abb", 546), ("084aa5e1", 546), ("cd1ec5b1", 546), ("79932753", 546)]
+    {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
 

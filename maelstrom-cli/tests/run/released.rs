@@ -11,7 +11,7 @@ use test_support::{
 
 use crate::{assert_has, overview, sandbox_with, start};
 
-const RELEASES: [&str; 4] = ["a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1"];
+const RELEASES: [&str; 5] = ["a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753"];
 
 /// Each one waits for a leader, which a busy machine may take long to elect.
 const MAX_ATTEMPTS: usize = 200;
@@ -91,6 +91,7 @@ fn released_routes_keep_their_statuses() {
 
     for (path, body, status) in [
         ("/n0/put", r#"{"value":1}"#, 200),
+        ("/put", r#"{"value":1}"#, 200),
         ("/n0/forget", "{}", 202),
         ("/n0/put", "{}", 400),
         ("/n0/vote", "{}", 403),
@@ -99,4 +100,7 @@ fn released_routes_keep_their_statuses() {
     ] {
         assert_eq!(live.post(path, body).0, status, "{path}");
     }
+
+    let request = "GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    assert_eq!(live.connect().send(request).response().0, 200);
 }

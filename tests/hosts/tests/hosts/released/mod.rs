@@ -13,6 +13,7 @@ mod store;
 mod commands;
 mod data;
 mod r084aa5e1;
+mod r79932753;
 mod rcd1ec5b1;
 mod subjects;
 
@@ -43,7 +44,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     if let Ok(release) = env::var(NODE_VARIABLE) {
         match release.as_str() {
             RELEASE => maelstrom::run::<Replicated<store::Store>>().unwrap(),
-            r084aa5e1::RELEASE | rcd1ec5b1::RELEASE => {
+            r084aa5e1::RELEASE | rcd1ec5b1::RELEASE | r79932753::RELEASE => {
                 maelstrom::run::<Replicated<r084aa5e1::store::Store>>().unwrap();
             }
             _ => panic!("{release} has no node"),
@@ -51,18 +52,30 @@ pub(crate) fn trials() -> Vec<Trial> {
         process::exit(0);
     }
 
-    [commands::trials(), data::trials(), subjects::trials(), r084aa5e1::trials(), rcd1ec5b1::trials()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        commands::trials(),
+        data::trials(),
+        subjects::trials(),
+        r084aa5e1::trials(),
+        rcd1ec5b1::trials(),
+        r79932753::trials(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 fn released_file(release: &str, name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../compatibility/data")
         .join(release)
-        .join(if release == rcd1ec5b1::RELEASE { "host" } else { "nats" })
+        .join(if is_of_direct_host(release) { "host" } else { "nats" })
         .join(name)
+}
+
+/// Whether `maelstrom-host` wrote the data of this release.
+fn is_of_direct_host(release: &str) -> bool {
+    [rcd1ec5b1::RELEASE, r79932753::RELEASE].contains(&release)
 }
 
 fn deployment(test: &str) -> (Server, Service) {
@@ -94,7 +107,7 @@ fn service_of(release: &str, network: impl Into<Service>) -> Service {
     service.variables.remove(nodes::VARIABLE);
     service.variables.insert(NODE_VARIABLE, release.to_owned());
 
-    if release == rcd1ec5b1::RELEASE {
+    if is_of_direct_host(release) {
         service.variables.insert("MAELSTROM_SERVICE", rcd1ec5b1::SERVICE.to_owned());
     }
     service

@@ -92,6 +92,9 @@ impl Description {
         for (status, description) in ERROR_STATUSES {
             operation["responses"][status] = json!({"description": description, "content": content(&error)});
         }
+
+        // The server refuses such a request before it is a call, and sends no body.
+        operation["responses"]["431"] = json!({"description": "The headers are too large."});
         operation
     }
 }

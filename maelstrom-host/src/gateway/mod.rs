@@ -9,7 +9,7 @@ use std::{pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use hyper::{
-    Method, StatusCode,
+    StatusCode,
     header::{ALLOW, HeaderValue},
 };
 use maelstrom::{
@@ -32,7 +32,9 @@ use crate::{
     cli::{listen_address::ListenAddress, signals::Signals},
     client::raw::{Finding, RawClient},
     host::Verdicts,
-    http_server::{JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, response},
+    http_server::{
+        HEALTH_PATHS, JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, is_get, response,
+    },
     transport::{ClientTransport, budget::Budget},
 };
 
@@ -163,7 +165,9 @@ impl Gateway {
     }
 
     async fn call(&self, request: Request) -> Result<Answer, Answer> {
-        if let (&Method::GET | &Method::HEAD, OPENAPI_PATH) = (request.method(), request.uri().path()) {
+        request::check_head(&request)?;
+
+        if is_get(&request) && request.uri().path() == OPENAPI_PATH {
             let client = self.client().await?;
             let _turn = self.openapi_turn.lock().await;
             return Ok(client.openapi().await);
@@ -191,11 +195,7 @@ impl Gateway {
             return self.response_of(Answer::error(ErrorCode::Crash, text));
         };
 
-        let mut response = response(status, JSON, body);
-        if status == StatusCode::METHOD_NOT_ALLOWED {
-            response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
-        }
-        response
+        response(status, JSON, body)
     }
 }
 
@@ -204,18 +204,29 @@ impl Site for Gateway {
         if let Some(answer) = self.monitor.answer_health_check(&request) {
             return answer;
         }
-        if let (&Method::GET | &Method::HEAD, "/") = (request.method(), request.uri().path()) {
+        if is_get(&request) && request.uri().path() == "/" {
             return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
         }
 
+        let methods = allowed_methods(request.uri().path());
         let answer = select! {
             outcome = self.call(request) => outcome.unwrap_or_else(|refusal| refusal),
             () = self.has_stopped.wait() => {
                 Answer::error(ErrorCode::Timeout, "the gateway has stopped; the request may still take effect")
             }
         };
-        self.response_of(answer)
+
+        let mut response = self.response_of(answer);
+        if response.status() == StatusCode::METHOD_NOT_ALLOWED {
+            response.headers_mut().insert(ALLOW, HeaderValue::from_static(methods));
+        }
+        response
     }
+}
+
+/// A POST is a call at any path, since a node may have a handler such as `healthz`.
+fn allowed_methods(path: &str) -> &'static str {
+    if path == OPENAPI_PATH || HEALTH_PATHS.contains(&path) { "GET, HEAD, POST" } else { "POST" }
 }
 
 /// Whether only a node can have given this answer.

@@ -19,7 +19,10 @@ use super::health::Health;
 use crate::{
     client::raw::{Finding, RawClient},
     host::Verdicts,
-    http_server::{Request, Response, Site, TEXT, answer_health_check, response},
+    http_server::{
+        LIVENESS_PATH, Request, Response, Site, TEXT, answer_health_check, is_get, response,
+        response_to_health_check,
+    },
 };
 
 const PROBE_PAUSE: Duration = Duration::from_millis(250);
@@ -85,6 +88,14 @@ impl Monitor {
     }
 
     pub(super) fn answer_health_check(&self, request: &Request) -> Option<Response> {
+        // The gateway has a thread of its own, so its answer alone does not show that the host's loop runs.
+        if let Some(host) = &self.host
+            && is_get(request)
+            && request.uri().path() == LIVENESS_PATH
+        {
+            return Some(response_to_health_check(host.liveness()));
+        }
+
         let health = || self.state().health.check().map_err(str::to_owned);
         answer_health_check(request, health, || self.host.as_ref().map_or(Ok(()), Verdicts::readiness))
     }

@@ -15,7 +15,11 @@ use maelstrom::{
 use tokio::time::timeout;
 
 use super::request_limiter::{RequestLimiter, Share};
-use crate::{client::raw::RawRequest, http_server::Request, transport::names::is_literal};
+use crate::{
+    client::raw::RawRequest,
+    http_server::{Request, is_get},
+    transport::names::is_literal,
+};
 
 pub(super) const USAGE: &str = "POST /TYPE sends a request, whose fields are the JSON object in the body";
 
@@ -25,8 +29,6 @@ const BODY_TIME: Duration = Duration::from_secs(10);
 const MAX_TYPE_BYTES: usize = 255;
 
 pub(super) async fn read(request: Request, limiter: &RequestLimiter) -> Result<(RawRequest, Share), Answer> {
-    check_host(&request)?;
-    check_source(&request)?;
     let kind = type_of(&request)?;
 
     let keys: Vec<_> =
@@ -41,6 +43,12 @@ pub(super) async fn read(request: Request, limiter: &RequestLimiter) -> Result<(
 
     let payload = format!("{{{}}}", request_members(&kind, &body)?);
     Ok((RawRequest { payload, key }, share))
+}
+
+/// Fails unless the request names one host, and comes from a program or from a page of this server.
+pub(super) fn check_head(request: &Request) -> Result<(), Answer> {
+    check_host(request)?;
+    check_source(request)
 }
 
 /// RFC 9112, 3.2, which the library leaves to its user.
@@ -58,7 +66,8 @@ fn check_source(request: &Request) -> Result<(), Answer> {
     });
     let source = Source { host: &host, origin: &origin, site: &site };
 
-    if source.may_post() {
+    let is_allowed = if is_get(request) { source.may_get() } else { source.may_post() };
+    if is_allowed {
         return Ok(());
     }
     Err(Answer::forbidden(

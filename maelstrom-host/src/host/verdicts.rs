@@ -23,6 +23,16 @@ impl Verdicts {
         *self.latest() = Some(Latest { time: Instant::now(), health, readiness });
     }
 
+    /// Whether the host's loop runs, or has yet to start.
+    pub(crate) fn liveness(&self) -> Verdict {
+        match &*self.latest() {
+            Some(latest) if latest.time.elapsed() > FREEZE_TIME => {
+                Err("the host has stalled, or is stopping".to_owned())
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Whether this member can serve.
     pub(crate) fn health(&self) -> Verdict {
         self.read(|latest| &latest.health)
@@ -34,16 +44,30 @@ impl Verdicts {
     }
 
     fn read(&self, choose: fn(&Latest) -> &Verdict) -> Verdict {
+        self.liveness()?;
+
         match &*self.latest() {
             None => Err("the host is starting".to_owned()),
-            Some(latest) if latest.time.elapsed() > FREEZE_TIME => {
-                Err("the host has stalled, or is stopping".to_owned())
-            }
             Some(latest) => choose(latest).clone(),
         }
     }
 
     fn latest(&self) -> MutexGuard<'_, Option<Latest>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_host_is_alive_while_it_starts_but_not_once_it_has_stalled() {
+        let verdicts = Verdicts::default();
+        assert!(verdicts.liveness().is_ok() && verdicts.health().is_err());
+
+        let time = Instant::now().checked_sub(2 * FREEZE_TIME).expect("the system has run for that long");
+        *verdicts.latest() = Some(Latest { time, health: Ok(()), readiness: Ok(()) });
+        assert!(verdicts.liveness().is_err() && verdicts.health().is_err());
     }
 }

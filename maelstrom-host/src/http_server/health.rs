@@ -1,8 +1,13 @@
 //! The health checks, which every port serves.
 
-use hyper::{Method, StatusCode};
+use hyper::StatusCode;
 
-use super::{Request, Response, TEXT, response};
+use super::{Request, Response, TEXT, is_get, response};
+
+pub(crate) const LIVENESS_PATH: &str = "/livez";
+const HEALTH_PATH: &str = "/healthz";
+const READINESS_PATH: &str = "/readyz";
+pub(crate) const HEALTH_PATHS: [&str; 3] = [LIVENESS_PATH, HEALTH_PATH, READINESS_PATH];
 
 /// The error says what is wrong.
 pub(crate) type Verdict = Result<(), String>;
@@ -14,15 +19,18 @@ pub(crate) fn answer_health_check(
     readiness: impl FnOnce() -> Verdict,
 ) -> Option<Response> {
     let verdict = match request.uri().path() {
-        _ if !matches!(*request.method(), Method::GET | Method::HEAD) => return None,
-        "/livez" => Ok(()),
-        "/healthz" => health(),
-        "/readyz" => readiness().and_then(|()| health()),
+        _ if !is_get(request) => return None,
+        LIVENESS_PATH => Ok(()),
+        HEALTH_PATH => health(),
+        READINESS_PATH => readiness().and_then(|()| health()),
         _ => return None,
     };
+    Some(response_to_health_check(verdict))
+}
 
-    Some(match verdict {
+pub(crate) fn response_to_health_check(verdict: Verdict) -> Response {
+    match verdict {
         Ok(()) => response(StatusCode::OK, TEXT, "ok\n"),
         Err(reason) => response(StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{reason}\n")),
-    })
+    }
 }

@@ -8,7 +8,7 @@ use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Durat
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::{
-    StatusCode,
+    Method, StatusCode,
     body::Incoming,
     header::{CONNECTION, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS},
     server::conn::http1,
@@ -25,7 +25,9 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-pub(crate) use self::health::{Verdict, answer_health_check};
+pub(crate) use self::health::{
+    HEALTH_PATHS, LIVENESS_PATH, Verdict, answer_health_check, response_to_health_check,
+};
 use self::socket::Socket;
 use crate::cli::listen_address::ListenAddress;
 
@@ -40,6 +42,8 @@ const IDLE_TIME: Duration = Duration::from_secs(30);
 const SEND_BUFFER_BYTES: usize = 256 << 10;
 const MAX_HEAD_BYTES: usize = 16 << 10;
 const LINGER_TIME: Duration = Duration::from_secs(1);
+/// How long a connection beyond the limit has to show that it is a liveness check.
+const FIRST_LINE_TIME: Duration = Duration::from_secs(1);
 /// The pause when no connection can be accepted, as when too many files are open.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
@@ -84,9 +88,12 @@ impl Server {
             }
 
             let permit = Arc::clone(&refusals).try_acquire_owned();
+            let site = Arc::clone(&site);
             tokio::spawn(async move {
-                if stream.write_all(refusal().as_bytes()).await.is_ok() && permit.is_ok() {
-                    linger(stream).await;
+                if permit.is_ok() {
+                    answer_beyond_limit(stream, &*site).await;
+                } else {
+                    stream.write_all(refusal().as_bytes()).await.ok();
                 }
             });
         }
@@ -121,10 +128,8 @@ impl Server {
             });
 
             let exchange = async {
-                let mut settings = http1::Builder::new();
-                settings.max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None).half_close(true);
                 let mut connection =
-                    pin!(settings.serve_connection(TokioIo::new(io::join(input, &socket)), service));
+                    pin!(settings().serve_connection(TokioIo::new(io::join(input, &socket)), service));
 
                 select! {
                     _ = &mut connection => return,
@@ -146,6 +151,39 @@ pub(crate) fn response(status: StatusCode, content_type: &'static str, body: imp
     head.header(X_CONTENT_TYPE_OPTIONS, "nosniff")
         .body(Full::new(body.into()))
         .expect("the headers are valid")
+}
+
+/// Whether the method is GET, or HEAD, which the library answers without the body.
+pub(crate) fn is_get(request: &Request) -> bool {
+    matches!(*request.method(), Method::GET | Method::HEAD)
+}
+
+/// Refuses all but a liveness check, whose failure would make a supervisor restart a host that is only busy.
+async fn answer_beyond_limit(mut stream: TcpStream, site: &impl Site) {
+    if is_liveness_check(&stream).await {
+        let service = service_fn(|request| async { Ok::<_, Infallible>(site.respond(request).await) });
+        let exchange = settings().keep_alive(false).serve_connection(TokioIo::new(&mut stream), service);
+
+        timeout(LINGER_TIME, exchange).await.ok();
+    } else {
+        stream.write_all(refusal().as_bytes()).await.ok();
+    }
+    linger(stream).await;
+}
+
+async fn is_liveness_check(stream: &TcpStream) -> bool {
+    let mut start = [0; 16];
+    timeout(FIRST_LINE_TIME, stream.peek(&mut start)).await.ok();
+
+    let mut words = start.split(|byte| matches!(byte, b' ' | b'?'));
+    matches!(words.next(), Some(b"GET" | b"HEAD")) && words.next() == Some(LIVENESS_PATH.as_bytes())
+}
+
+fn settings() -> http1::Builder {
+    let mut settings = http1::Builder::new();
+
+    settings.max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None).half_close(true);
+    settings
 }
 
 /// Returns a whole response, since the library would first wait for a request.

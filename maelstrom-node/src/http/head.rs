@@ -36,6 +36,11 @@ impl Source<'_> {
 
         is_program || is_page_of_proxy || self.is_own(Ipv4Addr::LOCALHOST.into())
     }
+
+    /// Whether it may send a GET to such a server. A browser names no origin for a typed address, or for a GET from the server's own page.
+    pub fn may_get(&self) -> bool {
+        self.may_post() || (self.origin.is_empty() && matches!(self.site, "none" | "same-origin"))
+    }
 }
 
 /// Returns the decoded path, which is empty if it is invalid, and the query.

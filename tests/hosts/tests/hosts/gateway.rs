@@ -279,6 +279,10 @@ async fn the_openapi_document_describes_the_service(transport: Transport) {
     let (status, text) = curl(gateway.port, "/openapi.json", &[]).await;
     assert_eq!(status, 200, "{text}");
     assert_eq!(text.parse::<Value>().unwrap(), maelstrom::describe::<nodes::Store>().openapi());
+
+    let header = format!("-HPadding:{}", "a".repeat(20_000));
+    assert_eq!(curl(gateway.port, "/increment", &["-d{}", &header]).await, (431, String::new()));
+    assert!(text.contains(r#""431":{"description":"The headers are too large."}"#), "{text}");
 }
 
 async fn the_openapi_document_follows_the_running_program(transport: Transport) {
@@ -316,7 +320,25 @@ async fn only_types_and_own_pages_pass(transport: Transport) {
             assert_eq!(gateway.post(path, "").await.0, status, "{path}");
         }
     }
-    assert_eq!(status_of(gateway.port, "/increment", &[]).await, 405);
+
+    for (path, methods) in
+        [("/increment", "POST"), ("/healthz", "GET, HEAD, POST"), ("/openapi.json", "GET, HEAD, POST")]
+    {
+        let (status, response) = curl(gateway.port, path, &["-XPUT", "--include"]).await;
+        assert!(status == 405 && response.contains(&format!("allow: {methods}\r\n")), "{response}");
+    }
+
+    for (status, header) in [
+        (200, "Sec-Fetch-Site:none"),
+        (200, "Sec-Fetch-Site:same-origin"),
+        (403, "Sec-Fetch-Site:cross-site"),
+        (403, "Origin:https://other.example"),
+        (403, "Origin:http://shop.example"),
+    ] {
+        let headers = ["-HHost:shop.example", "-H", header];
+        assert_eq!(status_of(gateway.port, "/openapi.json", &headers).await, status, "{header}");
+    }
+    assert_eq!(status_of(gateway.port, "/openapi.json", &["-HHost:"]).await, 400);
 
     for (status, host, origin, site) in [
         (200, "shop.example", "", ""),
@@ -430,6 +452,11 @@ async fn surplus_connections_and_slow_bodies_are_refused(transport: Transport) {
         idle.push(TcpStream::connect(("127.0.0.1", gateway.port)).await.unwrap());
     }
     assert_eq!(gateway.post("/increment", "").await.0, 503);
+    assert_eq!(status_of(gateway.port, "/healthz", &[]).await, 503);
+    until("the busy gateway is alive", async || {
+        (status_of(gateway.port, "/livez", &[]).await == 200).then_some(())
+    })
+    .await;
 
     idle.truncate(1);
     idle[0]

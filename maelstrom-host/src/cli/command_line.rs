@@ -1,26 +1,33 @@
 //! What the programs of all transports do with their arguments.
 
 use std::{
+    any::TypeId,
     env,
     ffi::{OsStr, OsString},
 };
 
-use clap::{Arg, Parser};
+use clap::{Arg, ArgMatches, Command, Parser, parser::ValueSource};
 use maelstrom::{NodeId, Result};
+use tracing::warn;
 
-use crate::cli::environment::variable;
+use crate::cli::{environment::variable, listen_address::ListenAddress};
 
 /// Unlike [`Parser::parse_from`], it takes a blank variable for unset, and its help shows no variable's value, which may be secret.
+///
+/// A variable that should be an address and is none only gets a warning. The node inherits the environment, and may use that name itself.
 pub fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
     let is_blank = |name: &OsStr| env::var_os(name).is_some() && variable(name).is_none();
     let adjust = |flag: Arg| match flag.get_env() {
-        Some(name) if is_blank(name) => flag.env(None),
+        Some(name) if is_blank(name) || has_variable_without_address(&flag) => flag.env(None),
         Some(_) => flag.hide_env_values(true),
         None => flag,
     };
 
     let command = P::command().mut_args(adjust).mut_subcommands(|command| command.mut_args(adjust));
-    P::from_arg_matches(&command.get_matches_from(arguments)).unwrap_or_else(|error| error.exit())
+    let matches = command.get_matches_from(arguments);
+
+    warn_of_variables_without_address(&P::command(), &matches);
+    P::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
 
 pub fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
@@ -46,6 +53,25 @@ pub fn split(node_ids: &str) -> Vec<NodeId> {
 /// Also removes the byte order mark of a file.
 pub fn trim(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim()
+}
+
+fn has_variable_without_address(flag: &Arg) -> bool {
+    let takes_address = flag.get_value_parser().type_id() == TypeId::of::<ListenAddress>();
+    let is_address = |value: OsString| value.to_string_lossy().parse::<ListenAddress>().is_ok();
+
+    takes_address && flag.get_env().and_then(variable).is_some_and(|value| !is_address(value))
+}
+
+/// It is silent about a variable that the given command would not have used.
+fn warn_of_variables_without_address(program: &Command, matches: &ArgMatches) {
+    let Some((name, given)) = matches.subcommand() else { return };
+    let flags = program.find_subcommand(name).into_iter().flat_map(Command::get_arguments);
+    let is_given = |flag: &Arg| given.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine);
+
+    let ignored = flags.filter(|flag| has_variable_without_address(flag) && !is_given(flag));
+    for name in ignored.filter_map(Arg::get_env) {
+        warn!("{} is ignored, because its value is no address such as 127.0.0.1:8080", name.display());
+    }
 }
 
 #[cfg(test)]

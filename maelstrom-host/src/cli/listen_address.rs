@@ -51,9 +51,13 @@ impl FromStr for ListenAddress {
             return Ok(Self::Ip(address));
         }
 
+        // The system also looks up an IPv6 address with the name of an interface.
+        let is_of_name =
+            |letter: char| letter.is_alphanumeric() || matches!(letter, '.' | '-' | '_' | ':' | '%');
+
         match text.rsplit_once(':').map(|(name, port)| (name, port.parse())) {
             Some(("", Ok(port))) => Ok(Self::all_interfaces(port)),
-            Some((name, Ok(port))) if !name.contains(['/', ' ']) => Ok(Self::Name(name.to_owned(), port)),
+            Some((name, Ok(port))) if name.chars().all(is_of_name) => Ok(Self::Name(name.to_owned(), port)),
             _ => Err("write it like 127.0.0.1:8080"),
         }
     }
@@ -105,6 +109,8 @@ mod tests {
             ("80", None),
             ("m1:70000", None),
             ("http://m1:80", None),
+            ("m1:80,m2:80", None),
+            ("user@m1:80", None),
         ] {
             assert_eq!(text.parse().ok().as_ref().map(ListenAddress::to_string).as_deref(), meaning);
         }

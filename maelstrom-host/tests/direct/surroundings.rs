@@ -1,6 +1,12 @@
 //! What a host owes to a supervisor, a container and the reader of its log.
 
-use std::{env, fs, os::unix::fs::MetadataExt, process::Stdio};
+use std::{
+    env,
+    ffi::OsStr,
+    fs,
+    os::unix::{ffi::OsStrExt, fs::MetadataExt},
+    process::Stdio,
+};
 
 use futures_util::future::join_all;
 use serde_json::json;
@@ -14,6 +20,7 @@ use crate::{
 trials![
     each_health_check_has_its_own_meaning,
     variables_stand_for_options_and_an_unread_log_stops_nothing,
+    a_variable_without_an_address_only_gets_a_warning,
     no_text_of_a_client_passes_for_a_line_of_the_host,
     only_the_journal_gets_priorities,
     a_damaged_disk_gets_no_advice_about_fields,
@@ -64,6 +71,30 @@ async fn variables_stand_for_options_and_an_unread_log_stops_nothing() {
         http(port, "POST /text", &request).await.unwrap();
     }
     http(metrics, "GET /healthz", "").await.unwrap();
+}
+
+async fn a_variable_without_an_address_only_gets_a_warning() {
+    let shell = Shell::new();
+
+    for variable in ["MAELSTROM_HTTP", "MAELSTROM_METRICS"] {
+        for value in [&b"1"[..], b"http://m1:80", b"m1:80,m2:80", b"\xff:80"] {
+            // The missing credentials end the host before it listens.
+            for (flags, status, warnings) in
+                [("", 75, 1), (" --http :1 --metrics :2", 75, 0), (" --http 1", 2, 0), (" --metrics 1", 2, 0)]
+            {
+                let mut command = shell.command(&format!("run missing node{flags}"));
+                let output = command.env(variable, OsStr::from_bytes(value)).output().await.unwrap();
+                let log = String::from_utf8_lossy(&output.stderr);
+
+                assert_eq!(output.status.code(), Some(status), "{log}");
+                assert_eq!(
+                    log.matches(&format!("warning: {variable} is ignored")).count(),
+                    warnings,
+                    "{log}"
+                );
+            }
+        }
+    }
 }
 
 async fn no_text_of_a_client_passes_for_a_line_of_the_host() {

@@ -41,14 +41,6 @@ impl Members {
         &self.0
     }
 
-    /// Returns how many earlier members are on the same machine.
-    pub(crate) fn position_on_machine(&self, name: &str) -> u16 {
-        let machine = self.address_of(name).map(|address| &address.host);
-        let earlier = self.0.iter().take_while(|(id, _)| id.as_str() != name);
-
-        earlier.map(|(_, address)| u16::from(Some(&address.host) == machine)).sum()
-    }
-
     fn add(&mut self, entry: &str) -> Result<()> {
         let parsed = entry
             .split_once('=')

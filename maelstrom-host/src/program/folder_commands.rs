@@ -9,7 +9,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use humantime::{format_duration, format_rfc3339_seconds};
 use maelstrom::Result;
 
-use super::{authority, setup::Setup};
+use super::{authority, compose, setup::Setup};
 use crate::{
     cli::console::{print, warn},
     direct::{
@@ -144,6 +144,8 @@ impl FolderCommand {
                 setup.set_members(members.parse()?, validity.valid_for)?;
                 warn_of_ids(&setup.members);
                 warn_of_changes(&former, &setup.members);
+                warn_of_units(&setup);
+                warn_of_compose_files(&setup, &directory);
 
                 let list = setup.members.to_string().trim_end().replace('\n', " ");
                 Ok(format!(
@@ -236,6 +238,36 @@ fn warn_of_changes(former: &Members, members: &Members) {
             }
             Some(_) => {}
         }
+    }
+}
+
+/// A unit is written only once.
+fn warn_of_units(setup: &Setup) {
+    for (id, of_unit) in setup.ports_of_units() {
+        if let Some(port) = setup.metrics_ports.get(&id).filter(|port| **port != of_unit) {
+            warn(format_args!(
+                "Prometheus expects the metrics of {id} on port {port}, but its unit has {of_unit}: if you use that unit, change its `--metrics`"
+            ));
+        }
+    }
+}
+
+fn warn_of_compose_files(setup: &Setup, directory: &Path) {
+    let Some(file) = &setup.compose_file else { return };
+    let path = directory.join(compose::FILE);
+
+    if file.is_edited {
+        warn(format_args!(
+            "{} was not rewritten, because it has been edited: if you use it, change its containers to match the new list",
+            path.display()
+        ));
+    }
+    for other in compose::other_files(directory) {
+        warn(format_args!(
+            "Compose may read {} instead of {}, with other volumes: remove the file that you don't use",
+            path.display(),
+            other.display()
+        ));
     }
 }
 

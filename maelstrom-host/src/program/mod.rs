@@ -3,6 +3,7 @@
 mod authority;
 mod compose;
 mod folder_commands;
+mod ports;
 mod probe;
 mod running;
 mod setup;

@@ -14,11 +14,19 @@ use std::{
 use maelstrom::{Error, Result};
 use tempfile::NamedTempFile;
 
-use super::{authority::Authority, compose, templates};
+use super::{
+    authority::Authority,
+    compose::{self, ComposeFile},
+    ports::{self, Ports},
+    templates,
+};
 use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
-        folder::{AUTHORITIES, IDENTITY, MEMBERS, read_authorities, read_certificate, read_text, wrong},
+        folder::{
+            AUTHORITIES, IDENTITY, MEMBERS, read_authorities, read_certificate,
+            read_text, wrong,
+        },
         members::{Members, check_name},
     },
     transport::names::service_name,
@@ -34,6 +42,10 @@ pub(super) struct Setup {
     /// The certificates of all authorities that are trusted, in PEM.
     trusted: String,
     pub(super) members: Members,
+    /// `None` if the directory has none, or the file is the operator's own.
+    pub(super) compose_file: Option<ComposeFile>,
+    /// Each listed member has one.
+    pub(super) metrics_ports: Ports,
     folders: Vec<(PathBuf, Certificate)>,
 }
 
@@ -59,11 +71,16 @@ impl Setup {
                 write(&folder.join(IDENTITY), &authority.to_pem())
             })?;
 
+            let compose_file = ComposeFile::new(service);
+            write(&draft.join(compose::ENVIRONMENT_FILE), &compose_file.environment())?;
+
             let mut setup = Self {
                 path: draft.to_owned(),
                 authority,
                 trusted,
                 members: members.clone(),
+                compose_file: Some(compose_file),
+                metrics_ports: Ports::new(),
                 folders: Vec::new(),
             };
             setup.set_members(members, lifetime)?;
@@ -108,7 +125,19 @@ impl Setup {
         }
 
         folders.sort_by(|one, other| one.0.cmp(&other.0));
-        Ok(Self { path: path.to_owned(), authority, trusted, members, folders })
+
+        let mut setup = Self {
+            path: path.to_owned(),
+            authority,
+            trusted,
+            members,
+            compose_file: ComposeFile::read(path),
+            metrics_ports: Ports::new(),
+            folders,
+        };
+
+        setup.metrics_ports = setup.metrics_ports_for(&setup.members);
+        Ok(setup)
     }
 
     pub(super) fn certificates(&self) -> impl Iterator<Item = &Certificate> {
@@ -119,6 +148,15 @@ impl Setup {
         self.certificates().map(|certificate| certificate.expiry).min()
     }
 
+    /// Returns the ports for metrics in the members' units.
+    pub(super) fn ports_of_units(&self) -> Ports {
+        let port = |(folder, Certificate { holder, .. }): &(PathBuf, Certificate)| {
+            let unit = read_text(&folder.join(templates::unit_file(&holder.service))).ok()?;
+            Some((holder.name.as_str().into(), templates::metrics_port_of(&unit)?))
+        };
+        self.folders.iter().filter_map(port).collect()
+    }
+
     /// Creates a folder.
     pub(super) fn issue(&self, role: Role, name: &str, lifetime: Duration) -> Result<()> {
         check_name(name, "the name of a participant")?;
@@ -127,7 +165,7 @@ impl Setup {
         create_directory(&self.path.join(name), |folder| {
             write(&folder.join(IDENTITY), &self.authority.issue(&holder, lifetime)?)?;
 
-            for (name, text) in templates::editable(&holder, &self.members) {
+            for (name, text) in templates::editable(&holder, &self.metrics_ports) {
                 write(&folder.join(name), &text)?;
             }
             self.write_lists(folder, Some(role))
@@ -145,7 +183,9 @@ impl Setup {
             require_unused(&self.path.join(id.as_str()))?;
         }
 
+        self.metrics_ports = self.metrics_ports_for(&members);
         self.members = members;
+
         new.iter().try_for_each(|id| self.issue(Role::Member, id, lifetime))?;
         self.write_all_lists()?;
         self.write_compose_file()
@@ -204,13 +244,19 @@ impl Setup {
         names.filter(|name| *name != self.authority.name).collect()
     }
 
-    fn write_compose_file(&self) -> Result<()> {
-        let path = self.path.join(compose::FILE);
+    /// If a member's unit and its container differ, the container counts, since the targets have followed it so far.
+    fn metrics_ports_for(&self, members: &Members) -> Ports {
+        let mut known = self.ports_of_units();
+        known.extend(self.compose_file.iter().flat_map(ComposeFile::metrics_ports));
 
-        if path.exists() && !read_text(&path).is_ok_and(|text| text.starts_with(compose::HEADER)) {
-            return Ok(());
-        }
-        write(&path, &compose::text(&self.authority.service, &self.members))
+        ports::for_metrics(members, &self.members, &known)
+    }
+
+    fn write_compose_file(&mut self) -> Result<()> {
+        let Some(file) = self.compose_file.as_mut().filter(|file| !file.is_edited) else { return Ok(()) };
+
+        file.set_members(&self.members, &self.metrics_ports);
+        write(&self.path.join(compose::FILE), &file.to_string())
     }
 
     fn write_all_lists(&self) -> Result<()> {
@@ -224,8 +270,9 @@ impl Setup {
         write(&folder.join(AUTHORITIES), &self.trusted)?;
         write(&folder.join(MEMBERS), &self.members.to_string())?;
 
+
         if role == Some(Role::Operator) {
-            write(&folder.join(templates::TARGETS), &templates::targets(&self.members))?;
+            write(&folder.join(templates::TARGETS), &templates::targets(&self.members, &self.metrics_ports))?;
         }
         Ok(())
     }

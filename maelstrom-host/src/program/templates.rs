@@ -3,6 +3,7 @@
 use maelstrom::NodeId;
 use serde_json::json;
 
+use super::ports::{FIRST_METRICS_PORT, Ports};
 use crate::direct::{
     certificate::{Holder, Role},
     members::{Address, Members},
@@ -10,18 +11,19 @@ use crate::direct::{
 
 /// The hosts that Prometheus scrapes. It follows the list of members.
 pub(super) const TARGETS: &str = "targets.json";
-/// As in the unit. Further members on one machine get the following ports.
-pub(super) const METRICS_PORT: u16 = 9400;
 
 /// Returns the names and texts of the files that are written only once, so that an operator can edit them.
-pub(super) fn editable(Holder { service, role, name }: &Holder, members: &Members) -> Vec<(String, String)> {
+pub(super) fn editable(
+    Holder { service, role, name }: &Holder,
+    metrics_ports: &Ports,
+) -> Vec<(String, String)> {
     match role {
         Role::Member => {
-            let port = METRICS_PORT + members.position_on_machine(name);
+            let port = metrics_ports[&NodeId::from(name.as_str())];
             let unit = include_str!("../../templates/shop.service")
-                .replace(&METRICS_PORT.to_string(), &port.to_string());
+                .replace(&FIRST_METRICS_PORT.to_string(), &port.to_string());
 
-            vec![(format!("{service}.service"), unit.replace("shop", service))]
+            vec![(unit_file(service), unit.replace("shop", service))]
         }
         Role::Operator => vec![
             ("prometheus.yml".to_owned(), include_str!("../../templates/prometheus.yml").to_owned()),
@@ -31,10 +33,21 @@ pub(super) fn editable(Holder { service, role, name }: &Holder, members: &Member
     }
 }
 
-pub(super) fn targets(members: &Members) -> String {
+pub(super) fn unit_file(service: &str) -> String {
+    format!("{service}.service")
+}
+
+/// Returns the port in the option `--metrics` of a unit, which an operator may have edited.
+pub(super) fn metrics_port_of(unit: &str) -> Option<u16> {
+    let settings = unit.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let mut words = settings.flat_map(|line| line.split([' ', '='])).skip_while(|word| *word != "--metrics");
+
+    words.nth(1)?.rsplit_once(':')?.1.parse().ok()
+}
+
+pub(super) fn targets(members: &Members, metrics_ports: &Ports) -> String {
     let target = |(id, address): &(NodeId, Address)| {
-        Address { host: address.host.clone(), port: METRICS_PORT + members.position_on_machine(id) }
-            .to_string()
+        Address { host: address.host.clone(), port: metrics_ports[id] }.to_string()
     };
     format!("{:#}\n", json!([{"targets": members.entries().iter().map(target).collect::<Vec<_>>()}]))
 }

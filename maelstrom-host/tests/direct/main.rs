@@ -13,6 +13,7 @@ macro_rules! trials {
 }
 
 mod changes;
+mod compose;
 mod limits;
 mod nodes;
 mod ports;
@@ -44,6 +45,7 @@ fn main() -> maelstrom::Result<()> {
 
     let trials = [
         changes::trials(),
+        compose::trials(),
         limits::trials(),
         procedures::trials(),
         roles::trials(),

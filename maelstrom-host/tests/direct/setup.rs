@@ -13,7 +13,6 @@ trials![
     each_command_names_its_change_and_the_expiry,
     only_a_drop_that_changes_a_folder_succeeds,
     a_damaged_list_of_authorities_is_not_spread,
-    the_compose_file_and_the_targets_follow_the_members,
     all_is_private_and_each_key_is_in_one_file,
     bad_input_is_named_and_changes_nothing,
     a_list_that_may_be_a_slip_gets_a_warning,
@@ -181,24 +180,6 @@ async fn a_damaged_list_of_authorities_is_not_spread() {
             assert_eq!(tree(shell.path()), before, "{command}");
         }
     }
-}
-
-async fn the_compose_file_and_the_targets_follow_the_members() {
-    let shell = Shell::new();
-    let read = |file| fs::read_to_string(shell.path().join("shop").join(file)).unwrap();
-
-    shell.run("setup shop n1=m1:7400").await;
-    assert_says(&read("compose.yaml"), r#"aliases: ["m1"]"#);
-
-    shell.run("set-addresses shop n1=[::1]:7401 n2=[::1]:7402").await;
-    assert_says(&read("compose.yaml"), "network_mode: host");
-    assert_says(&read("compose.yaml"), "n2-data:/data");
-    assert_says(&read("operator/targets.json"), "[::1]:9401");
-    assert_says(&read("n2/shop.service"), "--metrics [::]:9401");
-
-    fs::write(shell.path().join("shop/compose.yaml"), "my own").unwrap();
-    shell.run("set-addresses shop n1=m1:7400").await;
-    assert_eq!(read("compose.yaml"), "my own");
 }
 
 /// Returns all that is below a directory, with the text of each file.

@@ -1,0 +1,237 @@
+//! The Compose file, and the ports in it, in the units and in the targets. No container runs here.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+};
+
+use serde_json::Value;
+
+use crate::support::{Shell, assert_says};
+
+trials![
+    each_deployment_has_its_own_name_and_volumes,
+    ports_stay_with_their_members_and_never_clash,
+    members_that_may_share_a_machine_listen_at_their_own_addresses,
+    a_file_of_an_earlier_release_keeps_its_volumes_and_ports,
+    no_edit_is_lost,
+    an_own_file_is_neither_shadowed_nor_overwritten,
+    without_containers_the_targets_follow_the_units,
+];
+
+/// What release 79932753 wrote for `EARLIER_MEMBERS`.
+const EARLIER_FILE: &str = include_str!("earlier-compose.yaml");
+const EARLIER_MEMBERS: &str = "n1=m1:7400 n2=m2:7400";
+
+async fn each_deployment_has_its_own_name_and_volumes() {
+    let mut projects = BTreeSet::new();
+
+    for service in ["shop", "shop", "_Shop", "_"] {
+        let shell = Shell::new();
+        shell.run(&format!("setup shop --service {service} n1=m1:7400 nœud2=m2:7400")).await;
+
+        let settings = read(&shell, ".env");
+        let project = settings.trim_end().strip_prefix("COMPOSE_PROJECT_NAME=").unwrap();
+        assert!(
+            project.starts_with(char::is_alphanumeric) && !project.contains(char::is_uppercase),
+            "{project}"
+        );
+        assert!(projects.insert(project.to_owned()));
+
+        shell.run("set-addresses shop nœud2=m2:7400 n3=m3:7400").await;
+        assert_eq!(read(&shell, ".env"), settings);
+
+        let file = read(&shell, "compose.yaml");
+        assert_says(&file, r#"["./nœud2:/folder:ro", "nu0153ud2-data:/data"]"#);
+        for name in ["nu0153ud2", "n3"] {
+            assert_says(&file, &format!(r#""{name}-data": {{ name: "{project}_{name}-data" }}"#));
+        }
+    }
+}
+
+async fn ports_stay_with_their_members_and_never_clash() {
+    for (seed, hosts) in
+        (0..).zip([&["m{}"][..], &["m1"], &["127.0.0.{}", "localhost", "[::1]"], &["10.0.0.1", "127.0.0.1"]])
+    {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let shell = Shell::new();
+
+        let address = |number: u16| {
+            let host = hosts[usize::from(number) % hosts.len()].replace("{}", &number.to_string());
+            (format!("n{number}"), format!("{host}:{}", 7400 + number))
+        };
+        let mut addresses: Vec<_> = (1..=6).map(address).collect();
+
+        let mut http_ports = BTreeMap::new();
+        let mut metrics_ports = BTreeMap::new();
+
+        for step in 0..8 {
+            rng.shuffle(&mut addresses);
+            let members = &addresses[..rng.usize(2..=5)];
+
+            let list: Vec<_> = members.iter().map(|(id, address)| format!("{id}={address}")).collect();
+            let command = if step == 0 { "setup" } else { "set-addresses" };
+            shell.run(&format!("{command} shop {}", list.join(" "))).await;
+
+            let file = read(&shell, "compose.yaml");
+            let mut listening = BTreeSet::new();
+            metrics_ports.retain(|known, _| members.iter().any(|(id, _)| id == known));
+
+            for ((id, address), target) in members.iter().zip(targets(&shell)) {
+                let (host, _) = address.rsplit_once(':').unwrap();
+                let (http, metrics) = ports(&file, id);
+
+                assert_eq!(http, *http_ports.entry(id.clone()).or_insert(http), "{file}");
+                assert_eq!(metrics, *metrics_ports.entry(id.clone()).or_insert(metrics), "{file}");
+                assert_eq!(target, format!("{host}:{metrics}"));
+                assert!(listening.insert(http), "{file}");
+
+                if file.contains("network_mode: host") {
+                    assert!(listening.insert(metrics), "{file}");
+                } else {
+                    assert_says(container(&file, id), &format!(r#"aliases: ["{host}"]"#));
+                }
+            }
+        }
+    }
+}
+
+async fn members_that_may_share_a_machine_listen_at_their_own_addresses() {
+    for (members, expected) in [
+        ("n1=10.0.0.1:7401 n2=[fd00::2]:7402", ["10.0.0.1:9400", "[fd00::2]:9400"]),
+        ("n1=10.0.0.1:7400 n2=10.0.0.2:7400", [":9400", ":9400"]),
+        ("n1=127.0.0.1:7400 n2=127.0.0.2:7400", [":9400", ":9401"]),
+        ("n1=127.0.0.1:8081 n2=127.0.0.1:9400", [":9401", ":9402"]),
+    ] {
+        let shell = Shell::new();
+        shell.run(&format!("setup shop {members}")).await;
+        assert!(!shell.run(&format!("set-addresses shop {members}")).await.contains("warning"));
+
+        let file = read(&shell, "compose.yaml");
+        for (id, address) in ["n1", "n2"].into_iter().zip(expected) {
+            assert_says(container(&file, id), &format!(r#"MAELSTROM_METRICS: "{address}""#));
+            assert_says(container(&file, id), &format!("{address}/healthz"));
+        }
+        assert_eq!(file.contains("127.0.0.1:8081"), !members.contains(":8081"), "{file}");
+    }
+}
+
+async fn a_file_of_an_earlier_release_keeps_its_volumes_and_ports() {
+    let shell = earlier_deployment(EARLIER_FILE).await;
+
+    for command in [
+        "set-addresses shop n3=m3:7400 n2=m2:7400",
+        "issue shop operator second",
+        "add-authority shop",
+        "renew shop",
+        "drop-old-authorities shop",
+        "set-addresses shop n3=m3:7400 n2=m2:7400 n1=m1:7400",
+    ] {
+        assert!(!shell.run(command).await.contains("compose.yaml"));
+
+        let file = read(&shell, "compose.yaml");
+        assert_eq!(container(&file, "n2"), container(EARLIER_FILE, "n2"));
+        assert_eq!(ports(&file, "n3"), (8083, 9400));
+
+        assert_says(&file, "\n  \"n2-data\":\n");
+        assert_says(&file, "./operator/targets.json:/config/targets.json:ro");
+        assert!(!file.contains("name:") && !shell.path().join("shop/.env").exists(), "{file}");
+    }
+    assert_eq!(container(&read(&shell, "compose.yaml"), "n1"), container(EARLIER_FILE, "n1"));
+}
+
+async fn no_edit_is_lost() {
+    for (old, new, is_rewritten) in [
+        ("image: \"shop\"", "image: \"registry.example/shop:2\"", true),
+        ("user: \"0:0\"", "user: \"7:7\"", true),
+        ("127.0.0.1:8082:", "127.0.0.1:18082:", true),
+        ("\"127.0.0.1:8082:", "\"8082:", false),
+        ("\":9400\"", "\"127.0.0.1:9400\"", false),
+        ("\nservices:", "\nname: mine\nservices:", false),
+        ("\"n2-data:/data\"", "\"/mnt/disk:/data\"", false),
+        ("\"n2-data\":\n", "\"n2-data\": { external: true }\n", false),
+        ("    restart: unless-stopped\n", "", false),
+    ] {
+        let edited = EARLIER_FILE.replace(old, new);
+        let shell = earlier_deployment(&edited).await;
+
+        let output = shell.run("set-addresses shop n2=m2:7400 n3=m3:7400").await;
+        assert_eq!(output.contains("compose.yaml was not rewritten"), !is_rewritten, "{new}: {output}");
+
+        let file = read(&shell, "compose.yaml");
+        if is_rewritten {
+            assert_says(&file, new);
+            assert_says(&file, "n3-data:/data");
+        } else {
+            assert_eq!(file, edited);
+        }
+    }
+}
+
+async fn an_own_file_is_neither_shadowed_nor_overwritten() {
+    for name in
+        ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml", "../compose.yaml"]
+    {
+        let shell = earlier_deployment(EARLIER_FILE).await;
+        let path = |name| shell.path().join("shop").join(name);
+
+        fs::write(path(name), "services: {}\n").unwrap();
+        let output = shell.run("set-addresses shop n1=m1:7400 n2=m5:7400").await;
+        assert_eq!(
+            output.contains("Compose may read"),
+            !matches!(name, "compose.yaml" | "../compose.yaml"),
+            "{output}"
+        );
+        assert_eq!(read(&shell, name), "services: {}\n");
+
+        fs::remove_file(path("compose.yaml")).unwrap();
+        shell.run("set-addresses shop n1=m1:7400").await;
+        assert!(!path("compose.yaml").exists());
+    }
+}
+
+async fn without_containers_the_targets_follow_the_units() {
+    let shell = Shell::new();
+    shell.run("setup shop n1=m1:7401 n2=m1:7402 n3=m2:7403").await;
+    fs::remove_file(shell.path().join("shop/compose.yaml")).unwrap();
+
+    shell.run("set-addresses shop n2=m1:7402 n4=m1:7404 n3=m2:7403").await;
+    assert_eq!(targets(&shell), ["m1:9401", "m1:9402", "m2:9400"]);
+    assert_says(&read(&shell, "n4/shop.service"), "--metrics [::]:9402");
+
+    let output = shell.run("set-addresses shop n1=m2:7401 n3=m2:7403").await;
+    assert_says(&output, "the metrics of n1 on port 9401, but its unit has 9400");
+    assert_eq!(targets(&shell), ["m2:9401", "m2:9400"]);
+}
+
+async fn earlier_deployment(file: &str) -> Shell {
+    let shell = Shell::new();
+    shell.run(&format!("setup shop {EARLIER_MEMBERS}")).await;
+
+    fs::remove_file(shell.path().join("shop/.env")).unwrap();
+    fs::write(shell.path().join("shop/compose.yaml"), file).unwrap();
+    shell
+}
+
+fn read(shell: &Shell, file: &str) -> String {
+    fs::read_to_string(shell.path().join("shop").join(file)).unwrap()
+}
+
+fn targets(shell: &Shell) -> Vec<String> {
+    let groups: Value = read(shell, "operator/targets.json").parse().unwrap();
+    serde_json::from_value(groups[0]["targets"].clone()).unwrap()
+}
+
+fn container<'f>(file: &'f str, id: &str) -> &'f str {
+    file.split_once(&format!("\n  \"{id}\":\n")).unwrap().1.split_once("\n\n").unwrap().0
+}
+
+/// Returns a container's published port for HTTP, and the port for metrics, which its health check asks.
+fn ports(file: &str, id: &str) -> (u16, u16) {
+    let port =
+        |text: &str| text.split(|letter: char| !letter.is_ascii_digit()).next().unwrap().parse().unwrap();
+    let ports: Vec<u16> = container(file, id).split("127.0.0.1:").skip(1).map(port).collect();
+
+    assert_says(container(file, id), &format!("MAELSTROM_METRICS: \":{}\"", ports[1]));
+    (ports[0], ports[1])
+}

@@ -1,6 +1,7 @@
 //! The folder of a member, a client or an operator. A running program reads it again each second, so no change needs a restart.
 
 use std::{
+    collections::BTreeSet,
     fmt,
     fs::File,
     io::{ErrorKind, Read},
@@ -24,6 +25,7 @@ use tracing::{info, warn};
 
 use super::{
     certificate::{Certificate, Role, name_of_authority},
+    dropped::DroppedAuthorities,
     handshake::explain_tls,
     members::Members,
 };
@@ -34,6 +36,8 @@ use crate::rules::Trust;
 pub(crate) const IDENTITY: &str = "identity.pem";
 pub(crate) const AUTHORITIES: &str = "authorities.pem";
 pub(crate) const MEMBERS: &str = "members";
+/// The name of a dropped authority in each line.
+pub(crate) const DROPPED: &str = "dropped-authorities";
 
 pub(super) const READ_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_FILE_BYTES: u64 = 1 << 20;
@@ -64,11 +68,22 @@ struct Files {
     identity: String,
     authorities: String,
     members: String,
+    dropped: BTreeSet<String>,
 }
 
 impl Folder {
     /// Fails with code 14 if the files are wrong, or belong to another role.
     pub(crate) fn open(path: &Path, role: Role) -> Result<Self> {
+        Self::open_with(path, role, DroppedAuthorities::default())
+    }
+
+    /// Opens a member's folder for its host, which remembers the dropped authorities in `data`.
+    #[cfg(feature = "cli")]
+    pub(crate) fn open_for_host(path: &Path, data: &Path) -> Result<Self> {
+        Self::open_with(path, Role::Member, DroppedAuthorities::of_host(data)?)
+    }
+
+    fn open_with(path: &Path, role: Role, mut dropped: DroppedAuthorities) -> Result<Self> {
         let contents = Files::read(path).and_then(|files| Contents::new(path, files))?;
 
         let holder = &contents.own.holder;
@@ -80,11 +95,15 @@ impl Folder {
             )));
         }
 
+        contents.check_authorities(path, &mut dropped)?;
+
         let state = Arc::new(watch::Sender::new(State { contents: Arc::new(contents), failure: None }));
         let (path, watched) = (std::path::absolute(path)?, Arc::downgrade(&state));
 
         // A slow disk must not hold up a connection.
-        thread::Builder::new().name("maelstrom-folder".to_owned()).spawn(|| keep_reading(path, watched))?;
+        thread::Builder::new()
+            .name("maelstrom-folder".to_owned())
+            .spawn(|| keep_reading(path, watched, dropped))?;
         Ok(Self(state))
     }
 
@@ -188,6 +207,18 @@ impl Contents {
         Ok(contents)
     }
 
+    /// It has to be the last check, since it records these contents as being in use.
+    fn check_authorities(&self, path: &Path, dropped: &mut DroppedAuthorities) -> Result<()> {
+        dropped.admit(&self.authorities, &self.files.dropped).map_err(|name| {
+            wrong(&path.join(AUTHORITIES))(format!(
+                "it trusts the dropped `{name}`, so it is from an old copy of the keys: copy the latest credentials, or run `setup` again if they are lost"
+            ))
+        })?;
+
+        dropped.save();
+        Ok(())
+    }
+
     /// A member's certificate is also one for connecting, so this suits all roles.
     fn verify(&self, certificate: &Certificate) -> Result<()> {
         let outcome = self.verifier.verify_client_cert(&certificate.der, &[], UnixTime::now());
@@ -198,7 +229,12 @@ impl Contents {
 impl Files {
     fn read(path: &Path) -> Result<Self> {
         let read = |name| read_text(&path.join(name));
-        Ok(Self { identity: read(IDENTITY)?, authorities: read(AUTHORITIES)?, members: read(MEMBERS)? })
+        Ok(Self {
+            identity: read(IDENTITY)?,
+            authorities: read(AUTHORITIES)?,
+            members: read(MEMBERS)?,
+            dropped: read_dropped(path),
+        })
     }
 }
 
@@ -235,17 +271,29 @@ pub(crate) fn read_authorities(path: &Path, pem: &str) -> Result<Vec<String>> {
     certificates.map(|der| name_of_authority(&der.map_err(wrong(path))?).map_err(wrong(path))).collect()
 }
 
+/// Returns the names of the authorities that a folder lists as dropped.
+///
+/// A folder of an earlier release lacks the file, and a later copy by root creates one that the host can't read. Neither may keep a host
+/// from taking up its new credentials.
+pub(crate) fn read_dropped(folder: &Path) -> BTreeSet<String> {
+    let text = read_text(&folder.join(DROPPED)).unwrap_or_default();
+    text.lines().map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
+}
+
 pub(crate) fn wrong<E: fmt::Display>(file: &Path) -> impl Fn(E) -> Error {
     move |error| Error::abort(format_args!("{}: {error}", file.display()))
 }
 
 /// Runs until the folder is dropped.
-fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>) {
+fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>, mut dropped: DroppedAuthorities) {
     let mut previous = None;
 
     loop {
         thread::sleep(READ_INTERVAL);
         let Some(state) = watched.upgrade() else { return };
+
+        // The data directory may be new, or may have had no room.
+        dropped.save();
 
         // A copy may be under way, so a change counts only when it is read twice.
         let files = Files::read(&path);
@@ -254,7 +302,7 @@ fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>) {
         }
 
         let former = Arc::clone(&state.borrow().contents);
-        match files.and_then(|files| update(&path, former, files)) {
+        match files.and_then(|files| update(&path, former, files, &mut dropped)) {
             Ok(contents) => _ = state.send_replace(State { contents, failure: None }),
             Err(error) if state.borrow().failure.as_deref() == Some(error.text()) => {}
             Err(error) => {
@@ -265,7 +313,12 @@ fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>) {
     }
 }
 
-fn update(path: &Path, former: Arc<Contents>, files: Files) -> Result<Arc<Contents>> {
+fn update(
+    path: &Path,
+    former: Arc<Contents>,
+    files: Files,
+    dropped: &mut DroppedAuthorities,
+) -> Result<Arc<Contents>> {
     if files == former.files {
         return Ok(former);
     }
@@ -275,6 +328,7 @@ fn update(path: &Path, former: Arc<Contents>, files: Files) -> Result<Arc<Conten
     if *holder != former.own.holder {
         return Err(wrong(&path.join(IDENTITY))(format!("it is now for {holder} of `{}`", holder.service)));
     }
+    contents.check_authorities(path, dropped)?;
 
     info!("the new files in {} are in use", path.display());
     Ok(Arc::new(contents))

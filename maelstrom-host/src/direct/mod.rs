@@ -2,7 +2,7 @@
 //!
 //! | File | Job |
 //! | --- | --- |
-//! | `folder.rs`, `members.rs`, `certificate.rs` | who a program is, whom it trusts, and where the members are |
+//! | `folder.rs`, `members.rs`, `certificate.rs`, `dropped.rs` | who a program is, whom it trusts, and where the members are |
 //! | `frame.rs`, `connection.rs`, `handshake.rs` | one connection |
 //! | `link.rs`, `links.rs` | the side that connects, and does so again after each failure |
 //! | `listener.rs`, `access.rs`, `connection_table.rs`, `backpressure.rs` | the side that accepts, what it lets each role do, and its limits |
@@ -14,6 +14,7 @@
 pub(crate) mod certificate;
 pub(crate) mod client;
 mod connection;
+mod dropped;
 pub(crate) mod folder;
 mod frame;
 mod handshake;

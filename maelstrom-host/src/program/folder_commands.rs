@@ -178,7 +178,9 @@ impl FolderCommand {
 
                 warn_of_unlisted(&setup);
                 Ok(format!(
-                    "Dropped `{names}`. A host accepts the earlier keys until it has its new credentials.\n{COPY}"
+                    "Dropped `{names}`. A host accepts the earlier keys until it has its new credentials.\n{COPY}\n\
+                     Then replace your private copy of {}, since the hosts refuse credentials from an older one.",
+                    directory.display()
                 ))
             }
         }

@@ -25,7 +25,6 @@ use crate::{
     cli::{command_line::block_on, listen_address::ListenAddress},
     direct::{
         self,
-        certificate::Role,
         connection_table::MAX_FILES,
         folder::{Folder, IDENTITY, MEMBERS},
         links::Routes,
@@ -66,7 +65,8 @@ pub(super) async fn run_member(
     address: Option<ListenAddress>,
     node: NodeArguments,
 ) -> Result<()> {
-    let folder = Folder::open(path, Role::Member)?;
+    let data = data.unwrap_or_else(|| path.join("data"));
+    let folder = Folder::open_for_host(path, &data)?;
     let contents = folder.contents();
     let own = &contents.own.holder;
 
@@ -75,7 +75,6 @@ pub(super) async fn run_member(
     info!("listening for members, clients and operators on {}", listener.local_addr()?);
 
     let http = node.http.clone();
-    let data = data.unwrap_or_else(|| path.join("data"));
 
     // Over NATS, a service can have been given the name that stands for none.
     let stored = Identity::read(&data).ok().flatten().and_then(|identity| identity.service);

@@ -24,7 +24,7 @@ use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
         folder::{
-            AUTHORITIES, IDENTITY, MEMBERS, read_authorities, read_certificate,
+            AUTHORITIES, DROPPED, IDENTITY, MEMBERS, read_authorities, read_certificate, read_dropped,
             read_text, wrong,
         },
         members::{Members, check_name},
@@ -41,6 +41,8 @@ pub(super) struct Setup {
     authority: Authority,
     /// The certificates of all authorities that are trusted, in PEM.
     trusted: String,
+    /// The names of the authorities that were dropped.
+    dropped: BTreeSet<String>,
     pub(super) members: Members,
     /// `None` if the directory has none, or the file is the operator's own.
     pub(super) compose_file: Option<ComposeFile>,
@@ -78,6 +80,7 @@ impl Setup {
                 path: draft.to_owned(),
                 authority,
                 trusted,
+                dropped: BTreeSet::new(),
                 members: members.clone(),
                 compose_file: Some(compose_file),
                 metrics_ports: Ports::new(),
@@ -130,6 +133,7 @@ impl Setup {
             path: path.to_owned(),
             authority,
             trusted,
+            dropped: read_dropped(&path.join(AUTHORITY)),
             members,
             compose_file: ComposeFile::read(path),
             metrics_ports: Ports::new(),
@@ -230,6 +234,7 @@ impl Setup {
         }
 
         self.trusted.clone_from(&self.authority.certificate);
+        self.dropped.extend(old.iter().cloned());
         self.write_all_lists()?;
         Ok(old.into_iter().collect())
     }
@@ -270,6 +275,9 @@ impl Setup {
         write(&folder.join(AUTHORITIES), &self.trusted)?;
         write(&folder.join(MEMBERS), &self.members.to_string())?;
 
+        // It exists from the start, because a copy to a machine keeps the owner only of files that are already there.
+        let dropped: String = self.dropped.iter().flat_map(|name| [name, "\n"]).collect();
+        write(&folder.join(DROPPED), &dropped)?;
 
         if role == Some(Role::Operator) {
             write(&folder.join(templates::TARGETS), &templates::targets(&self.members, &self.metrics_ports))?;

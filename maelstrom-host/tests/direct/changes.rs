@@ -12,6 +12,8 @@ trials![
     wrong_addresses_are_named_and_end_no_connection,
     offline_commands_need_no_valid_folder,
     a_new_authority_locks_out_the_old_keys,
+    an_old_copy_of_the_keys_brings_back_no_authority,
+    a_host_that_has_missed_all_rounds_learns_of_the_drop,
     expiry_is_announced_until_a_renewal,
     members_are_added_moved_and_removed,
     a_damaged_folder_is_named_and_the_former_one_serves,
@@ -43,6 +45,55 @@ async fn a_new_authority_locks_out_the_old_keys() {
 
     hosts[0].until_logged("closed the connection of the operator").await;
     assert_says(&service.connect("leaked", "operations").await.unwrap_err(), "UnknownCA");
+}
+
+async fn an_old_copy_of_the_keys_brings_back_no_authority() {
+    let (service, host) = Service::with_one_host(1, "durable").await;
+    copy_keys(&service, "shop", "old");
+    service.copy("operator", "leaked");
+
+    // The host can't read the list of dropped authorities, and has to go by the rounds that it sees.
+    let list_of_dropped = service.path("n1/dropped-authorities");
+    fs::create_dir(&list_of_dropped).unwrap();
+
+    for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
+        service.shell.run(command).await;
+        service.distribute(&[&host]).await;
+    }
+
+    fs::remove_dir(list_of_dropped).unwrap();
+    service.shell.run("renew old").await;
+    copy_keys(&service, "old/n1", "n1");
+    service.until_status(1, "it trusts the dropped `authority ").await;
+    assert_eq!(service.shell.attempt("-o leaked backup all.backup").await.0, 1);
+    assert_says(&service.connect("leaked", "operations").await.unwrap_err(), "UnknownCA");
+
+    host.stop().await;
+    service.shell.start("run n1", "durable").expect_exit(1, "it trusts the dropped").await;
+
+    // The way out if the latest keys are lost.
+    fs::remove_dir_all(service.path("shop")).unwrap();
+    service.shell.run(&format!("setup shop {}", list(&service.ports))).await;
+    service.distribute(&[]).await;
+
+    let _host = service.start("n1", "durable");
+    service.until_healthy().await;
+}
+
+async fn a_host_that_has_missed_all_rounds_learns_of_the_drop() {
+    let (service, host) = Service::with_one_host(1, "durable").await;
+    copy_keys(&service, "shop", "old");
+    host.stop().await;
+
+    for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
+        service.shell.run(command).await;
+    }
+
+    let run = |keys: &str| service.shell.start(&format!("run {keys}/n1 --data n1/data"), "durable");
+    let host = run("shop");
+    host.until_healthy().await;
+    host.stop().await;
+    run("old").expect_exit(1, "it trusts the dropped").await;
 }
 
 async fn expiry_is_announced_until_a_renewal() {
@@ -202,6 +253,21 @@ async fn a_second_host_with_one_folder_stops_and_does_no_harm() {
         service.until_healthy().await;
     };
     service.under_load(&hosts[0], slips).await;
+}
+
+/// Like `rsync`, it removes no file.
+fn copy_keys(service: &Service, from: &str, to: &str) {
+    fs::create_dir_all(service.path(to)).unwrap();
+
+    for entry in fs::read_dir(service.path(from)).unwrap().map(Result::unwrap) {
+        let [from, to] = [from, to].map(|directory| format!("{directory}/{}", entry.file_name().display()));
+
+        if entry.path().is_dir() {
+            copy_keys(service, &from, &to);
+        } else {
+            fs::copy(entry.path(), service.path(&to)).unwrap();
+        }
+    }
 }
 
 async fn remaining_s(host: &Host, holder: &str) -> Option<u64> {

@@ -99,6 +99,7 @@ pub mod once {
 }
 
 pub mod http {
+    pub use crate::driver::OPENAPI_MARK;
     pub use crate::http::{
         Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_key_of, field, idempotency_key,
         percent_decoded, request_members, split_target,

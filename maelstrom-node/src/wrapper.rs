@@ -40,7 +40,8 @@ pub const REPLICATED: &str = "$replicated";
 /// The field of `init_ok` that tells for each type that clients can send whether it is one-way.
 pub const TYPES: &str = "$types";
 
-/// The field of `init_ok` with the text of the OpenAPI document, and the type of the request that asks a host for it.
+/// The type of the request for the OpenAPI document, and the field of the reply with its text. In `init_ok`, that field has the text too,
+/// or `true` if the node answers the request.
 pub const OPENAPI: &str = "$openapi";
 
 /// The field of `init_ok` that allows a host to probe the node with a `$once` that has no key. The engine refuses that as malformed.

@@ -1,14 +1,24 @@
 //! The way of a request into the cluster, and the status of its answer.
 
-use std::{net::SocketAddr, path::PathBuf, time::Duration};
+use std::{
+    net::SocketAddr,
+    path::PathBuf,
+    time::{Duration, Instant},
+};
 
-use maelstrom::{__private::http::Answer, ErrorCode};
+use maelstrom::{
+    __private::{http::Answer, wrapper::OPENAPI},
+    ErrorCode,
+};
 use maelstrom_workbench::__private::{
     input::excerpt,
     live::{Call, CallOutcome, Remote},
 };
 
 use super::requests::Requests;
+
+/// A node gives up building its OpenAPI document after 10 s, which may be longer than the timeout of a call.
+const OPENAPI_TIME: Duration = Duration::from_secs(15);
 
 /// A running cluster.
 pub(super) struct Gateway {
@@ -85,6 +95,29 @@ impl Gateway {
                 let text =
                     format!("{node} did not reply within {seconds} s; the request may still take effect");
                 Answer::error(ErrorCode::Timeout, text)
+            }
+        }
+    }
+
+    pub(super) fn openapi(&self) -> Answer {
+        let node = self.any_node(|_| true);
+        let written = self.requests.openapi(node);
+        if written.is_some() || !self.requests.gives_openapi_on_request(node) {
+            return Answer::openapi(written);
+        }
+
+        let began = Instant::now();
+        loop {
+            let answer = self.call(node, OPENAPI, b"", None);
+
+            match answer.code {
+                Some(ErrorCode::Timeout) if began.elapsed() < OPENAPI_TIME => {}
+                // The program may have been rebuilt without a document.
+                None | Some(ErrorCode::NotSupported) => {
+                    let reply: serde_json::Value = answer.json.parse().unwrap_or_default();
+                    return Answer::openapi(reply[OPENAPI].as_str().map(str::to_owned));
+                }
+                Some(_) => return answer,
             }
         }
     }

@@ -67,9 +67,7 @@ fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response
     let receiver = path.strip_prefix('/').and_then(|path| node_and_type(path, gateway));
     match (&*request.method, receiver) {
         ("GET" | "HEAD", _) if path == "/" => Response::text(TEXT, overview(gateway)),
-        ("GET" | "HEAD", _) if path == OPENAPI_PATH => {
-            response(Answer::openapi(gateway.requests.openapi(gateway.any_node(|_| true))))
-        }
+        ("GET" | "HEAD", _) if path == OPENAPI_PATH => response(gateway.openapi()),
         (_, None | Some((_, ""))) => misuse("404 Not Found"),
         // Fields in a query would be dropped in silence.
         ("POST", _) if !query.is_empty() => misuse("400 Bad Request"),

@@ -9,6 +9,7 @@ use std::{
     time::SystemTime,
 };
 
+use maelstrom::__private::http::OPENAPI_MARK;
 use maelstrom_workbench::{__private::input::read_regular, Value};
 use serde::Deserialize;
 
@@ -73,6 +74,11 @@ impl Requests {
         self.of(node).iter().any(|request| request.kind == kind)
     }
 
+    pub(super) fn gives_openapi_on_request(&self, node: &str) -> bool {
+        LiveRun::openapi_in(&self.folder, node).with_extension(OPENAPI_MARK).exists()
+    }
+
+    /// Returns the document that a node of an earlier release has written at its start.
     pub(super) fn openapi(&self, node: &str) -> Option<String> {
         read_regular(&LiveRun::openapi_in(&self.folder, node), MAX_OPENAPI_MIB).ok()
     }

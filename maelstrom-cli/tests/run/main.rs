@@ -7,6 +7,7 @@ mod lifetime;
 mod mistakes;
 mod nodes;
 mod released;
+mod schemas;
 mod terminal;
 
 use std::{env, process::Stdio};
@@ -18,6 +19,7 @@ fn main() {
         Some("--puppet") => return nodes::puppet(),
         Some("--register") => return maelstrom::run::<nodes::Register>().unwrap(),
         Some("--labelled") => return maelstrom::run::<nodes::Labelled>().unwrap(),
+        Some("--kitchen") => return schemas::run_node(),
         Some("--lin-kv") => return maelstrom::run::<examples::lin_kv::KvNode>().unwrap(),
         _ => test_support::processes::heed_keyboard(),
     }
@@ -29,11 +31,12 @@ fn main() {
         .chain(http::trials())
         .chain(lifetime::trials())
         .chain(mistakes::trials())
-        .chain(released::trials());
+        .chain(released::trials())
+        .chain(schemas::trials());
     test_support::run_waiting(trials.collect());
 }
 
-/// Returns a sandbox whose `node` is the `puppet`, the `register`, the `labelled` one or the example `lin-kv`.
+/// Returns a sandbox whose `node` is the `puppet`, the `register`, the `labelled` one, the `kitchen` or the example `lin-kv`.
 fn sandbox_with(node: &str) -> Sandbox {
     let sandbox = test_support::sandbox!();
     sandbox.script(&format!("#!/bin/sh\nexec '{}' --{node}\n", env::current_exe().unwrap().display()));

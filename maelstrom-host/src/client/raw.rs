@@ -40,6 +40,8 @@ use crate::transport::{
 };
 
 const PROBE_TIME: Duration = Duration::from_secs(3);
+/// A node gives up building its OpenAPI document after 10 s.
+const OPENAPI_TIME: Duration = Duration::from_secs(15);
 /// The field that [`Verbatim`] adds.
 const VERBATIM: &str = "$verbatim";
 
@@ -239,7 +241,7 @@ fn begin_openapi(Scope { ctx, hosts, .. }: &Scope<'_>) -> LocalBoxFuture<'static
         }
         Err(error) => error.into(),
     };
-    ctx.rpc(SERVICE, &json!({"type": OPENAPI})).timeout(PROBE_TIME).retries(2).map(answer_of).boxed_local()
+    ctx.rpc(SERVICE, &json!({"type": OPENAPI})).timeout(OPENAPI_TIME).retries(2).map(answer_of).boxed_local()
 }
 
 fn answer_of(outcome: Result<Reply>) -> Answer {

@@ -21,6 +21,8 @@ pub(super) const WATCHER: &str = "the host";
 pub(super) const PROBER: &str = "the probe";
 /// An operator's name is this and its inbox.
 pub(super) const OPERATOR: &str = "operator ";
+/// The same for a client that asks for the OpenAPI document. Its request counts in no metric, and says nothing of the node's health.
+pub(super) const READER: &str = "reader ";
 
 /// A JSON object whose values are not parsed.
 type Fields<'j> = BTreeMap<Cow<'j, str>, &'j RawValue>;
@@ -44,6 +46,7 @@ pub(super) struct Typed<'b> {
 pub(super) enum Receiver<'l> {
     Client,
     Operator { inbox: &'l str },
+    Reader { inbox: &'l str },
     Watcher,
     Prober,
     Metrics,
@@ -57,8 +60,11 @@ impl<'l> Line<'l> {
     }
 
     pub(super) fn receiver(&self) -> Receiver<'_> {
-        match self.dest.strip_prefix(OPERATOR) {
-            Some(inbox) if is_inbox(inbox) => Receiver::Operator { inbox },
+        let inbox_after = |prefix| self.dest.strip_prefix(prefix).filter(|inbox| is_inbox(inbox));
+
+        match (inbox_after(OPERATOR), inbox_after(READER)) {
+            (Some(inbox), _) => Receiver::Operator { inbox },
+            (_, Some(inbox)) => Receiver::Reader { inbox },
             _ if is_inbox(&self.dest) => Receiver::Client,
             _ if self.dest == WATCHER => Receiver::Watcher,
             _ if self.dest == PROBER => Receiver::Prober,

@@ -46,7 +46,7 @@ pub(super) type Types = BTreeMap<String, bool>;
 pub(super) struct Node {
     /// Those of its latest start. A program on another runtime declares none.
     pub(super) types: Types,
-    pub(super) openapi: Option<String>,
+    pub(super) openapi: OpenApi,
     pub(super) takes_probes: bool,
     pub(super) is_atomic: bool,
     life: Option<Life>,
@@ -57,6 +57,13 @@ pub(super) struct Node {
     crashes: Crashes,
     /// The time zero of `crashes`.
     created: Instant,
+}
+
+/// What a node has said of its OpenAPI document.
+pub(super) enum OpenApi {
+    OnRequest,
+    /// A node of an earlier release gives its document at its start, if it has one.
+    Given(Option<String>),
 }
 
 struct Life {
@@ -84,7 +91,7 @@ impl Node {
     pub(super) fn new() -> Self {
         Self {
             types: Types::new(),
-            openapi: None,
+            openapi: OpenApi::Given(None),
             takes_probes: false,
             is_atomic: false,
             life: None,
@@ -111,6 +118,7 @@ impl Node {
         deployment["is_copy"] = is_on_copy.into();
         deployment["wants_types"] = true.into();
         deployment["wants_openapi"] = true.into();
+        deployment["wants_openapi_on_request"] = true.into();
 
         if config.metrics.is_some() {
             deployment["wants_sync_times"] = true.into();
@@ -254,7 +262,10 @@ impl Node {
             life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
             self.takes_probes = life.kind == Kind::Replicated || body[PROBES] == true;
             self.types = Types::deserialize(&body[TYPES]).unwrap_or_default();
-            self.openapi = body[OPENAPI].as_str().map(str::to_owned);
+            self.openapi = match &body[OPENAPI] {
+                Value::Bool(true) => OpenApi::OnRequest,
+                given => OpenApi::Given(given.as_str().map(str::to_owned)),
+            };
             self.is_atomic = body[ATOMIC] == true;
         }
         body["in_reply_to"] == 1

@@ -12,9 +12,10 @@ use super::{
     Supervisor,
     conversion::Converted,
     lines::{
-        Line, OPERATOR, Receiver, STARTER, error_body, error_of, is_reply, request_line, usual_receiver,
+        Line, OPERATOR, READER, Receiver, STARTER, error_body, error_of, is_reply, request_line,
+        usual_receiver,
     },
-    node::Kind,
+    node::{Kind, OpenApi},
     process::{Activity, Priority},
 };
 use crate::transport::{
@@ -122,8 +123,7 @@ impl<T: HostTransport> Supervisor<T> {
             return self.answer_probe(inbox);
         }
         if kind == OPENAPI {
-            let reply = json!({"type": "$openapi_ok", OPENAPI: self.node.openapi});
-            self.answer_client(inbox, &reply.to_string(), None);
+            self.receive_openapi_request(inbox);
             return Ok(());
         }
 
@@ -137,6 +137,27 @@ impl<T: HostTransport> Supervisor<T> {
             self.receive_converted(inbox, request);
         }
         Ok(())
+    }
+
+    fn receive_openapi_request(&mut self, inbox: &str) {
+        if let OpenApi::Given(text) = &self.node.openapi {
+            let reply = json!({"type": "$openapi_ok", OPENAPI: text});
+            return self.answer_client(inbox, &reply.to_string(), None);
+        }
+
+        let sent =
+            request_line(&format!("{READER}{inbox}"), &self.config.id, OPENAPI, b"").and_then(|line| {
+                // The program may have been replaced with one that does not know the request.
+                if self.node.kind() == Kind::Unknown {
+                    return Err(Error::temporarily_unavailable("the node is starting"));
+                }
+
+                self.node.check_room_for_client()?;
+                self.node.send(Priority::Low, line)
+            });
+        if let Err(error) = sent {
+            self.answer_client(inbox, &error_body(&error), None);
+        }
     }
 
     pub(super) fn receive_converted(&mut self, inbox: &str, request: Result<Converted>) {
@@ -247,6 +268,7 @@ impl<T: HostTransport> Supervisor<T> {
                 self.send_to_client(&line.dest, line.body()?);
                 Ok(())
             }
+            Receiver::Reader { inbox } => line.body().map(|body| self.answer_client(inbox, body, None)),
             Receiver::Prober => line.body().map(|body| self.take_probe_reply(body)),
             Receiver::Watcher => self.node.take_status(line.body()?),
             Receiver::Metrics => {

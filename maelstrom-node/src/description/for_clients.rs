@@ -15,24 +15,29 @@ impl Description {
         self.entries.iter().filter(|entry| !entry.is_peers_only).map(line).collect()
     }
 
-    /// The node has to start even if a type's schema panics, or the document does not fit into a message.
+    /// Returns the text of the OpenAPI document. It announces each step, so that a crash can be blamed on a type.
     #[cfg(feature = "schemars")]
-    pub(crate) fn openapi_text(&self, log: impl FnOnce(&str)) -> Option<String> {
-        const MAX_BYTES: usize = 4 << 20;
+    pub(crate) fn openapi_text(&self, announce: &dyn Fn(&str)) -> String {
+        use super::schema::{Generators, field_schema};
 
-        let cause = match std::panic::catch_unwind(|| self.openapi().to_string()) {
-            Ok(text) if text.len() <= MAX_BYTES => return Some(text),
-            Ok(text) => format!("it has {} bytes, but the limit is {} MiB", text.len(), MAX_BYTES >> 20),
-            Err(panic) => format!("a schema has panicked: {}", crate::runtime::log::panic_text(&*panic)),
-        };
+        let Generators { mut of_messages, mut of_replies } = Generators::new();
 
-        log(&format!("the OpenAPI document is not served, because {cause}"));
-        None
-    }
+        for Entry { kind, handled, .. } in self.entries.iter().filter(|entry| !entry.is_peers_only) {
+            let make = |field: &Field, generator: &mut _| {
+                announce(&format!("making the schema of `{}` for `{kind}`", field.shown_type()));
+                field_schema(field, generator);
+            };
 
-    #[cfg(not(feature = "schemars"))]
-    pub(crate) fn openapi_text(&self, _: impl FnOnce(&str)) -> Option<String> {
-        None
+            for field in handled.message.fields {
+                make(field, &mut of_messages);
+            }
+            for field in handled.reply.iter().flat_map(|reply| reply.fields).chain(&handled.detail) {
+                make(field, &mut of_replies);
+            }
+        }
+
+        announce("assembling the document");
+        self.openapi().to_string()
     }
 
     /// Returns an object that tells for each type whether it is one-way.

@@ -3,14 +3,17 @@
 use std::{
     env, fs,
     io::{self, IsTerminal, Write},
+    path::Path,
 };
 
 use crate::{description::Description, part::Messages};
 
 /// The environment variable with a file for the messages that clients can send.
 const REQUESTS_VARIABLE: &str = "MAELSTROM_REQUESTS";
-/// The same for its OpenAPI document.
+/// The same for the file to which earlier releases write their OpenAPI document.
 const OPENAPI_VARIABLE: &str = "MAELSTROM_OPENAPI";
+/// An empty file with this extension in its place says that the node gives the document on request.
+pub const OPENAPI_MARK: &str = "on-request";
 
 const INIT: &str =
     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}"#;
@@ -21,11 +24,8 @@ pub(super) fn introduce(messages: &'static Messages) {
         let _ = fs::write(file, Description::of(messages).for_clients());
     }
 
-    if let Some(file) = env::var_os(OPENAPI_VARIABLE)
-        && let Some(document) =
-            Description::of(messages).openapi_text(|line| _ = writeln!(io::stderr(), "{line}"))
-    {
-        let _ = fs::write(file, document);
+    if let Some(file) = env::var_os(OPENAPI_VARIABLE).filter(|_| cfg!(feature = "schemars")) {
+        let _ = fs::write(Path::new(&file).with_extension(OPENAPI_MARK), "");
     }
 
     if io::stdin().is_terminal() {

@@ -4,6 +4,8 @@ pub mod activity_file;
 mod event_loop;
 mod introduction;
 mod lockstep;
+#[cfg(feature = "schemars")]
+mod openapi;
 mod output_writer;
 mod slow_disk;
 mod status_file;
@@ -25,12 +27,12 @@ use std::{
 use rand::{TryRng, rngs::SysRng};
 
 pub(crate) use self::event_loop::{EventLoop, Input};
-pub use self::slow_disk::SLOW_DISK_WORDS;
 use self::status_file::StatusFile;
 #[cfg(unix)]
 use self::unix as system;
 #[cfg(windows)]
 use self::windows as system;
+pub use self::{introduction::OPENAPI_MARK, slow_disk::SLOW_DISK_WORDS};
 use crate::{
     any_node::UnstartedNode,
     engine::{EngineOptions, Interception, LogLine, Output},
@@ -52,6 +54,9 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::guide::storage) is kept in that
 /// directory, which is created if it does not exist.
+///
+/// With the feature `schemars`, the first request for the OpenAPI document starts the program a second time, without `MAELSTROM_DATA`.
+/// In that process, this function builds the document and exits. So the code before it has to be safe to run twice.
 ///
 /// ```no_run
 /// # #[derive(Default)] struct Echo;
@@ -127,6 +132,9 @@ pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interce
 }
 
 fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<()> {
+    #[cfg(feature = "schemars")]
+    openapi::print_if_requested(node.messages.declared());
+
     let stdout =
         system::take_stdout().map_err(|error| Error::from(error).context("redirecting standard output"))?;
     #[cfg(unix)]
@@ -149,6 +157,8 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     let options = production_options()?.waker(input.waker()).log(system::write_log).starts_with_cluster();
     #[cfg(unix)]
     let options = options.supervisor(unix::supervisor());
+    #[cfg(feature = "schemars")]
+    let options = options.openapi(openapi::SecondProcess::default());
     let send = move |output: &Output| {
         if let Err(error) = system::write_all(&stdout, &output.bytes) {
             exit_without_stdout(&error);

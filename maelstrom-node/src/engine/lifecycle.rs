@@ -116,8 +116,7 @@ impl AnyEngine {
             reply[wrapper::REPLICATED] = true.into();
         }
         if deployment.wants.openapi {
-            let description = Description::of(self.messages.declared());
-            reply[wrapper::OPENAPI] = description.openapi_text(|line| self.runtime().log(line)).into();
+            reply[wrapper::OPENAPI] = self.openapi_at_start(deployment.wants);
         }
         if deployment.wants.types {
             reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();

@@ -2,7 +2,7 @@
 
 use std::{fmt, rc::Rc, sync::Arc, time::Duration};
 
-use super::{Interception, LogLine, UnrunHandlers};
+use super::{Interception, LogLine, UnrunHandlers, openapi::OpenApiSource};
 use crate::{
     logging::Scope,
     runtime::{
@@ -24,6 +24,7 @@ pub struct EngineOptions {
     /// With the time of the run at which the node starts.
     pub(super) interception: Option<(Interception, Duration)>,
     pub(super) has_time_jumped: bool,
+    pub(super) openapi: Option<Box<dyn OpenApiSource>>,
 }
 
 impl EngineOptions {
@@ -36,11 +37,17 @@ impl EngineOptions {
         let runtime =
             Options { seed, unix_epoch, call_timeout: Duration::from_secs(1), ..Options::default() };
 
-        Self { runtime, storage_owner: None, interception: None, has_time_jumped: false }
+        Self { runtime, storage_owner: None, interception: None, has_time_jumped: false, openapi: None }
     }
 
     pub(crate) fn supervisor(mut self, supervisor: Option<Rc<dyn Supervisor>>) -> Self {
         self.runtime.supervision.supervisor = supervisor;
+        self
+    }
+
+    #[cfg(feature = "schemars")]
+    pub(crate) fn openapi(mut self, source: impl OpenApiSource + 'static) -> Self {
+        self.openapi = Some(Box::new(source));
         self
     }
 

@@ -31,11 +31,14 @@ pub struct Deployment {
 
 /// What a host asks a program to tell it.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent fields of a message")]
 pub(crate) struct Wants {
     /// See [`TYPES`](crate::wrapper::TYPES).
     pub(crate) types: bool,
     /// See [`OPENAPI`](crate::wrapper::OPENAPI).
     pub(crate) openapi: bool,
+    /// Whether it can ask for that document later.
+    pub(crate) openapi_on_request: bool,
     /// See [`METRICS`](crate::wrapper::METRICS).
     pub(crate) sync_times: bool,
 }
@@ -53,6 +56,7 @@ impl Deployment {
             wants: Wants {
                 types: deployment["wants_types"] == true,
                 openapi: deployment["wants_openapi"] == true,
+                openapi_on_request: deployment["wants_openapi_on_request"] == true,
                 sync_times: deployment["wants_sync_times"] == true,
             },
         })

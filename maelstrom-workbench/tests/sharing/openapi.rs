@@ -6,11 +6,7 @@ use std::{
 };
 
 use jsonschema::Validator;
-use maelstrom::{
-    Error, Node, Result, describe,
-    engine::{Engine, EngineOptions, Output},
-    testing::TestNode,
-};
+use maelstrom::{Error, Node, Result, describe, testing::TestNode};
 use maelstrom_workbench::{
     Simulation,
     random::{Stream, Streams},
@@ -246,54 +242,4 @@ fn a_type_without_a_schema_is_open_and_says_so() {
 
     assert_eq!(secret.as_object().unwrap().len(), 1, "{secret}");
     assert!(secret["description"].as_str().unwrap().contains("Secret"), "{secret}");
-}
-
-#[test]
-fn a_node_starts_without_a_document_that_it_cannot_serve_and_logs_why() {
-    #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-    #[schemars(description = "long ".repeat(1 << 20))]
-    struct Long(u8);
-
-    #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-    #[schemars(transform = |_: &mut schemars::Schema| panic!("no schema"))]
-    struct Broken(u8);
-
-    #[derive(Default)]
-    struct WithLong;
-
-    #[maelstrom::node]
-    impl WithLong {
-        #[rpc(reply(value))]
-        fn get(&self) -> Long {
-            Long(1)
-        }
-    }
-
-    #[derive(Default)]
-    struct WithBroken;
-
-    #[maelstrom::node]
-    impl WithBroken {
-        #[rpc(reply(value))]
-        fn get(&self) -> Broken {
-            Broken(1)
-        }
-    }
-
-    assert!(log_of_start::<WithLong>().contains("bytes, but the limit is 4 MiB"));
-    assert!(log_of_start::<WithBroken>().contains("because a schema has panicked: no schema"));
-}
-
-fn log_of_start<N: Node<Config = ()>>() -> String {
-    let deployment = json!({"is_copy": false, "wants_openapi": true});
-    let init =
-        json!({"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"], "$deployment": deployment});
-    let mut engine = Engine::<N>::new((), EngineOptions::new(0));
-    let mut output = Output::default();
-
-    engine.receive_str(Duration::ZERO, &json!({"src": "host", "dest": "n1", "body": init}).to_string());
-    engine.take_output(&mut output);
-
-    assert!(output.messages().any(|(_, line)| line.contains("init_ok")));
-    output.logs.into_iter().map(|line| line.text).collect()
 }

@@ -34,6 +34,8 @@ impl Description {
     /// A field allows any value, and says so in its description, if its type does not implement `schemars::JsonSchema` or it has an
     /// encoding of its own. A type that is read in another form than it is written has a second schema, whose name ends in `Input`.
     /// The aliases of fields and a `#[fallback]` are left out. The document's version is the node's `version`.
+    ///
+    /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. A running node survives that.
     pub fn openapi(&self) -> Value {
         if let Some(service) = self.messages.wrapped {
             return Self::of(service).openapi();

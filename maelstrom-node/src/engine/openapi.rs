@@ -1,0 +1,69 @@
+//! How a program gives its OpenAPI document to its host. The engine builds none, since it has to serve whatever a schema does.
+
+use std::rc::Rc;
+
+use futures_util::FutureExt;
+use serde_json::{Value, json};
+
+use super::any_engine::AnyEngine;
+use crate::{
+    error::{Error, Result},
+    runtime::{
+        Runtime,
+        identity::Wants,
+        tasks::{BoxFuture, HandlerTask},
+    },
+    wire::RawMessage,
+    wrapper::OPENAPI,
+};
+
+/// Where the text of the document comes from.
+pub(crate) trait OpenApiSource {
+    fn request(&self) -> BoxFuture<Result<String>>;
+
+    /// The same, but it blocks.
+    fn wait(&self) -> Result<String>;
+}
+
+impl AnyEngine {
+    /// Returns the field [`OPENAPI`] of `init_ok`.
+    pub(super) fn openapi_at_start(&self, wants: Wants) -> Value {
+        match &self.openapi {
+            None => Value::Null,
+            Some(_) if wants.openapi_on_request => true.into(),
+            // A host of an earlier release never asks again.
+            Some(source) => source.wait().map_err(|error| explain(self.runtime(), error)).ok().into(),
+        }
+    }
+
+    /// Replies once the document is ready. The node serves meanwhile.
+    #[cold]
+    pub(super) fn handle_openapi(&mut self, message: &RawMessage<'_>) {
+        let (Some(source), Some(msg_id)) = (&self.openapi, message.body.msg_id) else { return };
+        let (runtime, sender) = (Rc::clone(&self.shared.runtime), message.src.clone());
+
+        let task = source.request().map(move |document| {
+            let id = &runtime.identity().id;
+
+            match document {
+                Ok(text) => {
+                    runtime.reply(id, &sender, msg_id, &json!({"type": "$openapi_ok", OPENAPI: text}))
+                }
+                Err(error) => runtime.reply(id, &sender, msg_id, &explain(&runtime, error)),
+            }
+        });
+
+        // The task belongs to no earlier request.
+        self.runtime().supervision.clear();
+        let task = HandlerTask::new(&self.shared.runtime, OPENAPI, self.runtime().adopt(task.boxed_local()));
+        self.executor.spawn(task.left_future());
+    }
+}
+
+/// Logs the problem, and returns the error for whoever has asked.
+fn explain(runtime: &Runtime, problem: Error) -> Error {
+    let error = problem.context("the OpenAPI document can't be built");
+
+    runtime.warn(error.text());
+    error
+}

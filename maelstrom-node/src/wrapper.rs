@@ -105,7 +105,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
 
     options
         .supervisor(outer.supervision.supervisor.clone())
-        .checked_rules(outer.observed.rules)
+        .checked_rules(outer.observed.rules.clone())
         .evidence(outer.collector().map(|collector| Rc::clone(&collector.run)))
         .has_time_jumped(outer.time_jumps.of_inner.get().is_some())
         .unrun_handlers(outer.observed.unrun_handlers.clone())

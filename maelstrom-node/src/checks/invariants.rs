@@ -17,7 +17,12 @@ use crate::{
     durable::{Loaded, PartState, Watch},
     error::Result,
     part::Messages,
-    runtime::{Runtime, log::panic_text, observed::rules::Rule},
+    runtime::{
+        Runtime,
+        hints::Hint,
+        log::panic_text,
+        observed::{notice::Notice, rules::Rule},
+    },
 };
 
 pub(super) struct Invariants {
@@ -49,7 +54,7 @@ impl Invariants {
                     return true;
                 };
 
-                report(runtime, &self.prefix, invariant, handler, &complaint);
+                report(runtime, format!("{}{}", self.prefix, invariant.name), handler, &complaint);
                 false
             });
 
@@ -87,7 +92,8 @@ pub(crate) fn check_loaded(
 
     for invariant in invariants {
         if let Some(complaint) = complaint(invariant.condition, state, Some(&*before)) {
-            report(ctx.runtime(), &prefix_of(ctx.part_path()), invariant, "`#[loaded]`", &complaint);
+            let name = prefix_of(ctx.part_path()) + invariant.name;
+            report_of_loaded(ctx.runtime(), name, &complaint);
         }
     }
     Ok(())
@@ -97,8 +103,19 @@ fn prefix_of(path: &str) -> String {
     path.split_terminator('/').flat_map(|field| [field, "."]).collect()
 }
 
-fn report(runtime: &Runtime, prefix: &str, invariant: &Invariant, handler: &str, complaint: &str) {
-    let name = format!("{prefix}{}", invariant.name);
+fn report_of_loaded(runtime: &Runtime, invariant: String, complaint: &str) {
+    let Some(rules) = &runtime.observed.rules else { return };
+
+    if rules.restarts {
+        report(runtime, invariant, "`#[loaded]`", complaint);
+    } else if !runtime.observed.has_notices {
+        runtime.hint(&Hint::BrokenByLoaded { invariant });
+    } else if !rules.waived_for_loaded.contains(&invariant) {
+        runtime.notify(Notice::BrokenByLoaded(invariant));
+    }
+}
+
+fn report(runtime: &Runtime, name: String, handler: &str, complaint: &str) {
     let text = format!("afterwards the invariant `{name}` {complaint}");
 
     runtime.add_failure(Rule::Invariant(name).broken_by(handler, text));

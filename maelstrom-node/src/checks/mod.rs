@@ -49,7 +49,7 @@ pub(crate) struct Checks {
 impl Checks {
     /// Returns `None` if there is nothing to check.
     pub(crate) fn of(root: &Weak<Shared>, runtime: &Runtime, node: &Messages) -> Option<Box<Self>> {
-        let rules = runtime.observed.rules?;
+        let rules = runtime.observed.rules.as_ref()?;
 
         // An atomic node undoes such a handler, or makes its error indefinite.
         let checks_refusals = rules.refusals && !node.is_atomic && node.has_durable_anywhere();

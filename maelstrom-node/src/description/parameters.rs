@@ -91,6 +91,16 @@ impl Messages {
             || self.parts.iter().any(|part| part.is_durable_gossip || part.messages.declares_stored_data())
     }
 
+    /// Returns whether a handler can change nothing in the node but its durable fields.
+    pub fn has_only_durable_fields(&self) -> bool {
+        !self.has_volatile_anywhere() && !self.has_unlisted_field_anywhere() && !self.has_gossip_anywhere()
+    }
+
+    /// Returns whether it handles a message that only peers send.
+    pub fn has_messages_of_peers(&self) -> bool {
+        self.kinds_after("").iter().any(|kind| self.client_message(kind).is_none())
+    }
+
     /// Returns the source files of the node and its parts.
     pub fn files(&self) -> Vec<&'static str> {
         let parts = self.parts.iter().filter(|part| part.kind != PartKind::Gossip);

@@ -29,6 +29,7 @@ pub(crate) enum Hint {
     UnsentCall { kind: SmolStr },
     RequestToMessage { kind: &'static str },
     UnlistedGossip { owner: &'static str, state: &'static str },
+    BrokenByLoaded { invariant: String },
 }
 
 impl Runtime {
@@ -69,6 +70,10 @@ impl fmt::Display for Hint {
             Self::UnlistedGossip { owner, state } => write!(
                 f,
                 "a field never gossips: list it in `#[maelstrom::node(gossip(field))]`. It is a `Gossip<{state}>` of `{owner}`"
+            ),
+            Self::BrokenByLoaded { invariant } => write!(
+                f,
+                "`#[loaded]` has broken the invariant `{invariant}`, whose `before` had the stored data"
             ),
         }
     }

@@ -94,7 +94,7 @@ const TEST: Test = Test { is_checked: true, nodes: &["n1"], sender: "c1" };
 impl Test {
     /// Sends all requests at once, and lets their handlers end.
     fn output(self, requests: &[Value]) -> Output {
-        let rules = CheckedRules { refusals: self.is_checked };
+        let rules = CheckedRules { refusals: self.is_checked, ..CheckedRules::default() };
         let mut engine = Engine::<Bank>::new((), EngineOptions::new(0).checked_rules(Some(rules)));
 
         let init = json!({"type": "init", "node_id": "n1", "node_ids": self.nodes});

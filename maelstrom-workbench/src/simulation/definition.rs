@@ -65,6 +65,8 @@ pub(super) struct TestDefinition {
     pub(super) diagnosis_time: Option<Duration>,
     pub(super) check_determinism: bool,
     pub(super) checks_restarts: bool,
+    /// The invariants that `#[loaded]` may break without a warning.
+    pub(super) waived_for_loaded: Arc<BTreeSet<String>>,
     pub(super) availability: Option<RequiredAvailability>,
     pub(super) consistency_models: ConsistencyModels,
     pub(super) allowed: BTreeSet<Quirk>,
@@ -108,6 +110,7 @@ impl TestDefinition {
             diagnosis_time: None,
             check_determinism: false,
             checks_restarts: false,
+            waived_for_loaded: Arc::default(),
             availability: None,
             consistency_models: ConsistencyModels::default(),
             allowed: BTreeSet::new(),
@@ -117,7 +120,11 @@ impl TestDefinition {
     }
 
     pub(super) fn checked_rules(&self) -> CheckedRules {
-        CheckedRules { refusals: self.has_derived_load() }
+        CheckedRules {
+            refusals: self.has_derived_load(),
+            restarts: self.checks_restarts,
+            waived_for_loaded: Arc::clone(&self.waived_for_loaded),
+        }
     }
 
     /// What clients do, and how they are checked.

@@ -291,7 +291,7 @@ impl TestDefinition {
         let checked = Some(self.checked_rules());
         let start_node: StartNode = Rc::new(move |start| {
             Ok(engine(&roles, start, &names, seed, delays_first_messages, |options| {
-                options.checked_rules(checked)
+                options.checked_rules(checked.clone())
             }))
         });
 
@@ -311,7 +311,7 @@ impl TestDefinition {
             Ok(roles.create(
                 &names,
                 start,
-                options.checked_rules(checked).after_handler(move |name| handlers.add(name)),
+                options.checked_rules(checked.clone()).after_handler(move |name| handlers.add(name)),
             ))
         });
 

@@ -1,4 +1,6 @@
-//! [`Simulation::check_restarts`], and the tests that can have it.
+//! What a test demands of a restart: [`Simulation::check_restarts`], and the tests that can have it.
+
+use std::sync::Arc;
 
 use maelstrom::Node;
 
@@ -10,7 +12,7 @@ impl<N: Node> Simulation<N> {
     ///
     /// Before each request, a copy of the node is started from its storage, and has to give the same reply. After the last request of
     /// each life, a copy also has to have the same durable fields a year later. The copies get the node's wall clock and random numbers,
-    /// and don't affect the run.
+    /// and don't affect the run. The test also fails if, at a restart within the run, `#[loaded]` breaks an `#[invariant]` that takes `before`.
     ///
     /// ```
     /// use maelstrom_workbench::Simulation;
@@ -39,6 +41,16 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     pub fn check_restarts(mut self) -> Self {
         self.test.checks_restarts = true;
+        self
+    }
+
+    /// Accepts that `#[loaded]` breaks an `#[invariant]` that takes `before`, as when it puts interrupted jobs back. Otherwise the test
+    /// warns of that. A part's invariant is `part.invariant`.
+    ///
+    /// Handlers still have to keep the invariant, and so does `#[loaded]` under [`check_restarts`](Self::check_restarts).
+    #[must_use]
+    pub fn allow_loaded_to_break(mut self, invariant: &str) -> Self {
+        Arc::make_mut(&mut self.test.waived_for_loaded).insert(invariant.to_owned());
         self
     }
 }

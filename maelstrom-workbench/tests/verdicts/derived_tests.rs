@@ -30,6 +30,8 @@ const MAX_CALLS: usize = 12;
 struct Options {
     mistake: Option<Mistake>,
     has_random_ids: bool,
+    /// A start then does what no handler may do.
+    counts_starts: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -37,16 +39,17 @@ struct Rented {
     id: String,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Depot {
     options: Options,
     weights: DurableMap<String, u32>,
     leases: DurableTimers<String>,
     count: Durable<u64>,
+    starts: Durable<u64>,
     total: u64,
 }
 
-#[maelstrom::node(atomic, durable(weights, leases(on_due = expire), count), volatile(options, total))]
+#[maelstrom::node(atomic, durable(weights, leases(on_due = expire), count, starts), volatile(options, total))]
 impl Depot {
     #[init]
     fn new(options: Options) -> Self {
@@ -55,6 +58,8 @@ impl Depot {
 
     #[loaded]
     fn add_up(&mut self) {
+        *self.starts += u64::from(self.options.counts_starts);
+
         if !self.has(Mistake::VolatileTotal) {
             self.total = self.sum();
         }
@@ -108,6 +113,11 @@ impl Depot {
         self.total == self.sum()
     }
 
+    #[invariant]
+    fn no_handler_counts_starts(&self, before: &Self) -> bool {
+        *self.starts == *before.starts
+    }
+
     fn sum(&self) -> u64 {
         self.weights.values().copied().map(u64::from).sum()
     }
@@ -138,7 +148,9 @@ fn draw_test(draw: &mut Draw) -> Simulation<Depot> {
             .allow_untested("expire")
             .allow_crash("fill")
             .allow_unanswered("fill")
-            .allow_change_on_error("weights");
+            .allow_change_on_error("weights")
+            .allow_loaded_to_break("the_total_is_exact")
+            .allow_loaded_to_break("no_handler_counts_starts");
     }
     test
 }
@@ -148,11 +160,18 @@ fn check(case: u64, _: &Mutex<()>) {
     let mistake = MISTAKES[usize::try_from(case % 4).expect("it is small")];
     let has_random_ids = draw.one_in(2);
     let test = draw_test(&mut draw);
+    let counts_starts = draw.one_in(2);
     let [right, wrong] = [None, Some(mistake)]
-        .map(|mistake| test.clone().config(move |_| Options { mistake, has_random_ids }));
+        .map(|mistake| test.clone().config(move |_| Options { mistake, has_random_ids, counts_starts }));
 
     let report = right.find(6);
     report.assert_valid();
+
+    if counts_starts {
+        let strict = right.clone().check_restarts().find(20);
+        let shrunk = strict.shrink().unwrap_or_else(|| panic!("case {case}: no start is blamed"));
+        assert!(shrunk.to_string().contains("no_handler_counts_starts"), "case {case}: {shrunk}");
+    }
 
     let run = &report.runs()[0];
     let replayed = right.clone().schedule(run.schedule.to_string().parse().expect("it is a schedule")).run();

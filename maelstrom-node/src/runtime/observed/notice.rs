@@ -17,6 +17,8 @@ pub enum Notice {
     UndelayedTest,
     /// Timers that make up for a jump of time have been slowed down.
     PacedTimers,
+    /// `#[loaded]` has broken the invariant with this name, which takes `before`.
+    BrokenByLoaded(String),
 }
 
 /// What has happened to the durable timers of one event.
@@ -83,6 +85,7 @@ impl Notice {
             ["may-have-converted"] => Self::MayHaveConverted,
             ["undelayed-test"] => Self::UndelayedTest,
             ["paced-timers"] => Self::PacedTimers,
+            ["broken-by-loaded", invariant] => Self::BrokenByLoaded(invariant.to_owned()),
             _ => return None,
         })
     }
@@ -97,6 +100,7 @@ impl Notice {
             Self::MayHaveConverted => vec!["may-have-converted"],
             Self::UndelayedTest => vec!["undelayed-test"],
             Self::PacedTimers => vec!["paced-timers"],
+            Self::BrokenByLoaded(invariant) => vec!["broken-by-loaded", invariant],
         }
     }
 }
@@ -168,6 +172,7 @@ mod tests {
 
         let mut notices =
             vec![Notice::TimersEnded, Notice::MayHaveConverted, Notice::UndelayedTest, Notice::PacedTimers];
+        notices.push(Notice::BrokenByLoaded("a.b".to_owned()));
         notices.extend(changes.map(|change| Notice::Timer("A::b".to_owned(), change)));
         for field in [None, Some("stock")] {
             notices.extend(Ownership::ALL.map(|ownership| Notice::Data(DataName::new("", field), ownership)));

@@ -1,5 +1,7 @@
 //! The rules that a test checks after each handler, and how their failures are told from panics.
 
+use std::{collections::BTreeSet, sync::Arc};
+
 use crate::runtime::output::Failure;
 
 /// Receives the name of a task after each poll, while the node is still lent.
@@ -14,10 +16,14 @@ pub(crate) struct Handling {
 }
 
 /// What the engine of a test checks besides invariants.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct CheckedRules {
     /// That a handler which gives a client a definite error has changed no durable field.
     pub refusals: bool,
+    /// That `#[loaded]` keeps the invariants with `before`. Otherwise it only gets a warning, since a start may do what no handler may.
+    pub restarts: bool,
+    /// The invariants that get no such warning.
+    pub waived_for_loaded: Arc<BTreeSet<String>>,
 }
 
 /// What a node has broken. Failures with an equal rule show the same bug, whatever their values.

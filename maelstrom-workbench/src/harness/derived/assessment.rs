@@ -12,7 +12,7 @@ use maelstrom::{
 
 use super::{
     DerivedLoad,
-    handler::{Handler, Parameter},
+    handler::{Handler, Parameter, is_read, kind_of},
     hints::Allowance,
     name::Words,
     outcomes::{Calls, Occurrences, Outcomes},
@@ -123,7 +123,7 @@ impl Assessor<'_> {
 
         let nothing = if !succeeded.any(|kind| !has_writes || is_write(kind)) {
             Some(if has_writes { "no call that can write has succeeded" } else { "no call has succeeded" })
-        } else if !load.node.declared().durable_fields().is_empty() && !outcomes.has_changed_fields {
+        } else if self.are_fields_unchanged() && self.expects_change() {
             Some("no durable field has ever changed")
         } else {
             None
@@ -135,6 +135,31 @@ impl Assessor<'_> {
 
         gaps.extend(self.unrun());
         self.result.warnings.extend(gaps.into_iter().map(|text| (text, None)));
+    }
+
+    fn are_fields_unchanged(&self) -> bool {
+        !self.outcomes.has_changed_fields && !self.load.node.declared().durable_fields().is_empty()
+    }
+
+    /// Whether the test has called a handler that takes `&mut self`, in a node that has nothing else to change than its durable fields.
+    ///
+    /// Such a handler may have nothing to do if the data has to come from a skipped handler, or from a peer.
+    fn expects_change(&self) -> bool {
+        let Self { outcomes, load, .. } = *self;
+        let node = load.node.declared();
+
+        let mut has_called_writer = false;
+        for message in node.of_clients().iter().filter(|message| !is_read(message)) {
+            let kind = kind_of(message);
+            if load.skipped.contains(&kind) && !outcomes.has_succeeded(&kind) {
+                return false;
+            }
+
+            has_called_writer |= message.signature == Signature::Write
+                && outcomes.calls.contains_key(&kind)
+                && !self.is_allowed(&kind, Allowance::Untested);
+        }
+        has_called_writer && node.has_only_durable_fields() && !node.has_messages_of_peers()
     }
 
     /// Describes the handlers that never ran, and that no client can call.
@@ -169,6 +194,8 @@ impl Assessor<'_> {
             && !self.outcomes.has(kind, Fact::Wrote)
         {
             format!("`{kind}` takes `&mut self`, but never changed a durable field")
+        } else if !handler.is_read() && self.are_fields_unchanged() {
+            format!("`{kind}` can write, but never changed a durable field")
         } else {
             return None;
         };
@@ -244,8 +271,12 @@ impl Assessor<'_> {
                 .any(|made| Words::of(if made.name == "$value" { "id" } else { made.name }).are_within(field))
     }
 
+    fn is_allowed(&self, name: &str, allowance: Allowance) -> bool {
+        self.load.allowed.contains(&(allowance, name.to_owned()))
+    }
+
     fn unless_allowed(&self, name: &str, allowance: Allowance, text: &str) -> Option<String> {
-        let is_allowed = self.load.allowed.contains(&(allowance, name.to_owned()));
+        let is_allowed = self.is_allowed(name, allowance);
         (!is_allowed).then(|| format!("{text}. `.{}({name:?})` accepts that", allowance.method()))
     }
 }

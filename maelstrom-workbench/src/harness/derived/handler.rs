@@ -63,7 +63,7 @@ impl Handler {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        matches!(self.message.signature, Signature::Read | Signature::ReadWithContext)
+        is_read(&self.message)
     }
 
     fn parameter(&self, index: usize, hints: &HintsInUse<'_>) -> Parameter {
@@ -119,6 +119,10 @@ impl Handler {
 
 fn without_panic(read: &dyn Fn() -> Result<(), Refusal>) -> Result<(), Refusal> {
     panics::catch(read).unwrap_or_else(|(_, text)| Err(Refusal::Other(text)))
+}
+
+pub(super) fn is_read(message: &ClientMessage) -> bool {
+    matches!(message.signature, Signature::Read | Signature::ReadWithContext)
 }
 
 pub(super) fn kind_of(message: &ClientMessage) -> String {

@@ -201,6 +201,14 @@ impl Warning {
         Self { text, kind: WarningKind::HollowProperty }
     }
 
+    /// Returns the text for an invariant that `#[loaded]` has broken.
+    pub(crate) fn broken_by_loaded(invariant: &str) -> String {
+        format!(
+            "`#[loaded]` has broken the invariant `{invariant}`, whose `before` had the stored data. \
+             `.allow_loaded_to_break({invariant:?})` accepts that"
+        )
+    }
+
     /// A warning that is only shown.
     pub fn remark(text: impl ToString) -> Self {
         Self { text: text.to_string(), kind: WarningKind::Remark }

@@ -5,7 +5,10 @@ use maelstrom::__private::{Ending, notice::Notice};
 use super::SimulatedHost;
 use crate::{
     base::layout::role_of,
-    harness::{nemesis::TimeJump, record::WarningKind},
+    harness::{
+        nemesis::TimeJump,
+        record::{Warning, WarningKind},
+    },
 };
 
 const PACED_TIMERS: &str = "timers that make up for each period of a jump of time were slowed down, and may still be behind at the end; \
@@ -26,6 +29,9 @@ impl SimulatedHost<'_> {
                 Notice::Timer(event, change) => self.timers.observe(node, event, change),
                 Notice::TimersEnded => self.timers.forget(node),
                 Notice::PacedTimers => self.cluster.recording.warn(WarningKind::Gap, PACED_TIMERS.to_owned()),
+                Notice::BrokenByLoaded(invariant) => {
+                    self.cluster.recording.warn(WarningKind::Gap, Warning::broken_by_loaded(&invariant));
+                }
                 Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest => {}
             }
         }

@@ -1,9 +1,12 @@
 //! Changes before a definite error, and in `#[loaded]`.
 
-use std::collections::{BTreeMap, HashSet};
+use std::{
+    collections::{BTreeMap, HashSet},
+    time::Duration,
+};
 
-use maelstrom::{Durable, DurableMap, Error, Result};
-use maelstrom_workbench::{Simulation, checker::Verdict};
+use maelstrom::{Durable, DurableMap, Error, Result, testing::TestNode};
+use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis};
 use serde::{Deserialize, Serialize};
 
 use super::panic_of;
@@ -119,9 +122,68 @@ fn loaded_may_set_first_values_and_rebuild_volatile_fields() {
     Simulation::<Mint<false>>::derived().find(5).assert_valid();
 }
 
+const INVARIANT: &str = "only_minting_changes_coins";
+const BROKEN: &str = "`#[loaded]` has broken the invariant `only_minting_changes_coins`, whose `before` had the stored data. \
+                      `.allow_loaded_to_break(\"only_minting_changes_coins\")` accepts that";
+
+fn with_kills() -> Simulation<Mint<true>> {
+    let test = Simulation::<Mint<true>>::without_model().load(|mint, _| mint.mint().into());
+    test.nodes(1).nemesis(Nemesis::kills().interval(Duration::from_secs(1)))
+}
+
 #[test]
-fn loaded_must_not_break_an_invariant_with_before() {
-    let message = panic_of(|| Simulation::<Mint<true>>::derived().find(5).assert_valid());
+fn loaded_gets_one_warning_for_an_invariant_with_before() {
+    let shown = visible_warnings(|| {
+        Simulation::<Mint<true>>::derived().find(5).assert_valid();
+        Simulation::<Mint<true>>::derived().allow_loaded_to_break(INVARIANT).find(5).assert_valid();
+    });
+
+    if let Some(shown) = shown {
+        assert_eq!(shown, [BROKEN]);
+    }
+}
+
+#[test]
+fn a_test_that_is_not_derived_has_that_warning_too() {
+    let warnings = |test: Simulation<Mint<true>>| {
+        let run = test.run_seed(0);
+
+        assert_eq!(run.verdict(), Verdict::Valid);
+        run.warnings.iter().filter(|warning| *warning == BROKEN).count()
+    };
+
+    assert_eq!(warnings(with_kills()), 1);
+    assert_eq!(warnings(with_kills().schedule(with_kills().run_seed(0).schedule)), 1);
+    assert_eq!(warnings(with_kills().allow_loaded_to_break("another")), 1);
+    assert_eq!(warnings(with_kills().allow_loaded_to_break(INVARIANT)), 0);
+}
+
+#[test]
+fn the_model_checker_has_that_warning_too() {
+    let test = Simulation::<Mint<true>>::without_model().load(|mint, _| mint.mint().into()).nodes(1);
+
+    for (test, is_shown) in [(test.clone(), true), (test.allow_loaded_to_break(INVARIANT), false)] {
+        let result = test.every_order(Bounds::default().kills(1));
+
+        assert!(result.failure.is_none(), "{result}");
+        assert_eq!(result.to_string().contains(BROKEN), is_shown, "{result}");
+    }
+}
+
+#[test]
+fn a_unit_test_restarts_such_a_node() {
+    let mut node = TestNode::<Mint<true>>::new("n1", ["n1"]);
+    node.run(async |mint| mint.mint().await).unwrap();
+
+    node.restart();
+    assert_eq!(*node.state().coins, 100);
+}
+
+#[test]
+fn under_check_restarts_loaded_must_keep_an_invariant_with_before() {
+    let test = Simulation::<Mint<true>>::derived().allow_loaded_to_break(INVARIANT).check_restarts();
+    let message = panic_of(|| test.find(5).assert_valid());
+
     assert!(
         message.contains("`#[loaded]`: afterwards the invariant `only_minting_changes_coins` does not hold"),
         "{message}"

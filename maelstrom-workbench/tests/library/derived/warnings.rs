@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 use maelstrom::{Context, Durable, DurableMap, Error, Handle, Later, Part, Result};
-use maelstrom_workbench::Simulation;
+use maelstrom_workbench::{Simulation, checker::Verdict};
 
 use super::panic_of;
 use crate::support::captured::visible_warnings;
@@ -128,10 +128,85 @@ fn each_warning_can_be_silenced() {
     assert_eq!(shown, [""; 0]);
 }
 
-#[test]
-fn a_search_that_never_changes_a_durable_field_is_unknown() {
-    let report = Simulation::<Office>::derived().skip("post").find(5);
-    let message = panic_of(|| report.assert_valid());
+/// Only a peer changes its data.
+#[derive(Default)]
+struct Mirror {
+    value: Durable<u8>,
+}
 
+#[maelstrom::node(durable(value))]
+impl Mirror {
+    #[rpc]
+    fn clear(&mut self) {
+        *self.value = 0;
+    }
+
+    #[message(peers_only)]
+    fn copy(&mut self, value: u8) {
+        *self.value = value;
+    }
+}
+
+/// No argument of the load changes its data. `Hits` is `()` if it has no other state.
+#[derive(Default)]
+struct Safe<Hits> {
+    openings: Durable<u64>,
+    _hits: Hits,
+}
+
+#[maelstrom::node(durable(openings))]
+impl<Hits: Default + 'static> Safe<Hits> {
+    #[rpc]
+    fn open(&mut self, code: u64) {
+        *self.openings += u64::from(code.count_ones() == 61);
+    }
+
+    #[rpc(reply(count))]
+    fn count(&self) -> u64 {
+        *self.openings
+    }
+
+    #[rpc(reply(count))]
+    async fn poll(safe: &Handle<Self>) -> u64 {
+        safe.with(|safe| *safe.openings)
+    }
+}
+
+#[test]
+fn unchanged_fields_are_unknown_only_if_a_called_handler_should_change_them() {
+    let test = || Simulation::<Safe<()>>::derived().values("code", [0]).allow_untested("poll");
+
+    let message = panic_of(|| test().find(3).assert_valid());
     assert!(message.ends_with("no durable field has ever changed"), "{message}");
+    assert!(message.contains(r#"`.allow_untested("open")` accepts that"#), "{message}");
+
+    let by_hand = Simulation::<Safe<()>>::derived().skip("open").load(|safe, _| safe.open(0).into());
+    assert_eq!(by_hand.find(3).verdict(), Verdict::Unknown);
+
+    test().allow_untested("open").find(3).assert_valid();
+    test().values("code", [u64::MAX >> 3]).find(3).assert_valid();
+}
+
+#[test]
+fn constant_data_and_data_of_peers_or_of_a_skipped_writer_pass() {
+    let reports = [
+        Simulation::<Safe<u64>>::derived().values("code", [0]).find(3),
+        Simulation::<Mirror>::derived().find(3),
+        Simulation::<Safe<()>>::derived().skip("open").find(3),
+        Simulation::<Office>::derived().skip("post").find(3),
+    ];
+    assert_eq!(reports.map(|report| report.verdict()), [Verdict::Valid; 4]);
+}
+
+#[test]
+fn a_handler_that_may_change_other_state_only_gets_a_warning() {
+    let test = || Simulation::<Safe<u64>>::derived().values("code", [0]).skip("poll");
+    let shown = visible_warnings(|| {
+        test().find(3).assert_valid();
+        test().allow_untested("open").find(3).assert_valid();
+    });
+
+    let Some(shown) = shown else { return };
+    assert_eq!(shown.len(), 1, "{shown:?}");
+    assert!(shown[0].starts_with("`open` can write, but never changed a durable field"), "{shown:?}");
 }

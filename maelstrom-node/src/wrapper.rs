@@ -13,6 +13,7 @@ use crate::{
     context::Context,
     engine::{EngineOptions, Failure, any_engine::AnyEngine, options::TestOptions},
     error::{Error, ErrorCode, Result},
+    limits::MAX_REPLY_BYTES,
     node::Node,
     once::{KEYED, KeyedRequest},
     part::Messages,
@@ -105,6 +106,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
 
     options
         .supervisor(outer.supervision.supervisor.clone())
+        .max_reply_of_wrapper(outer.max_reply_to_client().unwrap_or(MAX_REPLY_BYTES))
         .checked_rules(outer.observed.rules.clone())
         .evidence(outer.collector().map(|collector| Rc::clone(&collector.run)))
         .has_time_jumped(outer.time_jumps.of_inner.get().is_some())

@@ -301,13 +301,24 @@ impl HostTransport for Transport {
     fn reply_to_client(&self, inbox: &str, body: &[u8], _: Option<&Error>) -> Result<()> {
         let body = Bytes::copy_from_slice(body);
 
-        // Another host has taken the request, and its node has passed that on.
+        // Another host has taken the request, and its node has passed that on. That host would drop a long reply without an answer.
         if read_inbox(inbox).is_some_and(|(connection, _)| !self.listener.has_accepted(connection)) {
+            if body.len() > self.max_reply_bytes() {
+                let (bytes, limit) = (body.len(), self.max_reply_bytes() >> 20);
+                return Err(Error::crash(format_args!(
+                    "the reply was not sent: it has {bytes} bytes, but the limit is {limit} MiB"
+                )));
+            }
+
             self.for_lines.send_to_all(&Frame::new(Kind::Relay, 0, body).named(inbox));
             return Ok(());
         }
         self.reply(inbox, body, true)
             .map_err(|error| Error::crash(format_args!("the reply was not sent: {}", error.text())))
+    }
+
+    fn max_reply_bytes(&self) -> usize {
+        Purpose::Requests.max_payload()
     }
 
     /// Each client numbers its own connections.

@@ -12,6 +12,7 @@ use serde_json::{
     value::{RawValue, to_raw_value},
 };
 
+use super::process::TAIL_BYTES;
 use crate::transport::names::is_inbox;
 
 /// The sender of `init`.
@@ -135,6 +136,18 @@ pub(super) fn usual_receiver<'l>(line: &'l [u8], sender: &str) -> Option<&'l str
     let end = rest.iter().position(|byte| *byte == b'"')?;
 
     str::from_utf8(&rest[..end]).ok().filter(|name| is_plain(name))
+}
+
+/// Returns the values of the fields `dest` near both ends of a line that is too long to be read. A field within the body may be among them.
+pub(super) fn possible_receivers(line: &[u8]) -> impl Iterator<Item = String> {
+    let value_of_dest = |text: &[u8]| {
+        let value = text.strip_prefix(br#""dest""#)?.trim_ascii_start().strip_prefix(b":")?;
+        String::deserialize(&mut serde_json::Deserializer::from_slice(value)).ok()
+    };
+
+    let kept = TAIL_BYTES.min(line.len());
+    let ends = [&line[..kept], &line[line.len() - kept..]];
+    ends.into_iter().flat_map(move |end| (0..kept).filter_map(move |start| value_of_dest(&end[start..])))
 }
 
 fn any_request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String> {

@@ -334,10 +334,10 @@ impl<T: HostTransport> Supervisor<T> {
 
     fn follow(&mut self, decision: Decision) -> Result<()> {
         if self.node.state() == NodeState::Unstarted && decision.may_start {
-            self.node.start(&self.config)?;
+            self.node.start(&self.config, self.transport.max_reply_bytes())?;
             info!("started {} of the service `{}`", self.config.id, self.service);
         }
-        self.node.restart_if_due(&self.config);
+        self.node.restart_if_due(&self.config, self.transport.max_reply_bytes());
         self.node.ask_for_status(&self.config.id);
 
         // Only now, because a member that has refused a copy has to refuse it again.

@@ -103,7 +103,7 @@ impl Node {
         }
     }
 
-    pub(super) fn start(&mut self, config: &HostConfig) -> Result<()> {
+    pub(super) fn start(&mut self, config: &HostConfig, max_reply_bytes: usize) -> Result<()> {
         self.starts += 1;
         let activity = ActivityFile::create(&self.crashes.quarantine(self.created.elapsed()))
             .inspect_err(|error| {
@@ -116,6 +116,7 @@ impl Node {
 
         let mut deployment = json!(config.timing);
         deployment["is_copy"] = is_on_copy.into();
+        deployment["max_reply_bytes"] = max_reply_bytes.into();
         deployment["wants_types"] = true.into();
         deployment["wants_openapi"] = true.into();
         deployment["wants_openapi_on_request"] = true.into();
@@ -151,10 +152,10 @@ impl Node {
     }
 
     /// Starts the node again, if its pause is over. The program may be missing for a moment, while it is replaced.
-    pub(super) fn restart_if_due(&mut self, config: &HostConfig) {
+    pub(super) fn restart_if_due(&mut self, config: &HostConfig, max_reply_bytes: usize) {
         if self.life.is_none()
             && self.restart_at.is_some_and(|time| time <= Instant::now())
-            && let Err(error) = self.start(config)
+            && let Err(error) = self.start(config, max_reply_bytes)
         {
             let pause = self.schedule_restart();
             warn!("{}; the next attempt is in {pause:?}", error.text());

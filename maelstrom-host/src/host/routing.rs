@@ -12,8 +12,8 @@ use super::{
     Supervisor,
     conversion::Converted,
     lines::{
-        Line, OPERATOR, READER, Receiver, STARTER, error_body, error_of, is_reply, request_line,
-        usual_receiver,
+        Line, OPERATOR, READER, Receiver, STARTER, error_body, error_of, is_reply, possible_receivers,
+        request_line, usual_receiver,
     },
     node::{Kind, OpenApi},
     process::{Activity, Priority},
@@ -248,10 +248,7 @@ impl<T: HostTransport> Supervisor<T> {
     /// A client and an operator get only the body, and another node the whole line.
     async fn route(&mut self, text: &Bytes) -> Result<()> {
         if text.len() > MAX_LINE_BYTES {
-            return Err(Error::malformed_request(format_args!(
-                "it is longer than {} MiB",
-                MAX_LINE_BYTES >> 20
-            )));
+            return Err(self.refuse_long_line(text));
         }
 
         // A member runs on our runtime, and its lines to other members are long.
@@ -284,6 +281,20 @@ impl<T: HostTransport> Supervisor<T> {
             }
             Receiver::Node => self.send_to_node(&line.dest, text.clone()).await,
         }
+    }
+
+    /// Answers a client that waits for the line, since it would repeat its request. Only a node on another runtime, or of an earlier
+    /// release, sends such a reply. Returns the error for the log.
+    fn refuse_long_line(&mut self, line: &[u8]) -> Error {
+        let cause = format!("it is longer than {} MiB", MAX_LINE_BYTES >> 20);
+
+        if let Some(inbox) = possible_receivers(line).find(|name| is_inbox(name)) {
+            let error = Error::crash(format_args!(
+                "the reply was not sent: {cause}. The request may have taken effect"
+            ));
+            self.answer_client(&inbox, &error_body(&error), Some(error));
+        }
+        Error::malformed_request(cause)
     }
 
     async fn send_to_node(&mut self, receiver: &str, line: Bytes) -> Result<()> {

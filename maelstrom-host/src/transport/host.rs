@@ -62,6 +62,9 @@ pub trait HostTransport {
     /// `error` is the body's error, if it is one. A failure is indefinite, because the node may have handled the request.
     fn reply_to_client(&self, inbox: &str, body: &[u8], error: Option<&Error>) -> Result<()>;
 
+    /// Returns a size beyond which no reply can reach a client. A node learns it at its start, and sends an error in place of such a reply.
+    fn max_reply_bytes(&self) -> usize;
+
     /// Returns a number that changes whenever replies to clients may have been lost.
     fn session(&self) -> Option<u32>;
 

@@ -127,6 +127,11 @@ impl HostTransport for Transport {
         self.mailboxes.clients.reply(inbox, body, error)
     }
 
+    /// A lower `max_payload` may be raised while the node runs, so the node gets at least the usual limit.
+    fn max_reply_bytes(&self) -> usize {
+        self.mailboxes.clients.max_payload().max(8 << 20)
+    }
+
     fn session(&self) -> Option<u32> {
         self.mailboxes.clients.session()
     }

@@ -51,6 +51,12 @@ impl EngineOptions {
         self
     }
 
+    /// Limits the replies of an inner engine to what its wrapper can pass on to a client.
+    pub(crate) fn max_reply_of_wrapper(mut self, bytes: usize) -> Self {
+        self.runtime.max_reply_of_wrapper = Some(bytes);
+        self
+    }
+
     /// Sets the Unix time at the engine's time zero.
     #[must_use]
     pub fn unix_epoch(mut self, unix_epoch: Duration) -> Self {

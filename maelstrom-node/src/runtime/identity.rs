@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::wire::{NodeId, RawPayload};
+use crate::{
+    limits::MAX_REPLY_BYTES,
+    wire::{NodeId, RawPayload},
+};
 
 pub(crate) struct Identity {
     pub(crate) id: NodeId,
@@ -26,6 +29,8 @@ pub struct Deployment {
     pub election_timeout: Option<Duration>,
     /// How long a starting member waits for a silent one.
     pub startup_wait: Option<Duration>,
+    /// The longest reply that the host can carry to a client.
+    pub(crate) max_reply_bytes: usize,
     pub(crate) wants: Wants,
 }
 
@@ -47,12 +52,14 @@ impl Deployment {
     pub(crate) fn of(init: &RawPayload<'_>) -> Option<Self> {
         let deployment: Value = init.field("$deployment").ok()?;
         let millis = |field: &str| deployment[field].as_u64().map(Duration::from_millis);
+        let max_reply_bytes = deployment["max_reply_bytes"].as_u64().and_then(|bytes| bytes.try_into().ok());
 
         deployment.is_object().then(|| Self {
             is_copy: deployment["is_copy"] == true,
             is_embedded: deployment["is_embedded"] == true,
             election_timeout: millis("election_timeout_ms"),
             startup_wait: millis("startup_wait_ms"),
+            max_reply_bytes: max_reply_bytes.map_or(MAX_REPLY_BYTES, |bytes| MAX_REPLY_BYTES.min(bytes)),
             wants: Wants {
                 types: deployment["wants_types"] == true,
                 openapi: deployment["wants_openapi"] == true,

@@ -16,6 +16,7 @@ pub(crate) mod observed;
 pub(crate) mod output;
 pub(crate) mod payload_check;
 pub(crate) mod pending_calls;
+mod reply_limit;
 pub(crate) mod sending;
 mod sleep;
 pub(crate) mod supervision;
@@ -60,6 +61,7 @@ pub(crate) struct Runtime {
     pub(crate) has_secret_rng: bool,
     pub(crate) input: Input,
     pub(crate) waker: Waker,
+    max_reply_of_wrapper: Option<usize>,
 
     // What the node gives the host. The output lacks the writes, which `store` keeps until the output is taken.
     pub(crate) output: RefCell<Output>,
@@ -114,6 +116,7 @@ pub(crate) struct Options {
     pub(crate) supervision: Supervision,
     pub(crate) starts_with_cluster: bool,
     pub(crate) call_timeout: Duration,
+    pub(crate) max_reply_of_wrapper: Option<usize>,
     pub(crate) observed: Observed,
 }
 
@@ -129,6 +132,7 @@ impl Runtime {
             has_secret_rng: options.secret.is_some(),
             input: Input::default(),
             waker: options.waker.unwrap_or_else(|| Arc::new(|| {})),
+            max_reply_of_wrapper: options.max_reply_of_wrapper,
             output: RefCell::default(),
             sending: Sending::default(),
             startup: ClusterStartup::new(options.starts_with_cluster, options.stored.is_some()),

@@ -28,6 +28,7 @@ pub mod pairs;
 mod pairs_wrapper;
 mod raw_payload;
 mod scanner;
+mod size_limit;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -53,6 +54,7 @@ pub(crate) use self::{
     flat::empty_is_null,
     lossless::Lossless,
     raw_payload::{invalid_value, read_body},
+    size_limit::write_within,
     text::{plain_len, trusted_raw_value},
     writer::{to_json, to_text, write_json, write_string},
 };

@@ -15,6 +15,7 @@ use serde_json::{Error, Result, value::RawValue};
 
 use super::{
     Lossless,
+    size_limit::{UNCHECKED_BYTES, check_length},
     text::{is_plain, trusted_raw_value},
 };
 
@@ -148,6 +149,10 @@ impl<'t> Serializer for Writer<'t> {
 
     #[inline(always)]
     fn serialize_str(self, value: &str) -> Result<()> {
+        if value.len() > UNCHECKED_BYTES {
+            check_length(self.0.len() + value.len())?;
+        }
+
         write_name(self.0, value);
         Ok(())
     }
@@ -241,6 +246,10 @@ impl Compound<'_> {
     #[inline]
     fn element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<()> {
         value.serialize(Writer(self.text))?;
+        if self.text.len() > UNCHECKED_BYTES {
+            check_length(self.text.len())?;
+        }
+
         self.text.push(b',');
         Ok(())
     }

@@ -29,6 +29,7 @@ use tokio::{
 pub(super) use self::{
     activity::{Activity, ActivityFile},
     input::Priority,
+    pipes::TAIL_BYTES,
 };
 use self::{
     input::{BYTES_PER_LINE, write_input},
@@ -120,7 +121,7 @@ impl Process {
         sent.ok_or_else(|| Error::temporarily_unavailable("the node is stopping"))
     }
 
-    /// Returns `None` once the node or its output has ended. A line beyond the limit is cut a byte after it.
+    /// Returns `None` once the node or its output has ended. A line beyond the limit lacks its middle, but is still too long.
     pub(super) async fn next_line(&mut self) -> Option<Bytes> {
         self.output.recv().await.map(|(line, _)| line)
     }

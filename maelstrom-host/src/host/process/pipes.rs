@@ -19,6 +19,8 @@ use crate::{
 /// Further output waits in the node.
 const MAX_UNREAD_BYTES: usize = 8 << 20;
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
+/// What is kept of the end of a line that is too long. Its receiver may be named there.
+pub(in crate::host) const TAIL_BYTES: usize = 4 << 10;
 /// As much as the runtime reads at once.
 pub(super) const BUFFER_BYTES: usize = 64 << 10;
 
@@ -29,7 +31,7 @@ pub(super) async fn read_output(
     let mut stdout = BufReader::with_capacity(BUFFER_BYTES, stdout);
     let unread = Budget::new(MAX_UNREAD_BYTES);
 
-    while let Some(line) = read_line(&mut stdout, MAX_LINE_BYTES).await? {
+    while let Some(line) = read_line(&mut stdout, MAX_LINE_BYTES, TAIL_BYTES).await? {
         let reservation = unread.reserve(line.len()).await;
 
         if lines.send((line.into_boxed_slice().into(), reservation)).await.is_err() {
@@ -42,14 +44,19 @@ pub(super) async fn read_output(
 pub(super) async fn pass_on_log(stderr: impl AsyncRead + Unpin) -> io::Result<()> {
     let mut stderr = BufReader::new(stderr);
 
-    while let Some(line) = read_line(&mut stderr, MAX_LOG_LINE_BYTES).await? {
+    while let Some(line) = read_line(&mut stderr, MAX_LOG_LINE_BYTES, 0).await? {
         log_of_node(&String::from_utf8_lossy(&line)).await;
     }
     Ok(())
 }
 
-/// Returns the next line, without its newline. Of a line beyond the limit it returns a byte more than that.
-async fn read_line(pipe: &mut (impl AsyncBufRead + Unpin), limit: usize) -> io::Result<Option<Vec<u8>>> {
+/// Returns the next line, without its newline. Of a line beyond the limit it returns a byte more than that, and then up to
+/// `tail_bytes` from its end.
+async fn read_line(
+    pipe: &mut (impl AsyncBufRead + Unpin),
+    limit: usize,
+    tail_bytes: usize,
+) -> io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
     if pipe.take(limit as u64 + 1).read_until(b'\n', &mut line).await? == 0 {
         return Ok(None);
@@ -57,9 +64,13 @@ async fn read_line(pipe: &mut (impl AsyncBufRead + Unpin), limit: usize) -> io::
 
     let mut is_complete = line.pop_if(|last| *last == b'\n').is_some();
     while !is_complete {
-        let mut skipped = Vec::new();
-        pipe.take(1 << 20).read_until(b'\n', &mut skipped).await?;
-        is_complete = skipped.last().is_none_or(|last| *last == b'\n');
+        let read = pipe.take(1 << 20).read_until(b'\n', &mut line).await?;
+        is_complete = read == 0 || line.pop_if(|last| *last == b'\n').is_some();
+
+        let tail = line.len().saturating_sub(tail_bytes);
+        if tail > limit + 1 {
+            line.drain(limit + 1..tail);
+        }
     }
     Ok(Some(line))
 }

@@ -189,7 +189,7 @@ impl Clients {
         let link = self.active().ok_or_else(|| Error::timeout("there is no connection to NATS"))?;
 
         let bytes = payload.len();
-        let limit = link.connection.max_payload().unwrap_or_else(|| members.max_payload());
+        let limit = self.max_payload();
         if bytes > limit {
             if is_due(self.last_limit_check.get()) {
                 self.last_limit_check.set(Some(Instant::now()));
@@ -208,6 +208,11 @@ impl Clients {
         link.connection.publish(inbox, &headers.unwrap_or_default(), payload)?;
         link.access.note_reply(inbox);
         Ok(())
+    }
+
+    pub(in crate::host) fn max_payload(&self) -> usize {
+        let of_clients = self.active().and_then(|link| link.connection.max_payload());
+        of_clients.unwrap_or_else(|| self.handshake.members.max_payload())
     }
 
     /// Refuses the requests that are still on their way, and waits a while for the replies to leave.

@@ -47,6 +47,7 @@ mod hosts;
 mod interruptions;
 mod last_disk;
 mod lin_kv;
+mod long_replies;
 mod machines;
 mod manual;
 mod metrics;
@@ -100,6 +101,7 @@ fn main() -> ExitCode {
         interruptions::trials(),
         last_disk::trials(),
         lin_kv::trials(),
+        long_replies::trials(),
         machines::trials(),
         manual::trials(),
         metrics::trials(),

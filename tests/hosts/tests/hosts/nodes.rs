@@ -15,6 +15,8 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "incompatible" => maelstrom::run::<Replicated<Incompatible>>(),
         "mailboxes" => maelstrom::run::<Replicated<crate::waits::Mailboxes>>(),
         "bare-mailboxes" => maelstrom::run::<crate::waits::Mailboxes>(),
+        "archive" => maelstrom::run::<Replicated<crate::long_replies::Archive>>(),
+        "bare-archive" => maelstrom::run::<crate::long_replies::Archive>(),
         "desk" => maelstrom::run::<Replicated<crate::interruptions::Desk>>(),
         "bare-desk" => maelstrom::run::<crate::interruptions::Desk>(),
         "jobs" => maelstrom::run::<Replicated<crate::outages::Jobs>>(),

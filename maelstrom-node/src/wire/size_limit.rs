@@ -1,0 +1,52 @@
+//! Ends the writing of a text that has become too long, so that a huge value does not hold up the node.
+//!
+//! The limit belongs to the thread, since generated code passes only a buffer to the writer.
+
+use std::cell::Cell;
+
+use serde::ser::Error as _;
+use serde_json::{Error, Result};
+
+/// The writer looks at the limit only from this length on.
+pub(super) const UNCHECKED_BYTES: usize = 64 << 10;
+
+thread_local! {
+    static LIMIT: Cell<usize> = const { Cell::new(usize::MAX) };
+    static IS_EXCEEDED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Restores the former limit, also after a panic.
+struct Scope(usize);
+
+/// Writes into an empty buffer. Returns whether the text has fitted; otherwise the buffer has some part of it.
+pub(crate) fn write_within(
+    limit: usize,
+    text: &mut Vec<u8>,
+    write: &dyn Fn(&mut Vec<u8>) -> Result<()>,
+) -> Result<bool> {
+    let _scope = Scope(LIMIT.replace(limit));
+    IS_EXCEEDED.set(false);
+
+    match write(text) {
+        Ok(()) => Ok(text.len() <= limit),
+        Err(_) if IS_EXCEEDED.get() => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+/// Fails if a text of this length exceeds the limit.
+#[cold]
+pub(super) fn check_length(bytes: usize) -> Result<()> {
+    if bytes <= LIMIT.get() {
+        return Ok(());
+    }
+
+    IS_EXCEEDED.set(true);
+    Err(Error::custom("the text is too long"))
+}
+
+impl Drop for Scope {
+    fn drop(&mut self) {
+        LIMIT.set(self.0);
+    }
+}

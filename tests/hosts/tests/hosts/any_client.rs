@@ -19,7 +19,8 @@ pub(crate) enum Client<P: ?Sized> {
 
 /// How a program in another language calls a service.
 pub(crate) enum JsonClient {
-    Nats(async_nats::Client),
+    /// With the prefix of the service's subjects.
+    Nats(async_nats::Client, String),
     Http(Vec<SocketAddr>),
 }
 
@@ -58,7 +59,11 @@ impl<P: ?Sized> From<maelstrom_nats::Client<P>> for Client<P> {
 impl JsonClient {
     pub(crate) async fn of(service: &Service) -> Self {
         match service.variables.get("NATS_URL") {
-            Some(url) => Self::Nats(client_options().connect(url).await.unwrap()),
+            Some(url) => {
+                let prefix =
+                    service.variables.get("MAELSTROM_SERVICE").map(|name| format!("service.{name}."));
+                Self::Nats(client_options().connect(url).await.unwrap(), prefix.unwrap_or_default())
+            }
             None => Self::Http(service.hosts.keys().filter_map(|id| service.http_address(id)).collect()),
         }
     }
@@ -80,13 +85,13 @@ impl JsonClient {
         let error = |code| json!({"type": "error", "code": code});
 
         match self {
-            Self::Nats(client) => {
+            Self::Nats(client, prefix) => {
                 if let Some(key) = key {
                     fields["type"] = kind.into();
                     (kind, fields) = ("$once", json!({"key": key, "request": fields}));
                 }
 
-                match client.request(format!("request.{kind}"), fields.to_string().into()).await {
+                match client.request(format!("{prefix}request.{kind}"), fields.to_string().into()).await {
                     Ok(reply) => serde_json::from_slice(&reply.payload).unwrap(),
                     // No node is running, so the request was not delivered.
                     Err(failure) if failure.kind() == RequestErrorKind::NoResponders => error(11),

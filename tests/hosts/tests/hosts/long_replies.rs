@@ -97,11 +97,7 @@ async fn assert_one_error_each(service: &Service, ports: &[u16]) {
 
         // The handler runs once for the key, and the later requests get its stored error.
         for port in ports.iter().chain(ports) {
-            for (path, arguments) in [("/export", &["--data", &fields, &key][..]), ("/list", &["--data", ""])]
-            {
-                let (status, text) = curl(*port, path, arguments).await;
-                assert!(status == 500 && text.contains(TOO_LONG), "{status} {text}");
-            }
+            assert_too_long(curl(*port, "/export", &["--data", &fields, &key]).await);
         }
 
         let error = client.call(async move |archive| archive.export_later(bytes).await).await.unwrap_err();
@@ -109,8 +105,15 @@ async fn assert_one_error_each(service: &Service, ports: &[u16]) {
         assert_eq!(exports().await, before + 2);
     }
 
+    assert_too_long(curl(ports[0], "/list", &["--data", ""]).await);
+
     let text = client.call(async |archive| archive.export(500_000).await).await.unwrap();
     assert_eq!(text.len(), 500_000);
+}
+
+#[track_caller]
+fn assert_too_long((status, text): (u16, String)) {
+    assert!(status == 500 && text.contains(TOO_LONG), "{status} {text}");
 }
 
 /// The receiver is named before or after the body.

@@ -32,6 +32,7 @@
 //! - If it panics for a new value, that value can't be stored. An `atomic` node undoes the handler, and any other node stops.
 //! - If it panics for a stored value, the start fails, and names the field and the key. In a start that raises the `version`, it sees the values only
 //!   after `#[loaded]`.
+//! - If equal terms differ, like `1.0` and `1.00`, the index returns the term of the entry with the least key.
 //! - Its result can't borrow from the entry. If rustc says that "one type is more general than the other", collect owned terms.
 //! - Each closure is an index of its own, so name a function. A function pointer, or a closure that captures a value, does not build.
 //!

@@ -4,6 +4,7 @@
 
 use std::{
     cell::{Cell, RefCell},
+    cmp::Ordering,
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     fmt::Debug,
     mem,
@@ -89,6 +90,54 @@ fn compare_one(map: &Map, dice: &mut Dice) {
         1 => compare(map, letters, b'a' + dice.below(4)),
         2 => compare(map, residue, dice.below(4)),
         _ => compare(map, unlisted, (1, dice.below(12))),
+    }
+}
+
+/// Terms that are equal can differ in their case.
+#[derive(Clone, Debug)]
+struct Caseless(String);
+
+impl Ord for Caseless {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.0.to_lowercase().cmp(&other.0.to_lowercase())
+    }
+}
+
+impl PartialOrd for Caseless {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Caseless {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Caseless {}
+
+fn caseless_letters(_: &u8, text: &String) -> Vec<Caseless> {
+    text.chars().map(|letter| Caseless(letter.into())).collect()
+}
+
+#[test]
+fn the_spelling_of_a_term_does_not_depend_on_earlier_writes() {
+    let spellings =
+        |map: &Map| map.by(caseless_letters).counts().map(|(term, _)| term.0.clone()).collect::<Vec<_>>();
+    let dice = &mut Dice::new(0);
+    let mut map = Map::default();
+
+    for _ in 0..2_000 {
+        let text = (0..dice.below(4)).map(|_| char::from(b"aAbB"[usize::from(dice.below(4))])).collect();
+        if dice.below(3) == 0 {
+            map.remove(&dice.below(5));
+        } else {
+            map.insert(dice.below(5), text);
+        }
+
+        let rebuilt: Map = map.iter().map(|(key, text)| (*key, text.clone())).collect();
+        assert_eq!(spellings(&map), spellings(&rebuilt), "{map:?}");
     }
 }
 

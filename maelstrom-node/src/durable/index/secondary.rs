@@ -9,6 +9,7 @@ use std::{
 /// The keys `K` of a map, by the terms `T` of their entries. [`by`](super::Indexed::by) returns it.
 #[derive(Debug)]
 pub struct SecondaryIndex<T, K> {
+    /// Equal terms can differ, like 1.0 and 1.00. Each is spelt as in the entry with the least key, so that the order of writes does not show.
     keys: BTreeMap<T, BTreeSet<K>>,
     /// By the time of an update, the entry's old value is gone.
     terms: BTreeMap<K, Box<[T]>>,
@@ -66,9 +67,16 @@ impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
         self.terms.get(key).map_or(&[], |terms| terms)
     }
 
+    /// `terms` are sorted.
     pub(super) fn add(&mut self, key: &K, terms: Box<[T]>) {
         for term in &terms {
-            self.keys.entry(term.clone()).or_default().insert(key.clone());
+            let keys = self.keys.entry(term.clone()).or_default();
+            let is_new_least = keys.first().is_some_and(|least| key < least);
+
+            keys.insert(key.clone());
+            if is_new_least {
+                self.respell(term.clone());
+            }
         }
         if !terms.is_empty() {
             self.terms.insert(key.clone(), terms);
@@ -79,10 +87,28 @@ impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
         for term in self.terms.remove(key).unwrap_or_default() {
             let Entry::Occupied(mut keys) = self.keys.entry(term) else { continue };
 
-            keys.get_mut().remove(key);
-            if keys.get().is_empty() {
-                keys.remove();
+            if !keys.get_mut().remove(key) {
+                continue;
             }
+
+            match keys.get().first() {
+                None => drop(keys.remove()),
+                Some(least) if key < least => {
+                    let terms = self.terms.get(least).map_or(&[][..], |terms| terms);
+
+                    if let Some(spelling) = terms.get(terms.partition_point(|term| term < keys.key())) {
+                        self.respell(spelling.clone());
+                    }
+                }
+                Some(_) => {}
+            }
+        }
+    }
+
+    /// Replaces the term that is equal to this one.
+    fn respell(&mut self, term: T) {
+        if let Some(keys) = self.keys.remove(&term) {
+            self.keys.insert(term, keys);
         }
     }
 }

@@ -108,7 +108,7 @@ pub mod http {
 
 pub mod wrapper {
     pub use crate::wrapper::{
-        ATOMIC, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
+        ATOMIC, Chunks, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
         REPLICATION_PREFIX, StoredData, StoredFields, TYPES, Versions, awaited_receivers, awaits_reply, call,
         chunks, deployment, halt, handled_types, has_storage_file, inner_jumps, inner_options,
         inner_unix_time, is_reliable, is_upgraded, mark_handler_error, moved_fields, nested_snapshot,

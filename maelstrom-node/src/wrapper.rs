@@ -30,6 +30,7 @@ pub use crate::{
     },
     runtime::{identity::Deployment, payload_check::REPLICATION_PREFIX, undelivered::undelivered},
     storage::{
+        chunks::Chunks,
         nested::{Nested, chunks, nested_snapshot, part_bytes},
         offline::{StoredData, read_directory},
     },

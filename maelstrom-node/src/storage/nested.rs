@@ -104,7 +104,7 @@ pub fn nested_snapshot(outer: &Snapshot, name: &str) -> Snapshot {
 }
 
 /// Returns the records of a snapshot in batches that end after this many bytes.
-pub fn chunks(snapshot: &Snapshot, bytes: usize) -> impl Iterator<Item = Batch> {
+pub fn chunks(snapshot: &Snapshot, bytes: usize) -> impl Iterator<Item = Batch> + use<> {
     snapshot.batches_of(bytes)
 }
 

@@ -3,10 +3,11 @@
 //! A backup is a member's replica at one place in the log, which an operator fetches in chunks. A restoration bootstraps a new cluster
 //! that runs no instance until all chunks have gone through its log. So it survives a failover, and can be resumed.
 
-use std::time::Duration;
+use std::{rc::Rc, time::Duration};
 
+use futures_util::FutureExt;
 use maelstrom::{
-    __private::wrapper,
+    __private::wrapper::{self, Chunks},
     Error, Result,
     storage::{Batch, Snapshot},
 };
@@ -16,12 +17,13 @@ use super::Member;
 use crate::{
     format::{Command, LocalCopy, to_raw},
     link::random_id,
+    runtime::spawn,
     timing::BACKUP_TIMEOUT,
 };
 
 pub(super) struct Backup {
     id: u64,
-    chunks: Vec<Batch>,
+    chunks: Chunks,
     last_use: Duration,
 }
 
@@ -48,21 +50,37 @@ impl Member {
 
     /// Replaces an earlier backup, so that the memory is bounded.
     async fn offer_backup(&self, data: Snapshot, extent: Option<Extent>) -> BegunBackup {
-        let mut chunks = Vec::new();
-        for chunk in wrapper::chunks(&data, self.replica.limits.message_bytes) {
-            chunks.push(chunk);
+        let mut chunks = Chunks::new(data, self.replica.limits.message_bytes);
+        while chunks.find_next() {
             self.node.sleep(Duration::ZERO).await;
         }
 
         let begun = BegunBackup {
             backup: random_id(&self.node),
-            chunks: chunks.len() as u64,
+            chunks: chunks.count() as u64,
             generation: self.generation(),
             origin: self.link.cluster().and_then(|cluster| cluster.options.as_ref()?.known_origin()),
             extent,
         };
-        self.backup.replace(Some(Backup { id: begun.backup, chunks, last_use: self.node.now() }));
+
+        let earlier =
+            self.backup.replace(Some(Backup { id: begun.backup, chunks, last_use: self.node.now() }));
+        self.free_in_steps(earlier);
         begun
+    }
+
+    /// A backup alone holds all data that has changed since it began. Freeing that at once could pause the member for long.
+    fn free_in_steps(&self, backup: Option<Backup>) {
+        let Some(backup) = backup else { return };
+        let node = Rc::clone(&self.node);
+
+        let work = async move {
+            for chunk in backup.chunks.into_batches() {
+                drop(chunk);
+                node.sleep(Duration::ZERO).await;
+            }
+        };
+        spawn(&self.clock, work.boxed_local());
     }
 
     pub(super) fn read_backup(&self, ReadBackup { backup: id, number }: ReadBackup) -> Result<Records> {
@@ -78,13 +96,14 @@ impl Member {
             .chunks
             .get(usize::try_from(number).unwrap_or(usize::MAX))
             .ok_or_else(|| Error::malformed_request("the backup has no such chunk"))?;
-        Ok(Records { records: to_raw(chunk) })
+        Ok(Records { records: to_raw(&chunk) })
     }
 
     pub(super) fn drop_abandoned_backup(&self) {
-        self.backup
-            .borrow_mut()
-            .take_if(|backup| !self.clock.is_recent(Some(backup.last_use), BACKUP_TIMEOUT));
+        let is_abandoned = |backup: &mut Backup| !self.clock.is_recent(Some(backup.last_use), BACKUP_TIMEOUT);
+        let abandoned = self.backup.borrow_mut().take_if(is_abandoned);
+
+        self.free_in_steps(abandoned);
     }
 
     /// Returns once the chunk is committed. A repeated chunk has no effect.

@@ -153,12 +153,13 @@ fn a_backup_has_one_moment_and_its_restoration_survives_a_failover_at_each_chunk
     let begun = operate(&mut old, leader, "begin_backup", json!({}));
     let expected = stored(&old, leader);
 
-    let read = |number| {
+    let mut read = |number| {
         old.pay(leader, 100);
         operate(&mut old, leader, "read_backup", json!({"backup": begun["backup"], "number": number}))["records"].take()
     };
-    let chunks: Vec<Value> = (0..begun["chunks"].as_u64().unwrap()).map(read).collect();
+    let chunks: Vec<Value> = (0..begun["chunks"].as_u64().unwrap()).map(&mut read).collect();
     assert!(chunks.len() > 5);
+    assert_eq!(read(1), chunks[1], "a repeated request gets the same chunk");
 
     for interrupted in 0..chunks.len() {
         let mut new = founded(1, Some("sum"));

@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 
 use super::{Batch, FILE, FakeDirectory, Json, Record, Snapshot, Stored};
+use crate::storage::chunks::Chunks;
 
 /// Some repeat, some need escapes, and some border on the places of typed maps.
 const KEYS: &str = r#"[ab]|\$map/[!"\#]?a?|[\x00-\x22\\\x7fя]{0,3}"#;
@@ -46,6 +47,24 @@ proptest! {
 
         prop_assert_eq!(format!("{rebuilt:?}"), format!("{snapshot:?}"));
         prop_assert_eq!(rebuilt, snapshot);
+    }
+
+    #[test]
+    fn chunks_on_demand_are_the_batches_of_their_snapshot(
+        records in prop::collection::vec(any_record(), 0..100),
+        bytes in 1..400_usize,
+    ) {
+        let mut snapshot = Snapshot::default();
+        snapshot.apply(&Batch(records));
+        let expected: Vec<Batch> = snapshot.batches_of(bytes).collect();
+
+        let mut chunks = Chunks::new(snapshot, bytes);
+        while chunks.find_next() {}
+
+        prop_assert_eq!(chunks.count(), expected.len());
+        for number in (0..=expected.len()).rev() {
+            prop_assert_eq!(chunks.get(number), expected.get(number).cloned());
+        }
     }
 
     #[test]

@@ -18,14 +18,14 @@ fuzz_target!(|input: &[u8]| {
 });
 
 fn open(mut bytes: Vec<u8>) {
-    let Ok(found) = wal_format::read(Cursor::new(&bytes)) else { return };
+    let Ok(found) = wal_format::read(Cursor::new(&bytes), |_, _, _| {}) else { return };
     let batch: Batch = r#"[["append","more"]]"#.parse().expect("this is a batch");
     assert_eq!(found.end + found.incomplete, bytes.len() as u64);
     bytes.truncate(found.end as usize);
     wal_format::write_line(&mut bytes, found.lines, &batch.to_string());
 
-    let again =
-        wal_format::read(Cursor::new(&bytes)).expect("without an incomplete last line the file is valid");
+    let again = wal_format::read(Cursor::new(&bytes), |_, _, _| {})
+        .expect("without an incomplete last line the file is valid");
     let mut snapshot: Snapshot = found.snapshot;
     snapshot.apply(&batch);
     assert_eq!((again.snapshot, again.lines, again.end), (snapshot, found.lines + 1, bytes.len() as u64));

@@ -7,7 +7,7 @@ mod process;
 use std::{
     env, fs,
     io::{BufRead, BufReader, Read, Write},
-    os::unix::process::ExitStatusExt,
+    os::unix::{fs::PermissionsExt, process::ExitStatusExt},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     thread,
@@ -46,6 +46,8 @@ fn main() {
         a_directory_that_cannot_be_created_exits_with_1,
         concurrent_requests_are_stored_together,
         a_full_disk_exits_with_1_and_acknowledged_data_is_stored,
+        a_failing_compaction_is_logged_and_stops_nothing,
+        a_compaction_keeps_the_mode_of_the_file,
         data_stored_at_the_end_of_input_is_durable,
         a_simulation_receives_writes_and_provides_stored_data,
         a_simulation_sets_the_wall_clock,
@@ -449,6 +451,51 @@ fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {
     assert!((1..1000).contains(&answered), "{answered}");
     let mut node = start(&data);
     assert_eq!(look(&mut node)["last"], answered, "the incomplete write must be removed");
+}
+
+/// Adds numbers, and returns whether the file has shrunk meanwhile. A few hundred are enough for a compaction.
+fn is_compacted_while_adding(node: &mut Running, file: &Path, count: u64) -> bool {
+    let length = || fs::metadata(file).unwrap().len();
+
+    (1..=count).any(|number| {
+        let before = length();
+        added(node, number);
+        length() < before
+    })
+}
+
+fn a_failing_compaction_is_logged_and_stops_nothing() {
+    let data = data("obstructed");
+    let (file, copy) = (data.join("storage.wal"), data.join("storage.wal.new"));
+    let mut node = start(&data);
+    added(&mut node, 1);
+    kill(node);
+
+    fs::create_dir(&copy).unwrap();
+    let mut node = start(&data);
+    assert!(!is_compacted_while_adding(&mut node, &file, 250));
+
+    fs::remove_dir(&copy).unwrap();
+    assert!(is_compacted_while_adding(&mut node, &file, 250));
+
+    let (_, status, stderr) = node.finish();
+    let warning = format!("a compaction has failed, and is tried again later: writing {}: ", copy.display());
+    assert!(status.success() && stderr.contains(&warning), "{stderr}");
+}
+
+fn a_compaction_keeps_the_mode_of_the_file() {
+    let data = data("mode");
+    let file = data.join("storage.wal");
+    let mut node = start(&data);
+    added(&mut node, 1);
+
+    for mode in [0o600, 0o660] {
+        fs::set_permissions(&file, fs::Permissions::from_mode(mode)).unwrap();
+
+        assert!(is_compacted_while_adding(&mut node, &file, 250));
+        assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, mode);
+    }
+    kill(node);
 }
 
 fn data_stored_at_the_end_of_input_is_durable() {

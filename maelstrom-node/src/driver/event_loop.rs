@@ -99,10 +99,10 @@ impl EventLoop {
 
     /// Returns the time until the engine's deadline, or until the next step of a compaction.
     pub(crate) fn timeout(&self) -> Option<Duration> {
-        if self.writer.is_busy() {
-            return Some(Duration::ZERO);
-        }
-        self.engine.deadline().map(|deadline| deadline.saturating_sub(self.stopwatch.elapsed()))
+        let of_engine =
+            self.engine.deadline().map(|deadline| deadline.saturating_sub(self.stopwatch.elapsed()));
+
+        of_engine.into_iter().chain(self.writer.time_until_step()).min()
     }
 
     /// Reads the clock after a wait, which is no handler's time.

@@ -1,6 +1,7 @@
 //! Runs a node as a program.
 
 pub mod activity_file;
+mod compaction_pace;
 mod event_loop;
 mod introduction;
 mod lockstep;

@@ -1,6 +1,10 @@
 //! Writes the output of an engine: first to its storage, then to the receivers.
 
-use super::{slow_disk::SlowDisk, sync_times::SyncTimes};
+use std::time::{Duration, Instant};
+
+use super::{
+    compaction_pace::CompactionPace, slow_disk::SlowDisk, sync_times::SyncTimes,
+};
 use crate::{
     engine::Output,
     error::Result,
@@ -16,6 +20,7 @@ pub(super) struct OutputWriter<D: Directory> {
     /// If `None`, stored data is lost when the process ends.
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
+    pace: CompactionPace,
     slow_disk: SlowDisk,
     sync_times: SyncTimes,
     send: SendMessages,
@@ -27,6 +32,7 @@ impl<D: Directory> OutputWriter<D> {
             output: Output::default(),
             storage,
             has_warned: false,
+            pace: CompactionPace::default(),
             slow_disk: SlowDisk::default(),
             sync_times: SyncTimes::default(),
             send,
@@ -47,6 +53,7 @@ impl<D: Directory> OutputWriter<D> {
                         storage.store(node, &self.output.writes, &runtime.storage().snapshot())?
                     };
 
+                    self.pace.note_step(Instant::now(), times.compaction);
                     self.sync_times.add(runtime, times.sync);
                     self.slow_disk.warnings(runtime.now(), times).for_each(|warning| runtime.log(warning));
                 }
@@ -65,29 +72,33 @@ impl<D: Directory> OutputWriter<D> {
             (self.send)(&report);
         }
 
-        // A write has taken its own step.
-        if let Some(storage) = &mut self.storage
-            && storage.is_compacting()
-            && self.output.writes.is_empty()
-        {
+        let is_step_due = self.time_until_step() == Some(Duration::ZERO);
+        let Some(storage) = &mut self.storage else { return Ok(()) };
+
+        if is_step_due {
             let times = storage.continue_compaction(&runtime.identity().id)?;
+
+            self.pace.note_step(Instant::now(), times.compaction);
             self.slow_disk.warnings(runtime.now(), times).for_each(|warning| runtime.log(warning));
+        }
+
+        if let Some(warning) = storage.take_warning() {
+            runtime.log(warning);
         }
         Ok(())
     }
 
-    /// Whether another [`flush`](Self::flush) has work to do, even without new output.
-    pub(super) fn is_busy(&self) -> bool {
-        self.storage.as_ref().is_some_and(WriteAheadLog::is_compacting)
+    /// Returns when another [`flush`](Self::flush) has a compaction to continue, even without new output.
+    pub(super) fn time_until_step(&self) -> Option<Duration> {
+        let is_compacting = self.storage.as_ref().is_some_and(WriteAheadLog::is_compacting);
+
+        is_compacting.then(|| self.pace.time_until_step(Instant::now()))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::{
-        io::{Read as _, Write as _},
-        time::Duration,
-    };
+    use std::io::{Read as _, Write as _};
 
     use super::*;
     use crate::{

@@ -1,65 +1,172 @@
-//! A new file for the [write-ahead log](super::WriteAheadLog), which is written in steps beside the node's work.
+//! A copy of the [write-ahead log](super::WriteAheadLog) without its outdated records, which is written in steps beside the node's work.
 //!
 //! It gets the data as of its beginning, and then the batches that were stored since. Each of those is durable in the old file first, so
-//! nothing relies on the new file before it has the log's name.
+//! nothing relies on the copy before it has the log's name.
 //!
-//! Each batch pays for a step of twice its size. So the waiting batches take at most half the size of the data, and the compaction ends
-//! before the old file has grown by the whole size.
+//! Before a batch is acknowledged, the copy has grown by twice the batch's size, up to a [checkpoint](super::checkpoint). A later process
+//! resumes there. So the compaction ends before the old file has grown by the size of the data, however often the node is restarted.
 
-use std::{collections::VecDeque, io, iter::Peekable};
+use std::{
+    collections::VecDeque,
+    io::{self, BufRead},
+    iter::Peekable,
+};
 
-use super::{Batch, Snapshot, directory::DataFile, log_file::LogFile};
+use super::{
+    Batch, Snapshot,
+    checkpoint::{self, Checkpoint},
+    directory::DataFile,
+    log_file::LogFile,
+    wal_format::{Lines, SEAL},
+};
 
-/// The file is synced after the bytes of this many steps. A single sync at the end would wait for all data.
+/// The copy is synced after the bytes of this many steps. A single sync at the end would wait for all data.
 const STEPS_PER_SYNC: u64 = 16;
 
 pub(super) struct Compaction<F> {
     pub(super) file: LogFile<F>,
+    backlog: Backlog,
+    step_bytes: u64,
+    /// The size of the batches that this process has copied,
+    copied_bytes: u64,
+    /// how much of that is before a checkpoint,
+    synced_bytes: u64,
+    /// and how much has to be, for the batches that it has stored.
+    required_bytes: u64,
+}
+
+/// The batches that a copy still lacks.
+pub(super) struct Backlog {
     snapshot: Peekable<Box<dyn Iterator<Item = Batch> + Send + Sync>>,
     later_batches: VecDeque<String>,
-    step_bytes: u64,
-    synced_length: u64,
+    /// The snapshot has the data of the old file's lines before this one,
+    first_line: u64,
+    /// and the later batches have the data up to this one.
+    next_line: u64,
 }
 
 impl<F: DataFile> Compaction<F> {
-    pub(super) fn new(file: LogFile<F>, snapshot: &Snapshot, step_bytes: usize) -> Self {
-        let batches: Box<dyn Iterator<Item = Batch> + Send + Sync> =
-            Box::new(snapshot.batches_of(step_bytes));
-
+    pub(super) fn new(file: LogFile<F>, backlog: Backlog, step_bytes: usize) -> Self {
         Self {
             file,
-            snapshot: batches.peekable(),
-            later_batches: VecDeque::new(),
+            backlog,
             step_bytes: step_bytes as u64,
-            synced_length: 0,
+            copied_bytes: 0,
+            synced_bytes: 0,
+            required_bytes: 0,
         }
     }
 
-    /// Takes the text of the batch that was just stored, if there is one, and writes the next lines.
-    pub(super) fn step(&mut self, stored: Option<String>) -> io::Result<()> {
-        let mut due_bytes = self.step_bytes.max(2 * stored.as_ref().map_or(0, String::len) as u64);
-        self.later_batches.extend(stored);
-
-        while due_bytes > 0
-            && let Some(batch) = self.next_batch()
-        {
-            self.file.append(&batch)?;
-            due_bytes = due_bytes.saturating_sub(batch.len() as u64);
+    /// Continues the copy of an earlier process. Returns `None` unless, up to its checkpoint, it has exactly the lines that this process
+    /// would write. So a copy that is damaged, or belongs to other data, is never used.
+    pub(super) fn resume(
+        copy: impl BufRead,
+        file: F,
+        header: &str,
+        checkpoint: Checkpoint,
+        mut backlog: Backlog,
+        step_bytes: usize,
+    ) -> io::Result<Option<Self>> {
+        let (found_header, mut lines) = Lines::after_header(copy)?;
+        if found_header != header.as_bytes() {
+            return Ok(None);
         }
 
-        if self.file.length >= self.synced_length + STEPS_PER_SYNC * self.step_bytes {
+        let checkpoint_batch = checkpoint::to_batch(checkpoint.first_line);
+        for _ in 0..checkpoint.line {
+            let Some((_, batch)) = lines.next_batch()? else { return Ok(None) };
+
+            if batch != checkpoint_batch && backlog.pop().is_none_or(|expected| expected != batch) {
+                return Ok(None);
+            }
+        }
+
+        // The checkpoint's own line may not be durable, so it is written again.
+        let mut file = LogFile { file, length: lines.position(), lines: checkpoint.line };
+        file.append(&checkpoint_batch)?;
+        file.file.truncate(file.length)?;
+
+        Ok(Some(Self::new(file, backlog, step_bytes)))
+    }
+
+    /// Takes the line of the old file with this number.
+    pub(super) fn add(&mut self, line: u64, batch: String) {
+        self.backlog.push(line, batch);
+    }
+
+    /// Notes that the old file has grown. Returns whether a step is due before that write is acknowledged.
+    pub(super) fn keep_pace_with(&mut self, line_bytes: u64) -> bool {
+        self.required_bytes += 2 * line_bytes;
+        self.is_behind()
+    }
+
+    /// Writes the next lines.
+    pub(super) fn step(&mut self) -> io::Result<()> {
+        let goal = self.required_bytes.max(self.copied_bytes + self.step_bytes);
+
+        while self.copied_bytes < goal
+            && let Some(batch) = self.backlog.pop()
+        {
+            self.file.append(&batch)?;
+            self.copied_bytes += batch.len() as u64;
+        }
+
+        let is_sync_due =
+            self.is_behind() || self.copied_bytes >= self.synced_bytes + STEPS_PER_SYNC * self.step_bytes;
+        if is_sync_due && !self.backlog.is_empty() {
             self.file.sync()?;
-            self.synced_length = self.file.length;
+            self.file.append(&checkpoint::to_batch(self.backlog.first_line))?;
+            self.synced_bytes = self.copied_bytes;
         }
         Ok(())
     }
 
-    /// Whether the new file has the same data as the old one.
-    pub(super) fn has_caught_up(&mut self) -> bool {
-        self.snapshot.peek().is_none() && self.later_batches.is_empty()
+    /// Whether the copy has the same data as the old file.
+    pub(super) fn has_caught_up(&mut self, old: &LogFile<F>) -> bool {
+        assert_eq!(self.backlog.next_line, old.lines, "a compaction gets each line of the old file");
+        self.backlog.is_empty()
     }
 
-    fn next_batch(&mut self) -> Option<String> {
+    /// Returns the batch that follows the rename, as a proof that the new name is durable.
+    pub(super) fn last_checkpoint(&self) -> String {
+        checkpoint::to_batch(self.backlog.first_line)
+    }
+
+    fn is_behind(&self) -> bool {
+        self.synced_bytes < self.required_bytes
+    }
+}
+
+impl Backlog {
+    /// `snapshot` has the data of the old file's lines before `first_line`.
+    pub(super) fn new(snapshot: &Snapshot, first_line: u64, step_bytes: usize) -> Self {
+        let batches: Box<dyn Iterator<Item = Batch> + Send + Sync> =
+            Box::new(snapshot.batches_of(step_bytes));
+
+        Self {
+            snapshot: batches.peekable(),
+            later_batches: VecDeque::new(),
+            first_line,
+            next_line: first_line,
+        }
+    }
+
+    /// Takes the line of the old file with this number.
+    pub(super) fn push(&mut self, line: u64, batch: String) {
+        assert_eq!(line, self.next_line, "a compaction gets the lines of the old file in order");
+        self.next_line += 1;
+
+        // These lines have no data, and what they say is true only of their own file.
+        if batch != SEAL && checkpoint::first_line_of(&batch).is_none() {
+            self.later_batches.push_back(batch);
+        }
+    }
+
+    fn pop(&mut self) -> Option<String> {
         self.snapshot.next().map(|batch| batch.to_string()).or_else(|| self.later_batches.pop_front())
+    }
+
+    fn is_empty(&mut self) -> bool {
+        self.snapshot.peek().is_none() && self.later_batches.is_empty()
     }
 }

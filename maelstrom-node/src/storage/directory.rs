@@ -6,7 +6,7 @@ use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufRead, BufReader, Seek},
     path::{Path, PathBuf},
-    thread,
+    thread::{self, JoinHandle},
 };
 
 use crate::{
@@ -30,8 +30,13 @@ pub(crate) trait Directory {
     /// Opens an existing file for writing.
     fn open(&self, name: &str) -> io::Result<Self::File>;
 
-    /// Creates an empty file, or empties an existing one.
-    fn create(&self, name: &str) -> io::Result<Self::File>;
+    /// Creates an empty file, in place of any existing one. If `original` exists, the file gets its permissions, and never has more.
+    fn create(&self, name: &str, original: &str) -> io::Result<Self::File>;
+
+    /// Gives a file the permissions and the owners of `original`, if that exists. Where this process may not, it gives fewer permissions.
+    fn copy_permissions(&self, _original: &str, _file: &Self::File) -> io::Result<()> {
+        Ok(())
+    }
 
     /// Renames a file, and replaces an existing one.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
@@ -57,8 +62,10 @@ pub(crate) trait DataFile: Sized {
     /// Makes the writes since the last sync durable. Those before a sync that has failed may never be.
     fn sync(&mut self) -> io::Result<()>;
 
-    /// Closes a file of this length that has lost its name, without waiting until its space is free.
-    fn close_removed(self, _length: u64) {}
+    /// Closes a file of this length that has lost its name, without waiting until its space is free. Returns the thread that waits.
+    fn close_removed(self, _length: u64) -> Option<JoinHandle<()>> {
+        None
+    }
 }
 
 /// A directory of the file system, locked by this process.
@@ -151,8 +158,27 @@ impl Directory for SystemDirectory {
         OpenOptions::new().write(true).open(self.resolved.join(name))
     }
 
-    fn create(&self, name: &str) -> io::Result<File> {
-        File::create(self.resolved.join(name))
+    fn create(&self, name: &str, original: &str) -> io::Result<File> {
+        let path = self.resolved.join(name);
+        if !self.resolved.join(original).try_exists()? {
+            return File::create(path);
+        }
+
+        // Whoever has opened an existing file could go on reading it.
+        self.remove(name)?;
+        let file = system::create_private(&path)?;
+
+        self.copy_permissions(original, &file)?;
+        Ok(file)
+    }
+
+    #[cfg(unix)]
+    fn copy_permissions(&self, original: &str, file: &File) -> io::Result<()> {
+        match fs::metadata(self.resolved.join(original)) {
+            Ok(original) => system::copy_permissions(&original, file),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
@@ -200,22 +226,53 @@ impl DataFile for File {
         self.sync_data()
     }
 
-    fn close_removed(self, length: u64) {
-        // If no thread can be started, the file is closed here.
-        if length > MAX_QUICKLY_FREED_BYTES {
-            thread::Builder::new().spawn(|| drop(self)).ok();
+    fn close_removed(self, length: u64) -> Option<JoinHandle<()>> {
+        if length <= MAX_QUICKLY_FREED_BYTES {
+            return None;
         }
+
+        // If no thread can be started, the file is closed here.
+        thread::Builder::new().spawn(|| drop(self)).ok()
     }
 }
 
 #[cfg(unix)]
 mod system {
     use std::{
-        fs::{self, File},
+        fs::{self, File, Metadata, Permissions},
         io,
-        os::unix::fs::{FileExt, MetadataExt},
+        os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown},
         path::Path,
     };
+
+    const PRIVATE: u32 = 0o600;
+    const OF_GROUP: u32 = 0o070;
+    const OF_ALL: u32 = 0o777;
+
+    pub(super) fn create_private(path: &Path) -> io::Result<File> {
+        File::options().write(true).create_new(true).mode(PRIVATE).open(path)
+    }
+
+    pub(super) fn copy_permissions(original: &Metadata, file: &File) -> io::Result<()> {
+        let present = file.metadata()?;
+
+        // Only root can give a file away, and anybody else only to one of its groups.
+        if present.uid() != original.uid() {
+            fchown(file, Some(original.uid()), None).ok();
+        }
+        let has_group = present.gid() == original.gid() || fchown(file, None, Some(original.gid())).is_ok();
+
+        let wanted = original.mode() & if has_group { OF_ALL } else { OF_ALL & !OF_GROUP };
+        let mode = present.mode() & OF_ALL;
+        if mode == wanted {
+            return Ok(());
+        }
+
+        // Some file systems refuse any change, and a file that is more private does no harm.
+        let is_more_open = mode & !wanted != 0;
+        file.set_permissions(Permissions::from_mode(wanted))
+            .or_else(|error| if is_more_open { Err(error) } else { Ok(()) })
+    }
 
     pub(super) fn open_lock(directory: &Path) -> io::Result<File> {
         File::open(directory)
@@ -249,6 +306,11 @@ mod system {
 
     /// Without it, a directory can't be opened.
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
+
+    /// The file gets the permissions that its directory passes on.
+    pub(super) fn create_private(path: &Path) -> io::Result<File> {
+        File::create_new(path)
+    }
 
     pub(super) fn open_lock(directory: &Path) -> io::Result<File> {
         File::options().write(true).create(true).truncate(false).open(directory.join(super::LOCK_FILE))

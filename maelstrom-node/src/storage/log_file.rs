@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use super::{Batch, directory::DataFile, wal_format};
+use super::{directory::DataFile, wal_format};
 
 /// A file, and where its next line goes.
 pub(super) struct LogFile<F> {
@@ -14,8 +14,10 @@ pub(super) struct LogFile<F> {
 }
 
 impl<F: DataFile> LogFile<F> {
-    /// Takes the text of a batch.
+    /// Takes the text of a batch. After an error, the next line goes to the same place.
     pub(super) fn append(&mut self, batch: &str) -> io::Result<()> {
+        assert!(!batch.contains('\n'), "a batch is one line");
+
         let mut line = Vec::new();
         wal_format::write_line(&mut line, self.lines, batch);
 
@@ -42,7 +44,7 @@ impl<F: DataFile> LogFile<F> {
     }
 
     pub(super) fn seal(&mut self) -> io::Result<()> {
-        self.append(&Batch::default().to_string())
+        self.append(wal_format::SEAL)
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {

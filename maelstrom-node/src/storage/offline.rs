@@ -27,7 +27,8 @@ pub fn read_directory(path: &Path) -> Result<StoredData> {
     }
 
     let file = path.join(FILE);
-    let contents = read_contents(directory::read_file(&file), &file.to_string_lossy())?.ok_or_else(|| {
+    let contents = read_contents(directory::read_file(&file), &file.to_string_lossy(), |_, _, _| {})?;
+    let contents = contents.ok_or_else(|| {
         Error::precondition_failed(format_args!("it has no data, since {} does not exist", file.display()))
     })?;
 

@@ -14,7 +14,7 @@
 //! A file starts with a snapshot: batches that restore what was stored when the file was created, followed by an empty
 //! batch, the seal. It gets its name only after that is synced. Later lines are synced one by one, so that only the
 //! last one can be incomplete. An invalid line before the seal, or before a valid line, is damage. A copy of a file ends
-//! with a seal too, so there may be several.
+//! with a seal too, so there may be several. A compaction also writes checkpoints, which are ordinary batches without an effect.
 //!
 //! JSON on one line contains no newline, so the next valid line can be found after any invalid one.
 //!
@@ -38,6 +38,9 @@ const MAGIC: &str = "maelstrom storage ";
 
 /// The version that is written. A new kind of record needs a new version.
 const VERSION: u64 = 2;
+
+/// The text of an empty batch.
+pub(super) const SEAL: &str = "[]";
 
 /// The length of a checksum and the space after it.
 const CHECKSUM_LEN: usize = 9;
@@ -66,6 +69,42 @@ pub(super) struct Contents {
     pub(super) end: u64,
     /// The length of the incomplete line after it, or 0.
     pub(super) incomplete: u64,
+}
+
+/// The lines of a file up to the first invalid one, whose batches are not decoded.
+pub(super) struct Lines<R> {
+    file: R,
+    line: Vec<u8>,
+    next_number: u64,
+    position: u64,
+}
+
+impl<R: BufRead> Lines<R> {
+    /// Also returns the first line, which it does not check.
+    pub(super) fn after_header(mut file: R) -> io::Result<(Vec<u8>, Self)> {
+        let mut header = Vec::new();
+        extend_line(&mut file, &mut header, MAX_HEADER_LEN)?;
+
+        let position = header.len() as u64;
+        Ok((header, Self { file, line: Vec::new(), next_number: 0, position }))
+    }
+
+    /// Returns the number and the batch of the next line.
+    pub(super) fn next_batch(&mut self) -> io::Result<Option<(u64, &str)>> {
+        next_line(&mut self.file, &mut self.line)?;
+        let found = parse_line(&self.line).filter(|(number, _)| *number == self.next_number);
+
+        if found.is_some() {
+            self.next_number += 1;
+            self.position += self.line.len() as u64;
+        }
+        Ok(found)
+    }
+
+    /// Returns the position after the last valid line.
+    pub(super) fn position(&self) -> u64 {
+        self.position
+    }
 }
 
 /// Why a file cannot be read. Its text continues "the file is".
@@ -110,8 +149,11 @@ pub(super) fn write_line(out: &mut Vec<u8>, number: u64, batch: &str) {
     writeln!(out, "{checksum:08x} {checked}").expect("writing to a vector succeeds");
 }
 
-/// Reads a file.
-pub(super) fn read(mut file: impl BufRead + Seek) -> Result<Contents, Unreadable> {
+/// Reads a file. `observe` gets the number and the batch of each line, and the data before that line.
+pub(super) fn read(
+    mut file: impl BufRead + Seek,
+    mut observe: impl FnMut(u64, &str, &Snapshot),
+) -> Result<Contents, Unreadable> {
     let mut line = Vec::new();
     extend_line(&mut file, &mut line, MAX_HEADER_LEN)?;
     let node = read_header(&String::from_utf8_lossy(&line))?;
@@ -128,6 +170,8 @@ pub(super) fn read(mut file: impl BufRead + Seek) -> Result<Contents, Unreadable
                 if end / MEMORY_CHECK_BYTES > contents.end / MEMORY_CHECK_BYTES {
                     check_memory(batch.len())?;
                 }
+
+                observe(number, batch, &contents.snapshot);
 
                 let batch: Batch = match batch.parse() {
                     Ok(batch) => batch,

@@ -15,44 +15,57 @@
 //! | a batch | that line, and the length | in place, before the data is served |
 //! | a seal | its name: a power loss may bring back the file that it has replaced, or none | by a copy, before the next batch |
 //!
-//! The copy needs disk space. It can wait, because a new file always has the same data as the one that it replaces.
+//! That copy needs disk space. It can wait, because a new file always has the same data as the one that it replaces. And it is rare,
+//! because a compaction appends a [checkpoint](super::checkpoint) as soon as the new name is durable.
+
+mod compacting;
 
 use std::{
     io::{self, BufRead, Read, Seek, SeekFrom},
     mem,
     ops::Range,
+    thread::JoinHandle,
     time::{Duration, Instant},
 };
 
 use super::{
     Batch, Owner, Snapshot,
-    compaction::Compaction,
+    compaction::{Backlog, Compaction},
     directory::{DataFile, Directory},
+    failed_compactions::FailedCompactions,
     log_file::LogFile,
     wal_format::{self, Contents, Unreadable},
 };
 use crate::error::{Error, Result};
 
 pub(super) const FILE: &str = "storage.wal";
-/// The next file, until it is complete. One that exists at the start is the rest of a crash.
+/// The next file, until it is complete.
 const NEW_FILE: &str = "storage.wal.new";
 
-/// A file is rewritten when it is longer than this,
-const MIN_REWRITE_BYTES: u64 = 64 << 10;
-/// and this many times as long as a snapshot: so rewriting takes only a part of all writes.
-const REWRITE_RATIO: u64 = 4;
-/// The least that one step of a compaction writes.
-const STEP_BYTES: usize = 256 << 10;
-
-/// Appends batches to a file, and rewrites it when most of it is outdated.
+/// Appends batches to a file, and compacts it when most of it is outdated.
 pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
     state: State<D::File>,
+    limits: Limits,
     /// Only a durable file has one.
     compaction: Option<Compaction<D::File>>,
-    /// [`MIN_REWRITE_BYTES`] and [`STEP_BYTES`], except in tests.
-    min_rewrite_bytes: u64,
-    step_bytes: usize,
+    failures: Option<FailedCompactions>,
+    warning: Option<String>,
+    /// The thread that frees the space of the file that was removed last.
+    freeing: Option<JoinHandle<()>>,
+}
+
+/// The sizes that tests shrink.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    /// Only a longer file is compacted.
+    pub(super) min_file_bytes: u64,
+    /// The least that one step of a compaction writes.
+    pub(super) step_bytes: usize,
+}
+
+impl Limits {
+    pub(super) const USUAL: Self = Self { min_file_bytes: 64 << 10, step_bytes: 256 << 10 };
 }
 
 /// The real time that storing a batch has taken.
@@ -95,23 +108,39 @@ pub(crate) struct Recovered {
 
 impl<D: Directory> WriteAheadLog<D> {
     /// Opens the log of a directory, removes an incomplete last line, and makes the rest durable. No file grows, so that
-    /// a node can be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
+    /// a node can be restarted on a full disk. An unfinished compaction is resumed. A damaged or newer file is an error, and leaves
+    /// the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
+        Self::open_with(directory, Limits::USUAL)
+    }
+
+    pub(super) fn open_with(directory: D, limits: Limits) -> Result<(Self, Recovered)> {
         let mut log = Self {
             directory,
             state: State::Missing,
+            limits,
             compaction: None,
-            min_rewrite_bytes: MIN_REWRITE_BYTES,
-            step_bytes: STEP_BYTES,
-        };
-        let contents = read_contents(log.directory.read(FILE), &log.path(FILE))?;
-
-        log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
-        let Some(contents) = contents else {
-            return Ok((log, Recovered::default()));
+            failures: None,
+            warning: None,
+            freeing: None,
         };
 
-        log.state = log.reopen(&contents).map_err(|error| log.error("opening", FILE, error))?;
+        let checkpoint = log.find_checkpoint();
+        let (contents, backlog) = log.read(checkpoint.map(|checkpoint| checkpoint.first_line))?;
+
+        let node = contents.as_ref().filter(|contents| !needs_copy(contents)).and_then(|it| it.node.as_ref());
+        if let (Some(node), Some(checkpoint), Some(backlog)) = (node, checkpoint, backlog) {
+            log.compaction = log.resume(node, checkpoint, backlog);
+        }
+        if !log.is_compacting() {
+            log.discard_copy();
+        }
+
+        let Some(contents) = contents else { return Ok((log, Recovered::default())) };
+
+        // On a copy-on-write file system, the next start may need the copy's space.
+        let reopened = log.reopen(&contents).map_err(|error| log.error("opening", FILE, error));
+        log.state = reopened.inspect_err(|_| log.discard_copy())?;
 
         let Contents { node, snapshot, end, incomplete, .. } = contents;
         let file = log.path(FILE);
@@ -146,77 +175,60 @@ impl<D: Directory> WriteAheadLog<D> {
         let mut file = self.take_durable_file(node)?;
         times.compaction = copy_began.map_or(Duration::ZERO, |began| began.elapsed());
 
-        let compaction = self.compaction.take();
-        let replacement = snapshot.filter(|snapshot| self.is_outdated(file.length, snapshot));
-
-        // Also before a compaction, which must not change the data.
+        // Before a compaction, which must not change the data.
         let began = Instant::now();
-        let text = batch.to_string();
-        file.append(&text).map_err(|error| self.error("writing", FILE, error))?;
-        file.sync().map_err(|error| self.error("syncing", FILE, error))?;
+        let (start, text) = (file.length, batch.to_string());
+        self.append_durably(&mut file, &text)?;
         times.sync = began.elapsed();
 
-        match (compaction, replacement) {
-            (Some(compaction), _) => times.compaction += self.step(file, compaction, Some(text))?,
-            (None, Some(snapshot)) => {
-                let compaction = Compaction::new(self.create_new_file(node)?, snapshot, self.step_bytes);
-                times.compaction += self.step(file, compaction, None)?;
-            }
-            (None, None) => self.state = State::Durable(file),
-        }
+        let began = Instant::now();
+        self.state = State::Durable(self.compact_after_write(node, file, (start, text), snapshot)?);
+        times.compaction += began.elapsed();
+
         Ok(times)
     }
 
-    pub(crate) fn is_compacting(&self) -> bool {
-        self.compaction.is_some()
-    }
-
-    /// Takes a step of the compaction that is under way, if any. Without this, only writes would advance it.
-    pub(crate) fn continue_compaction(&mut self, node: &str) -> Result<WriteTimes> {
-        let Some(compaction) = self.compaction.take() else { return Ok(WriteTimes::default()) };
-        let file = self.take_durable_file(node)?;
-
-        Ok(WriteTimes { sync: Duration::ZERO, compaction: self.step(file, compaction, None)? })
-    }
-
-    /// Puts back both files, or the new one in place of the old. Returns the time that it has taken.
-    fn step(
-        &mut self,
-        old: LogFile<D::File>,
-        mut compaction: Compaction<D::File>,
-        stored: Option<String>,
-    ) -> Result<Duration> {
-        let began = Instant::now();
-        let writing = |error| self.error("writing", NEW_FILE, error);
-        compaction.step(stored).map_err(writing)?;
-
-        if !compaction.has_caught_up() {
-            self.state = State::Durable(old);
-            self.compaction = Some(compaction);
-            return Ok(began.elapsed());
+    /// After an error, no copy is left that could take space from the next process.
+    fn append_durably(&mut self, file: &mut LogFile<D::File>, batch: &str) -> Result<()> {
+        // A compaction may have taken the last free bytes. The whole line is written again, and no sync has failed so far.
+        if let Err(error) = file.append(batch) {
+            let error = self.error("writing", FILE, error);
+            if !self.free_space(&error, file.length) {
+                return Err(error);
+            }
+            file.append(batch).map_err(|error| self.error("writing", FILE, error))?;
         }
 
-        // Windows may refuse to replace a file that is open. Elsewhere, the rename of a closed one would wait for its removal.
-        let old = cfg!(unix).then_some(old);
-
-        compaction.file.seal().map_err(writing)?;
-        self.state = State::Durable(self.install(compaction.file)?);
-
-        if let Some(old) = old {
-            old.file.close_removed(old.length);
-        }
-        Ok(began.elapsed())
+        file.sync().map_err(|error| {
+            self.discard_copy();
+            self.error("syncing", FILE, error)
+        })
     }
 
-    /// Lets files of any length be rewritten.
-    #[cfg(test)]
-    pub(super) fn rewrite_small_files(&mut self) {
-        self.min_rewrite_bytes = 0;
+    /// If the file can't be removed, the next compaction reports that.
+    fn discard_copy(&mut self) {
+        self.compaction = None;
+        self.directory.remove(NEW_FILE).ok();
     }
 
-    #[cfg(test)]
-    pub(super) fn compact_in_steps_of(&mut self, bytes: usize) {
-        self.step_bytes = bytes;
+    /// Reads the file, if it exists. Also returns the whole backlog of a compaction that has begun at `first_line`.
+    fn read(&self, first_line: Option<u64>) -> Result<(Option<Contents>, Option<Backlog>)> {
+        let begin_at = |line: u64, data: &Snapshot| {
+            (first_line == Some(line)).then(|| Backlog::new(data, line, self.limits.step_bytes))
+        };
+        let mut backlog = None;
+
+        let contents = read_contents(self.directory.read(FILE), &self.path(FILE), |line, batch, data| {
+            backlog = backlog.take().or_else(|| begin_at(line, data));
+
+            if let Some(backlog) = &mut backlog {
+                backlog.push(line, batch.to_owned());
+            }
+        })?;
+
+        let backlog =
+            backlog.or_else(|| contents.as_ref().and_then(|all| begin_at(all.lines, &all.snapshot)));
+        Ok((contents, backlog))
     }
 
     /// Returns the path of the file, for messages.
@@ -238,8 +250,7 @@ impl<D: Directory> WriteAheadLog<D> {
         // In a file of an earlier release, the last rewrite may have added data.
         self.directory.sync()?;
 
-        // A file of version 1 can hold neither the node nor every record.
-        if contents.last_batch.is_none() || contents.node.is_none() {
+        if needs_copy(contents) {
             let bytes = contents.start..contents.end;
             let is_sealed = contents.last_batch.is_none();
             return Ok(State::NeedsCopy(Lines { bytes, count: contents.lines, is_sealed }));
@@ -290,11 +301,6 @@ impl<D: Directory> WriteAheadLog<D> {
         }
     }
 
-    /// Returns whether most of a file of this length is outdated.
-    fn is_outdated(&self, length: u64, snapshot: &Snapshot) -> bool {
-        length > self.min_rewrite_bytes.max(REWRITE_RATIO * snapshot.size() as u64)
-    }
-
     /// Replaces the file, atomically. `write_data` writes the data that is durable already, and ends with a seal.
     fn replace(
         &self,
@@ -304,25 +310,20 @@ impl<D: Directory> WriteAheadLog<D> {
         let mut file = self.create_new_file(node)?;
 
         write_data(&mut file).map_err(|error| self.error("writing", NEW_FILE, error))?;
-        self.install(file)
-    }
-
-    fn create_new_file(&self, node: &str) -> Result<LogFile<D::File>> {
-        let writing = |error| self.error("writing", NEW_FILE, error);
-        let file = self.directory.create(NEW_FILE).map_err(writing)?;
-        let mut file = LogFile { file, length: 0, lines: 0 };
-
-        file.write(wal_format::header(node).as_bytes()).map_err(writing)?;
-        Ok(file)
-    }
-
-    /// Gives the new file, which is sealed, the name of the log.
-    fn install(&self, mut file: LogFile<D::File>) -> Result<LogFile<D::File>> {
         file.sync().map_err(|error| self.error("syncing", NEW_FILE, error))?;
 
         let replacing = |error| self.error("replacing", FILE, error);
         self.directory.rename(NEW_FILE, FILE).map_err(replacing)?;
         self.directory.sync().map_err(replacing)?;
+        Ok(file)
+    }
+
+    fn create_new_file(&self, node: &str) -> Result<LogFile<D::File>> {
+        let writing = |error| self.error("writing", NEW_FILE, error);
+        let file = self.directory.create(NEW_FILE, FILE).map_err(writing)?;
+        let mut file = LogFile { file, length: 0, lines: 0 };
+
+        file.write(wal_format::header(node).as_bytes()).map_err(writing)?;
         Ok(file)
     }
 
@@ -335,14 +336,22 @@ impl<D: Directory> WriteAheadLog<D> {
     }
 }
 
-/// Reads a file, if it exists. `path` is for messages.
+/// Whether the file's name is in doubt, or its version is 1, which can hold neither the node nor every record.
+fn needs_copy(contents: &Contents) -> bool {
+    contents.last_batch.is_none() || contents.node.is_none()
+}
+
+/// Reads a file, if it exists. `path` is for messages, and `observe` for [`wal_format::read`].
 pub(super) fn read_contents(
     file: io::Result<Option<impl BufRead + Seek>>,
     path: &str,
+    observe: impl FnMut(u64, &str, &Snapshot),
 ) -> Result<Option<Contents>> {
     let failure = |error: io::Error| Error::from(error).context(format_args!("reading {path}"));
 
-    file.map_err(failure)?.map(wal_format::read).transpose().map_err(|unreadable| match unreadable {
+    let contents = file.map_err(failure)?.map(|file| wal_format::read(file, observe));
+
+    contents.transpose().map_err(|unreadable| match unreadable {
         Unreadable::Io(error) => failure(error),
         _ => Error::crash(format_args!("{path} is {unreadable}")),
     })

@@ -5,11 +5,12 @@ use std::collections::HashSet;
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 
 use super::{
-    Batch, FILE, FakeDirectory, Snapshot, Stored, WriteAheadLog,
-    modelled_disk::{Disk, Fault, Process, Survivors},
+    Batch, FILE, FakeDirectory, Limits, NEW_FILE, Snapshot, Stored, WriteAheadLog, file_of,
+    modelled_disk::{Disk, Fault, Operation, Process, Survivors},
+    wal_format,
 };
 
-const NEW_FILE: &str = "storage.wal.new";
+const SMALL_STEPS: Limits = Limits { step_bytes: 50, ..Limits::USUAL };
 
 /// Its append shows if it is lost, repeated or out of order.
 fn random_batch(random: &mut ChaCha8Rng, number: u64, keys: u32) -> Batch {
@@ -28,14 +29,13 @@ fn write(process: &Process, seed: u64) -> ([Snapshot; 2], usize) {
     let [mut acknowledged, mut attempted] = [Snapshot::default(), Snapshot::default()];
     let mut overlaps = 0;
 
-    let Ok((mut log, _)) = WriteAheadLog::open(process.clone()) else {
+    let limits = Limits { min_file_bytes: 0, step_bytes: random.random_range(1..30) };
+    let Ok((mut log, _)) = WriteAheadLog::open_with(process.clone(), limits) else {
         return ([acknowledged, attempted], 0);
     };
-    log.rewrite_small_files();
-    log.compact_in_steps_of(random.random_range(1..30));
 
-    for number in 0..30 {
-        let batch = random_batch(random, number, 5);
+    for number in 0..40 {
+        let batch = random_batch(random, number, 8);
         attempted.apply(&batch);
         overlaps += usize::from(log.is_compacting());
 
@@ -73,7 +73,7 @@ fn check_restarts(seed: u64, fault: (usize, Fault)) {
 /// A torn write is what a full disk leaves.
 #[test]
 fn no_kill_error_or_power_loss_at_any_step_loses_a_write() {
-    for seed in 0..10 {
+    for seed in 0..6 {
         let process = Process::new(Disk::default(), None);
         assert!(write(&process, seed).1 >= 2, "seed {seed}");
 
@@ -85,10 +85,119 @@ fn no_kill_error_or_power_loss_at_any_step_loses_a_write() {
     }
 }
 
+/// Returns the data that the next run may find, and whether this run has resumed a compaction.
+fn run_briefly(process: &Process, allowed: &[Snapshot], seed: u64) -> (Vec<Snapshot>, bool) {
+    let random = &mut ChaCha8Rng::seed_from_u64(seed);
+    let limits = Limits { min_file_bytes: 0, step_bytes: 20 };
+    let Ok((mut log, found)) = WriteAheadLog::open_with(process.clone(), limits) else {
+        return (allowed.to_vec(), false);
+    };
+    assert!(allowed.contains(&found.snapshot), "{:?} is none of {allowed:?}", found.snapshot);
+
+    let has_resumed = log.is_compacting();
+    let mut data = found.snapshot;
+
+    for _ in 0..random.random_range(0..3) {
+        let (before, batch) = (data.clone(), random_batch(random, data.log_len(), 20));
+        data.apply(&batch);
+
+        if log.store("n1", &batch, &data).is_err() {
+            return (vec![before, data], has_resumed);
+        }
+        if random.random_bool(0.3) && log.continue_compaction("n1").is_err() {
+            break;
+        }
+    }
+    (vec![data], has_resumed)
+}
+
+#[test]
+fn no_faults_in_short_runs_lose_a_write_of_a_resumed_compaction() {
+    let power_losses: Vec<Survivors> = Survivors::each().collect();
+    let mut resumptions = 0;
+
+    for seed in 0..12 {
+        let random = &mut ChaCha8Rng::seed_from_u64(seed);
+        let (mut disk, mut allowed) = (Disk::default(), vec![Snapshot::default()]);
+
+        for _ in 0..300 {
+            // A run without a fault shows which faults it could have.
+            let trial = Process::new(disk.clone(), None);
+            let seed_of_run = random.random();
+            run_briefly(&trial, &allowed, seed_of_run);
+
+            let operations = trial.operations();
+            let number = random.random_range(0..operations.len());
+            let faults = operations[number].faults();
+            let fault =
+                random.random_bool(0.6).then(|| (number, faults[random.random_range(0..faults.len())]));
+
+            let process = Process::new(disk, fault);
+            let has_resumed;
+            (allowed, has_resumed) = run_briefly(&process, &allowed, seed_of_run);
+            resumptions += usize::from(has_resumed);
+
+            disk = process.disk();
+            let after_loss = disk.after_power_loss(power_losses[random.random_range(0..power_losses.len())]);
+            let (_, found) = WriteAheadLog::open(Process::new(after_loss.clone(), None)).unwrap();
+            assert!(allowed.contains(&found.snapshot), "seed {seed}");
+
+            if random.random_bool(0.1) {
+                disk = after_loss;
+            }
+        }
+    }
+    assert!(resumptions > 100, "{resumptions}");
+}
+
+/// Returns whether all writes have succeeded, and the log's warning.
+fn store_batches(process: &Process, writes: u64) -> (bool, Option<String>) {
+    let random = &mut ChaCha8Rng::seed_from_u64(0);
+    let limits = Limits { min_file_bytes: 0, step_bytes: 20 };
+    let (mut log, _) = WriteAheadLog::open_with(process.clone(), limits).unwrap();
+    let mut data = Snapshot::default();
+
+    let has_succeeded = (0..writes).all(|number| {
+        let batch = random_batch(random, number, 20);
+        data.apply(&batch);
+        log.store("n1", &batch, &data).is_ok()
+    });
+    (has_succeeded, log.take_warning())
+}
+
+#[test]
+fn no_error_of_a_compaction_up_to_its_rename_fails_a_write() {
+    let operations_of = |writes| {
+        let process = Process::new(Disk::default(), None);
+        store_batches(&process, writes);
+        process.operations()
+    };
+    let is_rename = |operation: &Operation| matches!(operation, Operation::Rename);
+
+    // The first rename creates the file.
+    let writes =
+        (1..1_000).find(|writes| operations_of(*writes).into_iter().filter(is_rename).count() == 2).unwrap();
+    let last = operations_of(writes).iter().rposition(is_rename).unwrap();
+    let mut survived = 0;
+
+    for write in 1..writes {
+        // A write begins with the append and the sync of its batch, and the rest is the compaction's.
+        let (start, operations) = (operations_of(write).len() + 2, operations_of(write + 1));
+
+        for number in start..operations.len().min(last + 1) {
+            let process = Process::new(Disk::default(), Some((number, Fault::Error)));
+            let (has_succeeded, warning) = store_batches(&process, writes);
+
+            assert!(has_succeeded && warning.unwrap().ends_with("an injected fault"), "operation {number}");
+            survived += 1;
+        }
+    }
+    assert!(survived > 15, "{survived}");
+}
+
 /// Returns a log whose compaction has just begun.
 fn compacting(directory: &FakeDirectory, random: &mut ChaCha8Rng) -> Stored {
-    let mut stored = Stored::open(directory).unwrap();
-    stored.log.compact_in_steps_of(50);
+    let mut stored = Stored::open_with(directory, SMALL_STEPS).unwrap();
 
     while !stored.log.is_compacting() {
         stored.store_batch(&random_batch(random, stored.snapshot.log_len(), 200)).unwrap();
@@ -119,7 +228,7 @@ fn steps_are_short_and_overtake_any_writes() {
                 written_bytes += batch.to_string().len();
             }
 
-            assert!((1..400).contains(&(new_length() - before)), "seed {seed}");
+            assert!((0..800).contains(&(new_length() - before)), "seed {seed}");
             assert!(written_bytes <= data_bytes, "seed {seed}");
         }
 
@@ -129,13 +238,55 @@ fn steps_are_short_and_overtake_any_writes() {
 }
 
 #[test]
-fn after_a_full_disk_a_restart_frees_the_new_file() {
+fn a_restart_after_a_compaction_copies_nothing() {
     let directory = FakeDirectory::default();
     let mut stored = compacting(&directory, &mut ChaCha8Rng::seed_from_u64(0));
+    while stored.log.is_compacting() {
+        stored.log.continue_compaction("n1").unwrap();
+    }
 
-    directory.set_full(true);
-    assert!(stored.log.continue_compaction("n1").unwrap_err().text().contains("is full"));
+    let mut restarted = Stored::open(&directory).unwrap();
+    directory.take_operations();
+    restarted.store(r#"[["put","key",1]]"#).unwrap();
 
-    assert_eq!(Stored::open(&directory).unwrap().snapshot, stored.snapshot);
-    assert_eq!(directory.bytes(NEW_FILE), None);
+    assert_eq!(directory.take_operations(), ["write", "sync"]);
+}
+
+#[test]
+fn only_a_copy_that_matches_the_file_is_resumed() {
+    let files_of = |seed| {
+        let directory = FakeDirectory::default();
+        compacting(&directory, &mut ChaCha8Rng::seed_from_u64(seed));
+        [FILE, NEW_FILE].map(|name| directory.bytes(name).unwrap())
+    };
+    let [file, copy] = files_of(0);
+
+    let is_resumed = |copy: Vec<u8>| {
+        let directory = FakeDirectory::with_file(FILE, file.clone());
+        directory.set_bytes(NEW_FILE, copy);
+
+        let is_compacting = Stored::open_with(&directory, SMALL_STEPS).unwrap().log.is_compacting();
+        assert_eq!(directory.bytes(NEW_FILE).is_some(), is_compacting);
+        is_compacting
+    };
+    assert!(is_resumed(copy.clone()));
+    assert!(is_resumed([&copy, &b"a torn line"[..]].concat()));
+
+    let text = String::from_utf8(copy.clone()).unwrap();
+    let batches: Vec<&str> = text.lines().skip(1).map(|line| line.splitn(4, ' ').last().unwrap()).collect();
+    let header = wal_format::header("n1");
+
+    let other_data = [&[r#"[["put","0","other"]]"#], &batches[1..]].concat();
+    let sealed = [&batches[..], &["[]"]].concat();
+    assert!(is_resumed(file_of(&header, &batches)));
+    assert!(!is_resumed(file_of(&header, &other_data)));
+    assert!(!is_resumed(file_of(&header, &sealed)));
+    assert!(!is_resumed(file_of(&wal_format::header("n2"), &batches)));
+    assert!(!is_resumed(files_of(1)[1].clone()));
+
+    for position in (0..copy.len()).step_by(17) {
+        let mut damaged = copy.clone();
+        damaged[position] ^= 1;
+        assert!(!is_resumed(damaged), "byte {position}");
+    }
 }

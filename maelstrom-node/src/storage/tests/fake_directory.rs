@@ -23,6 +23,9 @@ struct State {
     /// The number of further operations that succeed.
     operations_left: Cell<Option<usize>>,
     is_full: Cell<bool>,
+    /// The limit of all files together, in bytes.
+    capacity: Cell<Option<usize>>,
+    written_bytes: Cell<usize>,
 }
 
 type Names = BTreeMap<String, FakeFile>;
@@ -81,9 +84,7 @@ impl FakeDirectory {
     /// Returns a directory with one durable file.
     pub(crate) fn with_file(name: &str, bytes: Vec<u8>) -> Self {
         let fake = Self::default();
-        let content = Rc::new(RefCell::new(Content::durable(bytes)));
-        let file = FakeFile { content, directory: Rc::clone(&fake.0) };
-        fake.0.names.borrow_mut().insert(name.to_owned(), file);
+        fake.set_bytes(name, bytes);
         fake.0.durable_names.replace(fake.0.names.borrow().clone());
         fake
     }
@@ -108,6 +109,24 @@ impl FakeDirectory {
         self.0.is_full.set(is_full);
     }
 
+    /// Limits the size of all files together. A write that exceeds it writes what fits.
+    pub(crate) fn set_capacity(&self, bytes: usize) {
+        self.0.capacity.set(Some(bytes));
+    }
+
+    pub(crate) fn written_bytes(&self) -> usize {
+        self.0.written_bytes.get()
+    }
+
+    /// Replaces the content of a file, or creates the file.
+    pub(crate) fn set_bytes(&self, name: &str, bytes: Vec<u8>) {
+        let content = Rc::new(RefCell::new(Content::durable(bytes)));
+        self.0
+            .names
+            .borrow_mut()
+            .insert(name.to_owned(), FakeFile { content, directory: Rc::clone(&self.0) });
+    }
+
     /// Returns the directory after a power loss, with the new file names or the last synced ones.
     pub(crate) fn after_power_loss(&self, new_names: bool, left: Unsynced) -> Self {
         let names = if new_names { &self.0.names } else { &self.0.durable_names };
@@ -123,6 +142,11 @@ impl FakeDirectory {
 }
 
 impl State {
+    fn free_bytes(&self) -> usize {
+        let used = self.names.borrow().values().map(|file| file.content.borrow().bytes.len()).sum();
+        self.capacity.get().unwrap_or(usize::MAX).saturating_sub(used)
+    }
+
     /// Records an operation, and returns whether it succeeds.
     fn begin(&self, operation: &'static str) -> io::Result<()> {
         self.operations.borrow_mut().push(operation);
@@ -156,7 +180,7 @@ impl Directory for FakeDirectory {
         self.0.names.borrow().get(name).cloned().ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
-    fn create(&self, name: &str) -> io::Result<FakeFile> {
+    fn create(&self, name: &str, _original: &str) -> io::Result<FakeFile> {
         self.0.begin("create")?;
         let file = FakeFile { content: Rc::default(), directory: Rc::clone(&self.0) };
         self.0.names.borrow_mut().insert(name.to_owned(), file.clone());
@@ -192,11 +216,17 @@ impl Directory for FakeDirectory {
 
 impl DataFile for FakeFile {
     fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()> {
+        let free_bytes = self.directory.free_bytes();
         let content = &mut self.content.borrow_mut().bytes;
         let start = usize::try_from(position).unwrap();
 
         let result = self.directory.begin(if start < content.len() { "overwrite" } else { "write" });
         let written = if result.is_ok() { bytes } else { &bytes[..bytes.len() / 2] };
+
+        let room = free_bytes.saturating_add(content.len() - start);
+        let (written, result) =
+            if written.len() > room { (&written[..room], full()) } else { (written, result) };
+        self.directory.written_bytes.update(|bytes| bytes + written.len());
 
         let replaced = start..content.len().min(start + written.len());
         content.splice(replaced, written.iter().copied());

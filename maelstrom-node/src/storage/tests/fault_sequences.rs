@@ -6,13 +6,15 @@ use std::collections::HashSet;
 use proptest::{prelude::*, sample::Index};
 
 use super::{
-    Batch, Snapshot, WriteAheadLog, file_of,
+    Batch, Limits, Snapshot, WriteAheadLog, file_of,
     modelled_disk::{Disk, Fault, Process, Survivors},
     wal_format,
 };
 
 /// The number of batches that a process tries to store. With a kill it stores fewer.
 const BATCHES_PER_PROCESS: usize = 2;
+
+const LIMITS: Limits = Limits { min_file_bytes: 0, ..Limits::USUAL };
 
 const SEAL: &str = "[]";
 const OLD_BATCH: &str = r#"[["put","key","old"]]"#;
@@ -87,7 +89,7 @@ impl World {
     fn run(&mut self, process: &Process, may_fail: bool) -> Result<(), String> {
         self.processes += 1;
 
-        let (mut log, recovered) = match WriteAheadLog::open(process.clone()) {
+        let (mut log, recovered) = match WriteAheadLog::open_with(process.clone(), LIMITS) {
             Ok(opened) => opened,
             Err(_) if may_fail => return Ok(()),
             Err(error) => return Err(format!("the node does not start: {error}")),
@@ -95,7 +97,6 @@ impl World {
         let mut snapshot = recovered.snapshot;
         self.serve(&snapshot)?;
 
-        log.rewrite_small_files();
         for number in 0..BATCHES_PER_PROCESS {
             let batch = self.batch(number);
             snapshot.apply(&batch);

@@ -4,16 +4,18 @@ mod compactions;
 mod costs;
 pub(crate) mod fake_directory;
 mod fault_sequences;
+mod full_disks;
 mod modelled_disk;
 mod rewrites;
 
 use proptest::prelude::*;
 
 use self::fake_directory::{FakeDirectory, Unsynced};
-use super::{Batch, Json, Record, Snapshot, WriteAheadLog, wal_format};
+use super::{Batch, Json, Record, Snapshot, WriteAheadLog, wal_format, write_ahead_log::Limits};
 use crate::error::Result;
 
 const FILE: &str = "storage.wal";
+const NEW_FILE: &str = "storage.wal.new";
 
 /// A log with the data that is stored in it.
 struct Stored {
@@ -24,7 +26,11 @@ struct Stored {
 
 impl Stored {
     fn open(directory: &FakeDirectory) -> Result<Self> {
-        let (log, recovered) = WriteAheadLog::open(directory.clone())?;
+        Self::open_with(directory, Limits::USUAL)
+    }
+
+    fn open_with(directory: &FakeDirectory, limits: Limits) -> Result<Self> {
+        let (log, recovered) = WriteAheadLog::open_with(directory.clone(), limits)?;
         Ok(Self { log, snapshot: recovered.snapshot, notice: recovered.notice })
     }
 

@@ -299,11 +299,11 @@ impl Directory for Process {
     }
 
     fn open(&self, name: &str) -> io::Result<OpenFile> {
-        let file = self.perform(Operation::Other, |disk, _| disk.cached_names[name])?;
-        Ok(OpenFile { process: self.clone(), file })
+        let file = self.perform(Operation::Other, |disk, _| disk.cached_names.get(name).copied())?;
+        Ok(OpenFile { process: self.clone(), file: file.ok_or(io::ErrorKind::NotFound)? })
     }
 
-    fn create(&self, name: &str) -> io::Result<OpenFile> {
+    fn create(&self, name: &str, _original: &str) -> io::Result<OpenFile> {
         let file = self.perform(Operation::Other, |disk, _| {
             if let Some(&file) = disk.cached_names.get(name) {
                 disk.files[file].set_length(0);

@@ -24,7 +24,7 @@ fn assert_atomic(file: &[u8], batch: &str) {
                 assert!(found == stored.snapshot || (!is_stored && found == before), "after step {steps}");
             }
         }
-        if is_stored {
+        if is_stored && stored.log.compaction_error().is_none() {
             assert!(directory.take_operations().contains(&"rename"));
             return;
         }

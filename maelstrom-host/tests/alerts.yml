@@ -185,3 +185,38 @@ tests:
         eval_time: 65m
         exp_samples:
           - { labels: '{alertname="MaelstromOldKeysAccepted"}', value: 1 }
+
+  - name: a disk that is too small, one that fills, and one that was loaded once
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_disk_spare_bytes{service="shop", node="n1"}', values: 1000x4 -5x10 1000000x120 }
+      - { series: 'maelstrom_disk_spare_bytes{service="shop", node="n2"}', values: 3500-10x130 }
+      - { series: 'maelstrom_disk_spare_bytes{service="shop", node="n3"}', values: 9000-100x10 8000x120 }
+    promql_expr_test:
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="MaelstromDiskRunningOut", node="n1"}', value: 1 }
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 100m
+        exp_samples: []
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 120m
+        exp_samples:
+          - { labels: '{alertname="MaelstromDiskRunningOut", node="n2"}', value: 1 }
+
+  - name: a compaction fails once, and later for good
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_compaction_failing{service="shop", node="n1"}', values: 0 1 0x5 1x10 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{alertname="MaelstromCompactionFailing"}', value: 1 }

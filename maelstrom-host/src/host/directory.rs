@@ -5,18 +5,27 @@ use std::{
     io,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use maelstrom::Result;
-use rustix::process::Pid;
+use rustix::{fs::statvfs, process::Pid};
 use tokio::task::{JoinHandle, spawn_blocking};
 use tracing::warn;
 
 use super::stamp;
-use crate::rules::{Contents, identity::Identity};
+use crate::rules::{
+    Contents,
+    disk::{DiskUse, Space},
+    identity::Identity,
+    report::Report,
+};
 
 const STORAGE: &str = "storage.wal";
+/// The copy that a compaction writes.
+const NEW_STORAGE: &str = "storage.wal.new";
+/// The least time between two warnings about the disk's space.
+const WARNING_INTERVAL: Duration = Duration::from_secs(600);
 
 /// The numbers of a device and an inode.
 type FileId = (u64, u64);
@@ -26,6 +35,7 @@ pub(super) struct Directory {
     storage: Storage,
     /// The latest update of the host's files. It syncs, so it has a thread.
     update: Option<Update>,
+    last_warning: Option<Instant>,
 }
 
 enum Storage {
@@ -54,7 +64,8 @@ pub(super) fn replacement_mark(data: &Path) -> PathBuf {
 
 impl Directory {
     pub(super) fn open(path: &Path) -> Result<(Self, Contents)> {
-        let directory = Self { path: path.to_owned(), storage: Storage::Unseen, update: None };
+        let directory =
+            Self { path: path.to_owned(), storage: Storage::Unseen, update: None, last_warning: None };
         let has_storage = directory.has_storage();
 
         let identity = if has_storage {
@@ -70,6 +81,26 @@ impl Directory {
     pub(super) fn bytes(&self) -> u64 {
         let files = fs::read_dir(&self.path).into_iter().flatten();
         files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum()
+    }
+
+    pub(super) fn space(&self) -> Option<Space> {
+        // A file system without a known size reports no blocks.
+        let disk = statvfs(&self.path).ok().filter(|disk| disk.f_blocks > 0)?;
+        let length = |name| self.path.join(name).metadata().map_or(0, |file| file.len());
+
+        Some(Space {
+            free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
+            file_bytes: length(STORAGE) + length(NEW_STORAGE),
+        })
+    }
+
+    pub(super) fn warn_if_running_out(&mut self, report: &Report) {
+        let is_due = self.last_warning.is_none_or(|time| time.elapsed() >= WARNING_INTERVAL);
+
+        if let Some(disk) = DiskUse::of(report).filter(|disk| is_due && disk.is_running_out()) {
+            warn!("{} {disk}", report.node);
+            self.last_warning = Some(Instant::now());
+        }
     }
 
     pub(super) fn mark_as_replaced(&self) -> io::Result<()> {

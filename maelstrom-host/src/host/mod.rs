@@ -330,6 +330,7 @@ impl<T: HostTransport> Supervisor<T> {
             metrics.update(&own, health.is_ok(), problems.len());
         }
         self.config.verdicts.set(health, readiness);
+        self.directory.warn_if_running_out(&own);
     }
 
     fn follow(&mut self, decision: Decision) -> Result<()> {
@@ -410,6 +411,8 @@ impl<T: HostTransport> Supervisor<T> {
             keeps_crashing: self.crash_loop.goes_on(self.node.age()),
             servers: self.transport.servers(),
             network: self.transport.network(),
+            space: self.directory.space(),
+            storage: self.node.storage_state(),
         }
     }
 

@@ -28,6 +28,7 @@ use super::{
 };
 use crate::rules::{
     crashes::{Crashes, Ending, Work, WorkKind},
+    disk::StorageState,
     failing_timers::FailingTimers,
     report::{NodeState, slowdown},
 };
@@ -214,6 +215,10 @@ impl Node {
     pub(super) fn failing_timers(&self) -> Vec<FailingTimers> {
         let file = self.life.as_ref().and_then(|life| life.activity.as_ref());
         file.map(|file| file.failing_timers.clone()).unwrap_or_default()
+    }
+
+    pub(super) fn storage_state(&self) -> Option<StorageState> {
+        self.life.as_ref()?.activity.as_ref()?.storage.clone()
     }
 
     pub(super) fn suspects(&self) -> Vec<Work> {

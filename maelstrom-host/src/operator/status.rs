@@ -12,13 +12,14 @@ use crate::{
     cli::console::escape,
     rules::{
         Checks, Health, OperatorView, Reports, Trust,
+        disk::Size,
         report::{NodeState, Report},
     },
     transport::OperatorTransport,
 };
 
-const COLUMNS: [&str; 9] =
-    ["NODE", "ROLE", "TERM", "LAG", "DATA", "DISK", "RESTARTS", "PROGRAM", "DATA-VERSION"];
+const COLUMNS: [&str; 11] =
+    ["NODE", "ROLE", "TERM", "LAG", "DATA", "STORED", "DISK", "FREE", "RESTARTS", "PROGRAM", "DATA-VERSION"];
 
 #[derive(Serialize)]
 pub(crate) struct Status {
@@ -39,7 +40,9 @@ struct Row {
     /// The number of committed entries that it lacks.
     lag: Option<u64>,
     data_bytes: Option<u64>,
+    stored_bytes: Option<u64>,
     disk_bytes: Option<u64>,
+    free_bytes: Option<u64>,
     restarts: Option<u64>,
     takes_requests: bool,
     election_timeout_ms: Option<u64>,
@@ -122,7 +125,9 @@ impl Row {
             term: member.map(|member| member.term),
             lag: reports.lag_of(node),
             data_bytes: member.map(|member| member.data_bytes),
+            stored_bytes: report.and_then(|report| report.storage.as_ref()).map(|state| state.stored_bytes),
             disk_bytes: report.map(|report| report.disk_bytes),
+            free_bytes: report.and_then(|report| report.space).map(|space| space.free_bytes),
             restarts: report.map(|report| report.restarts),
             takes_requests: report.is_some_and(|report| report.takes_requests),
             election_timeout_ms: member.and_then(|member| member.election_timeout_ms),
@@ -137,32 +142,25 @@ impl Row {
     fn cells(&self) -> [String; COLUMNS.len()] {
         let cell = |value: Option<u64>, show: fn(u64) -> String| value.map_or_else(|| "-".to_owned(), show);
         let number = |value| cell(value, |number| number.to_string());
+        let size = |value| cell(value, |bytes| Size(bytes).to_string());
         let role = serde_json::json!(self.role).as_str().unwrap_or_default().replace('_', " ");
 
         let program = self.program.as_ref().zip(self.program_version);
         let program = program.map_or_else(|| "-".to_owned(), |(name, version)| format!("{name}@{version}"));
 
-        let [data, disk] = [self.data_bytes, self.disk_bytes].map(|bytes| cell(bytes, size));
         [
             self.node.to_string(),
             role,
             number(self.term),
             number(self.lag),
-            data,
-            disk,
+            size(self.data_bytes),
+            size(self.stored_bytes),
+            size(self.disk_bytes),
+            size(self.free_bytes),
             number(self.restarts),
             program,
             number(self.data_version.map(u64::from)),
         ]
-    }
-}
-
-#[expect(clippy::cast_precision_loss, reason = "it is rounded anyway")]
-fn size(bytes: u64) -> String {
-    match bytes {
-        0..1_000 => format!("{bytes} B"),
-        1_000..1_000_000 => format!("{:.1} kB", bytes as f64 / 1e3),
-        _ => format!("{:.1} MB", bytes as f64 / 1e6),
     }
 }
 

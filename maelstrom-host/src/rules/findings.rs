@@ -11,7 +11,7 @@ use maelstrom::NodeId;
 use maelstrom_admin::Recovery;
 
 use super::reports::ID_RULE;
-use crate::rules::{failing_timers::FailingTimers, identity::Lineage, report::Servers};
+use crate::rules::{disk::DiskUse, failing_timers::FailingTimers, identity::Lineage, report::Servers};
 
 /// The end of the year 9999.
 const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
@@ -86,7 +86,9 @@ pub(crate) enum Note {
     OldAuthority { is_renewed: bool },
     UnknownTrust(NodeId),
     Expiring { holder: String, remaining_s: u64 },
-    // No problem, since the upgrade that mends them waits for `status` to succeed.
+    // No problems, since the restarts and upgrades that mend these three wait for `status` to succeed.
+    DiskRunningOut(NodeId, DiskUse),
+    FailingCompaction { node: NodeId, error: String },
     FailingTimers(NodeId, FailingTimers),
     CheckedOnlyAtStart(NodeId),
     CheckedEarlier { node: NodeId, age_s: u64 },
@@ -282,6 +284,12 @@ impl fmt::Display for Note {
                 )
             }
             Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
+            Self::DiskRunningOut(node, disk) => write!(f, "{node} {disk}"),
+            Self::FailingCompaction { node, error } => write!(
+                f,
+                "{node} can't compact its file, which grows until the disk is full ({error}): remove the cause, and a later write \
+                 tries again"
+            ),
             Self::FailingTimers(node, timers) => {
                 write!(
                     f,

@@ -10,11 +10,13 @@
 //! | `network.rs` | Can the members reach each other, and for how long do their certificates last? |
 //! | `trust.rs` | Has each host followed a change of the authority? |
 //! | `crashes.rs` | Which request or timer is to blame for a crash? |
+//! | `disk.rs` | Has a node's disk room for its storage? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;
 mod clusters;
 pub(crate) mod crashes;
+pub(crate) mod disk;
 pub(crate) mod failing_timers;
 mod findings;
 mod health;

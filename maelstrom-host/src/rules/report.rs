@@ -9,7 +9,13 @@ use maelstrom::NodeId;
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
 use serde::{Deserialize, Serialize};
 
-use crate::rules::{Trust, crashes::Work, failing_timers::FailingTimers, identity::Lineage};
+use crate::rules::{
+    Trust,
+    crashes::Work,
+    disk::{Space, StorageState},
+    failing_timers::FailingTimers,
+    identity::Lineage,
+};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
@@ -47,6 +53,11 @@ pub struct Report {
     pub servers: Option<Servers>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) network: Option<Network>,
+    /// A host of an earlier release tells neither this nor the next.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) space: Option<Space>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) storage: Option<StorageState>,
 }
 
 /// The state of a host that connects to the others itself. Failures are texts, so that a later release can have further ones.

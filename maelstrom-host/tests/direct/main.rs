@@ -14,6 +14,7 @@ macro_rules! trials {
 
 mod changes;
 mod compose;
+mod disks;
 mod limits;
 mod nodes;
 mod ports;
@@ -46,6 +47,7 @@ fn main() -> maelstrom::Result<()> {
     let trials = [
         changes::trials(),
         compose::trials(),
+        disks::trials(),
         limits::trials(),
         procedures::trials(),
         roles::trials(),

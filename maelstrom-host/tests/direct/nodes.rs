@@ -53,10 +53,29 @@ impl SlowLoader {
     }
 }
 
+#[derive(Default)]
+struct Rows {
+    rows: DurableMap<u64, u64>,
+}
+
+#[maelstrom::node(durable(rows))]
+impl Rows {
+    /// Changes this many rows.
+    #[rpc(reply(total))]
+    fn add(&mut self, delta: u64) -> usize {
+        for number in 0..delta {
+            *self.rows.entry(number).or_default() += 1;
+        }
+        self.rows.len()
+    }
+}
+
 pub(crate) fn run(name: &str) -> Result<()> {
     match name {
         "replicated" => maelstrom::run::<Replicated<Counter>>(),
         "slow-loader" => maelstrom::run::<Replicated<SlowLoader>>(),
+        "rows" => maelstrom::run::<Rows>(),
+        "replicated-rows" => maelstrom::run::<Replicated<Rows>>(),
         "durable" => maelstrom::run::<Counter>(),
         _ => run_by_hand(name == "talker"),
     }

@@ -1,17 +1,17 @@
 //! The file that a program shares with a machine's host. `docs/formats.md` specifies it.
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 /// The environment variable with its path.
 pub const VARIABLE: &str = "MAELSTROM_ACTIVITY";
-/// The room for each of the two lines that the program writes.
-pub const SLOT_BYTES: usize = 64 << 10;
-/// The offset of the request or timer that runs.
-pub const ACTIVITY: usize = 0;
-/// The offset of the timers that wait for a retry.
-pub const FAILING_TIMERS: usize = SLOT_BYTES;
+/// The place of the line with the request or timer that runs.
+pub const ACTIVITY: Range<usize> = 0..64 << 10;
+/// The place of the line with the timers that wait for a retry.
+pub const FAILING_TIMERS: Range<usize> = ACTIVITY.end..120 << 10;
+/// The place of the line with the state of the storage.
+pub const STORAGE: Range<usize> = FAILING_TIMERS.end..QUARANTINE;
 /// The offset of the host's list of what must not run.
-pub const QUARANTINE: usize = 2 * SLOT_BYTES;
+pub const QUARANTINE: usize = 128 << 10;
 /// What stands before that list.
 pub const SIGNATURE: &str = "maelstrom quarantine 1\n";
 /// How long a request stays in quarantine. By then its retries have ended.

@@ -10,6 +10,7 @@ mod openapi;
 mod output_writer;
 mod slow_disk;
 mod status_file;
+mod storage_state;
 mod sync_times;
 #[cfg(any(windows, test))]
 mod threaded_input;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::{
-    compaction_pace::CompactionPace, slow_disk::SlowDisk, sync_times::SyncTimes,
+    compaction_pace::CompactionPace, slow_disk::SlowDisk, storage_state::StorageState, sync_times::SyncTimes,
 };
 use crate::{
     engine::Output,
@@ -21,6 +21,7 @@ pub(super) struct OutputWriter<D: Directory> {
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
     pace: CompactionPace,
+    state: StorageState,
     slow_disk: SlowDisk,
     sync_times: SyncTimes,
     send: SendMessages,
@@ -33,6 +34,7 @@ impl<D: Directory> OutputWriter<D> {
             storage,
             has_warned: false,
             pace: CompactionPace::default(),
+            state: StorageState::default(),
             slow_disk: SlowDisk::default(),
             sync_times: SyncTimes::default(),
             send,
@@ -85,6 +87,7 @@ impl<D: Directory> OutputWriter<D> {
         if let Some(warning) = storage.take_warning() {
             runtime.log(warning);
         }
+        self.state.report(runtime, storage.compaction_error());
         Ok(())
     }
 

@@ -1,5 +1,6 @@
 //! What a host tells Prometheus. A scrape reads only what the host has noted, so it never reaches the node.
 
+mod disk;
 mod requests;
 mod site;
 
@@ -18,7 +19,7 @@ use serde::Deserialize;
 use tracing::info;
 
 pub(super) use self::requests::RequestMetrics;
-use self::site::MetricsSite;
+use self::{disk::DiskMetrics, site::MetricsSite};
 use super::Verdicts;
 use crate::{
     cli::listen_address::ListenAddress,
@@ -47,6 +48,7 @@ pub(super) struct Metrics {
     authorities: Gauges,
     restarts: IntCounter,
     disk_bytes: Gauge,
+    disk: DiskMetrics,
     servers: Gauges,
     certificates: Gauges,
     syncs: Histogram,
@@ -96,6 +98,7 @@ impl Metrics {
             authorities: gauges("trusted_authorities", NO_LABELS, "Authorities whose keys the host accepts."),
             restarts: counter("restarts_total", "Restarts of the node by this host."),
             disk_bytes: gauge("disk_bytes", "Size of the data directory."),
+            disk: DiskMetrics::new(&registry),
             syncs: register(&registry, Histogram::with_opts(syncs)),
             role: gauges("role", &["role"][..], "1 for the member's present role."),
             servers: gauges("nats_servers", &["state"], "NATS servers that the host was given, if several."),
@@ -140,6 +143,7 @@ impl Metrics {
         self.healthy.set(is_healthy.into());
         self.restarts.inc_by(report.restarts - self.restarts.get());
         self.disk_bytes.set(report.disk_bytes);
+        self.disk.update(report);
 
         if problems == 0 {
             self.last_without_problem = Instant::now();

@@ -1,4 +1,4 @@
-//! The host's side of the file in which a node says what it is running, and which of its timers fail.
+//! The host's side of the file in which a node says what it is running, which of its timers fail, and how much it stores.
 //!
 //! The file has no name, so nothing is left behind. A node on another runtime, or of an earlier release, leaves it empty.
 
@@ -6,6 +6,7 @@ use std::{
     collections::BTreeSet,
     fs::File,
     io,
+    ops::Range,
     os::{
         fd::AsRawFd,
         unix::{fs::FileExt, process::ExitStatusExt},
@@ -14,7 +15,7 @@ use std::{
 };
 
 use maelstrom::__private::activity_file::{
-    ACTIVITY, FAILING_TIMERS, QUARANTINE, SIGNATURE, SLOT_BYTES, VARIABLE,
+    ACTIVITY, FAILING_TIMERS, QUARANTINE, SIGNATURE, STORAGE, VARIABLE,
 };
 use rustix::{
     io::{FdFlags, fcntl_setfd},
@@ -24,6 +25,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::rules::{
     crashes::{Ending, Work},
+    disk::StorageState,
     failing_timers::FailingTimers,
 };
 
@@ -45,6 +47,7 @@ pub(in crate::host) struct ActivityFile {
     /// For how many ticks that has not changed.
     ticks: u64,
     pub(in crate::host) failing_timers: Vec<FailingTimers>,
+    pub(in crate::host) storage: Option<StorageState>,
 }
 
 impl ActivityFile {
@@ -62,7 +65,7 @@ impl ActivityFile {
 
         // The host's only child is its node.
         fcntl_setfd(&file, FdFlags::empty())?;
-        Ok(Self { file, latest: None, ticks: 0, failing_timers: Vec::new() })
+        Ok(Self { file, latest: None, ticks: 0, failing_timers: Vec::new(), storage: None })
     }
 
     pub(super) fn pass_to(&self, command: &mut Command) {
@@ -74,6 +77,9 @@ impl ActivityFile {
         // The node may be in the middle of a write.
         if let Some(timers) = self.read(FAILING_TIMERS) {
             self.failing_timers = timers;
+        }
+        if let Some(storage) = self.read(STORAGE) {
+            self.storage = Some(storage);
         }
 
         self.read_activity();
@@ -104,9 +110,9 @@ impl ActivityFile {
         self.latest = activity;
     }
 
-    fn read<T: DeserializeOwned>(&self, slot: usize) -> Option<T> {
-        let mut bytes = vec![0; SLOT_BYTES];
-        self.file.read_exact_at(&mut bytes, slot as u64).ok()?;
+    fn read<T: DeserializeOwned>(&self, slot: Range<usize>) -> Option<T> {
+        let mut bytes = vec![0; slot.len()];
+        self.file.read_exact_at(&mut bytes, slot.start as u64).ok()?;
 
         let line = bytes.split(|byte| matches!(byte, b'\n' | 0)).next()?;
         serde_json::from_slice(line).ok()

@@ -329,6 +329,8 @@ impl World {
             keeps_crashing: false,
             servers: None,
             network: None,
+            space: None,
+            storage: None,
         }
     }
 

@@ -1,10 +1,10 @@
 //! A program's side of its [activity file](crate::driver::activity_file).
 
-use std::{cell::Cell, env, fs::File, os::unix::fs::FileExt, rc::Rc, time::Instant};
+use std::{cell::Cell, env, fs::File, ops::Range, os::unix::fs::FileExt, rc::Rc, time::Instant};
 
 use crate::{
     driver::activity_file::{
-        ACTIVITY, FAILING_TIMERS, QUARANTINE, QUARANTINE_TIME, SIGNATURE, SLOT_BYTES, VARIABLE,
+        ACTIVITY, FAILING_TIMERS, QUARANTINE, QUARANTINE_TIME, SIGNATURE, STORAGE, VARIABLE,
     },
     runtime::supervision::{Supervisor, Work},
 };
@@ -40,9 +40,9 @@ pub(in crate::driver) fn supervisor() -> Option<Rc<dyn Supervisor>> {
 
 impl ActivityFile {
     /// It needs no sync, since only the process ends.
-    fn write(&self, slot: usize, line: &[u8]) {
-        let line = if line.len() <= SLOT_BYTES { line } else { b"\n" };
-        let _ = self.file.write_all_at(line, slot as u64);
+    fn write(&self, slot: Range<usize>, line: &[u8]) {
+        let line = if line.len() <= slot.len() { line } else { b"\n" };
+        let _ = self.file.write_all_at(line, slot.start as u64);
     }
 }
 
@@ -60,6 +60,10 @@ impl Supervisor for ActivityFile {
 
     fn note_failing_timers(&self, json: &[u8]) {
         self.write(FAILING_TIMERS, json);
+    }
+
+    fn note_storage(&self, json: &[u8]) {
+        self.write(STORAGE, json);
     }
 
     fn is_quarantined(&self, work: Work<'_>) -> bool {

@@ -1,0 +1,159 @@
+//! Whether a node's disk has room for its storage.
+//!
+//! The file grows to four times the stored size, and by that size again during a compaction, whose copy takes up to twice that size. So
+//! a node needs seven times its stored size, and room for its largest batches.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Reports, findings::Note, report::Report};
+
+/// With less room, a disk is running out.
+const LEAST_ROOM: Room = Room { times_stored: 8, further_bytes: 10_000_000 };
+/// What the manual asks for. It also covers a member's log as that grows and shrinks, and the second copy of a member that catches up.
+const ADVISED_ROOM: Room = Room { times_stored: 10, further_bytes: 20_000_000 };
+/// A file is usually no longer than this many times the stored size.
+const FILE_TIMES_STORED: u64 = 4;
+
+/// What a host sees of its disk.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Space {
+    pub(crate) free_bytes: u64,
+    /// The size of the storage's file, and of its copy during a compaction.
+    pub(crate) file_bytes: u64,
+}
+
+/// What a node says of its storage.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct StorageState {
+    /// The size of its file right after a compaction.
+    pub(crate) stored_bytes: u64,
+    pub(crate) compaction_error: Option<String>,
+}
+
+/// The room that a node has on its disk, and what it stores there.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DiskUse {
+    room_bytes: u64,
+    stored_bytes: u64,
+}
+
+/// A number of bytes, as people read it.
+pub(crate) struct Size(pub(crate) u64);
+
+struct Room {
+    times_stored: u64,
+    further_bytes: u64,
+}
+
+impl DiskUse {
+    /// Returns `None` for a node that has stored nothing, and for a host of an earlier release.
+    pub(crate) fn of(report: &Report) -> Option<Self> {
+        Self::new(report.space?, report.storage.as_ref())
+    }
+
+    fn new(space: Space, storage: Option<&StorageState>) -> Option<Self> {
+        // A node that is down, or of an earlier release, does not tell.
+        let stored_bytes = storage.map_or(space.file_bytes / FILE_TIMES_STORED, |state| state.stored_bytes);
+        let room_bytes = space.free_bytes.saturating_add(space.file_bytes);
+
+        (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes })
+    }
+
+    /// It is negative if the disk is running out. It does not change while the file grows and is compacted.
+    pub(crate) fn spare_bytes(self) -> i64 {
+        let signed = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
+
+        signed(self.room_bytes) - signed(LEAST_ROOM.bytes(self.stored_bytes))
+    }
+
+    pub(crate) fn is_running_out(self) -> bool {
+        self.spare_bytes() < 0
+    }
+}
+
+impl Room {
+    fn bytes(&self, stored_bytes: u64) -> u64 {
+        stored_bytes.saturating_mul(self.times_stored).saturating_add(self.further_bytes)
+    }
+}
+
+pub(super) fn notes(reports: &Reports) -> Vec<Note> {
+    let mut notes = Vec::new();
+
+    for report in &reports.0 {
+        if let Some(disk) = DiskUse::of(report).filter(|disk| disk.is_running_out()) {
+            notes.push(Note::DiskRunningOut(report.node.clone(), disk));
+        }
+        if let Some(error) = report.storage.as_ref().and_then(|state| state.compaction_error.clone()) {
+            notes.push(Note::FailingCompaction { node: report.node.clone(), error });
+        }
+    }
+    notes
+}
+
+/// A sentence without its subject.
+impl fmt::Display for DiskUse {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (room, advised) = (Size(self.room_bytes), Size(ADVISED_ROOM.bytes(self.stored_bytes)));
+
+        write!(
+            f,
+            "is running out of disk space: its storage has room for {room}, and should have {advised}: free some space, or \
+             enlarge the disk"
+        )
+    }
+}
+
+impl fmt::Display for Size {
+    #[expect(clippy::cast_precision_loss, reason = "it is rounded anyway")]
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            bytes @ 0..1_000 => write!(f, "{bytes} B"),
+            bytes @ 1_000..1_000_000 => write!(f, "{:.1} kB", bytes as f64 / 1e3),
+            bytes @ 1_000_000..10_000_000_000 => write!(f, "{:.1} MB", bytes as f64 / 1e6),
+            bytes => write!(f, "{:.1} GB", bytes as f64 / 1e9),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MB: u64 = 1_000_000;
+
+    fn disk(free_bytes: u64, file_bytes: u64, stored_bytes: Option<u64>) -> Option<DiskUse> {
+        let storage = stored_bytes.map(|stored_bytes| StorageState { stored_bytes, compaction_error: None });
+        DiskUse::new(Space { free_bytes, file_bytes }, storage.as_ref())
+    }
+
+    #[test]
+    fn the_warning_comes_before_a_compaction_can_fail_however_long_the_file_is_now() {
+        for file in [100 * MB, 400 * MB, 700 * MB] {
+            let is_running_out =
+                |room: u64| disk(room - file, file, Some(100 * MB)).unwrap().is_running_out();
+
+            assert!(is_running_out(810 * MB - 1) && !is_running_out(810 * MB), "{file}");
+        }
+    }
+
+    #[test]
+    fn the_warning_names_the_size_that_the_manual_asks_for() {
+        let text = disk(50 * MB, 150 * MB, Some(100 * MB)).unwrap().to_string();
+
+        assert!(text.contains("has room for 200.0 MB, and should have 1020.0 MB"), "{text}");
+    }
+
+    #[test]
+    fn a_node_that_does_not_tell_is_judged_by_its_file() {
+        assert_eq!(disk(0, 400 * MB, None).unwrap().spare_bytes(), -410_000_000);
+        assert!(disk(0, 0, None).is_none());
+    }
+
+    #[test]
+    fn no_report_causes_an_overflow() {
+        assert_eq!(disk(u64::MAX, u64::MAX, Some(u64::MAX)).unwrap().spare_bytes(), 0);
+    }
+}

@@ -1,0 +1,77 @@
+//! What `status` and the metrics say of a node's disk.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::{
+    service::Service,
+    support::{Host, assert_says, http, until},
+};
+
+trials![a_members_files_fit_the_size_that_the_manual_asks_for, a_failing_compaction_shows_until_one_succeeds];
+
+/// They are so small that a member's file is mostly syntax.
+const ROWS: u64 = 10_000;
+
+async fn figure(service: &Service, name: &str) -> u64 {
+    let status: Value = service.shell.attempt("-o operator status --json").await.1.parse().unwrap();
+    status["nodes"][0][name].as_u64().unwrap()
+}
+
+async fn metric(host: &Host, name: &str) -> Option<i64> {
+    let text = http(host.metrics, "GET /metrics", "").await.unwrap();
+    let line = text.lines().find(|line| line.starts_with(&format!("maelstrom_{name}{{")))?;
+
+    line.rsplit(' ').next()?.parse().ok()
+}
+
+/// The manual adds 20 MB, which would hide any error at this size.
+async fn a_members_files_fit_the_size_that_the_manual_asks_for() {
+    let (service, [host]) = Service::replicating("replicated-rows").await;
+    let length = |name: &str| fs::metadata(service.path("n1/data").join(name)).map_or(0, |file| file.len());
+
+    let (mut longest_file, mut most_bytes) = (0, 0);
+    for write in 0.. {
+        assert!(write < 1_000, "the file is not compacted");
+        host.add(if write == 0 { ROWS } else { ROWS / 10 }).await;
+
+        let file = length("storage.wal");
+        if file < longest_file {
+            break;
+        }
+        longest_file = file;
+        most_bytes = most_bytes.max(file + length("storage.wal.new"));
+    }
+
+    let stored = figure(&service, "stored_bytes").await;
+    assert!((2 * stored..10 * stored).contains(&most_bytes), "{most_bytes} bytes for {stored}");
+
+    assert!(figure(&service, "free_bytes").await > 0);
+    for name in ["stored_bytes", "disk_free_bytes", "disk_spare_bytes"] {
+        assert!(metric(&host, name).await > Some(0), "{name}");
+    }
+}
+
+async fn a_failing_compaction_shows_until_one_succeeds() {
+    let (service, host) = Service::with_one_host(1, "rows").await;
+    let write_until = async |is_failing: bool| {
+        until("another state of the compaction", async || {
+            host.add(ROWS).await;
+            (metric(&host, "compaction_failing").await == Some(is_failing.into())).then_some(())
+        })
+        .await;
+    };
+
+    let copy = service.path("n1/data/storage.wal.new");
+    host.add(ROWS).await;
+    fs::create_dir(&copy).unwrap();
+    write_until(true).await;
+
+    let status = service.until_status(0, "note: n1 can't compact its file").await;
+    assert_says(&status, "storage.wal.new");
+
+    fs::remove_dir(&copy).unwrap();
+    write_until(false).await;
+    assert_eq!(figure(&service, "restarts").await, 0);
+}

@@ -118,12 +118,13 @@ impl<'e> Transaction<'e> {
             }))
         });
 
-        // An effect counts even if it is undone, or a late copy could have it after this error.
-        if runtime.keys.possible_read.get().is_some() && (outcome.is_err() || self.has_tried_effect()) {
-            runtime.keys.possible_read.set(None);
+        let failure = replacement_for_replies(&outcome);
+
+        // The macro does not see an effect through a cell or a callback in `&self`. Each error is stored, so that no copy has one later.
+        if runtime.keys.is_reading.get() && (failure.is_some() || self.has_tried_effect()) {
+            runtime.keys.is_reading.set(false);
         }
 
-        let failure = replacement_for_replies(&outcome);
         match &failure {
             None => self.commit(),
             Some(error) => self.undo(node, error),

@@ -22,7 +22,7 @@ use serde_json::value::RawValue;
 use super::{
     Runtime,
     backlog::Backlog,
-    observed::{Circumstance, stable_hasher::hash},
+    observed::stable_hasher::hash,
     output::{Ids, complete_body},
     sending::WritePayload,
 };
@@ -54,15 +54,8 @@ pub(crate) struct Keys {
     pub(crate) handler_runs: Cell<u64>,
     /// Whether the node has fields whose changes the runtime can't see.
     pub(crate) has_plain_fields: Cell<bool>,
-    /// It is set while the running handler may still turn out to be a read, whose reply is not stored.
-    pub(crate) possible_read: Cell<Option<PossibleRead>>,
-}
-
-/// A request to an atomic node's handler that takes `&self` and the context.
-#[derive(Clone, Copy)]
-pub(crate) struct PossibleRead {
-    /// Whoever has chosen a key may compare the replies to its attempts, and the clock would make them differ.
-    pub(crate) has_chosen_key: bool,
+    /// Whether the running handler is a read with the context that has neither failed nor tried an effect. Its reply is not stored.
+    pub(crate) is_reading: Cell<bool>,
 }
 
 /// An error 11 that was sent, and has to be stored if its handler turns out to have had an effect.
@@ -135,18 +128,6 @@ impl Keys {
         for (key, running) in &*self.running.borrow() {
             (key, &running.retries).hash(hasher);
         }
-    }
-
-    /// Notes that the running handler has read something that a retry may find changed.
-    #[inline]
-    pub(crate) fn note_circumstance(&self, circumstance: Circumstance) {
-        self.possible_read.update(|read| {
-            read.filter(|read| match circumstance {
-                Circumstance::Chance => false,
-                Circumstance::Clock => !read.has_chosen_key,
-                Circumstance::Names => true,
-            })
-        });
     }
 
     fn wait(&self, running: &mut Running, retry: Attempt) -> Result<()> {
@@ -398,7 +379,7 @@ impl Claim {
 
         // A handler that has waited may have done half of its work, and then passed on the error 11 of a call.
         let is_refusal = answer.is_unavailable && begun.is_none() && !has_committed;
-        let is_read = runtime.keys.possible_read.get().is_some();
+        let is_read = runtime.keys.is_reading.get();
 
         if !is_refusal && !is_read {
             // The reply may be in a later period than the entry `begun`.

@@ -4,6 +4,7 @@
 
 mod conversions;
 mod keys;
+mod late_copies;
 mod polls;
 mod reads;
 mod sending;

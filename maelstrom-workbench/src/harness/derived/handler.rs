@@ -122,7 +122,7 @@ fn without_panic(read: &dyn Fn() -> Result<(), Refusal>) -> Result<(), Refusal> 
 }
 
 pub(super) fn is_read(message: &ClientMessage) -> bool {
-    matches!(message.signature, Signature::Read | Signature::ReadWithContext)
+    matches!(message.signature, Signature::Read | Signature::ReadOfContext | Signature::ReadWithContext)
 }
 
 pub(super) fn kind_of(message: &ClientMessage) -> String {

@@ -40,5 +40,8 @@
 //!
 //! A change updates only the entries that it has touched. After `retain`, `for … in &mut map` or an assignment to the whole field, the indexes are built anew.
 //! A function that `index(…)` does not list gives the same results, but its first look-up then reads the whole map.
+//!
+//! A replicated member builds the listed indexes in slices, and answers its peers in between. In a start that raises the `version`, it does so after
+//! `#[loaded]`. So a look-up within that `#[loaded]` reads the whole map in one step.
 
 pub use crate::durable::index::{Indexed, SecondaryIndex};

@@ -16,7 +16,7 @@ use super::any_engine::{AnyEngine, Phase, TaskResult};
 use crate::{
     any_node::AnyNode,
     description::Description,
-    durable::{FoundFields, version::Conversion},
+    durable::{FoundFields, complete_indexes, version::Conversion},
     error::Result,
     logging::Scope,
     part::{self, FoundData, KeptParts, Started},
@@ -55,13 +55,14 @@ impl AnyEngine {
 
             let state = part::init(&ctx, node);
             Box::pin(async move {
-                let Started { state, fields } = state.await?;
+                let Started { mut state, fields } = state.await?;
                 if let Some(fields) = fields {
                     whole.durable.add(fields, None);
                 }
 
                 found_fields?.mark_former(messages, &whole.durable, &runtime)?;
                 found.warn_of_ownerless(messages, &runtime);
+                complete_indexes(&whole.durable, &runtime, state.any_state()).await?;
                 whole.timers.start(state.timers())?;
                 conversion.finish(&runtime)?;
                 Ok(state)

@@ -14,7 +14,7 @@ use std::{
 
 use maelstrom::{
     __private::{AnyEngine, UnstartedNode},
-    Context, DurableMap, Error, Result,
+    Context, DurableMap, Error, Part, Result,
     engine::EngineOptions,
     index::Indexed,
     storage::Snapshot,
@@ -344,6 +344,120 @@ impl Converted {
 fn it_follows_a_conversion() {
     let machine = Machine::started::<Converted>(&filled::<Plain>("poison"));
     assert_eq!(machine.node::<Converted>().map.by(text).get("ab").len(), 100);
+}
+
+type Change = fn(&mut Map);
+
+/// What a `#[loaded]` does to a map, and how many entries it touches one by one.
+const CHANGES: [(Change, u64); 5] = [
+    (|_| {}, 0),
+    (|map| _ = map.insert(7, "b".to_owned()), 1),
+    (|map| map.retain(|key, _| key % 3 > 0), 0),
+    (|map| map.values_mut().for_each(|value| value.push('b')), 100),
+    (|map| *map = (0..77).map(|key| (key, "c".to_owned())).collect(), 0),
+];
+
+thread_local! {
+    static CHANGE: Cell<Change> = const { Cell::new(CHANGES[0].0) };
+}
+
+macro_rules! changed_at_start {
+    ($node:ident, $part:ident, $version:tt) => {
+        #[derive(Default)]
+        struct $part {
+            map: Map,
+        }
+
+        #[maelstrom::node(version = $version, durable(map(index(text, residue))))]
+        impl $part {
+            #[loaded]
+            fn change(&mut self) {
+                CHANGE.get()(&mut self.map);
+            }
+
+            #[rpc]
+            fn ping() {}
+        }
+
+        #[derive(Default)]
+        struct $node {
+            map: Map,
+            part: Part<$part>,
+        }
+
+        #[maelstrom::node(version = $version, durable(map(index(residue, text))), parts(part: $part))]
+        impl $node {
+            #[loaded]
+            fn change(&mut self) {
+                CHANGE.get()(&mut self.map);
+            }
+
+            #[rpc]
+            fn put(&mut self, key: u8, value: String) {
+                self.map.insert(key, value.clone());
+                self.part.borrow_mut().map.insert(key, value);
+            }
+        }
+    };
+}
+changed_at_start!(Unconverted, UnconvertedPart, 0);
+changed_at_start!(Upgraded, UpgradedPart, 1);
+
+/// Starts a node in slices, and returns it with the most terms that one step has computed.
+fn start_in_slices<N: maelstrom::Node<Config = ()>>(disk: &Snapshot, slice: usize) -> (Machine, u64) {
+    CALLS.set(0);
+    let mut machine = Machine::new::<N>(disk, NonZeroUsize::new(slice));
+    let mut most = CALLS.take();
+
+    while machine.flush().is_empty() {
+        assert!(machine.tick());
+        most = most.max(CALLS.take());
+    }
+    (machine, most)
+}
+
+#[test]
+fn it_is_built_in_slices_whatever_a_start_converts_or_changes() {
+    let disk = filled::<Unconverted>("a");
+
+    for (number, (change, touched)) in CHANGES.into_iter().enumerate() {
+        CHANGE.set(change);
+
+        for slice in [1, 2, 7, 10] {
+            // One step may load a slice, end one map's indexes and begin the next map's.
+            let limit = 3 * slice as u64;
+
+            // Without a conversion the indexes exist before `#[loaded]`, so they take up at once what it touches in both maps.
+            let (machine, most) = start_in_slices::<Unconverted>(&disk, slice);
+            assert!(most <= limit + 2 * touched, "change {number}, slices of {slice}: {most}");
+            assert_eq!(machine.disk, Machine::started::<Unconverted>(&disk).disk);
+
+            let (machine, most) = start_in_slices::<Upgraded>(&disk, slice);
+            assert!(most <= limit, "change {number}, slices of {slice}: {most}");
+
+            let node = machine.node::<Upgraded>();
+            for map in [&node.map, &node.part.borrow().map] {
+                assert_eq!(
+                    (map.by(text).counts().map(|(_, count)| count).sum(), CALLS.take()),
+                    (map.len(), 0)
+                );
+                compare(map, text, "a".to_owned());
+                compare(map, residue, 0);
+                CALLS.set(0);
+            }
+            assert_eq!(machine.disk, Machine::started::<Upgraded>(&disk).disk);
+        }
+    }
+}
+
+#[test]
+fn a_panic_in_a_later_slice_stores_nothing_of_the_conversion() {
+    let disk = filled::<Unconverted>("a");
+    CHANGE.set(|map| _ = map.insert(99, "poison".to_owned()));
+
+    let (machine, _) = start_in_slices::<Upgraded>(&disk, 10);
+    assert!(matches!(machine.engine.outcome(), Some(Err(_))));
+    assert_eq!(machine.disk, disk);
 }
 
 #[test]

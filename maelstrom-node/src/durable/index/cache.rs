@@ -11,8 +11,11 @@ use crate::error::Result;
 
 /// An index without its types. If a cell named `K` or `V`, the map would no longer be covariant.
 pub(super) trait AnyIndex: Any {
-    /// Takes up the touched entries. After a panic, it can be called again.
+    /// Takes up the touched entries, and goes on with its build. After a panic, it can be called again.
     fn update(&mut self, map: &dyn Any);
+
+    /// Whether it has all entries.
+    fn is_built(&self) -> bool;
 
     /// Fails if its function now returns other terms for the next few entries.
     fn check_purity(&self, map: &dyn Any) -> Result<()>;
@@ -24,6 +27,10 @@ pub(in crate::durable) struct Cache<K> {
     outdated: RefCell<Option<Box<Link>>>,
     /// What `outdated` has missed.
     pub(super) touched: BTreeSet<K>,
+    /// How many further entries a look-up adds to an index that is being built. There is a limit only within a slice of a start.
+    pub(super) slice_entries: usize,
+    /// Whether the last slice has left an index incomplete.
+    awaits_slice: bool,
     /// The field that has the map, if it is in one.
     pub(in crate::durable) field: Option<&'static str>,
     pub(in crate::durable) is_under_test: bool,
@@ -41,6 +48,8 @@ impl<K> Cache<K> {
             current: OnceCell::new(),
             outdated: RefCell::new(None),
             touched: BTreeSet::new(),
+            slice_entries: usize::MAX,
+            awaits_slice: false,
             field: None,
             is_under_test: false,
         }
@@ -60,11 +69,24 @@ impl<K> Cache<K> {
             return;
         }
 
-        if let Some(first) = self.current.take() {
-            *self.outdated.get_mut() = Some(first);
-            self.touched.clear();
-        }
+        self.outdate();
         self.touched.insert(key.clone());
+    }
+
+    /// Lets the look-ups until [`end_slice`](Self::end_slice) build only a part of their indexes. So their results must not be used.
+    pub(in crate::durable) fn begin_slice(&mut self, entries: usize) {
+        self.slice_entries = entries;
+    }
+
+    /// Returns whether an index is still incomplete. The next slice goes on with it, and any other look-up completes it.
+    pub(in crate::durable) fn end_slice(&mut self) -> bool {
+        self.slice_entries = usize::MAX;
+        self.awaits_slice = !links_from(self.current.get()).all(|link| link.index.is_built());
+
+        if self.awaits_slice {
+            self.outdate();
+        }
+        self.awaits_slice
     }
 
     pub(in crate::durable) fn clear(&mut self) {
@@ -75,10 +97,13 @@ impl<K> Cache<K> {
 
     /// Updates all indexes before the map is stored. So `touched` stays small, and a function panics in the handler that is to blame.
     pub(in crate::durable) fn prepare_save(&self, map: &dyn Any) -> Result<()> {
+        if self.awaits_slice {
+            return Ok(());
+        }
         self.update(map);
 
         let first = self.current.get().filter(|_| self.is_under_test);
-        iter::successors(first, |link| link.next.get()).try_for_each(|link| link.index.check_purity(map))
+        links_from(first).try_for_each(|link| link.index.check_purity(map))
     }
 
     pub(super) fn find_or_add<I: AnyIndex>(&self, map: &dyn Any, build: impl Fn() -> I) -> &I {
@@ -97,6 +122,14 @@ impl<K> Cache<K> {
         }
     }
 
+    #[inline]
+    fn outdate(&mut self) {
+        if let Some(first) = self.current.take() {
+            *self.outdated.get_mut() = Some(first);
+            self.touched.clear();
+        }
+    }
+
     /// After a panic the indexes stay outdated. Dropping them would let one bad request rebuild them all.
     fn update(&self, map: &dyn Any) {
         let mut outdated = self.outdated.borrow_mut();
@@ -111,4 +144,9 @@ impl<K> Cache<K> {
             self.current.get_or_init(|| first);
         }
     }
+}
+
+#[expect(clippy::borrowed_box, reason = "a cell returns it so")]
+fn links_from(first: Option<&Box<Link>>) -> impl Iterator<Item = &Box<Link>> {
+    iter::successors(first, |link| link.next.get())
 }

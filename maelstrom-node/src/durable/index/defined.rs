@@ -23,6 +23,8 @@ const CHECKED_ENTRIES: usize = 4;
 pub(super) struct Defined<F, T, K, V> {
     function: F,
     pub(super) index: SecondaryIndex<T, K>,
+    /// Where the entries begin that its build has not reached, if there are any.
+    unbuilt: Option<Bound<K>>,
     /// The key after which the next check for purity goes on.
     last_checked: Cell<Option<K>>,
     values: PhantomData<V>,
@@ -39,14 +41,25 @@ where
         let mut defined = Self {
             function,
             index: SecondaryIndex::new(),
+            unbuilt: Some(Bound::Unbounded),
             last_checked: Cell::new(None),
             values: PhantomData,
         };
 
-        for (key, value) in map {
-            defined.index.add(key, defined.terms(map, key, value));
-        }
+        defined.continue_build(map);
         defined
+    }
+
+    fn continue_build(&mut self, map: &DurableMap<K, V>) {
+        let Some(start) = self.unbuilt.clone() else { return };
+        let mut entries = map.range((start, Bound::Unbounded));
+
+        for (key, value) in entries.by_ref().take(map.changes.indexes.slice_entries) {
+            // The entry may have been touched since the last slice.
+            self.index.remove(key);
+            self.index.add(key, self.terms(map, key, value));
+        }
+        self.unbuilt = entries.next().map(|(key, _)| Bound::Included(key.clone()));
     }
 
     /// Returns them sorted, since they may come from a `HashSet`.
@@ -85,6 +98,11 @@ where
                 self.index.add(key, self.terms(map, key, value));
             }
         }
+        self.continue_build(map);
+    }
+
+    fn is_built(&self) -> bool {
+        self.unbuilt.is_none()
     }
 
     fn check_purity(&self, map: &dyn Any) -> Result<()> {

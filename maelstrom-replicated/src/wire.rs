@@ -151,6 +151,9 @@ pub(crate) struct Report {
     /// and will count none from an earlier start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) counted_until: Option<LogId>,
+    /// In a response: the sender has not heard lately from the leader in its vote. An earlier release does not say so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) misses_leader: bool,
 }
 
 /// Asks for the next entries of the log that leads to `last`.

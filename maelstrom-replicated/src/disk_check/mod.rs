@@ -119,6 +119,7 @@ impl DiskCheck {
             revision: REVISION,
             recovering_start: self.is_recovering().then(|| self.link.start()),
             counted_until: None,
+            misses_leader: false,
         }
     }
 

@@ -63,8 +63,10 @@ impl Member {
         {
             self.unable_for.borrow_mut().remove(&voter);
         }
-        // This member may be the only one that does not reach the leader.
-        if answer.vote.is_won && !self.is_outvoted(answer.vote) {
+
+        // This member may be the only one that does not reach the leader. A vote alone shows nothing, since it outlasts its leader.
+        let misses_leader = answer.report.as_ref().is_some_and(|report| report.misses_leader);
+        if answer.vote.is_won && !misses_leader && !self.is_outvoted(answer.vote) {
             self.unable_for.borrow_mut().remove(&answer.vote.leader);
         }
     }

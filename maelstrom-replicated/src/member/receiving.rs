@@ -11,6 +11,7 @@ use crate::{
     disk_check::require,
     format::{VERSION, Vote},
     link::Peer,
+    timing::ELECTION_TIMEOUT,
     wire::{
         APPEND, Append, CHUNK, FETCH_ENTRIES, HANDOVER, HELLO, INSTALL, Install, MEASURE, OK, PRE_VOTE,
         REPLIES, REQUESTS, Report, Route, VOTE, VoteRequest, VoteResponse,
@@ -170,6 +171,7 @@ impl Member {
         response.report = wants_report.then(|| Report {
             members: Some(self.members_or_founders()),
             counted_until: start.and_then(|start| self.disk.counted_until(sender.id, start)),
+            misses_leader: self.raft.silence() > ELECTION_TIMEOUT.end,
             ..self.own_report()
         });
         Ok(response)

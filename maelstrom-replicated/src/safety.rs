@@ -4,10 +4,11 @@
 //! the same entries in the same order, and a committed entry is never lost. Raft assumes that a member never forgets a vote or an
 //! entry. Rules 1 to 4 derive the promise from Raft, and rules 5 to 9 protect Raft's assumptions.
 //!
-//! **No rule relies on a clock,** except for the wait in rule 8, which is part of the promise. No read uses a lease. Nor does any rule
-//! depend on [who leads](crate::succession), since a handover is an election.
+//! **Only rules 4 and 8 rely on a clock:** keys expire, and a starting member waits for a limited time. Both limits are part of the promise.
+//! No read uses a lease. Nor does any rule depend on [who leads](crate::succession), since a handover is an election.
 //!
 //! Each rule names the mistakes that `tests/mistakes` plants in it. The generated tests in `tests/replicated` check the rules together.
+//! Members also assert what the rules rely on, in tests and in production. The text of an assertion names its rule, and a failure stops the member.
 //!
 //! # 1. The replica is the disk of one node
 //! An instance starts from the replica as it is at the instance's `Begin` entry. A batch counts only if it is the next batch of the
@@ -32,8 +33,13 @@
 //! - **Mistakes:** `RequestIsSentToNextInstance`, `RequestForAnotherInstanceRuns`, `CopyOfRequestRuns`.
 //!
 //! # 4. A retry with a key runs at most once
-//! The inner engine stores a key in the batch of its handler's first effect, so rule 1 covers keys too.
+//! The inner engine stores a key in the batch of its handler's first effect, so rule 1 covers keys too. A read stores no key, and can't
+//! have an effect.
 //!
+//! - **Assumes** that each copy of a call arrives before its key expires. A key holds for two minutes of the leaders' running time, a client
+//!   retries for one minute, and no attempt may be under way for more than another minute. The client, the hosts and the members drop what
+//!   they have held for too long, but nothing measures the time within the network.
+//! - **Code:** `runtime/keys.rs` and `once/delays.rs` of `maelstrom`.
 //! - **Mistakes:** `KeysAreNotReplicated`, `BegunMarkersAreNotReplicated`.
 //!
 //! # 5. A cluster starts once

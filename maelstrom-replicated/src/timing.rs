@@ -1,4 +1,5 @@
-//! All intervals and timeouts of a member, as they are in a fast cluster. They affect only progress, except for [`STARTUP_WAIT`].
+//! All intervals and timeouts of a member, as they are in a fast cluster. They affect only progress, except for [`STARTUP_WAIT`] and
+//! [`MAX_LEADER_TIMEOUT`], on which rules 8 and 4 of [`safety`](crate::safety) rely.
 //!
 //! Most are multiples of the heartbeat, and a slow cluster multiplies many by its [slowdown](crate::slowdown). The others follow from the
 //! patience of callers, or from the speed of links.

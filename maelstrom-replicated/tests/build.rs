@@ -8,11 +8,14 @@ mod planting;
 use planting::Copy;
 
 /// What lets the crate be a module of a test program, without its documentation and its unit tests.
-const ADAPTATIONS: [(&str, &str); 6] = [
+const ADAPTATIONS: [(&str, &str); 8] = [
     ("crate::", "crate::copy::lib::"),
     ("maelstrom_admin::stored::", "crate::copy::stored::"),
     ("#![doc = ", "// "),
     ("#[cfg(test)]", "#[cfg(any())]"),
+    ("cfg!(test)", "false"),
+    // A check of symptoms has to get past the assertions.
+    ("    assert!(", "    crate::copy::assert_if_enabled!("),
     // The copy has a `LogId` of its own, and no check sends this request.
     ("LastEntry { at: self.replica.highest_log_id() }", "LastEntry { at: None }"),
     // A member forgets the requests that it has sent, and one mistake needs them.

@@ -91,7 +91,11 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn save_vote(&mut self, vote: &VoteOf<Types>) -> io::Result<()> {
-        self.values().put("vote", &Vote::from(*vote)).map_err(io::Error::other)
+        let vote = Vote::from(*vote);
+        let stored = self.values().get::<Vote>("vote").map_err(io::Error::other)?;
+        assert!(stored.map(Vote::leader_id) <= Some(vote.leader_id()), "Raft: a member's vote never falls");
+
+        self.values().put("vote", &vote).map_err(io::Error::other)
     }
 
     async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> io::Result<()>
@@ -127,11 +131,22 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn truncate_after(&mut self, last: Option<LogIdOf<Types>>) -> io::Result<()> {
-        self.entries().truncate(last.map_or(0, |last| last.index + 1));
+        let length = last.map_or(0, |last| last.index + 1);
+        assert!(
+            self.replica.header().applied.is_none_or(|applied| applied.index < length),
+            "Raft: no applied entry is replaced"
+        );
+
+        self.entries().truncate(length);
         Ok(())
     }
 
     async fn purge(&mut self, last: LogIdOf<Types>) -> io::Result<()> {
+        assert!(
+            self.replica.may_purge(last.index),
+            "Raft: an entry leaves the log only after its effect is stored"
+        );
+
         self.entries().drop_prefix(last.index + 1);
         self.values().put("purged", &last.convert::<LogId>()).map_err(io::Error::other)
     }

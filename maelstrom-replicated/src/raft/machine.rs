@@ -49,7 +49,17 @@ impl Machine {
 
     fn install(&self, image: Image) -> Result<()> {
         match image {
-            Image::Received { header, data } => self.replica.install(*header, data),
+            Image::Received { header, data } => {
+                assert!(
+                    self.replica.header().applied <= header.applied,
+                    "rule 7: a snapshot undoes no applied entry"
+                );
+                assert!(
+                    !self.replica.header().history().contradicts(&header.history()),
+                    "rule 9: a snapshot replaces no other history"
+                );
+                self.replica.install(*header, data)
+            }
             Image::Of(other) => {
                 let data = self.replica.stage()?;
 

@@ -3,6 +3,7 @@
 use std::{
     cell::RefCell,
     future::poll_fn,
+    panic::{AssertUnwindSafe, resume_unwind},
     pin::{Pin, pin},
     rc::Rc,
     sync::Arc,
@@ -11,6 +12,8 @@ use std::{
 };
 
 use maelstrom::{
+    __private::wrapper,
+    Error,
     engine::EngineOptions,
     future::{FutureExt, LocalBoxFuture},
     testing::Participant,
@@ -44,12 +47,15 @@ pub(crate) fn within<T>(
     Within { clock: Rc::clone(clock), work: Some(work) }
 }
 
-/// Starts a task that may use openraft.
+/// Starts a task that may use openraft. Its panic stops the node, since a member that lacks a task could stall its cluster.
 pub(crate) fn spawn(clock: &Rc<Clock>, work: LocalBoxFuture<'static, ()>) {
     let work = within(clock, work);
 
-    clock.node.spawn(async move |_, _| {
-        work.await;
+    clock.node.spawn(async move |_, node| {
+        if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
+            wrapper::halt(&node, Err(Error::crash("a task of this member has panicked")));
+            resume_unwind(panic);
+        }
         Ok(())
     });
 }

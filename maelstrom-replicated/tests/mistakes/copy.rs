@@ -1,6 +1,6 @@
 //! The copy of the crate, and its switches.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use maelstrom::storage::Batch;
 
@@ -15,10 +15,26 @@ mod source {
 thread_local! {
     /// Whether each edit is in force. A rig runs all its members on the thread of its test.
     static SWITCHES: RefCell<Vec<bool>> = const { RefCell::new(Vec::new()) };
+    /// Whether a failed assertion panics, as it does in the crate itself.
+    pub(crate) static ARE_ASSERTIONS_ENABLED: Cell<bool> = const { Cell::new(false) };
+    pub(crate) static FIRST_FAILED_ASSERTION: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
+
+macro_rules! assert_if_enabled {
+    ($condition:expr, $text:literal $(,)?) => {
+        if !$condition {
+            let first = crate::copy::FIRST_FAILED_ASSERTION.get().unwrap_or($text);
+            crate::copy::FIRST_FAILED_ASSERTION.set(Some(first));
+
+            assert!(!crate::copy::ARE_ASSERTIONS_ENABLED.get(), $text);
+        }
+    };
+}
+use assert_if_enabled;
 
 /// Lets the copy make these mistakes, and no others.
 pub(crate) fn plant(mistakes: &[Mistake]) {
+    FIRST_FAILED_ASSERTION.set(None);
     SWITCHES.set(edits().map(|(mistake, _)| mistakes.contains(&mistake)).collect());
 }
 

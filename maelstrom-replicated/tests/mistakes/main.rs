@@ -29,10 +29,44 @@ fn assert_found(mistakes: &[Mistake], check: Check, symptom: Symptom) {
 
         copy::plant(&others);
         assert_eq!(check(), Ok(()), "without {left_out:?}");
+        assert!(!others.is_empty() || copy::FIRST_FAILED_ASSERTION.get().is_none());
     }
 
     copy::plant(mistakes);
     assert_eq!(check(), Err(symptom));
+}
+
+#[test]
+fn some_mistakes_fail_an_assertion_that_names_their_rule() {
+    let cases: [(Mistake, Check, &str); 3] = [
+        (
+            InstanceStartsBeforeBegin,
+            checks::a_new_leader_has_a_write_of_whose_commit_it_never_heard,
+            "rule 1",
+        ),
+        (BatchOvertakesEarlierOne, checks::a_read_shows_no_write_before_its_commit, "rule 2"),
+        (SnapshotReplacesAnyHistory, disk_checks::a_snapshot_replaces_no_other_history, "rule 9"),
+    ];
+
+    for (mistake, check, rule) in cases {
+        copy::plant(&[mistake]);
+        assert!(check().is_err());
+
+        let failed = copy::FIRST_FAILED_ASSERTION.get();
+        assert!(failed.is_some_and(|text| text.starts_with(rule)), "{mistake:?}: {failed:?}");
+    }
+}
+
+#[test]
+fn a_failed_assertion_stops_its_member() {
+    copy::plant(&[InstanceStartsBeforeBegin]);
+    copy::ARE_ASSERTIONS_ENABLED.set(true);
+    let mut rig = rig::Rig::new::<nodes::Bank>(&["n0"]);
+    copy::ARE_ASSERTIONS_ENABLED.set(false);
+
+    let failures = std::mem::take(&mut rig.failures);
+    assert!(failures[0].contains("rule 1: an instance starts only after"), "{failures:?}");
+    assert!(rig.has_failed("n0"));
 }
 
 #[test]

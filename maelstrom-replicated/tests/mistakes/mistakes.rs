@@ -108,17 +108,11 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
     ),
     (
         Mistake::KeysAreNotReplicated,
-        &[Edit {
-            right: "to_raw(&self.output.writes)",
-            wrong: r#"to_raw(&crate::copy::without("$once", &self.output.writes))"#,
-        }],
+        &[Edit { right: "to_raw(&writes)", wrong: r#"to_raw(&crate::copy::without("$once", &writes))"# }],
     ),
     (
         Mistake::BegunMarkersAreNotReplicated,
-        &[Edit {
-            right: "to_raw(&self.output.writes)",
-            wrong: r#"to_raw(&crate::copy::without("\"begun\"", &self.output.writes))"#,
-        }],
+        &[Edit { right: "to_raw(&writes)", wrong: r#"to_raw(&crate::copy::without("\"begun\"", &writes))"# }],
     ),
     (Mistake::BootstrapIgnoresSilentFounders, &[Edit { right: "obstacles.is_empty()", wrong: "true" }]),
     (

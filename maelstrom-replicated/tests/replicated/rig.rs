@@ -117,6 +117,11 @@ impl Rig {
         self.running[name].engine.status().unwrap()
     }
 
+    #[allow(dead_code, reason = "only the test `mistakes` uses it")]
+    pub(crate) fn has_failed(&self, name: &str) -> bool {
+        matches!(self.running[name].engine.outcome(), Some(Err(_)))
+    }
+
     pub(crate) fn member<S: Node>(&self, name: &str) -> &Replicated<S> {
         self.running[name].engine.node().unwrap().downcast_ref().unwrap()
     }

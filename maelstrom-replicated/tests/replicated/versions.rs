@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use crate::{
     generated::cases,
     nodes::TINY,
-    rig::{Rig, THREE, keyed, pay},
+    rig::{FIVE, Rig, THREE, keyed, pay},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -179,6 +179,109 @@ fn a_simulated_upgrade_survives_kills() {
         .seeds(0..5)
         .run()
         .assert_valid();
+}
+
+/// Each start writes, so a test starts it twice after its conversion.
+#[derive(Debug, Default)]
+struct Fenced {
+    total: Durable<u64>,
+    epoch: Durable<u64>,
+}
+
+#[maelstrom::node(version = 1, durable(total, epoch))]
+impl Fenced {
+    #[loaded]
+    fn convert(&mut self, ctx: &Context<Self>) {
+        if ctx.stored_version() < 1 {
+            *self.total *= 100;
+        }
+        *self.epoch += 1;
+    }
+
+    #[rpc(reply(total))]
+    fn pay(&mut self, amount: u64) -> u64 {
+        *self.total += 100 * amount;
+        *self.total / 100
+    }
+}
+
+#[test]
+fn a_leader_applies_its_own_conversion() {
+    for names in [&THREE[..1], &THREE] {
+        let mut rig = Rig::new::<Euros>(names);
+        let mut total = rig.pay("n0", 5);
+
+        for name in names.iter().cycle().take(3 * names.len()) {
+            rig.start::<Fenced>(name, names);
+            rig.run(3_000);
+
+            total += 1;
+            assert_eq!(rig.pay("n0", 1), total);
+            rig.run(500);
+
+            if is_converted(&rig) {
+                let copies: Vec<_> = names.iter().map(|name| rig.member::<Fenced>(name).stored()).collect();
+                assert!(copies.iter().all(|copy| *copy == copies[0]));
+                assert!(copies[0].to_batch().to_string().contains("needs a program of version 1"));
+            }
+        }
+        assert!(is_converted(&rig));
+    }
+}
+
+#[test]
+fn the_waits_for_a_lost_old_leader_do_not_add_up() {
+    for (names, seed) in [(&THREE[..], 0), (&THREE, 1), (&FIVE, 2)] {
+        for restarted in 0..names.len() {
+            let mut rig = Rig::with_seed::<Euros>(names, seed);
+            rig.pay("n0", 1);
+
+            rig.deployment = json!({});
+            for name in &names[1..] {
+                rig.start::<Cents>(name, names);
+                rig.run(3_000);
+            }
+            assert!(rig.status("n0").starts_with("leader"));
+
+            rig.kill("n0");
+            for name in &names[1..=restarted] {
+                rig.start::<Cents>(name, names);
+            }
+
+            rig.run(13_000);
+            assert!(!is_converted(&rig), "{restarted} of {names:?}");
+            rig.run(6_000);
+            assert!(is_converted(&rig), "{restarted} of {names:?}");
+            assert_eq!(rig.pay("n1", 1), 2);
+        }
+    }
+}
+
+#[test]
+fn an_old_leader_counts_while_any_member_hears_it() {
+    for cut_off in ["n1", "n2"] {
+        let mut rig = Rig::new::<Euros>(&THREE);
+        rig.pay("n0", 1);
+
+        rig.deployment = json!({});
+        for name in ["n1", "n2"] {
+            rig.start::<Cents>(name, &THREE);
+            rig.run(3_000);
+        }
+
+        rig.holds = Box::new(move |message| {
+            let ends = [&message["src"], &message["dest"]];
+            ["n0", cut_off].iter().all(|name| ends.iter().any(|end| *end == name))
+        });
+        rig.run(17_000);
+
+        // The wait begins only now, also for the member that has not heard the leader for long.
+        rig.kill("n0");
+        rig.run(13_000);
+        assert!(!is_converted(&rig));
+        rig.run(6_000);
+        assert!(is_converted(&rig));
+    }
 }
 
 /// It forgets to ask for the stored version.

@@ -8,7 +8,8 @@
 //! No read uses a lease. Nor does any rule depend on [who leads](crate::succession), since a handover is an election.
 //!
 //! Each rule names the mistakes that `tests/mistakes` plants in it. The generated tests in `tests/replicated` check the rules together.
-//! Members also assert what the rules rely on, in tests and in production. The text of an assertion names its rule, and a failure stops the member.
+//! Members also assert what the rules rely on, in tests and in production. The text of an assertion names its rule or Raft, and a
+//! failure stops the member.
 //!
 //! # 1. The replica is the disk of one node
 //! An instance starts from the replica as it is at the instance's `Begin` entry. A batch counts only if it is the next batch of the
@@ -33,12 +34,12 @@
 //! - **Mistakes:** `RequestIsSentToNextInstance`, `RequestForAnotherInstanceRuns`, `CopyOfRequestRuns`.
 //!
 //! # 4. A retry with a key runs at most once
-//! The inner engine stores a key in the batch of its handler's first effect, so rule 1 covers keys too. A read stores no key, and can't
-//! have an effect.
+//! The inner engine stores a key in the batch of its handler's first effect, so rule 1 covers keys too. A read stores no key.
 //!
 //! - **Assumes** that each copy of a call arrives before its key expires. A key holds for two minutes of the leaders' running time, a client
 //!   retries for one minute, and no attempt may be under way for more than another minute. The client, the hosts and the members drop what
 //!   they have held for too long, but nothing measures the time within the network.
+//! - **Assumes** that a handler which only reads from its context does not write through a cell, a part or a callback in `&self`.
 //! - **Code:** `runtime/keys.rs` and `once/delays.rs` of `maelstrom`.
 //! - **Mistakes:** `KeysAreNotReplicated`, `BegunMarkersAreNotReplicated`.
 //!
@@ -96,7 +97,7 @@
 //!
 //! - **Assumes** that the leader still remembers an instance that the member knows. Otherwise a snapshot replaces the member's copy.
 //!   Only applied entries are compared, so a lost write that no remaining member has applied goes unnoticed.
-//! - **Code:** `stored/history.rs` of `maelstrom-admin`, `Member::compare_log` and `Member::check_install`.
+//! - **Code:** `stored/history.rs` of `maelstrom-admin`, `Member::compare_log`, `Member::check_install` and `Machine::install`.
 //! - **Mistakes:** `SealIsNotChecked`, `SnapshotReplacesAnyHistory`.
 //!
 //! # Liberties taken with openraft

@@ -46,8 +46,13 @@ fn only_reads(context: &Ident, tokens: TokenStream, is_log: bool) -> bool {
     })
 }
 
+/// Whether the tokens end with `log!` or `maelstrom::log!`.
 fn ends_with_log(tokens: &[TokenTree]) -> bool {
-    matches!(tokens, [.., TokenTree::Ident(name), bang] if name == "log" && is_punct(bang, '!'))
+    let [path @ .., TokenTree::Ident(name), bang] = tokens else { return false };
+    let is_of_other_module = matches!(path, [.., TokenTree::Ident(module), first, second]
+        if is_punct(first, ':') && is_punct(second, ':') && module != "maelstrom");
+
+    name == "log" && is_punct(bang, '!') && !is_of_other_module
 }
 
 fn begins_with_read(tokens: &[TokenTree]) -> bool {

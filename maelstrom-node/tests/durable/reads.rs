@@ -8,12 +8,32 @@ use serde_json::{Value, json};
 use crate::support::Machine;
 
 const READS: [&str; 5] = ["clock", "names", "logs", "looks_up", "ignores"];
-const OTHERS: [&str; 8] =
-    ["draws", "may_send", "may_store", "passes_on", "renames", "captures", "logs_effect", "writes_cell"];
+const OTHERS: [&str; 9] = [
+    "draws",
+    "may_send",
+    "may_store",
+    "passes_on",
+    "renames",
+    "captures",
+    "logs_effect",
+    "audits",
+    "writes_cell",
+];
 
 #[derive(Default)]
 struct Reader {
     count: RefCell<Durable<u64>>,
+}
+
+mod audit {
+    macro_rules! log {
+        ($ctx:expr, $is_suspect:expr) => {
+            if $is_suspect {
+                $ctx.storage().put("seen", &true)?;
+            }
+        };
+    }
+    pub(super) use log;
 }
 
 fn outcome(fails: bool) -> Result<()> {
@@ -100,6 +120,12 @@ impl Reader {
     #[rpc]
     fn logs_effect(&self, ctx: &Context<Self>, fails: bool) -> Result<()> {
         maelstrom::log!(ctx, "{}", same(ctx).id());
+        outcome(fails)
+    }
+
+    #[rpc]
+    fn audits(&self, ctx: &Context<Self>, fails: bool) -> Result<()> {
+        audit::log!(ctx, false);
         outcome(fails)
     }
 

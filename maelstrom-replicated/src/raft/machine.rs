@@ -50,14 +50,12 @@ impl Machine {
     fn install(&self, image: Image) -> Result<()> {
         match image {
             Image::Received { header, data } => {
-                assert!(
-                    self.replica.header().applied <= header.applied,
-                    "rule 7: a snapshot undoes no applied entry"
-                );
-                assert!(
-                    !self.replica.header().history().contradicts(&header.history()),
-                    "rule 9: a snapshot replaces no other history"
-                );
+                // The entries that were applied since the snapshot's arrival can be the first to differ.
+                if self.replica.contradicts(&header) {
+                    self.replica.mark_diverged()?;
+                }
+                self.replica.refuse_if_diverged()?;
+
                 self.replica.install(*header, data)
             }
             Image::Of(other) => {

@@ -153,7 +153,10 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
     (Mistake::SealIsNotChecked, &[Edit { right: "header.fits(&records, seal, own)", wrong: "true" }]),
     (
         Mistake::SnapshotReplacesAnyHistory,
-        &[Edit { right: "self.disk.contradicts(&install.header.history())", wrong: "false" }],
+        &[
+            Edit { right: "self.disk.contradicts(&install.header.history())", wrong: "false" },
+            Edit { right: "self.replica.contradicts(&header)", wrong: "false" },
+        ],
     ),
 ];
 

@@ -272,6 +272,11 @@ pub(crate) fn refuse_impl_trait(ty: &impl ToTokens, errors: &mut Errors) -> bool
     found.is_some()
 }
 
+/// Returns whether a type has the lifetime of this name.
+pub(crate) fn has_lifetime(ty: &impl ToTokens, name: &str) -> bool {
+    flatten(ty).windows(2).any(|pair| is(pair.first(), "'") && is(pair.last(), name))
+}
+
 /// Returns the first identifier or keyword in a type for which the condition holds.
 pub(crate) fn find_ident(ty: &impl ToTokens, condition: impl Fn(&Ident) -> bool) -> Option<Ident> {
     flatten(ty).into_iter().find_map(|token| match token {

@@ -150,6 +150,12 @@ pub mod protocol {
     };
 }
 
+pub mod payload {
+    pub use crate::protocol::payload::{
+        Returned, Unreadable, borrowed, detached, owned, refuse_field, refuse_flat,
+    };
+}
+
 pub mod durable {
     pub use crate::durable::generated::{
         DueEvent, DurableField, HasEvent, IndexedField, Listed, LoadedContext, LoadedHook,

@@ -44,9 +44,9 @@ pub(super) fn serialize(field: &Field, message: &Message, names: &Names, krate: 
     }
 }
 
-/// Generates the initializer of a field in its variant.
+/// Generates the value of a field in its variant.
 pub(super) fn deserialize(field: &Field, message: &Message, names: &Names, krate: &Path) -> TokenStream {
-    let Field { ident, wire, passing, options, .. } = field;
+    let Field { wire, passing, options, .. } = field;
     let incoming = &names.incoming;
     let ty = decoded_type(field);
     let default = default_function(field);
@@ -72,12 +72,10 @@ pub(super) fn deserialize(field: &Field, message: &Message, names: &Names, krate
 
     let value = quote!(#incoming.#read?);
     match passing {
-        Passing::Reference { .. } => quote!(#ident: #krate::MaybeBorrowed::Owned(#value),),
-        Passing::OptionalReference { .. } => quote!(#ident: #value.map(#krate::MaybeBorrowed::Owned),),
-        Passing::Str if options.deserialize_with.is_some() => {
-            quote!(#ident: ::std::borrow::Cow::Owned(#value),)
-        }
-        _ => quote!(#ident: #value,),
+        Passing::Reference { .. } => quote!(#krate::MaybeBorrowed::Owned(#value)),
+        Passing::OptionalReference { .. } => quote!(#value.map(#krate::MaybeBorrowed::Owned)),
+        Passing::Str if options.deserialize_with.is_some() => quote!(::std::borrow::Cow::Owned(#value)),
+        _ => value,
     }
 }
 

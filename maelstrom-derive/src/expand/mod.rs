@@ -5,6 +5,7 @@
 mod client;
 mod coverage;
 mod declared;
+mod deserialize;
 mod durable;
 mod events;
 mod fields;
@@ -70,6 +71,7 @@ pub(crate) fn block(
     if let Some(model) = model {
         let names = Names::new(&model, &item);
         tokens.extend(payload::expand(&model, &names));
+        tokens.extend(deserialize::expand(&model, &names));
         tokens.extend(events::expand(&model, &names));
         tokens.extend(durable::event_constructors(&model, &names));
         tokens.extend(client::expand(&model, &names));

@@ -1,13 +1,13 @@
 //! The payload enum, with a variant for each message type that the node receives or sends.
 //!
-//! `Deserialize` is generated only for a protocol's enum. A node's enum may have replies that borrow or that implement
-//! only `Serialize`. Existing programs may also have written that impl themselves.
+//! A protocol's enum always has `Deserialize`. A node's enum has it [only on request](super::deserialize), since existing programs may have
+//! written that impl themselves.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
-use syn::{Path, parse_quote};
+use syn::{Generics, Path, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or, fields, guards, relaxed_lints};
+use super::{Names, allow_lints, deserialize, doc, docs_or, fields, guards, relaxed_lints};
 use crate::{
     model::{Block, Callee, Cfg, Field, FieldType, Handler, Message, Model, OPTIONAL_FIELD},
     types,
@@ -110,7 +110,10 @@ pub(super) fn contents(message: &Message, flat: &Ident) -> TokenStream {
 fn deserialize_arm(handler: &Handler, names: &Names, krate: &Path) -> TokenStream {
     let Message { variant, wire, fields, .. } = &handler.message;
     let (cfg, wire) = (&handler.callee.cfg, wire.value());
-    let values = fields.iter().map(|field| fields::deserialize(field, &handler.message, names, krate));
+    let values = fields.iter().map(|field| {
+        let (ident, value) = (&field.ident, fields::deserialize(field, &handler.message, names, krate));
+        quote!(#ident: #value,)
+    });
     let fields = (!fields.is_empty()).then(|| quote!({ #(#values)* }));
     quote!(#cfg #wire => ::core::option::Option::Some(Self::#variant #fields),)
 }
@@ -118,6 +121,16 @@ fn deserialize_arm(handler: &Handler, names: &Names, krate: &Path) -> TokenStrea
 /// Returns whether the enum has the lifetime of the message.
 fn borrows(model: &Model) -> bool {
     model.handlers.iter().flat_map(Handler::messages).any(Message::borrows)
+}
+
+/// Returns the node's generics, with that lifetime if the enum has it.
+pub(super) fn generics(model: &Model) -> Generics {
+    let mut generics = model.generics.clone();
+
+    if borrows(model) {
+        generics.params.insert(0, parse_quote!('m));
+    }
+    generics
 }
 
 /// Returns the enum as a type argument, if the node has type parameters: rustc cannot infer them from a variant. (They
@@ -151,14 +164,16 @@ fn derives(model: &Model) -> Option<TokenStream> {
     let is_implemented = |name: &Ident| {
         name == "Debug" || name == "Serialize" || (name == "Deserialize" && model.block == Block::Protocol)
     };
-    let is_missing = |path: &&Path| !path.segments.last().is_some_and(|last| is_implemented(&last.ident));
+    let is_missing = |path: &&Path| {
+        !deserialize::is_serdes(path) && !path.segments.last().is_some_and(|last| is_implemented(&last.ident))
+    };
     let missing: Vec<&Path> = model.derives.iter().filter(is_missing).collect();
 
     (!missing.is_empty()).then(|| quote!(#[derive(#(#missing),*)]))
 }
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
-    let Model { krate, generics, name, .. } = model;
+    let Model { krate, name, .. } = model;
     let Names { payload, incoming, serializer, format, .. } = names;
     let (allow_lints, relaxed_lints) = (allow_lints(model), relaxed_lints(model));
     let variants = variants(model);
@@ -166,11 +181,8 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let serialize_arms = variants.iter().map(|variant| variant.serialize_arm(names, krate));
     let deserialize_arms = model.handlers.iter().map(|handler| deserialize_arm(handler, names, krate));
 
-    let (mut generics, mut lifetime) = (generics.clone(), quote!('_));
-    if borrows(model) {
-        lifetime = quote!('m);
-        generics.params.insert(0, parse_quote!('m));
-    }
+    let generics = generics(model);
+    let lifetime = if borrows(model) { quote!('m) } else { quote!('_) };
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
     let marker = needs_marker(model).then(|| {
         let types = generics.type_params().map(|ty| &ty.ident);

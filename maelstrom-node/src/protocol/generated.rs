@@ -2,12 +2,10 @@
 
 #![allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code uses it")]
 
-use std::collections::BTreeMap;
-
-use serde::{Deserialize, Deserializer, de};
+use serde::{Deserializer, de};
 
 pub use self::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node as ClientOf;
-use super::Protocol;
+use super::{Protocol, payload::text_of_body};
 pub use super::{
     dispatch::{Dispatch, FALLBACK, Request, Respond, fallback_runs},
     implementation::{check_complete, check_fallback, check_method},
@@ -21,7 +19,7 @@ use crate::{
     error::{Error, Result},
     node::Node,
     part::Messages,
-    wire::{FieldText, RawMessage, RawPayload},
+    wire::{RawMessage, RawPayload},
 };
 
 /// The part of a [`Protocol`] that users do not need.
@@ -83,9 +81,7 @@ pub fn flat_reply<T: de::DeserializeOwned>(payload: &RawPayload<'_>) -> Result<T
 }
 
 pub fn deserialize<'de, D: Deserializer<'de>, P>(deserializer: D, read: Read<P>) -> Result<P, D::Error> {
-    // Fields are read from their text, which a `Value` or a reader does not have.
-    let fields = BTreeMap::<String, FieldText>::deserialize(deserializer)?;
-    let body = serde_json::to_vec(&fields).map_err(de::Error::custom)?;
+    let body = text_of_body(deserializer)?;
 
     match read_body(&body, read) {
         Ok(Ok(payload)) => Ok(payload),

@@ -3,6 +3,7 @@
 mod dispatch;
 pub(crate) mod generated;
 mod implementation;
+pub(crate) mod payload;
 mod signature;
 
 use self::generated::Declares;

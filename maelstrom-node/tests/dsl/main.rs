@@ -2,6 +2,7 @@
 
 mod attributes;
 mod calls_to_many;
+mod deserialize;
 mod errors;
 mod extensions;
 mod field_options;

@@ -168,6 +168,7 @@ impl<N: Node> TestNode<N> {
     /// assert_eq!(total.unwrap(), 7);
     /// ```
     ///
+    /// While the client waits, the node gets the requests that it sends to itself. Its one-way messages stay in [`sent`](Self::sent).
     /// No other node answers meanwhile: test a handler that waits for one with [`start_request`](Self::start_request)
     /// and [`answer`](Self::answer), or in a simulated cluster.
     ///
@@ -185,7 +186,7 @@ impl<N: Node> TestNode<N> {
         result.expect("the client has ended")
     }
 
-    /// Sends a request from a client, and returns the payload of the reply.
+    /// Sends a request from a client, and returns the payload of the reply. Until then, the node gets the requests that it sends to itself.
     ///
     /// # Errors
     /// An error reply.

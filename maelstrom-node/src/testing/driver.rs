@@ -1,6 +1,6 @@
 //! What a [`TestNode`](super::TestNode) does, without the type of its node, so that it is compiled once.
 
-use std::{panic::resume_unwind, task::Poll, time::Duration};
+use std::{collections::BTreeSet, mem, panic::resume_unwind, task::Poll, time::Duration};
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -33,6 +33,7 @@ pub(super) struct TestDriver {
     disk: Snapshot,
     sent: Vec<Message<Value>>,
     replies: Vec<Message<Value>>,
+    own_calls: OwnCalls,
     logs: Vec<LogLine>,
     /// `None` if a failure makes the test panic.
     pub(super) failures: Option<Vec<Failure>>,
@@ -44,6 +45,15 @@ struct Caller {
     id: NodeId,
     /// The messages to it, as text: a [`Value`] would round large integers.
     inbox: Vec<String>,
+}
+
+/// The requests that the node has sent to itself during the present `request` or `run`.
+#[derive(Default)]
+struct OwnCalls {
+    /// Each with its text. They are also among the sent messages, so that a test can answer one that nothing has waited for.
+    undelivered: Vec<(u64, String)>,
+    unanswered: BTreeSet<u64>,
+    replies: Vec<String>,
 }
 
 impl TestDriver {
@@ -62,6 +72,7 @@ impl TestDriver {
             disk: Snapshot::default(),
             sent: Vec::new(),
             replies: Vec::new(),
+            own_calls: OwnCalls::default(),
             logs: Vec::new(),
             failures: None,
             caller: None,
@@ -102,6 +113,7 @@ impl TestDriver {
     /// Passes messages between that client and the node, and advances the time, until `poll` is ready.
     pub(super) fn run_caller(&mut self, mut engine: Engine<Participant>, poll: &mut dyn FnMut() -> Poll<()>) {
         let mut output = Output::default();
+        self.own_calls = OwnCalls::default();
 
         loop {
             let is_done = poll().is_ready();
@@ -114,8 +126,11 @@ impl TestDriver {
             if is_done {
                 return;
             }
-            let replies =
-                self.caller.as_mut().map(|caller| std::mem::take(&mut caller.inbox)).unwrap_or_default();
+            self.serve_own_calls(|driver| {
+                driver.caller.as_ref().is_some_and(|caller| caller.inbox.is_empty())
+            });
+
+            let replies = self.caller.as_mut().map(|caller| mem::take(&mut caller.inbox)).unwrap_or_default();
             if replies.is_empty() {
                 let deadlines = self.next_step(engine.deadline()).into_iter().chain(engine.deadline());
                 let next = deadlines.min().expect("a client waits for a reply or for a time");
@@ -129,7 +144,10 @@ impl TestDriver {
     }
 
     pub(super) fn request(&mut self, payload: impl Serialize) -> Result<Value> {
+        self.own_calls = OwnCalls::default();
         let request = self.start_request(CLIENT.into(), payload);
+
+        self.serve_own_calls(|driver| driver.position_of_reply(request).is_none());
         let reply = self.reply(request);
 
         if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
@@ -146,7 +164,7 @@ impl TestDriver {
     }
 
     pub(super) fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
-        let at = self.replies.iter().position(|reply| reply.body.in_reply_to == Some(request.0))?;
+        let at = self.position_of_reply(request)?;
         let payload = self.replies.remove(at).body.payload;
         Some(if payload["type"] == "error" {
             Err(serde_json::from_value(payload).expect("an error reply can be deserialized"))
@@ -189,22 +207,50 @@ impl TestDriver {
 
     pub(super) fn take_sent(&mut self) -> Vec<Message<Value>> {
         self.collect_output();
-        std::mem::take(&mut self.sent)
+        self.own_calls.undelivered.clear();
+        mem::take(&mut self.sent)
     }
 
     pub(super) fn take_writes(&mut self) -> Batch {
         self.collect_output();
-        std::mem::take(&mut self.writes)
+        mem::take(&mut self.writes)
     }
 
     pub(super) fn take_logs(&mut self) -> Vec<String> {
         self.collect_output();
-        std::mem::take(&mut self.logs).into_iter().map(|line| line.text).collect()
+        mem::take(&mut self.logs).into_iter().map(|line| line.text).collect()
     }
 
     pub(super) fn deliver(&mut self, src: NodeId, msg_id: Option<u64>, payload: impl Serialize) {
         let dest = self.engine.id().cloned().unwrap_or_else(|| NodeId::from("n1"));
         self.deliver_message(&Message { src, dest, body: Body { msg_id, in_reply_to: None, payload } });
+    }
+
+    fn position_of_reply(&self, request: RequestId) -> Option<usize> {
+        self.replies.iter().position(|reply| reply.body.in_reply_to == Some(request.0))
+    }
+
+    /// Delivers the node's requests to itself, and their replies, for as long as a client waits.
+    fn serve_own_calls(&mut self, is_waiting: impl Fn(&Self) -> bool) {
+        for _ in 0..MAX_STEPS_AT_ONE_TIME {
+            if !is_waiting(self) {
+                return;
+            }
+
+            let mut lines = mem::take(&mut self.own_calls.replies);
+            for (msg_id, line) in mem::take(&mut self.own_calls.undelivered) {
+                self.sent
+                    .retain(|message| message.body.msg_id != Some(msg_id) || message.dest != message.src);
+                self.own_calls.unanswered.insert(msg_id);
+                lines.push(line);
+            }
+
+            if lines.is_empty() {
+                return;
+            }
+            lines.iter().for_each(|line| self.receive_line(line.as_bytes()));
+        }
+        panic!("livelock at {:?}: the node keeps calling itself", self.now());
     }
 
     fn now(&self) -> Duration {
@@ -250,6 +296,17 @@ impl TestDriver {
             }
 
             let message: Message<Value> = serde_json::from_str(line).expect("the engine writes messages");
+            if message.dest == message.src {
+                match (message.body.msg_id, message.body.in_reply_to) {
+                    (_, Some(call)) if self.own_calls.unanswered.remove(&call) => {
+                        self.own_calls.replies.push(line.to_owned());
+                        continue;
+                    }
+                    (Some(call), None) => self.own_calls.undelivered.push((call, line.to_owned())),
+                    _ => {}
+                }
+            }
+
             let is_reply = message.body.in_reply_to.is_some_and(|id| id < self.next_msg_id);
             if is_reply { self.replies.push(message) } else { self.sent.push(message) }
         }

@@ -10,6 +10,7 @@ mod invariants;
 mod optional_references;
 mod ordinary_rust;
 mod overrides;
+mod own_calls;
 mod payloads;
 mod peers_only;
 mod protocols;

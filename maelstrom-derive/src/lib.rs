@@ -59,6 +59,12 @@ pub fn merge(item: TokenStream) -> TokenStream {
     with_errors(merge::derive(item.into()))
 }
 
+/// Always an error, which names the attribute [`node`](macro@node).
+#[proc_macro_derive(Node)]
+pub fn derive_node(_: TokenStream) -> TokenStream {
+    stray::derive_node().to_compile_error().into()
+}
+
 /// Defines each annotation as a macro, which rustc expands only if no block has removed it.
 macro_rules! stray_annotations {
     ($($name:ident),+) => {$(

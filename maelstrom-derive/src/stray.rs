@@ -1,4 +1,4 @@
-//! An annotation that no block has removed, so that rustc expands it as a macro.
+//! An annotation that no block has removed, so that rustc expands it as a macro, and other misplaced macros.
 
 use proc_macro2::{Span, TokenStream};
 
@@ -15,4 +15,10 @@ pub(crate) fn annotation(name: &str, item: TokenStream) -> (TokenStream, Vec<syn
     );
 
     (item, vec![syn::Error::new(Span::call_site(), message)])
+}
+
+/// Returns the error for `#[derive(Node)]`, which people expect of a trait.
+pub(crate) fn derive_node() -> syn::Error {
+    let message = "`Node` can't be derived: remove this, and put `#[maelstrom::node]` on the `impl` block with the handlers";
+    syn::Error::new(Span::call_site(), message)
 }

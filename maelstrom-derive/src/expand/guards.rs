@@ -5,7 +5,7 @@ use quote::{quote, quote_spanned};
 use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
 use super::{Names, allow_lints, parts, relocated};
-use crate::model::{Block, Model, PartKind};
+use crate::model::{Block, Handler, Model, PartKind, RelaxedLints};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
@@ -15,12 +15,51 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         Block::Protocol => TokenStream::new(),
     };
 
+    let handlers_of_replies = model.handlers.iter().filter_map(|handler| handler_of_reply(handler, model));
+
     quote! {
         #[allow(unused_imports, clippy::wildcard_imports)]
         use #krate::__private::stray_annotations::*;
 
         #of_block
+        #(#handlers_of_replies)*
     }
+}
+
+/// Generates a warning for a handler whose message is the reply of another handler. It is only a warning, since a peer can also send that
+/// type without `in_reply_to`.
+fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
+    let kind = handler.message.wire.value();
+    let has_it_as_reply = |other: &&Handler| {
+        other.callee.method != handler.callee.method
+            && !other.callee.excludes(&handler.callee)
+            && other.reply.as_ref().is_some_and(|reply| reply.wire.value() == kind)
+    };
+    let request = &model.handlers.iter().find(has_it_as_reply)?.callee.method;
+
+    let RelaxedLints { of_block, of_handlers } = &model.relaxed_lints;
+    if of_block.iter().chain(of_handlers).any(|lint| lint.is_ident("dead_code") || lint.is_ident("unused")) {
+        return None;
+    }
+
+    let reason = format!(
+        "`{kind}` is the reply to `{request}`, and a reply goes to its call, never to a handler: await `ctx.peer(…).{request}(…)`, and \
+         remove this handler. If peers send `{kind}` as a message of its own, add `#[allow(dead_code)]` to the handler"
+    );
+
+    // rustc shows no lint at the tokens of a macro.
+    let span = handler.callee.method.span();
+    let name = Ident::new("REPLIES_NEVER_REACH_THIS_HANDLER", span);
+    let constant = quote_spanned!(span=> const #name: () = (););
+    let cfg = &handler.callee.cfg;
+
+    // With the first attribute, a crate that denies warnings still compiles.
+    Some(quote! {
+        #cfg
+        #[warn(warnings)]
+        #[warn(dead_code, reason = #reason)]
+        const _: () = { #constant };
+    })
 }
 
 /// Generates the argument for `&Context`, which does not compile if that path leads to another type.

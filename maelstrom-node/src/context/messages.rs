@@ -12,6 +12,7 @@ use crate::{
     error::Error,
     node::Node,
     protocol::Protocol,
+    runtime::hints::Hint,
     wire::{NodeId, WithoutIds, write_json},
 };
 
@@ -132,8 +133,10 @@ impl<N: Node> Context<N> {
     /// Replies to the message being handled, with any payload. This is for `#[fallback]` handlers and for [`Node`]s
     /// without the macro: other handlers return their reply.
     ///
-    /// Nothing happens if no reply is expected. A second reply is dropped and logged.
+    /// Nothing happens if the message expects no reply. A second reply is dropped and logged. So is a reply in a task, a timer or an
+    /// event, whose context has no request: use [`reply_later`](Self::reply_later) for that.
     pub fn reply<T: Serialize + ?Sized>(&self, payload: &T) {
+        self.require_message();
         self.send_reply(&WithoutIds { payload, in_reply_to: self.any.request.get() });
     }
 
@@ -173,14 +176,42 @@ impl<N: Node> Context<N> {
     }
 
     /// Replies to the message being handled when `later` is completed. `payload` makes the reply's payload from the
-    /// value.
+    /// value. This is how a `#[fallback]` replies from a task:
+    ///
+    /// ```
+    /// # use maelstrom::{Context, RawMessage, testing::Value};
+    /// # #[derive(Default)]
+    /// # struct Proxy;
+    /// #[maelstrom::node]
+    /// impl Proxy {
+    ///     #[fallback]
+    ///     fn forward(&mut self, ctx: &Context<Self>, message: &RawMessage<'_>) {
+    ///         let call = ctx.rpc::<Value, _>("lin-kv", &message.body.payload);
+    ///         let (reply, later) = ctx.later();
+    ///         ctx.reply_later(later, |payload| payload);
+    ///
+    ///         ctx.spawn(async move |_, _| {
+    ///             reply.complete(call.await);
+    ///             Ok(())
+    ///         });
+    ///     }
+    /// }
+    /// ```
     pub fn reply_later<T, P>(&self, later: Later<T>, payload: impl FnOnce(T) -> P + 'static)
     where
         T: 'static,
         P: Serialize,
     {
+        self.require_message();
+
         let in_reply_to = self.any.request.get();
         self.try_reply_later(later, move |value| Ok(WithoutIds { payload: payload(value), in_reply_to }));
+    }
+
+    fn require_message(&self) {
+        if !self.any.is_of_message {
+            self.runtime().hint(&Hint::ReplyWithoutRequest);
+        }
     }
 
     /// Like [`reply_later`](Self::reply_later), for a value that may be an error.

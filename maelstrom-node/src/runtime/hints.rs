@@ -28,6 +28,8 @@ pub(crate) struct Hints {
 pub(crate) enum Hint {
     UnsentCall { kind: SmolStr },
     RequestToMessage { kind: &'static str },
+    ReplyWithoutRequest,
+    HandlerOfReply { kind: SmolStr },
     UnlistedGossip { owner: &'static str, state: &'static str },
     BrokenByLoaded { invariant: String },
 }
@@ -66,6 +68,15 @@ impl fmt::Display for Hint {
             Self::RequestToMessage { kind } => write!(
                 f,
                 "a request gets no reply: `{kind}` has a `msg_id`, but its handler is a one-way `#[message]`. To reply, use `#[rpc]`"
+            ),
+            Self::ReplyWithoutRequest => f.write_str(
+                "a reply was dropped: `ctx.reply` has no request in a task, a timer or an event. In the handler, pass the `Later` of \
+                 `ctx.later()` to `ctx.reply_later`, and complete its `Reply` in the task",
+            ),
+            Self::HandlerOfReply { kind } => write!(
+                f,
+                "a reply does not reach a handler: `{kind}` has a handler, but a reply goes only to its call. Await that call, and remove \
+                 the handler"
             ),
             Self::UnlistedGossip { owner, state } => write!(
                 f,

@@ -57,6 +57,27 @@ impl Learner {
         call.await
     }
 
+    #[rpc]
+    fn reply_in(ctx: &Context<Self>, place: &str) {
+        if place == "event" {
+            ctx.after(Duration::ZERO, LearnerEvent::Wake);
+            return;
+        }
+
+        ctx.spawn(async |_, ctx| {
+            ctx.reply(&json!({"type": "late"}));
+            Ok(())
+        });
+    }
+
+    #[event]
+    fn wake(ctx: &Context<Self>) {
+        ctx.reply_later(ctx.later::<Value>().1, |payload| payload);
+    }
+
+    #[message]
+    fn read_ok() {}
+
     #[message]
     fn note() {}
 
@@ -126,6 +147,30 @@ fn a_request_to_a_one_way_handler_is_named_once() {
         assert_eq!(logs.len(), 1, "{kind}: {logs:?}");
         assert!(logs[0].starts_with(&format!("a request gets no reply: `{kind}` ")), "{logs:?}");
     }
+}
+
+#[test]
+fn a_reply_without_a_request_is_named_once() {
+    for place in ["task", "event"] {
+        let logs = logged("c1", &json!({"type": "reply_in", "place": place, "msg_id": 2}));
+
+        assert_eq!(logs.len(), 1, "{place}: {logs:?}");
+        assert!(logs[0].starts_with("a reply was dropped: ") && logs[0].contains("reply_later"), "{logs:?}");
+    }
+    assert_eq!(logged("c1", &json!({"type": "answer"})), [""; 0]);
+}
+
+#[test]
+fn a_handler_for_a_reply_is_named_once() {
+    for kind in ["read_ok", "ring"] {
+        let logs = logged("lin-kv", &json!({"type": kind, "in_reply_to": 2}));
+
+        assert_eq!(logs.len(), 1, "{kind}: {logs:?}");
+        assert!(logs[0].starts_with(&format!("a reply does not reach a handler: `{kind}` ")), "{logs:?}");
+    }
+
+    assert_eq!(logged("n2", &json!({"type": "share_ok", "in_reply_to": 2})), [""; 0]);
+    assert_eq!(logged("n2", &json!({"type": "read_ok"})), [""; 0]);
 }
 
 #[test]

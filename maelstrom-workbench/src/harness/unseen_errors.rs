@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// How the runtime's log lines about such errors begin.
-const BEGINNINGS: [&str; 14] = [
+const BEGINNINGS: [&str; 16] = [
     "failed while handling ",
     "a spawned task failed: ",
     "could not send a request to ",
@@ -26,6 +26,8 @@ const BEGINNINGS: [&str; 14] = [
     "a detached call to ",
     "a call was never sent: ",
     "a request gets no reply: ",
+    "a reply was dropped: ",
+    "a reply does not reach a handler: ",
     "a field never gossips: ",
     "a part never starts: ",
     "a durable value is not stored: ",

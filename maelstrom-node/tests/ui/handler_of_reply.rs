@@ -1,0 +1,21 @@
+// The warning must not become an error.
+#![deny(warnings)]
+
+#[derive(Default)]
+struct Peer;
+
+#[maelstrom::node]
+impl Peer {
+    #[rpc]
+    fn update(&self) {}
+
+    #[message]
+    fn update_ok(&mut self) {}
+}
+
+// Only a failing build shows its warnings here, and this lint comes as late as the warning.
+fn unused() {}
+
+fn main() {
+    let _ = maelstrom::run::<Peer>();
+}

@@ -373,6 +373,9 @@ simulation().schedule(schedule).run().assert_valid();
 
     /// Sets the maximum number of delivered messages, after which a run ends as invalid. The default is ten million.
     ///
+    /// A run also ends if a message keeps causing copies of itself while 200,000 messages are in flight. A higher limit raises that
+    /// number in proportion, and a lower one replaces this check.
+    ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);
 assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 delivered\"));
@@ -476,7 +479,7 @@ Simulation::<Replica>::new(Broadcast)
         self
     }
 
-    /// Accepts runs whose verdict would be different in Maelstrom because of this quirk.
+    /// Accepts runs whose verdict would be different in Maelstrom because of this quirk, and silences its warning.
     #[must_use]
     pub fn allow(mut self, quirk: Quirk) -> Self {
         self.test.allowed.insert(quirk);

@@ -168,6 +168,15 @@ impl Cluster<'_> {
             self.tell_strategy(event);
         }
 
+        let in_flight = self.network().in_flight;
+        if let Some(kind) = self.transport.storm.watch(&message, in_flight, self.config.limits.messages) {
+            let reason = format!(
+                "`{kind}` multiplies, because its handler passes on a message that the node has handled before (remember what it \
+                 has seen, and pass on only what is new)"
+            );
+            self.end_at_limit(Limit::Messages, &reason);
+        }
+
         let limit = self.config.limits.bytes;
         if self.network().bytes_in_flight + self.recording.journal_bytes > limit {
             self.end_at_limit(

@@ -67,7 +67,7 @@ const MAX_STATES: usize = 5_000;
 const MAX_FAILURES: usize = 10_000;
 /// The maximum length of a failure's text, in characters.
 const MAX_FAILURE_CHARS: usize = 4_000;
-/// The maximum number of steps at the same virtual time. Only a livelock has more.
+/// The maximum number of steps at the same virtual time, apart from deliveries. Only a livelock has more.
 const MAX_STEPS_AT_ONCE: u32 = 100_000;
 
 pub(crate) type Starter<'h> = Box<dyn FnMut(NodeStart) -> io::Result<Box<dyn SimulatedNode>> + 'h>;
@@ -257,7 +257,9 @@ impl<'h> SimulatedHost<'h> {
                 self.restore_upkeep();
                 continue;
             }
-            steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
+            // A link that keeps its order delivers a whole burst at one time, and messages have limits of their own.
+            let is_delivery = self.cluster.network().deadline().is_some_and(|due| due <= next);
+            steps_at_once = if next > self.now { 0 } else { steps_at_once + u32::from(!is_delivery) };
             if next > self.now {
                 self.now = next;
                 self.cluster.recording.now = next;

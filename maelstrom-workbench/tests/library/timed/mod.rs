@@ -12,6 +12,7 @@ mod ordered_links;
 mod silence;
 mod simulation;
 mod stalls;
+mod storms;
 mod time_jumps;
 mod unfit_models;
 mod unknown_seeds;

@@ -1,13 +1,14 @@
 //! The way of a message: its id, the network that carries it, and the services that answer it.
 //!
-//! `volume.rs` limits how much of what nodes send stays in memory.
+//! `volume.rs` limits how much of what nodes send stays in memory, and `storm.rs` notices a message that multiplies.
 
+mod storm;
 mod volume;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) use self::volume::MAX_KEPT_BYTES;
-use self::volume::Volume;
+use self::{storm::StormWatch, volume::Volume};
 use super::{recording::Recording, shown_name};
 #[cfg(all(unix, feature = "programs"))]
 use crate::harness::service::lasting::{Entry, restored};
@@ -42,6 +43,7 @@ pub(crate) struct Transport {
     /// In a live cluster, the requests to services that the host has yet to store, each with its service and its answer.
     served: Option<Vec<(Value, &'static str, Answer)>>,
     pub(super) volume: Volume,
+    pub(super) storm: StormWatch,
     /// The names of the nodes as JSON.
     quoted_names: Vec<String>,
     /// A buffer that is reused for writing messages.
@@ -76,6 +78,7 @@ impl Transport {
             inboxes: may_copy.then(Inboxes::default),
             served: None,
             volume: Volume::default(),
+            storm: StormWatch::default(),
             quoted_names: config.nodes.iter().map(|name| Value::from(name.as_str()).to_string()).collect(),
             line_buffer: String::new(),
         }

@@ -1,0 +1,114 @@
+//! A message that multiplies ends its run early, and much traffic of a correct node does not.
+
+use std::collections::BTreeSet;
+
+use maelstrom::{Context, NodeId};
+use maelstrom_workbench::{Simulation, checker::Verdict};
+use test_support::time::secs;
+
+/// More than the number of messages in flight at which a storm ends.
+const BURST: u64 = 230_000;
+
+#[derive(Clone, Copy, Debug)]
+enum Habit {
+    ForwardsAll,
+    CallsAll,
+    ForwardsAfterReply,
+    ForwardsOnce,
+    ForwardsUntilExpiry,
+    RepeatsOneMessage,
+}
+
+#[derive(Debug)]
+struct Gossiper {
+    habit: Habit,
+    seen: BTreeSet<u64>,
+}
+
+#[maelstrom::node]
+impl Gossiper {
+    #[init]
+    fn new(habit: Habit) -> Self {
+        Self { habit, seen: BTreeSet::new() }
+    }
+
+    #[rpc]
+    fn begin(&mut self, ctx: &Context<Self>) {
+        match self.habit {
+            Habit::ForwardsOnce => (0..BURST / 12).for_each(|value| self.rumor(ctx, value)),
+            Habit::ForwardsUntilExpiry => (0..4).for_each(|_| self.rumor(ctx, 8)),
+            Habit::RepeatsOneMessage => (0..BURST).for_each(|_| ctx.peer("n1").rumor(0)),
+            _ => self.rumor(ctx, 0),
+        }
+    }
+
+    #[message]
+    fn rumor(&mut self, ctx: &Context<Self>, value: u64) {
+        let others = ctx.peers(ctx.others());
+
+        match self.habit {
+            Habit::ForwardsAll => others.rumor(value),
+            Habit::CallsAll => ctx.others().for_each(|node| call(ctx, node, value)),
+            Habit::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
+            Habit::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
+            Habit::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
+            _ => {}
+        }
+    }
+
+    #[message]
+    fn heard(ctx: &Context<Self>, value: u64) {
+        ctx.peers(ctx.others()).rumor(value);
+    }
+
+    #[rpc]
+    fn tell(&mut self, ctx: &Context<Self>, value: u64) {
+        self.rumor(ctx, value);
+    }
+}
+
+fn call(ctx: &Context<Gossiper>, node: &NodeId, value: u64) {
+    maelstrom::send_detached(ctx.peer(node).tell(value));
+}
+
+fn explanations(habit: Habit) -> (Verdict, String) {
+    let run = Simulation::<Gossiper>::without_model()
+        .config(move |_| habit)
+        .nodes(5)
+        .time_limit(secs(5))
+        .scenario(async |cluster| {
+            cluster.client("n0").begin().retries(2).await?;
+            cluster.sleep(secs(1)).await;
+            Ok(())
+        })
+        .run_seed(0);
+
+    (run.verdict(), run.explanations().join("\n"))
+}
+
+#[test]
+fn a_message_that_multiplies_is_named() {
+    let cases = [
+        (Habit::ForwardsAll, &["rumor"][..]),
+        (Habit::CallsAll, &["tell"]),
+        (Habit::ForwardsAfterReply, &["rumor", "heard"]),
+    ];
+
+    for (habit, kinds) in cases {
+        let (verdict, text) = explanations(habit);
+
+        assert_eq!(verdict, Verdict::Invalid, "{habit:?}");
+        assert!(
+            kinds.iter().any(|kind| text.starts_with(&format!("`{kind}` multiplies"))),
+            "{habit:?}: {text}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_much_traffic_that_ends_is_no_storm() {
+    for habit in [Habit::ForwardsOnce, Habit::ForwardsUntilExpiry, Habit::RepeatsOneMessage] {
+        assert_eq!(explanations(habit), (Verdict::Valid, String::new()), "{habit:?}");
+    }
+}

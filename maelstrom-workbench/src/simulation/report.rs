@@ -42,6 +42,10 @@ const EFFORT_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::BRIEF }
 /// The effort for shrinking then. What takes a search to find is harder to keep.
 const SHRINKING_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::THOROUGH };
 
+/// The quirks that change only what may happen. A stale read of a service is legal here too, and the gap after a refused commit
+/// shows only if that client polls again. Each other quirk surely changes an answer, a verdict or the end of its run.
+const UNSURE_QUIRKS: [Quirk; 3] = [Quirk::SeqKvGoesBack, Quirk::LwwKvNeverConverges, Quirk::RefusedCommits];
+
 /// Of several failures, a test shows the one with the lowest rank.
 pub(super) type FailureRank = (Reverse<Verdict>, u64);
 
@@ -177,7 +181,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         diagnosis::shrink(&self.test.first_run(run, transcript)).map(Shrunk::from)
     }
 
-    /// Fails the test unless every run is valid, and would be so under Maelstrom, too.
+    /// Fails the test unless every run is valid, and none surely depends on a [`Quirk`] of Maelstrom. A quirk that only may matter gives a warning.
     ///
     /// # Panics
     /// If not, with the seed, the steps of a smaller run that fails in the same way, the reasons, how to reproduce the run, and
@@ -254,14 +258,32 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
                 "\"{name}\" sometimes has to hold, but did not in any of {runs} runs: add seeds, faults or operations{errors}"
             );
         }
+        self.assert_valid_in_maelstrom(&valid);
+    }
+
+    /// Fails if a run surely depends on a quirk of Maelstrom, and warns once of each quirk on which a run may depend.
+    #[track_caller]
+    fn assert_valid_in_maelstrom(&self, valid: &[&Run]) {
+        let mut warned = Vec::new();
+
         for run in valid {
-            if let Some(difference) = self.unaccepted_difference(run) {
-                panic!(
-                    "seed {} of the {} test is valid here, but Maelstrom would {difference}; `.allow(Quirk::{:?})` accepts that",
+            for difference in self.unaccepted_differences(run) {
+                let quirk = difference.quirk;
+                assert!(
+                    UNSURE_QUIRKS.contains(&quirk),
+                    "seed {} of the {} test is valid here, but Maelstrom would {difference}; `.allow(Quirk::{quirk:?})` accepts that",
                     run.seed,
-                    self.workload(),
-                    difference.quirk
+                    self.workload()
                 );
+
+                if !warned.contains(&quirk) {
+                    warned.push(quirk);
+                    let warning = format!(
+                        "Maelstrom would {difference}; `.maelstrom_compat()` tests whether that matters, and \
+                         `.allow(Quirk::{quirk:?})` silences this"
+                    );
+                    warn_visibly(&format!("with seed {}", run.seed), &warning);
+                }
             }
         }
     }
@@ -279,10 +301,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     }
 
     /// Returns what Maelstrom would have held against a valid run.
-    fn unaccepted_difference(&self, run: &Run) -> Option<Difference> {
+    fn unaccepted_differences(&self, run: &Run) -> Vec<Difference> {
         let schedule = run.schedule.clone().into();
         if !self.test.could_run_in_maelstrom(&schedule) {
-            return None;
+            return Vec::new();
         }
 
         let stricter = run.check_results.iter().flat_map(|(_, check_result)| {
@@ -294,8 +316,8 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         // Its network differs in every run with latency, and a test that it can't run says nothing about a node.
         let unrelated = [Quirk::OneMessageAtATime, Quirk::GroupsOfClients, Quirk::KeysOfManyNodes];
         let during = run.maelstrom_would.iter().filter(|difference| !unrelated.contains(&difference.quirk));
-        let mut differences = stricter.map(Difference::from).chain(during.cloned());
-        differences.find(|difference| !self.test.allowed.contains(&difference.quirk))
+        let differences = stricter.map(Difference::from).chain(during.cloned());
+        differences.filter(|difference| !self.test.allowed.contains(&difference.quirk)).collect()
     }
 
     /// Returns the message of a failing assertion.

@@ -48,7 +48,7 @@ fn correct_logs_are_valid() {
 #[test]
 fn a_refused_commit_skips_messages_only_in_maelstrom() {
     let test = simulation(Mistake::RefusesCommits).seeds(0..4);
-    test.clone().allow(Quirk::RefusedCommits).run().assert_valid();
+    test.clone().run().assert_valid();
     assert!(test.run_seed(0).differences().iter().any(|it| it.quirk == Quirk::RefusedCommits));
 
     let compat = test.maelstrom_compat().run();

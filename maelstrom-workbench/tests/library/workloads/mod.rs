@@ -3,6 +3,7 @@
 mod kafka;
 pub(crate) mod kafka_nodes;
 mod lazy_nodes;
+mod quirks;
 mod service_models;
 mod services;
 mod topologies;

@@ -272,7 +272,9 @@ impl Exploration {
 
     fn write_counterexample(&self, f: &mut fmt::Formatter<'_>, failure: &FailingOrder) -> fmt::Result {
         let (header, steps) = failure.steps.split_at(failure.header);
-        let length = count(steps.len(), "step");
+        let is_all_recovery = steps.is_empty() && !failure.recovery.is_empty();
+        let length =
+            if is_all_recovery { "the recovery's steps".to_owned() } else { count(steps.len(), "step") };
         let shortest = if failure.is_shortest { ", and in no shorter one" } else { "" };
         writeln!(f, "the {} test fails in this order of {length}{shortest}:", self.name)?;
 

@@ -10,6 +10,7 @@ mod merging;
 mod ordered_traces;
 mod own_workload;
 mod pending_events;
+mod recoveries;
 mod reductions;
 mod released_traces;
 mod restart_orders;

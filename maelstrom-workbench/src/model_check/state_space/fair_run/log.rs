@@ -2,6 +2,9 @@
 //!
 //! Most of them are heartbeats. A step *matters* if it fails, concerns a client or changes what a node shows, and so do the
 //! timer and the messages that led to such a step.
+//!
+//! The steps that follow from the trace's own messages end by themselves, and are part of the order that fails, so nearly all of them are
+//! listed. Timers can cause steps without end, so only the most telling of their steps are.
 
 use std::{collections::BTreeSet, iter, time::Duration};
 
@@ -18,7 +21,8 @@ use crate::{
     },
 };
 
-const MAX_LISTED_STEPS: usize = 12;
+const MAX_LISTED_STEPS: usize = 24;
+const MAX_STEPS_WITHOUT_TIMER: usize = 200;
 const MAX_CHARS_PER_STEP: usize = 300;
 
 #[derive(Default)]
@@ -42,6 +46,8 @@ struct LoggedStep {
     replies: Vec<MessageId>,
     /// The position of the step that has sent its message.
     cause: Option<usize>,
+    /// Whether it is the step of a timer, or one of its causes is.
+    follows_timer: bool,
     has_changed_state: bool,
 }
 
@@ -69,7 +75,11 @@ impl RecoveryLog {
         }
 
         listed.truncate(MAX_LISTED_STEPS);
+        let without_timer = relevant.iter().filter(|step| !self.steps[**step].follows_timer);
+        listed.extend(without_timer.take(MAX_STEPS_WITHOUT_TIMER));
+
         listed.sort_unstable();
+        listed.dedup();
 
         let mut lines: Vec<String> =
             listed.iter().flat_map(|step| self.steps[*step].describe(messages)).collect();
@@ -130,6 +140,7 @@ impl FairRun<'_> {
         let sent = &space.network.last_sent;
         let replies = space.local_replies(sent).collect();
         let cause = action.message().and_then(|message| log.senders.get(&message).copied());
+        let follows_timer = cause.map_or(action.message().is_none(), |cause| log.steps[cause].follows_timer);
 
         let position = log.steps.len();
         log.steps.push(LoggedStep {
@@ -139,6 +150,7 @@ impl FairRun<'_> {
             fired,
             replies,
             cause,
+            follows_timer,
             has_changed_state,
         });
         log.senders.extend(sent.iter().map(|message| (*message, position)));

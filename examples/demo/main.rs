@@ -6,14 +6,18 @@
 mod cases;
 
 use std::{
-    collections::BTreeMap,
     env,
     error::Error,
-    ffi::OsStr,
     fs,
     io::{self, BufRead as _, BufReader, ErrorKind, Write as _},
+    num::NonZeroUsize,
     path::{Path, PathBuf},
     process::{Command, ExitCode, Stdio},
+    sync::{
+        OnceLock,
+        atomic::{AtomicUsize, Ordering},
+    },
+    thread,
     time::Instant,
 };
 
@@ -21,6 +25,23 @@ use serde_json::Value;
 
 /// An example, and the arguments of the workbench that test it.
 type Case = (String, String);
+
+/// A case on its way through the build and the test. Threads wait for its fields.
+struct Job {
+    case: Case,
+    /// `None` if it could not be built.
+    program: OnceLock<Option<PathBuf>>,
+    outcome: OnceLock<Result<Outcome, String>>,
+}
+
+struct Outcome {
+    has_passed: bool,
+    /// The line with the result, and all of the output if the test has failed.
+    text: String,
+}
+
+/// This challenge compares its figures with the stored run of the case before it.
+const COMPARES_WITH_PREVIOUS: &str = "challenge 5c ";
 
 /// As in shells, the status of a program that `SIGPIPE` has ended.
 const CLOSED_PIPE: u8 = 128 + 13;
@@ -51,13 +72,82 @@ fn demo() -> Result<ExitCode, Box<dyn Error>> {
         }
         cases
     };
-    let mut failures = 0;
-    build(&cases, |program, (example, args)| {
-        failures += usize::from(!run(workbench, options, program, example, args)?);
-        Ok(())
-    })?;
-    writeln!(io::stdout(), "\n{} of {} passed", cases.len() - failures, cases.len())?;
+
+    // Runs in real time would disturb each other.
+    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    let workers = if examples == "processes" { 1 } else { cores };
+
+    let job = |case| Job { case, program: OnceLock::new(), outcome: OnceLock::new() };
+    let jobs: Vec<Job> = cases.into_iter().map(job).collect();
+    let failures = test_all(&jobs, workers, &|program, case| run(workbench, options, program, case))?;
+
+    writeln!(io::stdout(), "\n{} of {} passed", jobs.len() - failures, jobs.len())?;
     Ok(ExitCode::from(u8::from(failures > 0)))
+}
+
+/// Builds and tests the jobs side by side, and prints their outcomes in order. Returns the number of failures.
+fn test_all(
+    jobs: &[Job],
+    workers: usize,
+    test: &(dyn Fn(&Path, &Case) -> io::Result<Outcome> + Sync),
+) -> Result<usize, Box<dyn Error>> {
+    writeln!(
+        io::stderr(),
+        "Building and testing {} examples, {workers} at a time. The first build takes minutes.",
+        jobs.len()
+    )?;
+    let next = AtomicUsize::new(0);
+
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            if let Err(error) = build(jobs) {
+                eprintln!("cargo has failed: {error}");
+            }
+            for job in jobs {
+                job.program.get_or_init(|| None);
+            }
+        });
+        for _ in 0..workers {
+            scope.spawn(|| work(jobs, &next, test));
+        }
+
+        let failures = print_outcomes(jobs);
+
+        // After an error, no further test begins.
+        next.store(jobs.len(), Ordering::Relaxed);
+        failures
+    })
+}
+
+/// Takes one job after the other. They are taken in order, so the job before each is under way.
+fn work(jobs: &[Job], next: &AtomicUsize, test: &dyn Fn(&Path, &Case) -> io::Result<Outcome>) {
+    loop {
+        let index = next.fetch_add(1, Ordering::Relaxed);
+        let Some(Job { case, program, outcome }) = jobs.get(index) else { return };
+
+        if let Some(previous) = jobs[..index].last().filter(|_| case.1.starts_with(COMPARES_WITH_PREVIOUS)) {
+            previous.outcome.wait();
+        }
+
+        outcome.get_or_init(|| match program.wait() {
+            Some(program) => {
+                test(program, case).map_err(|error| format!("the workbench can't be started: {error}"))
+            }
+            None => Err("the examples could not be built".to_owned()),
+        });
+    }
+}
+
+fn print_outcomes(jobs: &[Job]) -> Result<usize, Box<dyn Error>> {
+    let mut failures = 0;
+
+    for job in jobs {
+        let Outcome { has_passed, text } = job.outcome.wait().as_ref().map_err(String::as_str)?;
+
+        writeln!(io::stdout(), "{text}")?;
+        failures += usize::from(!has_passed);
+    }
+    Ok(failures)
 }
 
 /// Returns the solutions of fly.io's challenges, each tested as its challenge demands.
@@ -76,12 +166,8 @@ fn challenges() -> Result<Vec<Case>, Box<dyn Error>> {
     Ok(cases)
 }
 
-/// Builds the examples, and passes each program to `test` as soon as it and those before it are built: challenge 5c compares
-/// its figures with those of 5b.
-fn build(
-    cases: &[Case],
-    mut test: impl FnMut(&Path, &Case) -> Result<(), Box<dyn Error>>,
-) -> Result<(), Box<dyn Error>> {
+/// Builds the examples, and gives each job its program as soon as that is built.
+fn build(jobs: &[Job]) -> Result<(), Box<dyn Error>> {
     // `cargo workbench` has compiled the libraries in a workspace of its own.
     let manifest = env::var_os("WORKBENCH_MANIFEST").unwrap_or_else(|| env!("CARGO_MANIFEST_PATH").into());
 
@@ -90,7 +176,7 @@ fn build(
         // for `cargo workbench`, and are compiled once.
         .args(["build", "-p", "examples", "-p", "maelstrom-cli", "--profile", &profile()?])
         .args(["--message-format", "json-render-diagnostics"])
-        .args(cases.iter().flat_map(|(example, _)| ["--bin", example]))
+        .args(jobs.iter().flat_map(|job| ["--bin", &job.case.0]))
         .arg("--manifest-path")
         .arg(manifest)
         // Its progress bar would overwrite the results.
@@ -98,24 +184,18 @@ fn build(
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .spawn()?;
-    let mut programs = BTreeMap::new();
-    let mut cases = cases.iter().peekable();
+
     for line in BufReader::new(cargo.stdout.take().expect("it is piped")).lines() {
         let message: Value = serde_json::from_str(&line?)?;
         let Some(program) = message["executable"].as_str().map(PathBuf::from) else { continue };
-        programs.insert(program.file_name().unwrap_or_default().to_owned(), program);
-        while let Some(case) = cases.peek()
-            && let Some(program) = programs.get(OsStr::new(&case.0))
-        {
-            test(program, case)?;
-            cases.next();
+
+        for job in jobs.iter().filter(|job| program.ends_with(&job.case.0)) {
+            job.program.get_or_init(|| Some(program.clone()));
         }
     }
-    if cargo.wait()?.success() && cases.next().is_none() {
-        Ok(())
-    } else {
-        Err("the examples could not be built".into())
-    }
+
+    cargo.wait()?;
+    Ok(())
 }
 
 /// Returns the profile of this program, after which cargo has named its directory.
@@ -128,14 +208,7 @@ fn profile() -> Result<String, Box<dyn Error>> {
     }
 }
 
-/// Tests an example, and prints the line of the output with the result, or all of it if the test fails.
-fn run(
-    workbench: &str,
-    options: &[String],
-    program: &Path,
-    example: &str,
-    args: &str,
-) -> Result<bool, Box<dyn Error>> {
+fn run(workbench: &str, options: &[String], program: &Path, (example, args): &Case) -> io::Result<Outcome> {
     let start = Instant::now();
     let mut command = Command::new(workbench);
     let output = command.args(args.split_whitespace()).args(options).arg("--bin").arg(program).output()?;
@@ -144,9 +217,13 @@ fn run(
     let mut lines = stdout.lines();
     let line = if args.starts_with("challenge") { lines.next_back() } else { lines.next() };
     let words: Vec<&str> = line.unwrap_or_default().split_whitespace().skip(1).collect();
-    writeln!(io::stdout(), "{:6.2} s  {example:<27}  {}", start.elapsed().as_secs_f64(), words.join(" "))?;
-    if !output.status.success() {
-        writeln!(io::stdout(), "{stdout}{}", String::from_utf8_lossy(&output.stderr))?;
-    }
-    Ok(output.status.success())
+    let result = format!("{:6.2} s  {example:<27}  {}", start.elapsed().as_secs_f64(), words.join(" "));
+
+    let has_passed = output.status.success();
+    let text = if has_passed {
+        result
+    } else {
+        format!("{result}\n{stdout}{}", String::from_utf8_lossy(&output.stderr))
+    };
+    Ok(Outcome { has_passed, text })
 }

@@ -10,10 +10,12 @@
 //! | `workspace` | `cargo test --workspace`, and all tests | the baseline commit |
 //! | `workspace` | `cargo quick-tests` | `cargo workbench demo` |
 //! | `node` | an echo node and the workbench | an echo node written by hand |
+//! | `neighbours` | an echo node, with cargo's default profile and with the profile that `new` writes | the same by hand, with `tarpc`, and with the crate `maelstrom-node` |
 //!
-//! Without a name it measures all parts. `--rounds` repeats the builds of `new` and `node`. Downloads are not measured. As a
+//! Without a name it measures all parts. `--rounds` repeats the builds of the last two and of `new`. Downloads are not measured. As a
 //! test, it only checks that the number of crates is within its limit.
 
+mod neighbours;
 mod new_crate;
 mod node;
 mod project;
@@ -29,7 +31,7 @@ use std::{
 use project::Project;
 use test_support::measure;
 
-const PARTS: [&str; 5] = ["tutorial", "demo", "new", "workspace", "node"];
+const PARTS: [&str; 6] = ["tutorial", "demo", "new", "workspace", "node", "neighbours"];
 
 /// The last release whose first build was optimised.
 const BASELINE: &str = "895d0435";
@@ -78,6 +80,9 @@ fn main() -> io::Result<()> {
     }
     if is_selected("node") {
         node::measure(&clones.current, &scratch.0, rounds)?;
+    }
+    if is_selected("neighbours") {
+        neighbours::measure(&clones.current, &scratch.0, rounds)?;
     }
     Ok(())
 }

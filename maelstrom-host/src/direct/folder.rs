@@ -36,8 +36,10 @@ use crate::rules::Trust;
 pub(crate) const IDENTITY: &str = "identity.pem";
 pub(crate) const AUTHORITIES: &str = "authorities.pem";
 pub(crate) const MEMBERS: &str = "members";
-/// The name of a dropped authority in each line.
-pub(crate) const DROPPED: &str = "dropped-authorities";
+/// Begins a line of [`AUTHORITIES`] that names a dropped authority. Readers of PEM skip it.
+///
+/// It has no file of its own, since a copy by root would create one that the host can't read.
+pub(crate) const DROPPED_PREFIX: &str = "# dropped: ";
 
 pub(super) const READ_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_FILE_BYTES: u64 = 1 << 20;
@@ -68,7 +70,6 @@ struct Files {
     identity: String,
     authorities: String,
     members: String,
-    dropped: BTreeSet<String>,
 }
 
 impl Folder {
@@ -209,7 +210,7 @@ impl Contents {
 
     /// It has to be the last check, since it records these contents as being in use.
     fn check_authorities(&self, path: &Path, dropped: &mut DroppedAuthorities) -> Result<()> {
-        dropped.admit(&self.authorities, &self.files.dropped).map_err(|name| {
+        dropped.admit(&self.authorities, &read_dropped(&self.files.authorities)).map_err(|name| {
             wrong(&path.join(AUTHORITIES))(format!(
                 "it trusts the dropped `{name}`, so it is from an old copy of the keys: copy the latest credentials, or run `setup` again if they are lost"
             ))
@@ -229,12 +230,7 @@ impl Contents {
 impl Files {
     fn read(path: &Path) -> Result<Self> {
         let read = |name| read_text(&path.join(name));
-        Ok(Self {
-            identity: read(IDENTITY)?,
-            authorities: read(AUTHORITIES)?,
-            members: read(MEMBERS)?,
-            dropped: read_dropped(path),
-        })
+        Ok(Self { identity: read(IDENTITY)?, authorities: read(AUTHORITIES)?, members: read(MEMBERS)? })
     }
 }
 
@@ -271,13 +267,12 @@ pub(crate) fn read_authorities(path: &Path, pem: &str) -> Result<Vec<String>> {
     certificates.map(|der| name_of_authority(&der.map_err(wrong(path))?).map_err(wrong(path))).collect()
 }
 
-/// Returns the names of the authorities that a folder lists as dropped.
-///
-/// A folder of an earlier release lacks the file, and a later copy by root creates one that the host can't read. Neither may keep a host
-/// from taking up its new credentials.
-pub(crate) fn read_dropped(folder: &Path) -> BTreeSet<String> {
-    let text = read_text(&folder.join(DROPPED)).unwrap_or_default();
-    text.lines().map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
+/// Returns the names of the authorities that a text lists as dropped.
+pub(crate) fn read_dropped(text: &str) -> BTreeSet<String> {
+    text.lines()
+        .filter_map(|line| line.strip_prefix(DROPPED_PREFIX))
+        .map(|name| name.trim().to_owned())
+        .collect()
 }
 
 pub(crate) fn wrong<E: fmt::Display>(file: &Path) -> impl Fn(E) -> Error {

@@ -83,10 +83,10 @@ pub(super) fn explain_tls(error: &rustls::Error) -> Error {
 
     Error::abort(match error {
         InvalidCertificate(UnknownIssuer) => {
-            "its certificate is from an unknown authority: copy the latest credentials of one `setup` to both sides"
+            "its certificate is from an unknown authority: copy the latest credentials of one `setup` to both sides, and none from an old copy of the keys. Read a host's log before you restart it"
         }
         AlertReceived(UnknownCA) => {
-            "it does not know the authority of this side's certificate: copy the latest credentials of one `setup` to both sides"
+            "it does not know the authority of this side's certificate: copy the latest credentials of one `setup` to both sides, and none from an old copy of the keys. Read a host's log before you restart it"
         }
         InvalidCertificate(ExpiredContext { .. }) => {
             "its certificate has expired: run `renew`, and copy the credentials again"

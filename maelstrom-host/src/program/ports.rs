@@ -16,7 +16,12 @@ const FIRST_HTTP_PORT: u16 = 8081;
 pub(super) type Ports = BTreeMap<NodeId, u16>;
 
 /// Returns a port for each member. `known` has the ports that members have had so far, and `former` their addresses.
-pub(super) fn for_metrics(members: &Members, former: &Members, known: &Ports) -> Ports {
+pub(super) fn for_metrics(
+    members: &Members,
+    former: &Members,
+    known: &Ports,
+    has_own_network: bool,
+) -> Ports {
     let is_free = |ports: &Ports, address: &Address, port: u16| {
         !on_machine_of(address, members).any(|(id, other)| ports.get(id) == Some(&port) || other.port == port)
     };
@@ -24,6 +29,12 @@ pub(super) fn for_metrics(members: &Members, former: &Members, known: &Ports) ->
     // A host that has just left the list may still run, unless its address has passed to this member.
     let was_free = |address: &Address, port: u16| {
         !on_machine_of(address, former).any(|(id, other)| known.get(id) == Some(&port) && other != address)
+    };
+
+    // One machine may have several of the addresses, unless they have the same port. That is only a guess, so it moves no member's port.
+    let may_be_taken = |ports: &Ports, address: &Address, port: u16| {
+        let mut others = members.entries().iter().filter(|(_, other)| other.port != address.port);
+        !has_own_network && others.any(|(id, other)| ports.get(id) == Some(&port) || other.port == port)
     };
 
     // A member that moves gives way to those on its new machine.
@@ -39,8 +50,9 @@ pub(super) fn for_metrics(members: &Members, former: &Members, known: &Ports) ->
 
     entries.retain(|(id, _)| !ports.contains_key(id));
     for (id, address) in entries {
-        let port =
-            lowest(FIRST_METRICS_PORT, |port| is_free(&ports, address, port) && was_free(address, port));
+        let port = lowest(FIRST_METRICS_PORT, |port| {
+            is_free(&ports, address, port) && was_free(address, port) && !may_be_taken(&ports, address, port)
+        });
         ports.insert(id.clone(), port);
     }
     ports

@@ -24,7 +24,7 @@ use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
         folder::{
-            AUTHORITIES, DROPPED, IDENTITY, MEMBERS, read_authorities, read_certificate, read_dropped,
+            AUTHORITIES, DROPPED_PREFIX, IDENTITY, MEMBERS, read_authorities, read_certificate, read_dropped,
             read_text, wrong,
         },
         members::{Members, check_name},
@@ -35,11 +35,13 @@ use crate::{
 const AUTHORITY: &str = "authority";
 /// An interrupted command can leave a directory with such a name.
 const DRAFT_PREFIX: &str = ".draft";
+/// Each drop leaves a record with a new name beside the authority, so an old copy of the directory can't overwrite it.
+const RECORD_PREFIX: &str = "dropped-";
 
 pub(super) struct Setup {
     path: PathBuf,
     authority: Authority,
-    /// The certificates of all authorities that are trusted, in PEM.
+    /// The certificates of all authorities that are trusted, in PEM, after the names of the dropped ones.
     trusted: String,
     /// The names of the authorities that were dropped.
     dropped: BTreeSet<String>,
@@ -107,6 +109,16 @@ impl Setup {
             )));
         }
 
+        let mut dropped = read_records(&path.join(AUTHORITY))?;
+        dropped.extend(read_dropped(&trusted));
+
+        if dropped.contains(&authority.name) {
+            return Err(wrong(&own(IDENTITY))(format!(
+                "`{}` was dropped, so this is from an old copy of the keys, and nothing was changed: put back the latest copy, or run `setup` again if it is lost",
+                authority.name
+            )));
+        }
+
         let members = read_text(&own(MEMBERS))?
             .parse()
             .map_err(|error: Error| error.context(own(MEMBERS).display()))?;
@@ -133,7 +145,7 @@ impl Setup {
             path: path.to_owned(),
             authority,
             trusted,
-            dropped: read_dropped(&path.join(AUTHORITY)),
+            dropped,
             members,
             compose_file: ComposeFile::read(path),
             metrics_ports: Ports::new(),
@@ -233,8 +245,11 @@ impl Setup {
             ));
         }
 
-        self.trusted.clone_from(&self.authority.certificate);
         self.dropped.extend(old.iter().cloned());
+        let record: String = self.dropped.iter().flat_map(|name| [DROPPED_PREFIX, name, "\n"]).collect();
+        write(&self.path.join(AUTHORITY).join(format!("{RECORD_PREFIX}{}", self.dropped.len())), &record)?;
+
+        self.trusted = record + &self.authority.certificate;
         self.write_all_lists()?;
         Ok(old.into_iter().collect())
     }
@@ -254,7 +269,7 @@ impl Setup {
         let mut known = self.ports_of_units();
         known.extend(self.compose_file.iter().flat_map(ComposeFile::metrics_ports));
 
-        ports::for_metrics(members, &self.members, &known)
+        ports::for_metrics(members, &self.members, &known, compose::can_have_own_network(members))
     }
 
     fn write_compose_file(&mut self) -> Result<()> {
@@ -275,15 +290,25 @@ impl Setup {
         write(&folder.join(AUTHORITIES), &self.trusted)?;
         write(&folder.join(MEMBERS), &self.members.to_string())?;
 
-        // It exists from the start, because a copy to a machine keeps the owner only of files that are already there.
-        let dropped: String = self.dropped.iter().flat_map(|name| [name, "\n"]).collect();
-        write(&folder.join(DROPPED), &dropped)?;
-
         if role == Some(Role::Operator) {
             write(&folder.join(templates::TARGETS), &templates::targets(&self.members, &self.metrics_ports))?;
         }
         Ok(())
     }
+}
+
+/// Returns the names of the dropped authorities.
+fn read_records(folder: &Path) -> Result<BTreeSet<String>> {
+    let mut names = BTreeSet::new();
+
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+
+        if entry.file_name().to_string_lossy().starts_with(RECORD_PREFIX) {
+            names.extend(read_dropped(&read_text(&entry.path())?));
+        }
+    }
+    Ok(names)
 }
 
 fn require_unused(path: &Path) -> Result<()> {

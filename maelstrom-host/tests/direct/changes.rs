@@ -52,19 +52,21 @@ async fn an_old_copy_of_the_keys_brings_back_no_authority() {
     copy_keys(&service, "shop", "old");
     service.copy("operator", "leaked");
 
-    // The host can't read the list of dropped authorities, and has to go by the rounds that it sees.
-    let list_of_dropped = service.path("n1/dropped-authorities");
-    fs::create_dir(&list_of_dropped).unwrap();
-
     for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
         service.shell.run(command).await;
+
+        // An earlier release lists no dropped authorities, so the host has to go by the rounds that it sees.
+        let file = service.path("shop/n1/authorities.pem");
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(file, &text[text.find("-----BEGIN").unwrap()..]).unwrap();
+
         service.distribute(&[&host]).await;
     }
 
-    fs::remove_dir(list_of_dropped).unwrap();
     service.shell.run("renew old").await;
     copy_keys(&service, "old/n1", "n1");
     service.until_status(1, "it trusts the dropped `authority ").await;
+    assert_says(&service.shell.attempt("-o old/operator status").await.1, "an old copy of the keys");
     assert_eq!(service.shell.attempt("-o leaked backup all.backup").await.0, 1);
     assert_says(&service.connect("leaked", "operations").await.unwrap_err(), "UnknownCA");
 
@@ -83,17 +85,17 @@ async fn an_old_copy_of_the_keys_brings_back_no_authority() {
 async fn a_host_that_has_missed_all_rounds_learns_of_the_drop() {
     let (service, host) = Service::with_one_host(1, "durable").await;
     copy_keys(&service, "shop", "old");
-    host.stop().await;
 
     for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
         service.shell.run(command).await;
     }
 
-    let run = |keys: &str| service.shell.start(&format!("run {keys}/n1 --data n1/data"), "durable");
-    let host = run("shop");
-    host.until_healthy().await;
+    // The files that a machine already has must be enough.
+    service.distribute(&[&host]).await;
     host.stop().await;
-    run("old").expect_exit(1, "it trusts the dropped").await;
+
+    copy_keys(&service, "old/n1", "n1");
+    service.shell.start("run n1", "durable").expect_exit(1, "it trusts the dropped").await;
 }
 
 async fn expiry_is_announced_until_a_renewal() {

@@ -12,7 +12,9 @@ use crate::support::{Shell, assert_says};
 trials![
     each_deployment_has_its_own_name_and_volumes,
     ports_stay_with_their_members_and_never_clash,
-    members_that_may_share_a_machine_listen_at_their_own_addresses,
+    new_members_that_may_share_a_machine_get_different_ports,
+    an_earlier_container_keeps_its_address_for_metrics,
+    the_port_of_prometheus_can_be_edited,
     a_file_of_an_earlier_release_keeps_its_volumes_and_ports,
     no_edit_is_lost,
     an_own_file_is_neither_shadowed_nor_overwritten,
@@ -31,7 +33,7 @@ async fn each_deployment_has_its_own_name_and_volumes() {
         shell.run(&format!("setup shop --service {service} n1=m1:7400 nœud2=m2:7400")).await;
 
         let settings = read(&shell, ".env");
-        let project = settings.trim_end().strip_prefix("COMPOSE_PROJECT_NAME=").unwrap();
+        let project = settings.lines().next().unwrap().strip_prefix("COMPOSE_PROJECT_NAME=").unwrap();
         assert!(
             project.starts_with(char::is_alphanumeric) && !project.contains(char::is_uppercase),
             "{project}"
@@ -43,8 +45,15 @@ async fn each_deployment_has_its_own_name_and_volumes() {
 
         let file = read(&shell, "compose.yaml");
         assert_says(&file, r#"["./nœud2:/folder:ro", "nu0153ud2-data:/data"]"#);
-        for name in ["nu0153ud2", "n3"] {
-            assert_says(&file, &format!(r#""{name}-data": {{ name: "{project}_{name}-data" }}"#));
+
+        // A volume without a name of its own follows the project, also one that `--project-name` has chosen.
+        assert!(file.ends_with("\nvolumes:\n  \"nu0153ud2-data\":\n  \"n3-data\":\n"), "{file}");
+
+        // Compose stops if `.env` is lost, and the file says what it had.
+        assert_says(&settings, "\nMAELSTROM_ENV_FILE=present\n");
+        assert_says(&file, "${MAELSTROM_ENV_FILE:?");
+        for line in settings.lines() {
+            assert_says(&file, &format!("#   {line}\n"));
         }
     }
 }
@@ -96,9 +105,10 @@ async fn ports_stay_with_their_members_and_never_clash() {
     }
 }
 
-async fn members_that_may_share_a_machine_listen_at_their_own_addresses() {
+async fn new_members_that_may_share_a_machine_get_different_ports() {
     for (members, expected) in [
-        ("n1=10.0.0.1:7401 n2=[fd00::2]:7402", ["10.0.0.1:9400", "[fd00::2]:9400"]),
+        ("n1=10.0.0.1:7401 n2=[fd00::2]:7402", [":9400", ":9401"]),
+        ("n1=m1:7401 n2=m2:7402", [":9400", ":9400"]),
         ("n1=10.0.0.1:7400 n2=10.0.0.2:7400", [":9400", ":9400"]),
         ("n1=127.0.0.1:7400 n2=127.0.0.2:7400", [":9400", ":9401"]),
         ("n1=127.0.0.1:8081 n2=127.0.0.1:9400", [":9401", ":9402"]),
@@ -113,6 +123,32 @@ async fn members_that_may_share_a_machine_listen_at_their_own_addresses() {
             assert_says(container(&file, id), &format!("{address}/healthz"));
         }
         assert_eq!(file.contains("127.0.0.1:8081"), !members.contains(":8081"), "{file}");
+    }
+}
+
+async fn an_earlier_container_keeps_its_address_for_metrics() {
+    let shell = earlier_deployment(EARLIER_FILE).await;
+    let members = "n1=203.0.113.5:7401 n2=203.0.113.6:7402";
+
+    shell.run(&format!("set-addresses shop {members}")).await;
+    shell.run(&format!("set-addresses shop {members} n3=203.0.113.7:7403")).await;
+
+    let file = read(&shell, "compose.yaml");
+    assert_eq!(["n1", "n2", "n3"].map(|id| ports(&file, id).1), [9400, 9400, 9401]);
+}
+
+async fn the_port_of_prometheus_can_be_edited() {
+    for members in ["n1=m1:7400", "n1=127.0.0.1:7400"] {
+        let shell = Shell::new();
+        shell.run(&format!("setup shop {members}")).await;
+
+        let edited = read(&shell, "compose.yaml").replace("127.0.0.1:9090", "127.0.0.1:9091");
+        fs::write(shell.path().join("shop/compose.yaml"), edited).unwrap();
+        shell.run(&format!("set-addresses shop {members} n2=m2:7402")).await;
+
+        let file = read(&shell, "compose.yaml");
+        assert_says(&file, "127.0.0.1:9091");
+        assert_says(&file, "n2-data:/data");
     }
 }
 
@@ -135,7 +171,10 @@ async fn a_file_of_an_earlier_release_keeps_its_volumes_and_ports() {
 
         assert_says(&file, "\n  \"n2-data\":\n");
         assert_says(&file, "./operator/targets.json:/config/targets.json:ro");
-        assert!(!file.contains("name:") && !shell.path().join("shop/.env").exists(), "{file}");
+        assert!(
+            !file.contains("name:") && !file.contains("${") && !shell.path().join("shop/.env").exists(),
+            "{file}"
+        );
     }
     assert_eq!(container(&read(&shell, "compose.yaml"), "n1"), container(EARLIER_FILE, "n1"));
 }
@@ -192,10 +231,10 @@ async fn an_own_file_is_neither_shadowed_nor_overwritten() {
 
 async fn without_containers_the_targets_follow_the_units() {
     let shell = Shell::new();
-    shell.run("setup shop n1=m1:7401 n2=m1:7402 n3=m2:7403").await;
+    shell.run("setup shop n1=m1:7401 n2=m1:7402 n3=m2:7401").await;
     fs::remove_file(shell.path().join("shop/compose.yaml")).unwrap();
 
-    shell.run("set-addresses shop n2=m1:7402 n4=m1:7404 n3=m2:7403").await;
+    shell.run("set-addresses shop n2=m1:7402 n4=m1:7404 n3=m2:7401").await;
     assert_eq!(targets(&shell), ["m1:9401", "m1:9402", "m2:9400"]);
     assert_says(&read(&shell, "n4/shop.service"), "--metrics [::]:9402");
 

@@ -13,6 +13,7 @@ trials![
     each_command_names_its_change_and_the_expiry,
     only_a_drop_that_changes_a_folder_succeeds,
     a_damaged_list_of_authorities_is_not_spread,
+    an_old_copy_over_the_directory_is_refused,
     all_is_private_and_each_key_is_in_one_file,
     bad_input_is_named_and_changes_nothing,
     a_list_that_may_be_a_slip_gets_a_warning,
@@ -180,6 +181,42 @@ async fn a_damaged_list_of_authorities_is_not_spread() {
             assert_eq!(tree(shell.path()), before, "{command}");
         }
     }
+}
+
+async fn an_old_copy_over_the_directory_is_refused() {
+    let shell = Shell::new();
+    let put_back = |copy: &BTreeMap<PathBuf, String>| {
+        for (path, text) in copy.iter().filter(|(path, _)| path.is_file()) {
+            fs::write(path, text).unwrap();
+        }
+    };
+
+    shell.run("setup shop n1=m1:7400").await;
+    let mut copies = Vec::new();
+
+    for _ in 0..2 {
+        copies.push(tree(shell.path()));
+        for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
+            shell.run(command).await;
+        }
+    }
+    let latest = tree(shell.path());
+
+    for copy in &copies {
+        put_back(copy);
+        let before = tree(shell.path());
+
+        for command in ["renew shop", "add-authority shop", "issue shop client web"] {
+            let (status, output) = shell.attempt(command).await;
+
+            assert_eq!(status, 1, "{command}: {output}");
+            assert_says(&output, "an old copy of the keys");
+            assert_eq!(tree(shell.path()), before, "{command}");
+        }
+    }
+
+    put_back(&latest);
+    shell.run("renew shop").await;
 }
 
 /// Returns all that is below a directory, with the text of each file.

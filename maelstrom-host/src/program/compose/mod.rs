@@ -22,6 +22,9 @@ use crate::direct::{
 pub(super) const FILE: &str = "compose.yaml";
 /// It names the project, since Compose 1 refuses a `name` in the file itself.
 pub(super) const ENVIRONMENT_FILE: &str = ".env";
+/// Only [`ENVIRONMENT_FILE`] sets it, so the Compose file requires it. Compose 2 gives `COMPOSE_PROJECT_NAME` a value even without that file.
+const REQUIRED_VARIABLE: &str = "MAELSTROM_ENV_FILE";
+const PROMETHEUS_PORT: u16 = 9090;
 /// Compose reads only one file of these names and [`FILE`].
 const OTHER_FILES: [&str; 3] = ["compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
@@ -30,6 +33,7 @@ pub(super) struct ComposeFile {
     project: Option<String>,
     image: String,
     user: String,
+    prometheus_port: u16,
     containers: Vec<Container>,
     /// The ports for HTTP of the members that are no longer listed.
     former_ports: Ports,
@@ -44,8 +48,7 @@ struct Container {
     /// Its name in Compose's network, unless it uses the machine's network.
     alias: Option<String>,
     http_port: u16,
-    /// The host is empty for all interfaces.
-    metrics: Address,
+    metrics_port: u16,
 }
 
 impl ComposeFile {
@@ -58,6 +61,7 @@ impl ComposeFile {
             project: Some(project.trim_start_matches(['-', '_']).to_owned()),
             image,
             user: format!("{}:{}", geteuid().as_raw(), getegid().as_raw()),
+            prometheus_port: PROMETHEUS_PORT,
             containers: Vec::new(),
             former_ports: Ports::new(),
             is_edited: false,
@@ -71,15 +75,16 @@ impl ComposeFile {
 
     /// Returns the text of [`ENVIRONMENT_FILE`].
     pub(super) fn environment(&self) -> String {
-        self.project.iter().map(|project| ["COMPOSE_PROJECT_NAME=", project, "\n"].concat()).collect()
+        let lines = |project| format!("COMPOSE_PROJECT_NAME={project}\n{REQUIRED_VARIABLE}=present\n");
+        self.project.as_ref().map(lines).unwrap_or_default()
     }
 
     pub(super) fn metrics_ports(&self) -> Ports {
-        self.containers.iter().map(|container| (container.id.clone(), container.metrics.port)).collect()
+        self.containers.iter().map(|container| (container.id.clone(), container.metrics_port)).collect()
     }
 
     pub(super) fn set_members(&mut self, members: &Members, metrics_ports: &Ports) {
-        let has_own_network = members.addresses().all(|address| is_name_of_container(address, members));
+        let has_own_network = can_have_own_network(members);
 
         let mut http_ports = self.former_ports.clone();
         http_ports
@@ -88,23 +93,13 @@ impl ComposeFile {
 
         let container = |(id, address): &(NodeId, Address)| {
             let former = self.containers.iter().find(|container| container.id == *id);
-            let port = metrics_ports[id];
-
-            // One machine may have several of the addresses. Members with the same listed port can't be on one machine.
-            let may_clash = |(other_id, other): &(NodeId, Address)| {
-                metrics_ports[other_id] == port && other.port != address.port
-            };
-            let needs_own_address = !has_own_network && members.entries().iter().any(may_clash);
 
             Container {
                 id: id.clone(),
                 name: ascii_name(former.map_or(id.as_str(), |former| &former.name)),
                 alias: has_own_network.then(|| address.host.clone()),
                 http_port: http_ports[id],
-                metrics: Address {
-                    host: if needs_own_address { address.host.clone() } else { String::new() },
-                    port,
-                },
+                metrics_port: metrics_ports[id],
             }
         };
         self.containers = members.entries().iter().map(container).collect();
@@ -117,6 +112,11 @@ impl ComposeFile {
 /// Returns the operator's own Compose files in a directory.
 pub(super) fn other_files(directory: &Path) -> impl Iterator<Item = PathBuf> {
     OTHER_FILES.iter().map(|name| directory.join(name)).filter(|path| path.exists())
+}
+
+/// Otherwise the containers use the machine's network.
+pub(super) fn can_have_own_network(members: &Members) -> bool {
+    members.addresses().all(|address| is_name_of_container(address, members))
 }
 
 /// Docker can give a container a name, but not a machine's address, or the name of another container.

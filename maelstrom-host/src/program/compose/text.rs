@@ -6,8 +6,7 @@ use std::fmt;
 
 use maelstrom::NodeId;
 
-use super::{ComposeFile, Container};
-use crate::direct::members::Address;
+use super::{ComposeFile, Container, PROMETHEUS_PORT, REQUIRED_VARIABLE};
 
 /// A file without this first line is the operator's own.
 const HEADER: &str =
@@ -20,16 +19,12 @@ impl ComposeFile {
         let body = text.strip_prefix(HEADER)?;
         let setting = |start| between(body, start, "\"").unwrap_or_default().to_owned();
 
-        let containers: Vec<_> = body.split("\n  \"").filter_map(Container::parse).collect();
-        let project = containers.first().and_then(|first| {
-            between(body, "{ name: \"", &format!("_{}-data\"", first.name)).map(str::to_owned)
-        });
-
         let mut file = Self {
-            project,
+            project: between(body, "#   COMPOSE_PROJECT_NAME=", "\n").map(str::to_owned),
             image: setting("\n  image: \""),
             user: setting("\n  user: \""),
-            containers,
+            prometheus_port: parse_prometheus_port(body).unwrap_or(PROMETHEUS_PORT),
+            containers: body.split("\n  \"").filter_map(Container::parse).collect(),
             former_ports: body.lines().filter_map(parse_former_port).collect(),
             is_edited: false,
         };
@@ -46,12 +41,28 @@ impl ComposeFile {
         self.containers.iter().all(|container| container.alias.is_some())
     }
 
+    /// Without the project's name, Compose would silently take the volumes of the directory's name. A fixed name for a volume would
+    /// prevent that too, but then `down --volumes` in another project would delete it.
+    fn environment_check(&self) -> String {
+        if self.project.is_none() {
+            return String::new();
+        }
+        let lines: String = self.environment().lines().flat_map(|line| ["  #   ", line, "\n"]).collect();
+
+        format!(
+            r#"  # The names of the volumes depend on the file .env, which must have these lines:
+{lines}  labels: {{ maelstrom.env-file: "${{{REQUIRED_VARIABLE}:?restore the file .env from the comment in compose.yaml}}" }}
+"#
+        )
+    }
+
     /// It gets only the files that it needs, and not the operator's key. Its name leaves `prometheus` to an operator's own service.
     fn prometheus(&self) -> String {
+        let published = format!("127.0.0.1:{}", self.prometheus_port);
         let (address, ports) = if self.has_own_network() {
-            (":9090", "    ports: [\"127.0.0.1:9090:9090\"]\n")
+            (":9090", format!("    ports: [\"{published}:9090\"]\n"))
         } else {
-            ("127.0.0.1:9090", "")
+            (published.as_str(), String::new())
         };
 
         format!(
@@ -77,7 +88,7 @@ impl ComposeFile {
 
 impl fmt::Display for ComposeFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { project, image, user, containers, .. } = self;
+        let Self { image, user, containers, .. } = self;
 
         write!(
             f,
@@ -88,7 +99,7 @@ x-common: &common
   image: "{image}"
   # Only this user can read the credentials.
   user: "{user}"
-{network}
+{environment_check}{network}
 services:
 {prometheus}{members}  # docker compose run --rm operator status
   operator:
@@ -101,17 +112,14 @@ services:
 {former_ports}# `docker compose down --volumes` deletes all data.
 volumes:
 "#,
+            environment_check = self.environment_check(),
             network = if self.has_own_network() { "" } else { "  network_mode: host\n" },
             members = containers.iter().map(Container::to_string).collect::<String>(),
             prometheus = self.prometheus(),
             former_ports = self.former_ports.iter().map(former_port).collect::<String>(),
         )?;
 
-        // With their whole names, the volumes stay the same even if the project's name gets lost or is overridden.
-        containers.iter().try_for_each(|Container { name, .. }| match project {
-            Some(project) => writeln!(f, r#"  "{name}-data": {{ name: "{project}_{name}-data" }}"#),
-            None => writeln!(f, r#"  "{name}-data":"#),
-        })
+        containers.iter().try_for_each(|Container { name, .. }| writeln!(f, r#"  "{name}-data":"#))
     }
 }
 
@@ -119,15 +127,7 @@ impl Container {
     /// The text begins after the opening quote of its name.
     fn parse(text: &str) -> Option<Self> {
         let (name, _) = text.split_once('"')?;
-        let (host, port) = between(text, "MAELSTROM_METRICS: \"", "\"")?.rsplit_once(':')?;
-        let mut metrics =
-            Address { host: host.trim_matches(['[', ']']).to_owned(), port: port.parse().ok()? };
-
-        // No command writes that, so it has to show as an edit.
-        if metrics.loopback().is_some() {
-            metrics.host.clear();
-        }
-
+        let (_, metrics_port) = between(text, "MAELSTROM_METRICS: \"", "\"")?.rsplit_once(':')?;
         let http_port = between(text, "MAELSTROM_HTTP: \"127.0.0.1:", "\"")
             .or_else(|| between(text, "ports: [\"127.0.0.1:", ":8080"))?;
 
@@ -136,14 +136,14 @@ impl Container {
             name: name.to_owned(),
             alias: between(text, "aliases: [\"", "\"").map(str::to_owned),
             http_port: http_port.parse().ok()?,
-            metrics,
+            metrics_port: metrics_port.parse().ok()?,
         })
     }
 }
 
 impl fmt::Display for Container {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { id, name, alias, http_port, metrics } = self;
+        let Self { id, name, alias, http_port, metrics_port } = self;
 
         let published = format!("127.0.0.1:{http_port}");
         let http = if alias.is_some() { ":8080" } else { &published };
@@ -152,7 +152,6 @@ impl fmt::Display for Container {
                 "    networks: {{ default: {{ aliases: [\"{alias}\"] }} }}\n    ports: [\"{published}:8080\"]\n"
             )
         });
-        let probed_host = if metrics.host.is_empty() { "127.0.0.1" } else { "" };
 
         // Docker can't choose by the exit status, and `on-failure` would not start a member after a reboot.
         write!(
@@ -161,17 +160,22 @@ impl fmt::Display for Container {
     <<: *common
     environment:
       MAELSTROM_HTTP: "{http}"
-      MAELSTROM_METRICS: "{metrics}"
+      MAELSTROM_METRICS: ":{metrics_port}"
 {network}    volumes: ["./{id}:/folder:ro", "{name}-data:/data"]
     restart: unless-stopped
     stop_grace_period: 30s
     healthcheck:
-      test: [CMD, maelstrom-host, probe, "http://{probed_host}{metrics}/healthz"]
+      test: [CMD, maelstrom-host, probe, "http://127.0.0.1:{metrics_port}/healthz"]
       interval: 10s
 
 "#
         )
     }
+}
+
+fn parse_prometheus_port(text: &str) -> Option<u16> {
+    let container = between(text, "\n  maelstrom-prometheus:\n", "\n\n")?;
+    between(container, "127.0.0.1:", "\"")?.split(':').next()?.parse().ok()
 }
 
 fn former_port((id, port): (&NodeId, &u16)) -> String {

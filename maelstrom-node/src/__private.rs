@@ -12,19 +12,21 @@ use std::{
 pub use serde::{Deserialize, Deserializer, Serialize, Serializer, de::VariantAccess};
 
 use crate::{
-    client::{CallError, with_detail},
-    context::{Context, Handle},
-    error::Error,
-    node::Node,
-    part::{NodeState, Part},
+    base::error::Error,
+    node::{
+        client::{CallError, with_detail},
+        context::{Context, Handle},
+        definition::Node,
+        part::{NodeState, Part},
+    },
 };
 // For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
 pub use crate::{
-    any_node::UnstartedNode,
-    checks::collect_values,
-    client::Patience,
-    driver::{SLOW_DISK_WORDS, run_intercepted},
-    durable::version::stored_versions,
+    base::{
+        logging::{is_silenced, panic_sites::PanicSites},
+        wire::RAW_VALUE,
+    },
+    drivers::program::{SLOW_DISK_WORDS, run_intercepted},
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,
@@ -39,8 +41,10 @@ pub use crate::{
         },
         options::TestOptions,
     },
-    logging::{is_silenced, panic_sites::PanicSites},
-    runtime::{
+    node::{
+        any_node::UnstartedNode, checks::collect_values, client::Patience, durable::version::stored_versions,
+    },
+    shared_state::{
         cluster_startup::startup_time,
         observed::{
             Circumstance,
@@ -49,65 +53,72 @@ pub use crate::{
         },
     },
     storage::durable_texts::DurableTexts,
-    wire::RAW_VALUE,
 };
 // For the host of a machine.
-pub use crate::driver::activity_file;
+pub use crate::drivers::program::activity_file;
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{
-    context::{is_same_node, own_context},
-    runtime::{
+    node::context::{is_same_node, own_context},
+    shared_state::{
         embedded::{Embedded, EmbeddedRuntime},
         tokio_limitation::TokioLimitation,
     },
 };
 // For generated code, like all that is defined below.
 pub use crate::{
-    context::{Atomic, ForTasks, Work, run_with_handle},
-    node::NoConfig,
-    part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
-    returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
-    runtime::observed::event_fields::EventField,
-    wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
+    base::{
+        return_type::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
+        wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
+    },
+    node::{
+        context::{Atomic, ForTasks, Work, run_with_handle},
+        definition::NoConfig,
+        part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
+    },
+    shared_state::observed::event_fields::EventField,
 };
 
 /// For the workbench's comparison of a node with a restarted copy.
 pub mod restart {
     pub use crate::{
-        checks::same_data::{is_same_data, shown},
-        durable::inspection::Address,
         engine::hooks::restart::RestartPoint,
+        node::{
+            checks::same_data::{is_same_data, shown},
+            durable::inspection::Address,
+        },
     };
 }
 
 pub mod first_panic {
-    pub use crate::first_panic::{NotedPanic, note, take};
+    pub use crate::base::first_panic::{NotedPanic, note, take};
 }
 
 pub mod notice {
     pub use crate::{
-        durable::unversioned::unversioned_conversion,
-        runtime::observed::notice::{DataName, Notice, Ownership, TimerChange},
+        node::durable::unversioned::unversioned_conversion,
+        shared_state::observed::notice::{DataName, Notice, Ownership, TimerChange},
     };
 }
 
 pub mod once {
     pub use crate::{
-        once::{KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, RETRY_TIME, Session, Sessions, delays},
-        participant::set_call_defaults,
+        delivery::idempotency::{
+            KEYED, Key, MAX_RETRIES_PER_KEY, REFUSALS, RETRY_TIME, Session, Sessions, delays,
+        },
+        node::participant::set_call_defaults,
     };
 }
 
 pub mod http {
-    pub use crate::driver::OPENAPI_MARK;
-    pub use crate::http::{
+    pub use crate::delivery::http::{
         Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_key_of, field, idempotency_key,
         percent_decoded, request_members, split_target,
     };
+    pub use crate::drivers::program::OPENAPI_MARK;
 }
 
 pub mod wrapper {
-    pub use crate::wrapper::{
+    pub use crate::engine::wrapper::{
         ATOMIC, Chunks, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
         REPLICATION_PREFIX, StoredData, StoredFields, TYPES, Versions, awaited_receivers, awaits_reply, call,
         chunks, deployment, halt, handled_types, has_storage_file, inner_jumps, inner_options,
@@ -120,29 +131,29 @@ pub mod wrapper {
 
 #[cfg(unix)]
 pub mod ignored_signals {
-    pub use crate::ignored_signals::is_ignored;
+    pub use crate::base::ignored_signals::is_ignored;
 }
 
 pub mod own_time {
-    pub use crate::own_time::{
+    pub use crate::base::own_time::{
         Activity, Helper, Scheduling, Wait, WorkTime, process_cpu_time, thread_cpu_time,
     };
 }
 
 pub mod declared {
-    pub use crate::description::declared::{
+    pub use crate::node::description::declared::{
         AnyType, Docs, Field, Handled, InnerNames, NO_NAMES, Presence, SchemaSource, Shape, Signature, TypeOf,
     };
 }
 
 pub mod parameters {
-    pub use crate::description::parameters::{
+    pub use crate::node::description::parameters::{
         ClientMessage, HandlerNames, Input, Parameter, Plain, Unreadable, decoded,
     };
 }
 
 pub mod protocol {
-    pub use crate::protocol::generated::{
+    pub use crate::node::protocol::generated::{
         ClientOf, Declares, Dispatch, FALLBACK, Implements, Lists, Request, Respond, Signature,
         check_complete, check_fallback, check_method, declared, deserialize, fallback_runs, flat_reply,
         from_reply, is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node, require_listed,
@@ -151,13 +162,13 @@ pub mod protocol {
 }
 
 pub mod payload {
-    pub use crate::protocol::payload::{
+    pub use crate::node::protocol::payload::{
         Returned, Unreadable, borrowed, detached, owned, refuse_field, refuse_flat,
     };
 }
 
 pub mod durable {
-    pub use crate::durable::generated::{
+    pub use crate::node::durable::generated::{
         DueEvent, DurableField, HasEvent, IndexedField, Listed, LoadedContext, LoadedHook,
         SharedDurableField, SharedTimersField, TimersField, Work, due_event, from_module, lend_shared_timers,
         lend_timers, listed_as_durable_or_volatile, size_of_field, state,
@@ -165,7 +176,7 @@ pub mod durable {
 }
 
 pub mod invariant {
-    pub use crate::checks::generated::{Before, Condition, Invariant, copy, node};
+    pub use crate::node::checks::generated::{Before, Condition, Invariant, copy, node};
 }
 
 pub mod gossip {
@@ -177,8 +188,8 @@ pub mod gossip {
 /// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
 pub mod steps {
     use super::notice::{DataName, Notice, Ownership};
-    use crate::{context::Context, node::Node};
-    pub use crate::{context::in_next_step, part::UnstartedGossip};
+    use crate::node::{context::Context, definition::Node};
+    pub use crate::node::{context::in_next_step, part::UnstartedGossip};
 
     /// Notes that the running handler has had an effect.
     pub fn note_effect<N: Node>(ctx: &Context<N>) {

@@ -44,4 +44,4 @@
 //! A replicated member builds the listed indexes in slices, and answers its peers in between. In a start that raises the `version`, it does so after
 //! `#[loaded]`. So a look-up within that `#[loaded]` reads the whole map in one step.
 
-pub use crate::durable::index::{Indexed, SecondaryIndex};
+pub use crate::node::durable::index::{Indexed, SecondaryIndex};

@@ -40,7 +40,7 @@
 //!   retries for one minute, and no attempt may be under way for more than another minute. The client, the hosts and the members drop what
 //!   they have held for too long, but nothing measures the time within the network.
 //! - **Assumes** that a handler which only reads from its context does not write through a cell, a part or a callback in `&self`.
-//! - **Code:** `runtime/keys.rs` and `once/delays.rs` of `maelstrom`.
+//! - **Code:** `shared_state/keys.rs` and `delivery/idempotency/delays.rs` of `maelstrom`.
 //! - **Mistakes:** `KeysAreNotReplicated`, `BegunMarkersAreNotReplicated`.
 //!
 //! # 5. A cluster starts once

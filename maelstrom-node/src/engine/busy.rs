@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::runtime::tokio_limitation::{MAX_BUSY_TIME, TokioLimitation};
+use crate::shared_state::tokio_limitation::{MAX_BUSY_TIME, TokioLimitation};
 
 /// Estimates, for a build without optimization.
 const TURN_TIME: Duration = Duration::from_micros(10);

@@ -3,7 +3,7 @@
 use std::{hash::Hasher, mem};
 
 use super::any_engine::AnyEngine;
-use crate::runtime::observed::stable_hasher::StableHasher;
+use crate::shared_state::observed::stable_hasher::StableHasher;
 
 /// A step stays small, also after a long outage.
 const MAX_TIMERS_PER_STEP: usize = 256;

@@ -20,10 +20,9 @@ use std::{
 
 use super::{Failure, any_engine::AnyEngine, busy::Busy};
 use crate::{
-    logging::Scope,
-    node::Node,
-    part::Messages,
-    runtime::{
+    base::logging::Scope,
+    node::{definition::Node, part::Messages},
+    shared_state::{
         Runtime,
         embedded::{Embedded, EmbeddedRuntime},
         observed::stable_hasher::hash,

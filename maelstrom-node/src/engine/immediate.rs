@@ -7,7 +7,7 @@
 //! block the input, so after a number of rounds its events wait for the next step, like other timers.
 
 use super::any_engine::{AnyEngine, Phase};
-use crate::{atomic::MAX_ROUNDS_OF_CALLBACKS, context::Immediate};
+use crate::node::{atomic::MAX_ROUNDS_OF_CALLBACKS, context::Immediate};
 
 /// It is small, because a node may divide long work into events in order to take input in between.
 const MAX_ROUNDS_OF_TIMERS: usize = 16;

@@ -3,14 +3,16 @@
 use std::{fmt, str::Utf8Error};
 
 use crate::{
-    error::{Error, Result},
-    limits::{MAX_LINE_BYTES, MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
-    part::Messages,
-    runtime::{
+    base::{
+        error::{Error, Result},
+        limits::{MAX_LINE_BYTES, MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
+        wire::{NodeId, RawMessage},
+    },
+    node::part::Messages,
+    shared_state::{
         Runtime,
         identity::{Deployment, Identity},
     },
-    wire::{NodeId, RawMessage},
 };
 
 /// The messages of a node, if any of them is only for peers. So a node without marks searches nothing.

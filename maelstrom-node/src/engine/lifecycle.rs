@@ -14,15 +14,19 @@ use serde_json::{Value, json};
 
 use super::any_engine::{AnyEngine, Phase, TaskResult};
 use crate::{
-    any_node::AnyNode,
-    description::Description,
-    durable::{FoundFields, complete_indexes, version::Conversion},
-    error::Result,
-    logging::Scope,
-    part::{self, FoundData, KeptParts, Started},
-    runtime::tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
-    wire::{RawMessage, write_json},
-    wrapper,
+    base::{
+        error::Result,
+        logging::Scope,
+        wire::{RawMessage, write_json},
+    },
+    engine::wrapper,
+    node::{
+        any_node::AnyNode,
+        description::Description,
+        durable::{FoundFields, complete_indexes, version::Conversion},
+        part::{self, FoundData, KeptParts, Started},
+    },
+    shared_state::tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
 };
 
 /// How long pending tasks may go on after the end of input.

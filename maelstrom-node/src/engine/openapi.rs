@@ -7,14 +7,16 @@ use serde_json::{Value, json};
 
 use super::any_engine::AnyEngine;
 use crate::{
-    error::{Error, Result},
-    runtime::{
+    base::{
+        error::{Error, Result},
+        wire::RawMessage,
+    },
+    engine::wrapper::OPENAPI,
+    shared_state::{
         Runtime,
         identity::Wants,
         tasks::{BoxFuture, HandlerTask},
     },
-    wire::RawMessage,
-    wrapper::OPENAPI,
 };
 
 /// Where the text of the document comes from.

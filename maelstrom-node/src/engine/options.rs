@@ -4,8 +4,8 @@ use std::{fmt, rc::Rc, sync::Arc, time::Duration};
 
 use super::{Interception, LogLine, UnrunHandlers, openapi::OpenApiSource};
 use crate::{
-    logging::Scope,
-    runtime::{
+    base::logging::Scope,
+    shared_state::{
         Options,
         observed::{
             evidence::{Collector, RunEvidence},

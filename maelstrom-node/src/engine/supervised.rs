@@ -1,4 +1,4 @@
-//! What an engine does for a [supervisor](crate::runtime::supervision): it skips what is in quarantine, and names the timers that fail.
+//! What an engine does for a [supervisor](crate::shared_state::supervision): it skips what is in quarantine, and names the timers that fail.
 
 use std::{collections::BTreeMap, mem, thread};
 
@@ -6,12 +6,16 @@ use serde_json::{Value, json};
 
 use super::any_engine::{AnyEngine, event_method};
 use crate::{
-    any_node::AnyEvent,
-    durable::{DueTimer, FieldId},
-    error::{Error, Result},
-    limits::shortened,
-    once::Key,
-    runtime::{Runtime, log::panic_text, supervision::Work},
+    base::{
+        error::{Error, Result},
+        limits::shortened,
+    },
+    delivery::idempotency::Key,
+    node::{
+        any_node::AnyEvent,
+        durable::{DueTimer, FieldId},
+    },
+    shared_state::{Runtime, log::panic_text, supervision::Work},
 };
 
 /// The number of keys that are named for each field.

@@ -9,7 +9,7 @@ use std::{
     thread::{self, JoinHandle},
 };
 
-use crate::{
+use crate::base::{
     error::{Error, Result},
     limits::shortened,
 };

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::{Batch, Json, Record, Snapshot, SystemDirectory, WriteAheadLog};
-use crate::error::Result;
+use crate::base::error::Result;
 
 /// Texts by their keys, in a directory that is locked until this is dropped.
 #[expect(missing_debug_implementations, reason = "the log has none")]

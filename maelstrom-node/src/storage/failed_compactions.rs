@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::error::Error;
+use crate::base::error::Error;
 
 /// The pause after a failure doubles from the first of these to the second.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);

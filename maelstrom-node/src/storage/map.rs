@@ -15,7 +15,7 @@ use super::{
     Json, Range, Record, Storage,
     map_index::{Entry, Index, Prefix},
 };
-use crate::{
+use crate::base::{
     error::{Error, Result},
     limits::shortened,
 };

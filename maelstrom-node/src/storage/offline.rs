@@ -6,7 +6,7 @@ use super::{
     Snapshot, directory,
     write_ahead_log::{FILE, read_contents},
 };
-use crate::error::{Error, Result};
+use crate::base::error::{Error, Result};
 
 /// What a node would find in its directory.
 #[derive(Debug)]

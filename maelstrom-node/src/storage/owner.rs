@@ -1,6 +1,6 @@
 //! The node that stored data belongs to.
 
-use crate::{
+use crate::base::{
     error::{Error, Result},
     wire::NodeId,
 };

@@ -10,7 +10,7 @@ use std::{
 use serde::de::DeserializeOwned;
 
 use super::{Key, Map};
-use crate::error::Result;
+use crate::base::error::Result;
 
 /// The entries of a [`Map`] in a range of keys, from either end. Made by [`Map::range`].
 ///

@@ -36,7 +36,7 @@ use super::{
     log_file::LogFile,
     wal_format::{self, Contents, Unreadable},
 };
-use crate::error::{Error, Result};
+use crate::base::error::{Error, Result};
 
 pub(super) const FILE: &str = "storage.wal";
 /// The next file, until it is complete.

@@ -12,7 +12,7 @@ use std::{
 use futures_util::{StreamExt, future::Either, stream::FuturesUnordered};
 
 use super::wakes::Counted;
-use crate::runtime::{
+use crate::shared_state::{
     Runtime, Waker,
     tasks::{BoxFuture, HandlerTask},
 };

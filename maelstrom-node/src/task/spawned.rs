@@ -16,8 +16,8 @@ use futures_util::{
 };
 
 use crate::{
-    error::{Error, Result},
-    runtime::{Runtime, observed::fingerprint::KeptValue, tasks::HandlerTask},
+    base::error::{Error, Result},
+    shared_state::{Runtime, observed::fingerprint::KeptValue, tasks::HandlerTask},
 };
 
 /// A task of [`Context::spawn`](crate::Context::spawn). Dropping this does not cancel it.

@@ -20,7 +20,8 @@ fn main() {
 }
 
 fn copy_reliable() {
-    let mut copy = Copy::of("reliable", "../../maelstrom-node/src/reliable", "inbox outbox queue wire");
+    let mut copy =
+        Copy::of("reliable", "../../maelstrom-node/src/delivery/reliable", "inbox outbox queue wire");
 
     // The runtime would take messages and storage with the original names for its own.
     copy.source = copy.source.replace("$reliable", "$copy");

@@ -12,6 +12,10 @@ use proc_macro2::{TokenStream, TokenTree};
 const LAYERS: [&str; 9] =
     ["base", "harness", "timed", "report", "diagnosis", "model_check", "programs", "released", "simulation"];
 
+/// The layers of the runtime, from the bottom up.
+const RUNTIME_LAYERS: [&str; 9] =
+    ["base", "storage", "delivery", "shared_state", "task", "node", "engine", "drivers", "gossip"];
+
 /// The layers that are one module, split into files. The others consist of modules.
 const SINGLE_MODULES: [&str; 3] = ["diagnosis", "released", "simulation"];
 
@@ -44,14 +48,6 @@ struct Source {
     crate_name: &'static str,
     module: Vec<String>,
     tokens: Vec<TokenTree>,
-}
-
-#[test]
-fn the_library_consists_of_its_layers() {
-    let folders: BTreeSet<String> =
-        sources().iter().filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect();
-
-    assert_eq!(folders, LAYERS.map(str::to_owned).into());
 }
 
 #[test]
@@ -139,31 +135,31 @@ fn the_builder_takes_only_the_types_of_its_signatures_from_released() {
 }
 
 #[test]
-fn each_module_of_the_runtime_is_in_one_layer() {
-    let modules: BTreeSet<String> =
-        runtime_sources().iter().filter_map(|file| file.module.first().cloned()).collect();
+fn each_crate_consists_of_its_layers() {
+    for (sources, layers) in [(sources(), LAYERS), (runtime_sources(), RUNTIME_LAYERS)] {
+        let folders: BTreeSet<String> =
+            sources.iter().filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect();
 
-    let mut listed = runtime_layers().concat();
-    listed.sort_unstable();
-    assert_eq!(listed, Vec::from_iter(&modules));
+        assert_eq!(folders, layers.map(str::to_owned).into());
+    }
 }
 
 #[test]
 fn the_layers_of_the_runtime_import_only_from_those_below_them() {
-    let (layers, sources) = (runtime_layers(), runtime_sources());
+    let sources = runtime_sources();
     let mut exported = sources.iter().find(|file| file.module.is_empty()).unwrap().used_paths();
     // The macros `node` and `protocol` have the names of modules.
     exported.retain(|item| item[0] != "maelstrom_derive");
 
     let layer_of = |path: &[String]| {
         let module = path.first()?.as_str();
-        layers.iter().position(|layer| layer.contains(&module))
+        RUNTIME_LAYERS.iter().position(|layer| *layer == module)
     };
     // Modules that tests compile outside of the crate import from its root. Such an item counts where it comes from, and other
-    // crates are at the bottom.
+    // crates are at the bottom. The files beside `lib.rs` are at the top.
     let height = |path: &[String]| match exported.iter().find(|item| item.last() == path.first()) {
         Some(item) => layer_of(item).unwrap_or(0),
-        None => layer_of(path).unwrap_or(layers.len() - 1),
+        None => layer_of(path).unwrap_or(RUNTIME_LAYERS.len() - 1),
     };
     let mut imports = 0;
 
@@ -307,15 +303,6 @@ fn sources() -> Vec<Source> {
 
 fn runtime_sources() -> Vec<Source> {
     sources_in("../../maelstrom-node/src", "maelstrom")
-}
-
-/// Returns the modules in each row of the table in ARCHITECTURE.md.
-fn runtime_layers() -> Vec<Vec<&'static str>> {
-    let page = include_str!("../../../ARCHITECTURE.md");
-    let table = page.lines().skip_while(|line| !line.starts_with("| Layer | Modules |"));
-
-    let cells = table.skip(2).map_while(|row| row.split('|').nth(2));
-    cells.map(|cell| cell.split('`').skip(1).step_by(2).collect()).collect()
 }
 
 fn sources_in(folder: &str, crate_name: &'static str) -> Vec<Source> {

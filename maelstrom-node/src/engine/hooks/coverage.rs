@@ -3,9 +3,8 @@
 use std::{borrow::Cow, cell::RefCell, rc::Rc};
 
 use crate::{
-    node::Node,
-    part::Messages,
-    runtime::observed::{DeclaredHandler, UnrunHandlers},
+    node::{definition::Node, part::Messages},
+    shared_state::observed::{DeclaredHandler, UnrunHandlers},
 };
 
 impl UnrunHandlers {

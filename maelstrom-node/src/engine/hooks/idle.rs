@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use crate::{durable::UPKEEP_INTERVAL, engine::any_engine::AnyEngine};
+use crate::{engine::any_engine::AnyEngine, node::durable::UPKEEP_INTERVAL};
 
 impl AnyEngine {
     /// A shorter wait keeps all its steps. Each write draws a time for its sync, on which saved seeds rely.

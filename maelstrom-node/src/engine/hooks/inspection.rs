@@ -4,8 +4,8 @@ use std::cell::Ref;
 
 use crate::{
     engine::Engine,
-    node::Node,
-    runtime::observed::Circumstance,
+    node::definition::Node,
+    shared_state::observed::Circumstance,
     storage::{Batch, Snapshot},
 };
 

@@ -14,10 +14,10 @@ use std::{
 
 use super::stopwatch;
 use crate::{
-    any_node::UnstartedNode,
+    base::logging::Inherited,
     engine::{EngineOptions, any_engine::AnyEngine},
-    logging::Inherited,
-    runtime::{
+    node::any_node::UnstartedNode,
+    shared_state::{
         Options,
         log::HandlerObserver,
         observed::{observation::StepUses, stable_hasher::hash},

@@ -1,4 +1,4 @@
-//! How the model checker begins an [observed step](crate::runtime::observed::observation), and hashes the node after it.
+//! How the model checker begins an [observed step](crate::shared_state::observed::observation), and hashes the node after it.
 
 use std::{
     fmt::{self, Write},
@@ -9,10 +9,9 @@ use std::{
 use rand::{SeedableRng, rngs::ChaCha8Rng};
 
 use crate::{
-    durable::without_running_times,
     engine::{Engine, any_engine::AnyEngine},
-    node::Node,
-    runtime::observed::{
+    node::{definition::Node, durable::without_running_times},
+    shared_state::observed::{
         debug_text::{has_omission, hash_text},
         observation::StepUses,
         stable_hasher::{StableHasher, hash},

@@ -7,8 +7,8 @@ use std::{collections::BTreeMap, time::Duration};
 use rand::rngs::ChaCha8Rng;
 
 use crate::{
-    durable::inspection::Address,
     engine::any_engine::AnyEngine,
+    node::durable::inspection::Address,
     storage::{Json, Snapshot},
 };
 

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::own_time::Lap;
+use crate::base::own_time::Lap;
 
 /// A reading of the coarse clock, which only Linux has.
 #[cfg(target_os = "linux")]

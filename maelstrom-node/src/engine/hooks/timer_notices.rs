@@ -6,11 +6,10 @@ use std::{
 };
 
 use crate::{
-    durable::{DueTimer, FieldId},
+    base::{error::Result, limits::shortened},
     engine::any_engine::{AnyEngine, event_method},
-    error::Result,
-    limits::shortened,
-    runtime::{
+    node::durable::{DueTimer, FieldId},
+    shared_state::{
         Runtime,
         observed::notice::{Notice, TimerChange},
     },

@@ -9,7 +9,7 @@ use futures_util::future::Either;
 
 use crate::{
     engine::any_engine::AnyEngine,
-    runtime::observed::evidence::{Collector, Ending, Fact},
+    shared_state::observed::evidence::{Collector, Ending, Fact},
     task::PendingTask,
 };
 

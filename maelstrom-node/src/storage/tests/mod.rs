@@ -12,7 +12,7 @@ use proptest::prelude::*;
 
 use self::fake_directory::{FakeDirectory, Unsynced};
 use super::{Batch, Json, Record, Snapshot, WriteAheadLog, wal_format, write_ahead_log::Limits};
-use crate::error::Result;
+use crate::base::error::Result;
 
 const FILE: &str = "storage.wal";
 const NEW_FILE: &str = "storage.wal.new";

@@ -9,7 +9,7 @@ use std::{
 
 use super::{FILE, NEW_FILE, State, WriteAheadLog, WriteTimes};
 use crate::{
-    error::{Error, Result},
+    base::error::{Error, Result},
     storage::{
         Snapshot,
         checkpoint::Checkpoint,

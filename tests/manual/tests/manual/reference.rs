@@ -121,7 +121,7 @@ fn every_method_of_a_simulation_is_documented() {
 #[test]
 fn every_environment_variable_is_documented() {
     // The variables of the lock-step protocol are documented with its commands.
-    let driver = fs::read_to_string(root().join("maelstrom-node/src/driver/lockstep.rs")).unwrap();
+    let driver = fs::read_to_string(root().join("maelstrom-node/src/drivers/program/lockstep.rs")).unwrap();
     let mut documented: String = driver.lines().filter(|line| line.starts_with("//!")).collect();
     documented.extend(first_cells("docs/guide/command-line.md"));
 

@@ -1,0 +1,352 @@
+//! Errors with Maelstrom's codes.
+
+use std::{
+    error::Error as StdError,
+    fmt,
+    sync::{Arc, OnceLock},
+};
+
+use futures_channel::oneshot::Canceled;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::SerializeMap};
+use serde_json::{Map, Value};
+
+use crate::base::wire::Lossless;
+
+/// The result of handlers and of [`run`](crate::run), with an [`Error`] by default.
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+/// An error with one of Maelstrom's [codes](ErrorCode), a text, and optional further fields.
+///
+/// An error that a handler returns becomes the reply `{"type": "error", "code": …, "text": …}`, with the further fields
+/// beside these. If no reply is expected, as for timers and events, it is logged.
+///
+/// `?` converts `std::io::Error`, `serde_json::Error`, `Box<dyn Error>` and, with the feature `anyhow`, `anyhow::Error`
+/// into code 13. For the last two, the text has the chain of causes, and a boxed `maelstrom::Error` keeps its code.
+///
+/// ```
+/// use maelstrom::{Error, ErrorCode};
+///
+/// let error = Error::precondition_failed("expected 3, had 4").with("actual", 4);
+/// assert_eq!(error.code(), ErrorCode::PreconditionFailed);
+/// assert!(error.is_definite());
+/// assert_eq!(error.to_string(), "precondition-failed (22): expected 3, had 4");
+/// ```
+#[derive(Clone)]
+pub struct Error(Box<Inner>);
+
+#[derive(Clone)]
+struct Inner {
+    code: ErrorCode,
+    text: String,
+    fields: Map<String, Value>,
+    source: Option<Arc<dyn StdError + Send + Sync>>,
+    /// Where a conversion leaves why it could not read the fields. `From` has no other way to tell its caller.
+    complaint: Option<Arc<OnceLock<String>>>,
+}
+
+/// Defines the variants of [`ErrorCode`], and the constructor of an [`Error`] with each code.
+macro_rules! error_codes {
+    ($($code:ident, $number:literal, $name:literal, $constructor:ident: $doc:literal;)+) => {
+        /// The code of an [`Error`], a number on the wire.
+        ///
+        /// See "Errors" in [Maelstrom's protocol](https://github.com/jepsen-io/maelstrom/blob/main/doc/protocol.md).
+        /// Codes below 1000 are Maelstrom's; a node's own start at 1000.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum ErrorCode {
+            $(#[doc = concat!($number, ": ", $doc)] $code,)+
+            /// Any other number.
+            Other(i64),
+        }
+
+        impl ErrorCode {
+            /// Returns the number on the wire.
+            pub fn number(self) -> i64 {
+                match self {
+                    $(Self::$code => $number,)+
+                    Self::Other(number) => number,
+                }
+            }
+
+            /// Returns Maelstrom's name for the code, or `"unknown"`.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$code => $name,)+
+                    Self::Other(_) => "unknown",
+                }
+            }
+        }
+
+        impl From<i64> for ErrorCode {
+            fn from(number: i64) -> Self {
+                match number {
+                    $($number => Self::$code,)+
+                    other => Self::Other(other),
+                }
+            }
+        }
+
+        impl Error {
+            $(
+                #[doc = concat!("Returns an error with code ", $number, ": ", $doc)]
+                pub fn $constructor(text: impl fmt::Display) -> Self {
+                    Self::new(ErrorCode::$code, text)
+                }
+            )+
+        }
+    };
+}
+
+error_codes! {
+    Timeout, 0, "timeout", timeout: "no reply in time. The operation may still happen.";
+    NodeNotFound, 1, "node-not-found", node_not_found: "the destination does not exist.";
+    NotSupported, 10, "not-supported", not_supported: "the node does not support this type of message.";
+    TemporarilyUnavailable, 11, "temporarily-unavailable", temporarily_unavailable:
+        "the operation is not possible now; a retry may succeed.";
+    MalformedRequest, 12, "malformed-request", malformed_request: "a field is missing or has the wrong type.";
+    Crash, 13, "crash", crash: "an internal error. The operation may have happened.";
+    Abort, 14, "abort", abort: "the operation was aborted and will not happen.";
+    KeyDoesNotExist, 20, "key-does-not-exist", key_does_not_exist: "the key does not exist.";
+    KeyAlreadyExists, 21, "key-already-exists", key_already_exists: "the key already exists.";
+    PreconditionFailed, 22, "precondition-failed", precondition_failed:
+        "a condition of the request does not hold, such as the `from` of a compare-and-set.";
+    TxnConflict, 30, "txn-conflict", txn_conflict: "the transaction was aborted because of a conflict with another.";
+}
+
+impl ErrorCode {
+    /// Returns whether the operation certainly did not and will not happen. That is unknown after
+    /// [`Timeout`](Self::Timeout), [`Crash`](Self::Crash) and codes that are not Maelstrom's.
+    pub fn is_definite(self) -> bool {
+        !matches!(self, Self::Timeout | Self::Crash | Self::Other(_))
+    }
+}
+
+impl fmt::Display for ErrorCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Other(number) => write!(f, "error {number}"),
+            named => write!(f, "{} ({})", named.name(), named.number()),
+        }
+    }
+}
+
+impl Error {
+    /// Returns an error with this code and text.
+    pub fn new(code: ErrorCode, text: impl fmt::Display) -> Self {
+        Self(Box::new(Inner {
+            code,
+            text: text.to_string(),
+            fields: Map::new(),
+            source: None,
+            complaint: None,
+        }))
+    }
+
+    /// Returns an error with a code of the node's own. To Maelstrom, the operation may have happened.
+    ///
+    /// # Panics
+    /// If `code` is below 1000: those are Maelstrom's.
+    pub fn custom(code: u32, text: impl fmt::Display) -> Self {
+        assert!(code >= 1000, "error code {code} is reserved for Maelstrom: use 1000 or above");
+        Self::new(ErrorCode::Other(i64::from(code)), text)
+    }
+
+    /// Adds a field to the error reply, beside `code` and `text`.
+    ///
+    /// # Panics
+    /// If `value` cannot be serialized, or `name` is `type`, `code`, `text`, `msg_id` or `in_reply_to`.
+    #[must_use]
+    pub fn with(mut self, name: &str, value: impl Serialize) -> Self {
+        assert!(
+            !["type", "code", "text", "msg_id", "in_reply_to"].contains(&name),
+            "the field `{name}` of error replies is reserved: use another name"
+        );
+        let value = serde_json::to_value(Lossless::new(&value))
+            .expect("the value of an error's field can be serialized");
+        self.0.fields.insert(name.to_owned(), value);
+        self
+    }
+
+    /// Prepends what was being done to the text: `"what: text"`.
+    #[must_use]
+    pub fn context(mut self, what: impl fmt::Display) -> Self {
+        self.0.text = format!("{what}: {}", self.0.text);
+        self
+    }
+
+    /// Returns the code.
+    pub fn code(&self) -> ErrorCode {
+        self.0.code
+    }
+
+    /// Returns the text.
+    pub fn text(&self) -> &str {
+        &self.0.text
+    }
+
+    /// Returns the fields beside `code` and `text`.
+    pub fn fields(&self) -> &Map<String, Value> {
+        &self.0.fields
+    }
+
+    /// Returns whether the operation certainly did not and will not happen; see [`ErrorCode::is_definite`].
+    pub fn is_definite(&self) -> bool {
+        self.0.code.is_definite()
+    }
+
+    /// Returns the error of a retry whose earlier attempt may have taken effect: a definite error becomes error 0.
+    /// [`Call::retries`](crate::Call::retries) does this, and so should a retry loop of your own.
+    #[must_use]
+    pub fn after_unknown_outcome(self) -> Self {
+        if !self.is_definite() {
+            return self;
+        }
+
+        Self::timeout(format_args!("an earlier attempt may have taken effect; the last failed with {self}"))
+    }
+
+    /// Sets where [`complain`](Self::complain) leaves its text.
+    pub(crate) fn with_complaint(mut self, complaint: Arc<OnceLock<String>>) -> Self {
+        self.0.complaint = Some(complaint);
+        self
+    }
+
+    /// Tells the call that has received this error why its fields can't be read.
+    pub(crate) fn complain(&self, text: String) {
+        if let Some(complaint) = &self.0.complaint {
+            complaint.get_or_init(|| text);
+        }
+    }
+
+    /// Returns error 13 with the texts of an error and of all its causes.
+    fn from_chain(error: &(dyn StdError + 'static)) -> Self {
+        // A box around one of our own errors does not change its code.
+        if let Some(own) = error.downcast_ref::<Self>() {
+            return own.clone();
+        }
+
+        let mut text = error.to_string();
+        for cause in std::iter::successors(error.source(), |&cause| cause.source()) {
+            // Some errors print their cause themselves.
+            let suffix = format!(": {cause}");
+            if !text.ends_with(&suffix) {
+                text.push_str(&suffix);
+            }
+        }
+        Self::crash(text)
+    }
+
+    fn with_source(what: &str, source: impl StdError + Send + Sync + 'static) -> Self {
+        let mut error = Self::crash(format_args!("{what}: {source}"));
+        error.0.source = Some(Arc::new(source));
+        error
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.0.code, self.0.text)
+    }
+}
+
+/// Like [`Display`](fmt::Display), followed by the further fields and the chain of causes: `main` prints errors this
+/// way.
+impl fmt::Debug for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")?;
+        for (name, value) in &self.0.fields {
+            write!(f, "\n    {name}: {value}")?;
+        }
+        let mut cause = self.source().and_then(StdError::source);
+        while let Some(error) = cause {
+            write!(f, "\n    caused by: {error}")?;
+            cause = error.source();
+        }
+        Ok(())
+    }
+}
+
+impl StdError for Error {
+    fn source(&self) -> Option<&(dyn StdError + 'static)> {
+        self.0.source.as_deref().map(|source| source as _)
+    }
+}
+
+impl From<std::io::Error> for Error {
+    fn from(source: std::io::Error) -> Self {
+        Self::with_source("I/O error", source)
+    }
+}
+
+impl From<serde_json::Error> for Error {
+    fn from(source: serde_json::Error) -> Self {
+        Self::with_source("JSON error", source)
+    }
+}
+
+/// The code is 13, because whoever dropped the sender may have done its work before.
+impl From<Canceled> for Error {
+    fn from(_: Canceled) -> Self {
+        Self::crash("the sender of a `oneshot` channel was dropped without a value")
+    }
+}
+
+impl From<Box<dyn StdError>> for Error {
+    fn from(error: Box<dyn StdError>) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+impl From<Box<dyn StdError + Send>> for Error {
+    fn from(error: Box<dyn StdError + Send>) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+impl From<Box<dyn StdError + Send + Sync>> for Error {
+    fn from(error: Box<dyn StdError + Send + Sync>) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+/// With the feature `anyhow`.
+#[cfg(feature = "anyhow")]
+impl From<anyhow::Error> for Error {
+    fn from(error: anyhow::Error) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+/// Writes the payload of an error reply: `type`, `code`, `text`, and the further fields.
+impl Serialize for Error {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("type", "error")?;
+        map.serialize_entry("code", &self.0.code.number())?;
+        map.serialize_entry("text", &self.0.text)?;
+        for (name, value) in &self.0.fields {
+            map.serialize_entry(name, value)?;
+        }
+        map.end()
+    }
+}
+
+/// Reads the payload of an error reply. The default code is 13, the default text is empty.
+impl<'de> Deserialize<'de> for Error {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut fields = Map::deserialize(deserializer)?;
+        if fields.remove("type").as_ref().and_then(Value::as_str) != Some("error") {
+            return Err(de::Error::custom("not an error reply: its type is not `error`"));
+        }
+        let code =
+            fields.remove("code").and_then(|code| code.as_i64()).map_or(ErrorCode::Crash, ErrorCode::from);
+        let text = match fields.remove("text") {
+            Some(Value::String(text)) => text,
+            Some(other) => other.to_string(),
+            None => String::new(),
+        };
+        fields.remove("msg_id");
+        fields.remove("in_reply_to");
+        Ok(Self(Box::new(Inner { code, text, fields, source: None, complaint: None })))
+    }
+}

@@ -1,0 +1,48 @@
+//! Routes events of the crates `log` and `tracing` to the log of the node that emits them.
+//!
+#![doc = include_str!("../../../docs/logging.md")]
+
+#[cfg(any(feature = "log", feature = "tracing"))]
+mod filter;
+mod inherited;
+#[cfg(feature = "log")]
+mod logger;
+pub(crate) mod panic_sites;
+#[cfg(any(feature = "log", feature = "tracing"))]
+mod scope;
+#[cfg(feature = "tracing")]
+mod subscriber;
+#[cfg(any(feature = "log", feature = "tracing"))]
+mod writer;
+
+#[cfg(not(any(feature = "log", feature = "tracing")))]
+#[path = "no_scope.rs"]
+mod scope;
+
+use std::fmt;
+
+pub use self::inherited::is_silenced;
+#[cfg(any(feature = "log", feature = "tracing"))]
+pub use self::writer::{Writer, writer};
+pub(crate) use self::{
+    inherited::Inherited,
+    scope::{Scope, install_for_program},
+};
+
+/// The log of one node, to which a [`Scope`] sends events.
+pub(crate) trait NodeLog {
+    #[cfg_attr(
+        not(any(feature = "log", feature = "tracing")),
+        expect(dead_code, reason = "nothing emits events")
+    )]
+    fn write_line(&self, text: &dyn fmt::Display);
+}
+
+/// For hosts: hides the `tracing` events of `work` from the user's subscriber, on this thread only. Those of nodes
+/// still reach the nodes' logs. A simulation repeats a failing run in it.
+pub fn silenced<T>(work: impl FnOnce() -> T) -> T {
+    let _silence = inherited::Silence::set(true);
+    #[cfg(feature = "tracing")]
+    let _subscriber = subscriber::set_for_thread();
+    work()
+}

@@ -1,0 +1,247 @@
+//! The stored keys and their replies.
+//!
+//! The storage has all of them. So a start decodes nothing, and a copy of the records has the keys.
+//!
+//! Each key is in the table of *recent* keys, behind the number of its [`Period`]. Only keyed requests begin a period or remove a key:
+//! an idle node has no timer. The time within a period is stored along with an entry, and so costs no sync unless the ledger is full.
+//!
+//! A node with an `idempotency_ttl` also copies each chosen key into the table of *retained* keys. So a release that knows only the first
+//! table finds all that it has promised to keep, and removes no retained key. And when retained keys fill their table, generated keys still pass.
+
+use std::{
+    cell::{Cell, OnceCell, RefCell, RefMut},
+    cmp::Ordering,
+    ops::RangeInclusive,
+    time::Duration,
+};
+
+use serde_json::value::RawValue;
+
+use super::{
+    Digest, Key,
+    period::{PERIOD, Period},
+    retention::Retention,
+    table::{Entry, LargeEntries, Limits, Table, place_of},
+    wire::NUMBER_SIGN,
+};
+use crate::{
+    base::error::{Error, Result},
+    storage::Storage,
+};
+
+/// How long after its first attempt a call may begin another. It leaves half of a key's time for the way to the node.
+pub const RETRY_TIME: Duration = Duration::from_secs(PERIOD.as_secs() * KEPT_PERIODS / 2);
+
+/// The number of whole periods for which a key is kept, after its own.
+const KEPT_PERIODS: u64 = 4;
+
+/// The part with the version and the current period.
+const HEADER: &str = "$once";
+/// The parts with the recent keys, and with the retained ones.
+pub(super) const ENTRIES: &str = "$once/keys";
+pub(super) const RETAINED: &str = "$once/retained";
+const VERSION: u64 = 1;
+
+#[derive(Default)]
+pub(crate) struct Ledger {
+    pub(super) limits: Cell<Limits>,
+    /// The current period, once it has been read.
+    period: OnceCell<RefCell<Period>>,
+    /// How long chosen keys are retained, or zero.
+    pub(crate) ttl: Cell<Duration>,
+    retention: RefCell<Retention>,
+    large_recent: LargeEntries,
+    large_retained: LargeEntries,
+}
+
+/// What an entry needs to know of the first attempt.
+#[derive(Clone, Copy)]
+pub(crate) struct Request {
+    pub(crate) digest: Digest,
+    pub(crate) is_retained: bool,
+}
+
+pub(crate) enum Found {
+    /// The key is new. Its entry will replace these, of earlier calls of its session.
+    Nothing {
+        earlier: Vec<Place>,
+    },
+    Entry(Entry),
+    /// Its session has gone on.
+    LaterCall,
+}
+
+/// The names of an entry in the two tables.
+pub(crate) struct Place {
+    recent: String,
+    retained: Option<String>,
+}
+
+impl Ledger {
+    /// Checks or writes the version, and reads the period. All other methods need that.
+    pub(crate) fn open(&self, storage: Storage<'_>) -> Result<()> {
+        if self.period.get().is_some() {
+            return Ok(());
+        }
+
+        let header = storage.part(HEADER);
+        let version = header.get("version")?.unwrap_or(VERSION);
+        if version != VERSION {
+            // Not definite, since an earlier attempt may be among them.
+            return Err(Error::crash(format_args!(
+                "the stored idempotency keys have version {version}, and this release reads {VERSION}: upgrade the node"
+            )));
+        }
+
+        let has_restarted = header.contains("version");
+        let period = Period::read(header, has_restarted)?;
+        self.retention.replace(Retention::read(header, self.retained(storage).numbers())?);
+        self.period.get_or_init(|| period.into());
+
+        self.recent(storage).build_index();
+        self.retained(storage).build_index();
+
+        header.put("version", &VERSION)
+    }
+
+    /// Lets the keys age.
+    pub(crate) fn advance(&self, storage: Storage<'_>, now: Duration) {
+        self.period().advance(storage.part(HEADER), now, || self.recent(storage).is_full());
+        self.retention.borrow_mut().advance(now);
+    }
+
+    pub(crate) fn retains(&self, key: &Key<'_>) -> bool {
+        matches!(key, Key::Plain(_)) && !self.ttl.get().is_zero()
+    }
+
+    pub(crate) fn find(&self, storage: Storage<'_>, key: &Key<'_>) -> Result<Found> {
+        match key {
+            Key::Plain(key) | Key::Generated(key) | Key::FollowUp(key) => self.find_plain(storage, key),
+            Key::Numbered { session, number } => self.find_numbered(storage, session, *number),
+        }
+    }
+
+    fn find_numbered(&self, storage: Storage<'_>, session: &str, number: u64) -> Result<Found> {
+        let entries = storage.part(ENTRIES).snapshot();
+        let mut earlier = Vec::new();
+
+        for period in self.live_periods().rev() {
+            let prefix = place_of(period, session) + NUMBER_SIGN;
+
+            for place in entries.keys_with_prefix(&prefix) {
+                let Ok(stored) = place[prefix.len()..].parse::<u64>() else { continue };
+
+                match stored.cmp(&number) {
+                    Ordering::Less => earlier.push(Place { recent: place.to_owned(), retained: None }),
+                    Ordering::Equal => {
+                        return Ok(Found::Entry(
+                            self.recent(storage).entry_at(place)?.expect("it is stored"),
+                        ));
+                    }
+                    Ordering::Greater => return Ok(Found::LaterCall),
+                }
+            }
+        }
+        Ok(Found::Nothing { earlier })
+    }
+
+    fn find_plain(&self, storage: Storage<'_>, key: &str) -> Result<Found> {
+        if let Some(entry) = self.recent(storage).find(self.live_periods().rev(), key)? {
+            return Ok(Found::Entry(entry));
+        }
+
+        // Also without a `ttl`, since an earlier program may have had one.
+        let retained = self.retained(storage).find(self.retention.borrow().live_expiries(), key)?;
+        Ok(retained.map_or(Found::Nothing { earlier: Vec::new() }, Found::Entry))
+    }
+
+    /// Makes room for a new key, or refuses it.
+    pub(crate) fn make_room(&self, storage: Storage<'_>, request: Request) -> Result<()> {
+        let (recent, retained) = (self.recent(storage), self.retained(storage));
+        recent.make_room(*self.live_periods().start())?;
+        if self.retention.borrow().is_in_use {
+            retained.make_room(self.retention.borrow().second())?;
+        }
+
+        let remedy = if request.is_retained && retained.is_full() {
+            ": choose fewer keys, or shorten the node's `idempotency_ttl`"
+        } else if recent.is_full() {
+            ""
+        } else {
+            return Ok(());
+        };
+
+        // No entry is written until keys expire, so their time has to be stored without one.
+        self.save_time(storage);
+
+        let Limits { keys, bytes, .. } = self.limits.get();
+        Err(Error::temporarily_unavailable(format_args!(
+            "there is no room for another idempotency key until older ones expire; the limits are {keys} keys and {} MiB{remedy}",
+            bytes >> 20
+        )))
+    }
+
+    /// Stores that a handler has begun.
+    pub(crate) fn put_begun(&self, storage: Storage<'_>, key: &str, request: Request) -> Place {
+        self.put(storage, key, request, None)
+    }
+
+    /// Stores a reply, or that it was too large.
+    pub(crate) fn put_reply(&self, storage: Storage<'_>, key: &str, request: Request, reply: &RawValue) {
+        self.put(storage, key, request, Some(reply));
+    }
+
+    pub(crate) fn remove(&self, storage: Storage<'_>, Place { recent, retained }: Place) {
+        self.recent(storage).remove(&recent);
+
+        if let Some(place) = retained {
+            self.retained(storage).remove(&place);
+        }
+    }
+
+    /// Returns about how large the records of a reply are, at most.
+    pub(crate) fn record_bytes(&self, key: &str, reply: &RawValue) -> usize {
+        const FRAME_BYTES: usize = 128;
+
+        let tables = if self.ttl.get().is_zero() { 1 } else { 2 };
+        let kept = Some(reply.get().len()).filter(|bytes| *bytes <= self.limits.get().reply_bytes);
+        tables * (FRAME_BYTES + key.len() + kept.unwrap_or_default())
+    }
+
+    fn put(&self, storage: Storage<'_>, key: &str, request: Request, reply: Option<&RawValue>) -> Place {
+        let recent = self.recent(storage).put(self.period().number, key, request.digest, reply);
+        let retained = request.is_retained.then(|| {
+            let expiry = self.retention.borrow_mut().add_expiry(self.ttl.get());
+            self.retained(storage).put(expiry, key, request.digest, reply)
+        });
+
+        self.save_time(storage);
+        Place { recent, retained }
+    }
+
+    fn save_time(&self, storage: Storage<'_>) {
+        self.period().save(storage.part(HEADER));
+        self.retention.borrow_mut().save(storage.part(HEADER));
+    }
+
+    fn recent<'t>(&'t self, storage: Storage<'t>) -> Table<'t> {
+        Table { entries: storage.part(ENTRIES), limits: self.limits.get(), large_entries: &self.large_recent }
+    }
+
+    fn retained<'t>(&'t self, storage: Storage<'t>) -> Table<'t> {
+        Table {
+            entries: storage.part(RETAINED),
+            limits: self.limits.get(),
+            large_entries: &self.large_retained,
+        }
+    }
+
+    fn live_periods(&self) -> RangeInclusive<u64> {
+        let current = self.period().number;
+        current.saturating_sub(KEPT_PERIODS)..=current
+    }
+
+    fn period(&self) -> RefMut<'_, Period> {
+        self.period.get().expect("the ledger is open").borrow_mut()
+    }
+}

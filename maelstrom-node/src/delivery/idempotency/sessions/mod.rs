@@ -1,0 +1,71 @@
+//! The caller's side of numbered keys, as in section 6.3 of Ongaro's dissertation on Raft.
+//!
+//! A *session* makes one call at a time, and numbers its calls. So each call says that the replies of all earlier ones have arrived.
+//! The node then keeps only the session's latest entry, whose number also refuses late copies of the earlier calls. A caller has as many
+//! sessions as it has calls at once, so a long poll holds up no other call.
+//!
+//! An earlier release refuses a numbered key, because it could not recognise a late copy. The caller then repeats the call with the
+//! *plain form* of the key, under which both releases store the entry. Such an attempt can run at an earlier release, so its entry has to
+//! stay. A session therefore goes on only after a call that has been answered, and has never had the plain form.
+
+#[cfg(test)]
+mod tests;
+
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+    time::Duration,
+};
+
+use super::{Key, REFUSALS};
+use crate::base::error::{Error, ErrorCode};
+
+/// After a service has refused numbered keys, a caller makes plain ones for this long.
+const PLAIN_TIME: Duration = Duration::from_secs(10);
+
+/// The sessions of one caller.
+#[derive(Debug, Default)]
+pub struct Sessions {
+    /// The most recent is last, so that those of a past burst can expire at the node.
+    idle: RefCell<Vec<Session>>,
+    plain_until: Cell<Duration>,
+}
+
+/// A session that is dropped ends, and its last entry expires like any key.
+#[derive(Debug)]
+pub struct Session {
+    name: Rc<str>,
+    number: u64,
+}
+
+impl Sessions {
+    /// Returns a session for one call, unless the service knows none.
+    pub fn take(&self, now: Duration, new_name: impl FnOnce() -> Rc<str>) -> Option<Session> {
+        if now < self.plain_until.get() {
+            return None;
+        }
+        Some(self.idle.borrow_mut().pop().unwrap_or_else(|| Session { name: new_name(), number: 0 }))
+    }
+
+    /// Ends a call that has taken a session. The call has dropped that session if its key had to take the plain form.
+    pub fn end_call(&self, now: Duration, session: Option<Session>, error: Option<&Error>) {
+        // After a timeout or a refusal the handler may still run, so its entry has to stay.
+        let is_answered =
+            error.map(Error::code).is_none_or(|code| code != ErrorCode::Timeout && !REFUSALS.contains(&code));
+        if !is_answered {
+            return;
+        }
+
+        match session {
+            Some(session) => self.idle.borrow_mut().push(Session { number: session.number + 1, ..session }),
+            None => self.plain_until.set(now + PLAIN_TIME),
+        }
+    }
+}
+
+impl Session {
+    /// Returns the key of its present call.
+    pub fn key(&self) -> Key<'_> {
+        Key::Numbered { session: (*self.name).into(), number: self.number }
+    }
+}

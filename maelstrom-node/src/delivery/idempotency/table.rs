@@ -1,0 +1,199 @@
+//! One part of the storage with keys and their replies, within limits.
+//!
+//! A key is stored behind a number by which it expires, so the oldest comes first.
+//!
+//! When there is no room, large replies are dropped, and their keys stay. Otherwise a few reads could keep out all writes.
+
+use std::{cell::RefCell, cmp::Reverse, collections::BTreeSet};
+
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
+
+use super::Digest;
+use crate::{
+    base::error::{Error, Result},
+    storage::{Json, Storage},
+};
+
+/// The number of expired keys that a new one removes, so that they go faster than they came, and no step takes long.
+const REMOVALS_PER_KEY: usize = 8;
+
+/// The stored forms of the outcomes without a reply.
+const BEGUN: &str = r#""begun""#;
+const TOO_LARGE: &str = r#""too-large""#;
+
+pub(super) struct Table<'t> {
+    pub(super) entries: Storage<'t>,
+    pub(super) limits: Limits,
+    pub(super) large_entries: &'t LargeEntries,
+}
+
+/// An index of a table, in the order in which the replies are dropped.
+#[derive(Default)]
+pub(super) struct LargeEntries(RefCell<BTreeSet<LargeEntry>>);
+
+/// The largest come first, and among those of about one size the oldest, whose retries are the least likely.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LargeEntry {
+    log2_bytes: Reverse<u32>,
+    place: String,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    /// The number of entries, and their size as records, from which new keys are refused.
+    pub(super) keys: usize,
+    pub(super) bytes: usize,
+    /// The room beyond that for the replies of handlers that have begun.
+    pub(super) spare_bytes: usize,
+    pub(super) reply_bytes: usize,
+    /// The size of an entry's value up to which it keeps its reply for as long as its key.
+    pub(super) small_bytes: usize,
+}
+
+/// What is known of a key.
+pub(crate) struct Entry {
+    pub(crate) request: Digest,
+    pub(crate) outcome: Outcome,
+}
+
+pub(crate) enum Outcome {
+    /// The handler has begun, and not replied.
+    Begun,
+    /// The payload of its reply.
+    Replied(Box<RawValue>),
+    /// There was no room for the reply, or a later key has needed that room.
+    TooLarge,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            keys: 1_000_000,
+            bytes: 128 << 20,
+            spare_bytes: 16 << 20,
+            reply_bytes: 1 << 20,
+            small_bytes: 256,
+        }
+    }
+}
+
+impl Table<'_> {
+    pub(super) fn build_index(&self) {
+        let entries = self.entries.snapshot();
+        let large = entries.entries().filter_map(|(place, value)| self.as_large(place, value));
+
+        self.large_entries.0.replace(large.collect());
+    }
+
+    /// Returns the numbers behind which keys are stored.
+    pub(super) fn numbers(&self) -> BTreeSet<u64> {
+        let entries = self.entries.snapshot();
+        entries.keys().filter_map(|place| u64::from_str_radix(place.split_once('/')?.0, 16).ok()).collect()
+    }
+
+    /// Returns the entry of a key behind the first of these numbers that has one.
+    pub(super) fn find(&self, mut numbers: impl Iterator<Item = u64>, key: &str) -> Result<Option<Entry>> {
+        numbers.find_map(|number| self.entry_at(&place_of(number, key)).transpose()).transpose()
+    }
+
+    pub(super) fn entry_at(&self, place: &str) -> Result<Option<Entry>> {
+        let Some((request, outcome)) = self.entries.get::<(String, _)>(place)? else { return Ok(None) };
+        let invalid = || Error::crash(format_args!("the stored idempotency key {place:?} is invalid"));
+
+        Entry::read(&request, outcome).map(Some).ok_or_else(invalid)
+    }
+
+    /// Tries to make room for a new key, at the expense of the keys before `first_live` and then of large replies.
+    pub(super) fn make_room(&self, first_live: u64) -> Result<()> {
+        let mut removed = 0;
+        while (removed < REMOVALS_PER_KEY || self.is_full()) && self.remove_expired(first_live) {
+            removed += 1;
+        }
+        self.drop_large_replies()
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        let entries = self.entries.snapshot();
+        entries.key_count() >= self.limits.keys || entries.size() >= self.limits.bytes
+    }
+
+    /// Stores a reply, or that it was too large. Without one, stores that the handler has begun. Returns the place of the entry.
+    pub(super) fn put(&self, number: u64, key: &str, request: Digest, reply: Option<&RawValue>) -> String {
+        let Limits { bytes, spare_bytes, reply_bytes, .. } = self.limits;
+        let room = (bytes + spare_bytes).saturating_sub(self.entries.snapshot().size());
+        let outcome = match reply {
+            Some(reply) if reply.get().len() <= reply_bytes.min(room) => reply,
+            Some(_) => constant(TOO_LARGE),
+            None => constant(BEGUN),
+        };
+
+        let place = place_of(number, key);
+        let value = Json::of(&(request.to_string(), outcome)).expect("JSON can be stored");
+
+        self.large_entries.0.borrow_mut().extend(self.as_large(&place, &value));
+        self.entries.put_json(&place, value);
+        place
+    }
+
+    pub(super) fn remove(&self, place: &str) {
+        if let Some(large) = self.entries.snapshot().get(place).and_then(|value| self.as_large(place, value))
+        {
+            self.large_entries.0.borrow_mut().remove(&large);
+        }
+        self.entries.remove(place);
+    }
+
+    fn drop_large_replies(&self) -> Result<()> {
+        while self.entries.snapshot().size() >= self.limits.bytes
+            && let Some(LargeEntry { place, .. }) = self.large_entries.0.borrow_mut().pop_first()
+        {
+            let (request, _): (String, IgnoredAny) =
+                self.entries.get(&place)?.expect("an indexed entry is stored");
+            self.entries.put(&place, &(request, constant(TOO_LARGE)))?;
+        }
+        Ok(())
+    }
+
+    fn as_large(&self, place: &str, value: &Json) -> Option<LargeEntry> {
+        let bytes = value.as_str().len();
+        let is_large = bytes > self.limits.small_bytes;
+
+        is_large.then(|| LargeEntry { log2_bytes: Reverse(bytes.ilog2()), place: place.to_owned() })
+    }
+
+    /// Removes the oldest entry if it has expired. Returns whether it had.
+    fn remove_expired(&self, first_live: u64) -> bool {
+        let entries = self.entries.snapshot();
+        let Some(oldest) = entries.keys().next().filter(|oldest| **oldest < *place_of(first_live, "")) else {
+            return false;
+        };
+
+        let oldest = oldest.to_owned();
+        drop(entries);
+        self.remove(&oldest);
+        true
+    }
+}
+
+impl Entry {
+    fn read(request: &str, outcome: Box<RawValue>) -> Option<Self> {
+        let outcome = match outcome.get() {
+            BEGUN => Outcome::Begun,
+            TOO_LARGE => Outcome::TooLarge,
+            reply if reply.starts_with('{') => Outcome::Replied(outcome),
+            _ => return None,
+        };
+
+        Some(Self { request: Digest::parse(request)?, outcome })
+    }
+}
+
+/// Returns the name of an entry. Eight digits last for 4,000 years of periods, or 136 years of seconds.
+pub(super) fn place_of(number: u64, key: &str) -> String {
+    format!("{number:08x}/{key}")
+}
+
+fn constant(json: &'static str) -> &'static RawValue {
+    serde_json::from_str(json).expect("it is JSON")
+}

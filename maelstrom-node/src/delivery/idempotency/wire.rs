@@ -1,0 +1,163 @@
+//! The message that carries a key.
+//!
+//! ```text
+//! {"type":"$once","key":"order-17","request":{"type":"add","delta":5},"msg_id":3}
+//! ```
+//!
+//! It wraps its request, because a node that knows no keys ignores a further field, and would run each attempt. It refuses an
+//! unknown type. A [numbered](super::sessions) key is a pair, such as `["c7",12]`.
+
+use std::{borrow::Cow, rc::Rc};
+
+use serde::{Serialize, Serializer};
+use serde_json::Value;
+
+use crate::{
+    base::{
+        error::{Error, ErrorCode, Result},
+        limits::MAX_NAME_BYTES,
+        wire::{PayloadSerializer, RawPayload},
+    },
+    delivery::reliable::{ACKNOWLEDGEMENT, BATCH},
+};
+
+/// The type of a request with a key.
+pub const KEYED: &str = "$once";
+
+/// The errors that may be about one attempt only. Any other definite error is the stored reply, and so holds for all attempts.
+pub const REFUSALS: [ErrorCode; 4] = [
+    ErrorCode::NodeNotFound,
+    ErrorCode::NotSupported,
+    ErrorCode::TemporarilyUnavailable,
+    ErrorCode::MalformedRequest,
+];
+
+/// The number of retries that may wait for one handler. Each gets a copy of its reply.
+pub const MAX_RETRIES_PER_KEY: usize = 16;
+
+pub(crate) const MAX_KEY_BYTES: usize = 255;
+const FOLLOW_UP: &str = "follow_up";
+/// What stands between the session and the number in the plain form of a key.
+pub(super) const NUMBER_SIGN: &str = "#";
+
+pub(crate) struct KeyedRequest<'m> {
+    pub(crate) key: Key<'m>,
+    pub(crate) request: RawPayload<'m>,
+}
+
+/// The field `key` of a request.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Key<'k> {
+    /// It counts as chosen by the caller, since no form of a text proves otherwise.
+    Plain(Cow<'k, str>),
+    /// A plain key that serves only one call, as its message says with `"generated":true`.
+    Generated(Cow<'k, str>),
+    /// A key that replaces the earlier ones of its session.
+    Numbered {
+        /// The session's name.
+        session: Cow<'k, str>,
+        /// The number of the call.
+        number: u64,
+    },
+    /// The plain form of a key, in an attempt that only asks for the reply to an earlier one. It starts no handler that could write, so
+    /// it is safe however late it comes. It is written `{"follow_up":KEY}`, which an earlier release refuses.
+    FollowUp(Cow<'k, str>),
+}
+
+/// Checks the length of a key.
+///
+/// # Errors
+/// Code 12 if it is empty or too long.
+pub(crate) fn check_key(key: &str) -> Result<()> {
+    match key.len() {
+        1..=MAX_KEY_BYTES => Ok(()),
+        bytes => Err(Error::malformed_request(format_args!(
+            "an idempotency key has 1 to {MAX_KEY_BYTES} bytes, but this one has {bytes}"
+        ))),
+    }
+}
+
+/// Whether a reply says that nothing has happened, and that a retry may succeed. If it were stored, none could.
+pub(crate) fn is_unavailable(reply: &RawPayload<'_>) -> bool {
+    let unavailable = ErrorCode::TemporarilyUnavailable.number();
+    reply.kind() == "error" && reply.field::<i64>("code").is_ok_and(|code| code == unavailable)
+}
+
+impl<'k> Key<'k> {
+    fn read(payload: &RawPayload<'k>) -> Result<Self> {
+        let begins_with =
+            |sign| payload.iter().any(|(name, value)| name == "key" && value.get().starts_with(sign));
+        let key = if begins_with('[') {
+            let (session, number) = payload.field("key")?;
+            Self::Numbered { session, number }
+        } else if begins_with('{')
+            && let Some(text) = payload.field::<Value>("key")?[FOLLOW_UP].as_str()
+        {
+            Self::FollowUp(text.to_owned().into())
+        } else if payload.get("generated").is_some_and(|flag| flag.get() == "true") {
+            Self::Generated(payload.str_field("key")?)
+        } else {
+            Self::Plain(payload.str_field("key")?)
+        };
+
+        key.check()?;
+        Ok(key)
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
+        let (Self::Plain(text)
+        | Self::Generated(text)
+        | Self::FollowUp(text)
+        | Self::Numbered { session: text, .. }) = self;
+        check_key(text)
+    }
+
+    /// Returns the text under which its entry is stored.
+    pub fn plain_form(&self) -> Rc<str> {
+        match self {
+            Self::Plain(text) | Self::Generated(text) | Self::FollowUp(text) => (**text).into(),
+            Self::Numbered { session, number } => {
+                [session, NUMBER_SIGN, itoa::Buffer::new().format(*number)].concat().into()
+            }
+        }
+    }
+}
+
+impl Serialize for Key<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Plain(text) | Self::Generated(text) => text.serialize(serializer),
+            Self::Numbered { session, number } => (session, number).serialize(serializer),
+            Self::FollowUp(text) => serializer.collect_map([(FOLLOW_UP, text)]),
+        }
+    }
+}
+
+impl<'m> KeyedRequest<'m> {
+    pub(crate) fn read(payload: &RawPayload<'m>) -> Result<Self> {
+        let key = Key::read(payload)?;
+        let request: RawPayload<'m> = payload.field("request")?;
+        match request.kind() {
+            // No `#[fallback]` expects what the runtime handles itself.
+            kind @ ("init" | KEYED | BATCH | ACKNOWLEDGEMENT) => {
+                Err(Error::malformed_request(format_args!("`{kind}` can't have an idempotency key")))
+            }
+            kind if kind.len() > MAX_NAME_BYTES => Err(Error::malformed_request(format_args!(
+                "`{KEYED}`: the field `request`: its type has more than {MAX_NAME_BYTES} bytes"
+            ))),
+            _ => Ok(Self { key, request }),
+        }
+    }
+}
+
+impl Serialize for KeyedRequest<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut payload = PayloadSerializer::new(serializer, KEYED).field("key", &self.key);
+
+        if matches!(self.key, Key::Generated(_)) {
+            payload = payload.field("generated", &true);
+        }
+        payload.field("request", &self.request).end()
+    }
+}

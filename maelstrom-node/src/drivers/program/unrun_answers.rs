@@ -1,0 +1,37 @@
+//! The answer `unrun` of the [lock-step driver](super::lockstep), which tells a search the handlers that have not run.
+
+use std::{env, io::Write};
+
+use crate::{base::error::Result, engine::UnrunHandlers, node::part::Messages};
+
+/// The environment variable by which a simulation asks for these answers.
+const VARIABLE: &str = "MAELSTROM_LOCKSTEP_HANDLERS";
+
+pub(super) struct UnrunAnswers {
+    /// `None` unless the simulation has asked.
+    handlers: Option<UnrunHandlers>,
+    /// The number of handlers in the last answer.
+    told: Option<usize>,
+}
+
+impl UnrunAnswers {
+    pub(super) fn new(messages: &Messages) -> Self {
+        Self { handlers: env::var_os(VARIABLE).map(|_| UnrunHandlers::declared_in(messages)), told: None }
+    }
+
+    /// Returns the list for the engine.
+    pub(super) fn handlers(&self) -> Option<UnrunHandlers> {
+        self.handlers.clone()
+    }
+
+    /// Writes the answer if it has changed. It can't wait for the end of the run, since the process may be killed.
+    pub(super) fn write(&mut self, responses: &mut dyn Write) -> Result<()> {
+        let Some(handlers) = &self.handlers else { return Ok(()) };
+        if self.told.replace(handlers.count()) == Some(handlers.count()) {
+            return Ok(());
+        }
+
+        let pairs: Vec<_> = handlers.to_vec().into_iter().map(|it| (it.part, it.method)).collect();
+        Ok(writeln!(responses, "unrun {}", serde_json::to_string(&pairs)?)?)
+    }
+}

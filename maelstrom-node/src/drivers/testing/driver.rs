@@ -1,0 +1,344 @@
+//! What a [`TestNode`](super::TestNode) does, without the type of its node, so that it is compiled once.
+
+use std::{collections::BTreeSet, mem, panic::resume_unwind, task::Poll, time::Duration};
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{Participant, RequestId};
+use crate::{
+    base::{
+        error::Result,
+        wire::{Body, Message, NodeId},
+    },
+    engine::{Engine, EngineOptions, Failure, LogLine, Output, any_engine::AnyEngine, options::TestOptions},
+    node::{
+        any_node::{AnyEvent, UnstartedNode},
+        context::Context,
+    },
+    shared_state::observed::rules::{CheckedRules, Rule},
+    storage::{Batch, Snapshot},
+};
+
+/// The sender of `TestNode::request`.
+const CLIENT: &str = "c1";
+
+/// The time cannot advance if the engine's deadline has not changed after this many steps.
+const MAX_STEPS_AT_ONE_TIME: u32 = 10_000;
+
+pub(super) struct TestDriver {
+    pub(super) engine: AnyEngine,
+    /// Incremented at each restart.
+    seed: u64,
+    next_msg_id: u64,
+    output: Output,
+    writes: Batch,
+    /// What a restart finds.
+    disk: Snapshot,
+    sent: Vec<Message<Value>>,
+    replies: Vec<Message<Value>>,
+    own_calls: OwnCalls,
+    logs: Vec<LogLine>,
+    /// `None` if a failure makes the test panic.
+    pub(super) failures: Option<Vec<Failure>>,
+    caller: Option<Caller>,
+}
+
+/// The client of `TestNode::run`, while it runs.
+struct Caller {
+    id: NodeId,
+    /// The messages to it, as text: a [`Value`] would round large integers.
+    inbox: Vec<String>,
+}
+
+/// The requests that the node has sent to itself during the present `request` or `run`.
+#[derive(Default)]
+struct OwnCalls {
+    /// Each with its text. They are also among the sent messages, so that a test can answer one that nothing has waited for.
+    undelivered: Vec<(u64, String)>,
+    unanswered: BTreeSet<u64>,
+    replies: Vec<String>,
+}
+
+impl TestDriver {
+    pub(super) fn new(node: UnstartedNode, seed: u64) -> Self {
+        if let Some(embedded) = node.messages.embedded_anywhere() {
+            let remedy = "a `TestNode` can't do that, so use a `Simulation` with a `scenario`";
+            panic!("{}", embedded.without_interception(remedy));
+        }
+
+        Self {
+            engine: engine(node, options(seed)),
+            seed,
+            next_msg_id: 1,
+            output: Output::default(),
+            writes: Batch::default(),
+            disk: Snapshot::default(),
+            sent: Vec::new(),
+            replies: Vec::new(),
+            own_calls: OwnCalls::default(),
+            logs: Vec::new(),
+            failures: None,
+            caller: None,
+        }
+    }
+
+    pub(super) fn restart(&mut self, node: UnstartedNode) {
+        self.collect_output();
+        let runtime = self.engine.runtime();
+        let identity = runtime.id().cloned().map(|id| (id, runtime.identity().node_ids.clone()));
+        // With the same seed, the node would draw the same ids again.
+        self.seed = self.seed.wrapping_add(1);
+        let options = options(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
+        self.engine = engine(node, options);
+        if let Some((id, node_ids)) = identity {
+            self.init(&id, node_ids);
+        }
+    }
+
+    pub(super) fn init(&mut self, id: &NodeId, node_ids: Vec<NodeId>) {
+        if let Err(error) = self.request(json!({"type": "init", "node_id": id, "node_ids": node_ids})) {
+            panic!("`init` failed: {error:?}");
+        }
+    }
+
+    /// Returns the engine and the context of a new client of the node.
+    pub(super) fn start_caller(&mut self, node: &NodeId) -> (Engine<Participant>, Context<Participant>) {
+        // A new name for each client, so that none gets a late reply to another.
+        let id = NodeId::from(format!("c{}", self.next_msg_id));
+        self.next_msg_id += 1;
+
+        let (mut engine, ctx) = Participant::start(&id, std::slice::from_ref(node), EngineOptions::new(0));
+        engine.advance(self.now());
+        self.caller = Some(Caller { id, inbox: Vec::new() });
+        (engine, ctx)
+    }
+
+    /// Passes messages between that client and the node, and advances the time, until `poll` is ready.
+    pub(super) fn run_caller(&mut self, mut engine: Engine<Participant>, poll: &mut dyn FnMut() -> Poll<()>) {
+        let mut output = Output::default();
+        self.own_calls = OwnCalls::default();
+
+        loop {
+            let is_done = poll().is_ready();
+            engine.take_output(&mut output);
+            if is_done {
+                // What the client's last messages cause is left for `sent`.
+                self.caller = None;
+            }
+            output.messages().for_each(|(_, line)| self.receive_line(line.as_bytes()));
+            if is_done {
+                return;
+            }
+            self.serve_own_calls(|driver| {
+                driver.caller.as_ref().is_some_and(|caller| caller.inbox.is_empty())
+            });
+
+            let replies = self.caller.as_mut().map(|caller| mem::take(&mut caller.inbox)).unwrap_or_default();
+            if replies.is_empty() {
+                let deadlines = self.next_step(engine.deadline()).into_iter().chain(engine.deadline());
+                let next = deadlines.min().expect("a client waits for a reply or for a time");
+                self.advance(next.saturating_sub(self.now()));
+                engine.advance(self.now());
+            }
+            for line in replies {
+                engine.receive(self.now(), line.as_bytes());
+            }
+        }
+    }
+
+    pub(super) fn request(&mut self, payload: impl Serialize) -> Result<Value> {
+        self.own_calls = OwnCalls::default();
+        let request = self.start_request(CLIENT.into(), payload);
+
+        self.serve_own_calls(|driver| driver.position_of_reply(request).is_none());
+        let reply = self.reply(request);
+
+        if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
+            panic!("the node has stopped, so `restart` it: {error}");
+        }
+        reply.expect("no reply yet: use `start_request` and `reply` for a handler that waits, and `send` for a `#[message]`")
+    }
+
+    pub(super) fn start_request(&mut self, from: NodeId, payload: impl Serialize) -> RequestId {
+        let id = self.next_msg_id;
+        self.next_msg_id += 1;
+        self.deliver(from, Some(id), payload);
+        RequestId(id)
+    }
+
+    pub(super) fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
+        let at = self.position_of_reply(request)?;
+        let payload = self.replies.remove(at).body.payload;
+        Some(if payload["type"] == "error" {
+            Err(serde_json::from_value(payload).expect("an error reply can be deserialized"))
+        } else {
+            Ok(payload)
+        })
+    }
+
+    pub(super) fn answer(&mut self, request: &Message<Value>, payload: impl Serialize) {
+        let msg_id = request.body.msg_id.unwrap_or_else(|| {
+            panic!("`{}` to {} is a one-way message, not a request", request.body.payload, request.dest)
+        });
+        let body = Body { msg_id: None, in_reply_to: Some(msg_id), payload };
+        self.deliver_message(&Message { src: request.dest.clone(), dest: request.src.clone(), body });
+    }
+
+    pub(super) fn receive_line(&mut self, line: &[u8]) {
+        self.engine.receive(self.now(), line);
+        self.collect_output();
+    }
+
+    pub(super) fn inject(&mut self, event: AnyEvent) {
+        self.engine.inject(self.now(), event);
+        self.collect_output();
+    }
+
+    pub(super) fn advance(&mut self, time: Duration) {
+        let end = self.now() + time;
+        self.run_until(Some(end));
+        self.engine.advance(end);
+        self.collect_output();
+    }
+
+    pub(super) fn shutdown(&mut self) -> Result<()> {
+        self.engine.shutdown(self.now());
+        self.collect_output();
+        self.run_until(None);
+        self.engine.outcome().cloned().unwrap_or(Ok(()))
+    }
+
+    pub(super) fn take_sent(&mut self) -> Vec<Message<Value>> {
+        self.collect_output();
+        self.own_calls.undelivered.clear();
+        mem::take(&mut self.sent)
+    }
+
+    pub(super) fn take_writes(&mut self) -> Batch {
+        self.collect_output();
+        mem::take(&mut self.writes)
+    }
+
+    pub(super) fn take_logs(&mut self) -> Vec<String> {
+        self.collect_output();
+        mem::take(&mut self.logs).into_iter().map(|line| line.text).collect()
+    }
+
+    pub(super) fn deliver(&mut self, src: NodeId, msg_id: Option<u64>, payload: impl Serialize) {
+        let dest = self.engine.id().cloned().unwrap_or_else(|| NodeId::from("n1"));
+        self.deliver_message(&Message { src, dest, body: Body { msg_id, in_reply_to: None, payload } });
+    }
+
+    fn position_of_reply(&self, request: RequestId) -> Option<usize> {
+        self.replies.iter().position(|reply| reply.body.in_reply_to == Some(request.0))
+    }
+
+    /// Delivers the node's requests to itself, and their replies, for as long as a client waits.
+    fn serve_own_calls(&mut self, is_waiting: impl Fn(&Self) -> bool) {
+        for _ in 0..MAX_STEPS_AT_ONE_TIME {
+            if !is_waiting(self) {
+                return;
+            }
+
+            let mut lines = mem::take(&mut self.own_calls.replies);
+            for (msg_id, line) in mem::take(&mut self.own_calls.undelivered) {
+                self.sent
+                    .retain(|message| message.body.msg_id != Some(msg_id) || message.dest != message.src);
+                self.own_calls.unanswered.insert(msg_id);
+                lines.push(line);
+            }
+
+            if lines.is_empty() {
+                return;
+            }
+            lines.iter().for_each(|line| self.receive_line(line.as_bytes()));
+        }
+        panic!("livelock at {:?}: the node keeps calling itself", self.now());
+    }
+
+    fn now(&self) -> Duration {
+        self.engine.runtime().now()
+    }
+
+    /// Returns the time of the node's next step, if it gets no input before `next_input`.
+    fn next_step(&self, next_input: Option<Duration>) -> Option<Duration> {
+        let deadline = self.engine.deadline()?;
+        let idle_until = self.engine.work_deadline().into_iter().chain(next_input).min()?;
+
+        Some(AnyEngine::skip_upkeep(deadline, idle_until))
+    }
+
+    /// Advances the engine from deadline to deadline, up to a time or until it has stopped.
+    fn run_until(&mut self, end: Option<Duration>) {
+        let mut steps = 0;
+        while let Some(deadline) = self.next_step(end)
+            && end.is_none_or(|end| deadline <= end)
+        {
+            steps = if deadline > self.now() { 0 } else { steps + 1 };
+            assert!(
+                steps < MAX_STEPS_AT_ONE_TIME,
+                "livelock at {:?}: the node keeps setting timers without delay, or has a task that never waits",
+                self.now()
+            );
+            self.engine.advance(deadline.max(self.now()));
+            self.collect_output();
+        }
+    }
+
+    fn deliver_message(&mut self, message: &Message<impl Serialize>) {
+        let line = serde_json::to_string(message).expect("the payload serializes as a JSON object");
+        self.receive_line(line.as_bytes());
+    }
+
+    fn collect_output(&mut self) {
+        self.engine.take_output(&mut self.output);
+        for (dest, line) in self.output.messages() {
+            if let Some(caller) = self.caller.as_mut().filter(|caller| caller.id == *dest) {
+                caller.inbox.push(line.to_owned());
+                continue;
+            }
+
+            let message: Message<Value> = serde_json::from_str(line).expect("the engine writes messages");
+            if message.dest == message.src {
+                match (message.body.msg_id, message.body.in_reply_to) {
+                    (_, Some(call)) if self.own_calls.unanswered.remove(&call) => {
+                        self.own_calls.replies.push(line.to_owned());
+                        continue;
+                    }
+                    (Some(call), None) => self.own_calls.undelivered.push((call, line.to_owned())),
+                    _ => {}
+                }
+            }
+
+            let is_reply = message.body.in_reply_to.is_some_and(|id| id < self.next_msg_id);
+            if is_reply { self.replies.push(message) } else { self.sent.push(message) }
+        }
+
+        self.disk.apply(&self.output.writes);
+        let store = &self.engine.runtime().store;
+        if store.has_discarded() {
+            store.restore(self.disk.clone());
+        }
+
+        self.writes.append(&mut self.output.writes);
+        self.logs.append(&mut self.output.logs);
+        for failure in self.output.failures.drain(..) {
+            match (&mut self.failures, failure.panic) {
+                (Some(failures), panic) => failures.push(Failure { panic, ..failure }),
+                (None, Some(panic)) if !panic.is::<Rule>() => resume_unwind(panic),
+                (None, _) => panic!("the node failed while {}: {}", failure.doing, failure.text),
+            }
+        }
+    }
+}
+
+fn options(seed: u64) -> EngineOptions {
+    EngineOptions::new(seed).checked_rules(Some(CheckedRules::default()))
+}
+
+fn engine(node: UnstartedNode, options: EngineOptions) -> AnyEngine {
+    let engine = AnyEngine::new(node, options);
+    engine.runtime().hints.go_to_stderr.set(true);
+    engine
+}

@@ -1,0 +1,296 @@
+//! What a node needs to run another node in an engine of its own, as `maelstrom-replicated` does. It is exported from `__private`.
+
+#![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
+
+use std::{cell::Ref, collections::BTreeSet, rc::Rc, task::Waker, time::Duration};
+
+use rand::RngExt;
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use crate::{
+    base::{
+        error::{Error, ErrorCode, Result},
+        limits::MAX_REPLY_BYTES,
+        wire::{Body, NodeId, RawMessage, RawPayload, trusted_raw_value},
+    },
+    delivery::{
+        idempotency::{KEYED, KeyedRequest},
+        reliable,
+    },
+    engine::{EngineOptions, Failure, any_engine::AnyEngine, options::TestOptions},
+    node::{client::Request, context::Context, definition::Node, part::Messages, participant::Participant},
+    shared_state::observed::notice::Notice,
+    storage::{Batch, Snapshot},
+};
+pub use crate::{
+    node::durable::{
+        catalog::{Names, StoredFields, version_set_by},
+        version::{Versions, nested_version, program_versions},
+    },
+    shared_state::{identity::Deployment, payload_check::REPLICATION_PREFIX, undelivered::undelivered},
+    storage::{
+        chunks::Chunks,
+        nested::{Nested, chunks, nested_snapshot, part_bytes},
+        offline::{StoredData, read_directory},
+    },
+};
+
+/// The part of the storage that only a replicated node has.
+pub const REPLICATED: &str = "$replicated";
+
+/// The field of `init_ok` that tells for each type that clients can send whether it is one-way.
+pub const TYPES: &str = "$types";
+
+/// The type of the request for the OpenAPI document, and the field of the reply with its text. In `init_ok`, that field has the text too,
+/// or `true` if the node answers the request.
+pub const OPENAPI: &str = "$openapi";
+
+/// The field of `init_ok` that allows a host to probe the node with a `$once` that has no key. The engine refuses that as malformed.
+pub const PROBES: &str = "$probes";
+
+/// The field of `init_ok` that an atomic node has beside [`TYPES`].
+pub const ATOMIC: &str = "$atomic";
+
+/// The field that tells a handler's error 0 or 11 from one of the service around it.
+pub const FROM_HANDLER: &str = "$from_handler";
+
+/// The receiver of the times of a program's syncs. The name has a blank, so no node or client on a machine can have it.
+pub const METRICS: &str = "the metrics";
+
+/// A wrapper's context without its type, so that the wrapper's code is compiled once.
+pub type Outer = Context<Participant>;
+
+/// Returns the body of a handler's reply with [`FROM_HANDLER`], if it is an error that a client would retry.
+pub fn mark_handler_error(body: &str) -> Option<String> {
+    // Most replies need no parsing.
+    if !body.contains(r#""error""#) {
+        return None;
+    }
+
+    let reply: RawPayload<'_> = serde_json::from_str(body).ok()?;
+    let code = ErrorCode::from(reply.field::<i64>("code").ok()?);
+    let is_transient =
+        reply.kind() == "error" && matches!(code, ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable);
+    let fields = body.trim_end().strip_suffix('}')?;
+
+    (is_transient && reply.get(FROM_HANDLER).is_none())
+        .then(|| format!(r#"{fields},"{FROM_HANDLER}":true}}"#))
+}
+
+/// Returns `None` unless the node runs on a real machine.
+pub fn deployment(ctx: &Outer) -> Option<Deployment> {
+    ctx.runtime().identity().deployment
+}
+
+/// Whether the node's data is in a real file, as under `run`. A simulated node has no file.
+pub fn has_storage_file(ctx: &Outer) -> bool {
+    ctx.runtime().store.has_file()
+}
+
+/// Returns the own context of a node, unless that is a part.
+pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
+    (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))
+}
+
+/// Returns options for an inner engine, whose handlers count for the coverage of a search, and are checked and timed like the outer ones.
+pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
+    let outer = Rc::clone(ctx.runtime());
+
+    let mut options = EngineOptions::new(seed);
+    if outer.has_secret_rng {
+        options = options.secret(ctx.rng().random());
+    }
+    if outer.observed.has_notices {
+        options = options.notices(outer.observed.is_upgraded);
+    }
+
+    options
+        .supervisor(outer.supervision.supervisor.clone())
+        .max_reply_of_wrapper(outer.max_reply_to_client().unwrap_or(MAX_REPLY_BYTES))
+        .checked_rules(outer.observed.rules.clone())
+        .evidence(outer.collector().map(|collector| Rc::clone(&collector.run)))
+        .has_time_jumped(outer.time_jumps.of_inner.get().is_some())
+        .unrun_handlers(outer.observed.unrun_handlers.clone())
+        .after_handler(move |name| outer.handler_returned(name))
+}
+
+/// Returns by how much a simulation has let the inner node's time jump since the wrapper's start.
+pub fn inner_jumps(ctx: &Outer) -> Duration {
+    ctx.runtime().time_jumps.of_inner.get().unwrap_or_default()
+}
+
+/// Returns the inner node's wall clock.
+pub fn inner_unix_time(ctx: &Outer) -> Duration {
+    ctx.unix_time() + inner_jumps(ctx)
+}
+
+/// Sets what each further jump wakes.
+pub fn wake_at_jumps(ctx: &Outer, waker: Waker) {
+    ctx.runtime().time_jumps.inner_waker.replace(Some(waker));
+}
+
+/// Sends a request, and returns the line of its reply.
+pub fn call<P: Serialize>(
+    ctx: &Outer,
+    to: &NodeId,
+    payload: &P,
+    timeout: Duration,
+) -> impl Future<Output = Result<Box<str>>> + use<P> {
+    Request::new(ctx.runtime(), payload).once(to.clone(), timeout)
+}
+
+/// Answers a request whose handler has returned.
+pub fn reply<P: Serialize + ?Sized>(ctx: &Outer, to: &NodeId, msg_id: u64, payload: &P) {
+    let runtime = ctx.runtime();
+    runtime.reply(&runtime.identity().id, to, msg_id, payload);
+}
+
+/// Refuses a message if a client has sent it. Returns whether it has.
+pub fn refuse_client(ctx: &Outer, message: &RawMessage<'_>) -> bool {
+    let is_client = ctx.runtime().identity().is_client(&message.src);
+
+    if is_client {
+        ctx.runtime().refuse_client(message);
+    }
+    is_client
+}
+
+/// Like [`refuse_client`], if the inner node has marked the message. Only the receiver knows all of its own clients.
+pub fn refuse_marked(ctx: &Outer, inner: &Messages, message: &RawMessage<'_>) -> bool {
+    if !inner.has_peers_only() {
+        return false;
+    }
+    if message.kind() == KEYED
+        && let Ok(KeyedRequest { request, .. }) = KeyedRequest::read(&message.body.payload)
+    {
+        let body = Body { msg_id: message.body.msg_id, in_reply_to: None, payload: request };
+        return refuse_marked(
+            ctx,
+            inner,
+            &RawMessage { src: message.src.clone(), dest: message.dest.clone(), body },
+        );
+    }
+
+    inner.refuses_clients(message.kind()) && refuse_client(ctx, message)
+}
+
+/// Whether this is the type of a packet of reliable messages.
+pub fn is_reliable(kind: &str) -> bool {
+    [reliable::BATCH, reliable::ACKNOWLEDGEMENT].contains(&kind)
+}
+
+/// Returns the receivers that have not acknowledged all stored reliable messages.
+pub fn awaited_receivers(data: &Snapshot) -> Vec<&str> {
+    let queues = data.parts_within(reliable::STREAMS).filter(|(_, queue)| !queue.log().is_empty());
+    queues.map(|(name, _)| &name[reliable::STREAMS.len() + 1..]).collect()
+}
+
+/// Logs a line about input, unless there were too many.
+pub fn warn(ctx: &Outer, text: std::fmt::Arguments<'_>) {
+    ctx.runtime().warn(text);
+}
+
+/// Passes on a failure, which fails a test, without logging it.
+pub fn pass_on(ctx: &Outer, failure: Failure) {
+    ctx.runtime().add_failure(failure);
+}
+
+/// Passes on a notice of an inner engine. The wrapper itself makes the trials of a conversion.
+pub fn notify(ctx: &Outer, notice: Notice) {
+    if notice != Notice::MayHaveConverted {
+        ctx.runtime().notify(notice);
+    }
+}
+
+/// Whether the node runs in a test that has an earlier version of it.
+pub fn is_upgraded(ctx: &Outer) -> bool {
+    ctx.runtime().observed.is_upgraded
+}
+
+/// Stops the node after the present round of its tasks. Only a task may call this.
+pub fn halt(ctx: &Outer, outcome: Result<()>) {
+    ctx.runtime().halt(outcome);
+}
+
+/// Returns the text of a batch, without reading it again.
+#[expect(clippy::missing_panics_doc, reason = "a batch is always JSON")]
+pub fn raw_batch(records: &Batch) -> Box<RawValue> {
+    let text = records.to_string();
+
+    match trusted_raw_value(&text) {
+        Some(raw) => raw.to_owned(),
+        None => RawValue::from_string(text).expect("the text of a batch is JSON"),
+    }
+}
+
+/// Returns all that the node has stored.
+pub fn stored(ctx: &Outer) -> Ref<'_, Snapshot> {
+    ctx.runtime().store.snapshot()
+}
+
+/// Returns the approximate size of the records and messages that an engine has not given out yet, in bytes.
+pub fn pending_bytes(engine: &AnyEngine) -> usize {
+    engine.writes_len() + engine.output_len()
+}
+
+/// Whether a call of an engine's node still waits for the reply to this request.
+pub fn awaits_reply(engine: &AnyEngine, msg_id: u64) -> bool {
+    engine.runtime().calls.contains(msg_id)
+}
+
+/// Returns the stored names of the durable fields of a node and its parts.
+pub fn program_fields(node: &Messages) -> Names {
+    let own = node.durable.iter().map(|field| field.name.to_owned());
+    own.chain(node.parts.iter().flat_map(|part| program_fields(part.messages))).collect()
+}
+
+/// Returns the fields whose data a start has moved away.
+pub fn moved_fields(engine: &AnyEngine) -> Names {
+    StoredFields::of(engine.runtime().storage()).moved
+}
+
+/// Returns the types of messages that a node and its parts handle, or `None` if they take any.
+pub fn handled_types(node: &Messages) -> Option<BTreeSet<String>> {
+    (!node.has_fallback_anywhere()).then(|| node.kinds_after("").into_iter().collect())
+}
+
+/// A bare node would find none of its data there, and start empty.
+pub(crate) fn refuse_replicated_data(engine: &AnyEngine, node: &Messages) -> Result<()> {
+    if node.wrapped.is_some() || engine.runtime().store.snapshot().part(REPLICATED).is_empty() {
+        return Ok(());
+    }
+
+    Err(Error::crash(format_args!(
+        "the stored data belongs to a member of a replicated service: run `Replicated<{}>` on it",
+        node.name
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the first numbers of a wrapper and of its inner node, which both have the seed 7.
+    fn first_numbers(options: EngineOptions) -> [u64; 2] {
+        let (_outer, outer) = Participant::start(&"n0".into(), &[], options);
+        let (_inner, inner) = Participant::start(&"n0".into(), &[], inner_options(&outer, 7));
+
+        [outer, inner].map(|ctx| ctx.rng().random())
+    }
+
+    #[test]
+    fn each_byte_of_the_secret_reaches_the_inner_generator() {
+        let secrets = (0..32).map(|byte| std::array::from_fn(|index| u8::from(index == byte)));
+        let numbers: BTreeSet<u64> =
+            secrets.flat_map(|secret| first_numbers(EngineOptions::new(7).secret(secret))).collect();
+
+        assert_eq!(numbers.len(), 64);
+    }
+
+    #[test]
+    fn a_seeded_wrapper_draws_no_secret() {
+        let [outer, inner] = first_numbers(EngineOptions::new(7));
+        assert_eq!(outer, inner);
+    }
+}

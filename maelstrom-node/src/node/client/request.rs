@@ -1,0 +1,340 @@
+//! Sending a request, with time-outs and retries.
+
+use std::{
+    fmt,
+    pin::{Pin, pin},
+    rc::Rc,
+    time::Duration,
+};
+
+use futures_util::{
+    FutureExt, StreamExt,
+    future::{Either, LocalBoxFuture, select},
+    stream::FuturesUnordered,
+};
+use serde::Serialize;
+use smol_str::format_smolstr;
+
+use super::unsent::{Subject, Unsent};
+use crate::{
+    base::{
+        error::{Error, ErrorCode, Result},
+        wire::NodeId,
+    },
+    delivery::idempotency::{self, REFUSALS, RETRY_TIME, Session},
+    node::part::Messages,
+    shared_state::{
+        Backoff, Runtime, Sleep, pending_calls::ReplyReceiver, tasks::BoxFuture, undelivered::is_undelivered,
+    },
+};
+
+/// How long an [adaptive](Request::is_adaptive) call begins new attempts,
+const ADAPTIVE_RETRY_TIME: Duration = Duration::from_secs(30);
+/// and the longest time between two of them.
+const MAX_ADAPTIVE_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// The attempts of a call that have had no reply.
+type OpenAttempts = FuturesUnordered<BoxFuture<Result<Box<str>>>>;
+
+/// A request that has not been sent yet.
+#[derive(Clone)]
+pub(crate) struct Request {
+    pub(super) runtime: Rc<Runtime>,
+    /// What the type of the payload begins with, if the receiver is a part.
+    prefix: Box<str>,
+    /// Serialized at once, not when the call is awaited, so that it borrows nothing.
+    payload: Result<Rc<[u8]>>,
+    pub(super) timeout: Duration,
+    pub(super) retries: u32,
+    /// Whether it has the keyed retries of `set_call_defaults`. Then time bounds its retries, a late reply counts, and the timeout grows so that
+    /// a slow service gets few copies.
+    is_adaptive: bool,
+    pub(super) backoff: Backoff,
+    pub(super) deadline: Option<Duration>,
+    pub(super) is_read_only: bool,
+    pub(super) key: Option<Key>,
+    /// Whether the receiver is known to have an `idempotency_ttl`. Only then is a generated key marked, since saved traces have the
+    /// bytes of other requests.
+    pub(super) is_for_retaining_node: bool,
+}
+
+/// The idempotency key of a request.
+#[derive(Clone)]
+pub(super) enum Key {
+    /// Made when the request is sent.
+    New,
+    /// The same, unless the call is declared read-only.
+    ByDefault,
+    Given(Rc<str>),
+}
+
+/// What a call with a numbered key needs to go on with the key's plain form.
+struct Numbering {
+    session: Session,
+    prefix: Box<str>,
+    payload: Rc<[u8]>,
+}
+
+impl Request {
+    pub(crate) fn new<P: Serialize + ?Sized>(runtime: &Rc<Runtime>, payload: &P) -> Self {
+        let keyed_retries = runtime.calls.keyed_retries.get();
+        let (retries, backoff) = keyed_retries.unwrap_or_default();
+
+        Self {
+            runtime: Rc::clone(runtime),
+            prefix: Box::default(),
+            payload: runtime.serialize(payload).map_err(Error::crash),
+            timeout: runtime.calls.timeout.get(),
+            retries,
+            is_adaptive: keyed_retries.is_some(),
+            backoff,
+            deadline: None,
+            is_read_only: false,
+            key: keyed_retries.map(|_| Key::ByDefault),
+            is_for_retaining_node: false,
+        }
+    }
+
+    pub(super) fn prefix(self, prefix: &str) -> Self {
+        Self { prefix: prefix.into(), ..self }
+    }
+
+    /// Returns the guard for a call of this request.
+    pub(super) fn unsent(&self) -> Unsent {
+        let subject =
+            self.payload.clone().map_or(Subject::Name("an unserializable request"), Subject::Payload);
+        Unsent::new(&self.runtime, subject)
+    }
+
+    pub(super) fn set_timeout(&mut self, time: Duration) {
+        self.timeout = time;
+        self.is_adaptive = false;
+    }
+
+    pub(super) fn set_retries(&mut self, times: u32) {
+        self.retries = times;
+        self.is_adaptive = false;
+    }
+
+    /// Asks for a new key, unless one was given.
+    pub(super) fn require_key(&mut self) {
+        if !matches!(self.key, Some(Key::Given(_))) {
+            self.key = Some(Key::New);
+        }
+    }
+
+    /// Declares the request read-only if the receiver has a read for its type, after this prefix.
+    pub(super) fn mark_if_read(&mut self, receiver: &Messages, prefix: &str) {
+        self.is_read_only =
+            self.kind().is_some_and(|kind| receiver.is_read(&format_smolstr!("{prefix}{kind}")));
+
+        // A default key stays, since another version of the handler may write. A node that only reads ignores the key.
+        if self.is_read_only && self.key.is_some() {
+            self.require_key();
+        }
+    }
+
+    /// Returns the type, with which every generated payload begins.
+    fn kind(&self) -> Option<&str> {
+        let rest = self.payload.as_ref().ok()?.strip_prefix(br#"{"type":"#)?;
+        serde_json::Deserializer::from_slice(rest).into_iter().next()?.ok()
+    }
+
+    /// Sends the request, and returns the line of the reply.
+    pub(super) async fn send(mut self, to: NodeId) -> Result<Box<str>> {
+        let numbering = self.add_key();
+
+        match self.deadline {
+            Some(limit) => {
+                let runtime = Rc::clone(&self.runtime);
+                timeout(
+                    &runtime,
+                    limit,
+                    format_args!("no reply from {to}"),
+                    pin!(self.attempts(&to, numbering)),
+                )
+                .await
+            }
+            None => self.attempts(&to, numbering).await,
+        }
+    }
+
+    /// Like [`send`](Self::send), with one attempt.
+    pub(crate) async fn once(self, to: NodeId, timeout: Duration) -> Result<Box<str>> {
+        Self { timeout, ..self }.attempt(&to).await
+    }
+
+    /// Puts the key into the payload, if there is one.
+    fn add_key(&mut self) -> Option<Box<Numbering>> {
+        self.key.take_if(|key| matches!(key, Key::ByDefault) && self.is_read_only);
+
+        let (Some(key), Ok(payload)) = (&self.key, self.payload.clone()) else { return None };
+        let runtime = &self.runtime;
+        // It belongs to the type within.
+        let prefix = std::mem::take(&mut self.prefix);
+
+        // Only a client of one service numbers its keys. A node's calls go to many receivers, and saved runs have their keys.
+        if !matches!(key, Key::Given(_))
+            && runtime.calls.keyed_retries.get().is_some()
+            && let Some(session) = runtime.keys.sessions.take(runtime.now(), || runtime.make_key())
+        {
+            self.payload = runtime.with_key(session.key(), &prefix, &payload);
+            return Some(Box::new(Numbering { session, prefix, payload }));
+        }
+
+        let key = match key {
+            Key::New | Key::ByDefault => runtime.make_key(),
+            Key::Given(key) => Rc::clone(key),
+        };
+        self.set_plain_key(&key, &prefix, &payload);
+        None
+    }
+
+    fn set_plain_key(&mut self, key: &str, prefix: &str, payload: &[u8]) {
+        let is_marked = self.is_for_retaining_node && !matches!(self.key, Some(Key::Given(_)));
+        let key = if is_marked {
+            idempotency::Key::Generated(key.into())
+        } else {
+            idempotency::Key::Plain(key.into())
+        };
+
+        self.payload = self.runtime.with_key(key, prefix, payload);
+    }
+
+    async fn attempts(&mut self, to: &NodeId, mut numbering: Option<Box<Numbering>>) -> Result<Box<str>> {
+        let mut retries = self.retries;
+        let mut backoff = self.backoff;
+        let mut may_have_happened = false;
+        let began = self.runtime.time_of_keys();
+        let was_numbered = numbering.is_some();
+        let mut open = None;
+
+        let outcome = loop {
+            let outcome = if self.is_adaptive {
+                self.adaptive_attempt(to, open.get_or_insert_default()).await
+            } else {
+                self.attempt(to).await
+            };
+            let Err(error) = outcome else { break outcome };
+
+            // An earlier release refuses a numbered key like this. If the error is the handler's, the plain form gets it again.
+            if let Some(refused) = numbering.take_if(|_| error.code() == ErrorCode::MalformedRequest) {
+                self.set_plain_key(&refused.session.key().plain_form(), &refused.prefix, &refused.payload);
+                open = None;
+            } else {
+                let is_last = if self.is_adaptive {
+                    self.runtime.time_of_keys() >= began + ADAPTIVE_RETRY_TIME
+                } else {
+                    retries == 0
+                };
+                if is_last || !is_transient(&error) || self.runtime.calls.closed.get() {
+                    break Err(error);
+                }
+                retries = retries.saturating_sub(1);
+                may_have_happened |= !error.is_definite() && !self.is_read_only;
+
+                backoff.pause(&self.runtime).await;
+            }
+
+            // After the pause, which may have taken much longer than it should.
+            if self.key.is_some() && self.runtime.time_of_keys() > began + RETRY_TIME {
+                let is_awaited =
+                    may_have_happened && self.runtime.time_of_keys() < began.saturating_add(self.timeout);
+                if !(is_awaited && self.runtime.calls.follows_up.get()) {
+                    break Err(error.context(format_args!(
+                        "a call with an idempotency key retries for only {RETRY_TIME:?}"
+                    )));
+                }
+
+                self.payload = self.payload.clone().and_then(|keyed| self.runtime.follow_up_of(&keyed));
+            }
+        };
+
+        if was_numbered {
+            let session = numbering.map(|numbering| numbering.session);
+            self.runtime.keys.sessions.end_call(self.runtime.now(), session, outcome.as_ref().err());
+        }
+
+        outcome.map_err(|error| {
+            let holds_for_all = self.key.is_some() && !REFUSALS.contains(&error.code());
+            if may_have_happened && !holds_for_all { error.after_unknown_outcome() } else { error }
+        })
+    }
+
+    async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
+        let reply = self.send_attempt(to)?.receive();
+        let undelivered_writes = self.runtime.transactions.undelivered_writes.borrow().clone();
+        let outcome =
+            timeout(&self.runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await;
+
+        if let (Err(error), Some(count)) = (&outcome, undelivered_writes)
+            && !self.is_read_only
+            && is_undelivered(error, to)
+        {
+            count.update(|count| count + 1);
+        }
+        outcome
+    }
+
+    /// Returns the next reply to any attempt. One that is still open has timed out before, so the call already counts as indefinite.
+    fn adaptive_attempt<'a>(
+        &'a self,
+        to: &'a NodeId,
+        open: &'a mut OpenAttempts,
+    ) -> LocalBoxFuture<'a, Result<Box<str>>> {
+        // Boxed, so that other calls don't grow by its size.
+        Box::pin(async move {
+            if let Some(Some(reply)) = open.next().now_or_never() {
+                return reply;
+            }
+
+            // The first two are short, since a failover loses about that many.
+            let limit = (1..open.len()).fold(self.timeout, |time, _| (time * 2).min(MAX_ADAPTIVE_TIMEOUT));
+            open.push(Box::pin(self.send_attempt(to)?.receive()));
+
+            timeout(&self.runtime, limit, format_args!("no reply from {to}"), pin!(open.select_next_some()))
+                .await
+        })
+    }
+
+    fn send_attempt(&self, to: &NodeId) -> Result<ReplyReceiver> {
+        let runtime = &self.runtime;
+        let payload = match &self.payload {
+            Ok(payload) => payload,
+            Err(error) => {
+                // Callers often treat all errors like a time-out.
+                runtime.warn(format_args!("could not send a request to {to}: {}", error.text()));
+                return Err(error.clone().context(format_args!("serializing a request to {to}")));
+            }
+        };
+
+        let msg_id = runtime.next_call_id(to, payload);
+        let reply = ReplyReceiver::new(runtime, to, msg_id);
+        runtime.send_request(to, msg_id, &self.prefix, payload);
+
+        let transactions = &runtime.transactions;
+        if transactions.is_open.get() {
+            let sent = if self.is_read_only { &transactions.sent_reads } else { &transactions.sent_writes };
+            sent.update(|count| count + 1);
+        }
+        Ok(reply)
+    }
+}
+
+fn is_transient(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
+}
+
+/// Awaits a future for at most `limit`, then returns the error "`problem` within `limit`". While the
+/// cluster is starting, the time counts from when requests can leave. The caller pins the future, or this one would hold it twice.
+pub(crate) async fn timeout<T>(
+    runtime: &Rc<Runtime>,
+    limit: Duration,
+    problem: impl fmt::Display,
+    future: Pin<&mut impl Future<Output = Result<T>>>,
+) -> Result<T> {
+    match select(future, Sleep::new(runtime, limit.saturating_add(runtime.send_delay()))).await {
+        Either::Left((result, _)) => result,
+        Either::Right(((), _)) => Err(Error::timeout(format_args!("{problem} within {limit:?}"))),
+    }
+}

@@ -1,0 +1,265 @@
+//! Clients of Maelstrom's services: three key-value stores, and a source of timestamps.
+
+use std::{fmt, pin::pin, rc::Rc, time::Duration};
+
+use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error as _};
+use serde_json::value::RawValue;
+
+use super::{
+    Call, Request,
+    reply::{Empty, Expected, Field, Shape},
+    timeout,
+    unsent::{Subject, Unsent},
+};
+use crate::{
+    base::{
+        error::{Error, ErrorCode, Result},
+        wire::{NodeId, PayloadSerializer, RawPayload, to_json},
+    },
+    shared_state::{Backoff, Runtime},
+};
+
+/// The default time-out of an update, with all its attempts.
+const UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The average pause after the first conflict. It doubles with each further one.
+const MIN_CONFLICT_PAUSE: Duration = Duration::from_millis(5);
+const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(250);
+
+/// The field of the reply to a read.
+const VALUE: &str = "value";
+
+/// A client of a key-value store, made by [`lin_kv`](crate::Context::lin_kv), [`seq_kv`](crate::Context::seq_kv) or
+/// [`lww_kv`](crate::Context::lww_kv), which describe their consistency. Keys and values are any serializable types.
+///
+/// A write, `cas` or update that fails with code 0 may have happened.
+#[derive(Clone)]
+pub struct KeyValue {
+    runtime: Rc<Runtime>,
+    name: NodeId,
+    timeout: Option<Duration>,
+    retries: u32,
+    backoff: Option<Backoff>,
+}
+
+impl KeyValue {
+    pub(crate) fn new(runtime: &Rc<Runtime>, name: &str) -> Self {
+        Self { runtime: Rc::clone(runtime), name: name.into(), timeout: None, retries: 0, backoff: None }
+    }
+
+    /// Sets the time-out of each attempt of an operation, by default 1 s, and of an [`update`](Self::update) as a
+    /// whole, by default 3 s.
+    #[must_use]
+    pub fn timeout(mut self, time: Duration) -> Self {
+        self.timeout = Some(time);
+        self
+    }
+
+    /// Retries each request up to this many times, like [`Call::retries`]. Use it for idempotent operations.
+    #[must_use]
+    pub fn retries(mut self, times: u32) -> Self {
+        self.retries = times;
+        self
+    }
+
+    /// Sets the pauses between retries, and those of an [`update`](Self::update) after a conflict.
+    #[must_use]
+    pub fn backoff(mut self, backoff: Backoff) -> Self {
+        self.backoff = Some(backoff);
+        self
+    }
+
+    /// Returns the value of a key, or error 20 if the key does not exist.
+    pub fn read<V>(&self, key: impl Serialize) -> Call<V, Field> {
+        self.read_as(key, Field(VALUE))
+    }
+
+    /// Returns the value of a key, or `default` if the key does not exist.
+    ///
+    /// # Errors
+    /// Error 0 if there is no reply in time.
+    pub fn read_or<V, K>(&self, key: K, default: V) -> impl Future<Output = Result<V>> + use<V, K>
+    where
+        V: DeserializeOwned,
+        K: Serialize,
+    {
+        let read = self.read(key);
+        async move {
+            match read.await {
+                Err(error) if error.code() == ErrorCode::KeyDoesNotExist => Ok(default),
+                result => result,
+            }
+        }
+    }
+
+    /// Sets the value of a key, whether it exists or not.
+    pub fn write(&self, key: impl Serialize, value: impl Serialize) -> Call<(), Empty> {
+        self.call("write", &[("key", to_json(&key)), ("value", to_json(&value))], "write_ok", Empty)
+    }
+
+    /// Changes the value of a key from `from` to `to`. Returns error 22 if it has another value, and error 20 if the
+    /// key does not exist.
+    ///
+    /// The store compares JSON. A value that was read and is serialized again may differ from it: a `HashSet` has another order, and
+    /// a struct may have gained a field. Use [`update`](Self::update), or read a `serde_json::Value` and pass that as `from`.
+    pub fn cas(&self, key: impl Serialize, from: impl Serialize, to: impl Serialize) -> Call<(), Empty> {
+        self.call(
+            "cas",
+            &[("key", to_json(&key)), ("from", to_json(&from)), ("to", to_json(&to))],
+            "cas_ok",
+            Empty,
+        )
+    }
+
+    /// Like [`cas`](Self::cas), but creates the key with the value `to` if it does not exist.
+    pub fn cas_or_create(
+        &self,
+        key: impl Serialize,
+        from: impl Serialize,
+        to: impl Serialize,
+    ) -> Call<(), Empty> {
+        let create = ("create_if_not_exists", to_json(&true));
+        let fields = [("key", to_json(&key)), ("from", to_json(&from)), ("to", to_json(&to)), create];
+        self.call("cas", &fields, "cas_ok", Empty)
+    }
+
+    /// Reads a key, or takes `default`, changes the value with `change`, and writes it with a `cas`. Starts again if
+    /// another client has changed the key in the meantime. Returns the new value.
+    ///
+    /// The `cas` compares with the JSON as it was read, however a `V` would be written.
+    ///
+    /// ```
+    /// # use maelstrom::{Context, Node, Result};
+    /// async fn add<N: Node>(ctx: &Context<N>, delta: u64) -> Result<u64> {
+    ///     ctx.lin_kv().update("total", 0, move |total: u64| total + delta).await
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// Error 0 if the update does not succeed in time. The last write may have succeeded, so repeat only an update that may
+    /// happen twice.
+    pub fn update<V, K, F>(
+        &self,
+        key: K,
+        default: V,
+        mut change: F,
+    ) -> impl Future<Output = Result<V>> + use<V, K, F>
+    where
+        V: Serialize + DeserializeOwned + Clone,
+        K: Serialize + Clone,
+        F: FnMut(V) -> V,
+    {
+        let store = self.clone();
+        let idempotent = self.clone().retries(u32::MAX);
+        let mut unsent = Unsent::new(&self.runtime, Subject::Name("update"));
+
+        async move {
+            unsent.disarm();
+
+            let limit = store.timeout.unwrap_or(UPDATE_TIMEOUT);
+            let attempts = async {
+                let default_backoff =
+                    Backoff::exponential(MIN_CONFLICT_PAUSE, MAX_CONFLICT_PAUSE).jitter(1.0);
+                let mut backoff = store.backoff.unwrap_or(default_backoff);
+
+                loop {
+                    let (old, json) = match idempotent.read_as(&key, WithJson).await {
+                        Err(error) if error.code() == ErrorCode::KeyDoesNotExist => {
+                            (default.clone(), to_json(&default)?)
+                        }
+                        read => read?,
+                    };
+
+                    let new = change(old);
+                    match store.cas_or_create(&key, json, &new).await {
+                        Err(error) if is_conflict(&error) => {}
+                        result => return result.map(|()| new),
+                    }
+
+                    backoff.pause(&store.runtime).await;
+                }
+            };
+            timeout(
+                &store.runtime,
+                limit,
+                format_args!("an update of {} did not succeed", store.name),
+                pin!(attempts),
+            )
+            .await
+        }
+    }
+
+    fn read_as<T, S>(&self, key: impl Serialize, shape: S) -> Call<T, S> {
+        self.call("read", &[("key", to_json(&key))], "read_ok", shape).read_only()
+    }
+
+    fn call<T, S>(
+        &self,
+        kind: &'static str,
+        fields: &[(&'static str, serde_json::Result<Box<RawValue>>)],
+        reply: &'static str,
+        shape: S,
+    ) -> Call<T, S> {
+        let request = Request::new(&self.runtime, &Operation { kind, fields });
+
+        Call::new(request, self.name.clone(), Expected::Payload(reply, shape))
+            .backoff(self.backoff.unwrap_or_default())
+            .timeout(self.timeout.unwrap_or(self.runtime.calls.timeout.get()))
+            .retries(self.retries)
+    }
+}
+
+/// Returns whether another client has changed the key since it was read.
+fn is_conflict(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::PreconditionFailed | ErrorCode::KeyDoesNotExist)
+}
+
+/// The shape of the reply to a read, which gives the value together with its JSON.
+struct WithJson;
+
+impl<V: DeserializeOwned> Shape<(V, Box<RawValue>)> for WithJson {
+    fn read(&self, reply: &RawPayload<'_>) -> Result<(V, Box<RawValue>)> {
+        Ok((reply.field(VALUE)?, reply.get(VALUE).unwrap_or(RawValue::NULL).to_owned()))
+    }
+}
+
+/// The payload of a request to a service.
+struct Operation<'f> {
+    kind: &'static str,
+    fields: &'f [(&'static str, serde_json::Result<Box<RawValue>>)],
+}
+
+impl Serialize for Operation<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut payload = PayloadSerializer::new(serializer, self.kind);
+        for (name, value) in self.fields {
+            payload = payload.field(name, value.as_ref().map_err(S::Error::custom)?);
+        }
+        payload.end()
+    }
+}
+
+impl fmt::Debug for KeyValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("KeyValue").field(&self.name).finish()
+    }
+}
+
+/// A client of the timestamp service, made by [`Context::lin_tso`](crate::Context::lin_tso).
+#[derive(Clone, Debug)]
+pub struct Timestamps(
+    /// It sends requests to any service.
+    KeyValue,
+);
+
+impl Timestamps {
+    pub(crate) fn new(runtime: &Rc<Runtime>) -> Self {
+        Self(KeyValue::new(runtime, "lin-tso"))
+    }
+
+    /// Returns a new timestamp: 0, 1, 2, … over the whole cluster. It is greater than all that were returned before
+    /// this request was sent.
+    pub fn ts(&self) -> Call<u64, Field> {
+        // A timestamp that nobody uses needs no undoing.
+        self.0.call("ts", &[], "ts_ok", Field("ts")).read_only()
+    }
+}

@@ -1,0 +1,152 @@
+//! [`Context::spawn`], and how it depends on whether handlers share the node.
+
+use std::{
+    panic::AssertUnwindSafe,
+    rc::{Rc, Weak},
+};
+
+use futures_util::FutureExt;
+
+use super::{Context, Handle};
+use crate::{
+    base::error::Result,
+    node::{atomic::Stretches, definition::Node},
+    task::{self, Task},
+};
+
+impl<N: Node> Context<N> {
+    /// Starts a task that runs independently of the handler, until it completes, is cancelled, or the node ends. It gets a
+    /// [`Handle`] of the node and a context, and begins after the handler has returned or waits.
+    ///
+    /// Returns a [`Task`], which can be awaited, cancelled or dropped. An error that nobody awaits is logged.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use maelstrom::{Context, Task, testing::{TestNode, json}};
+    ///
+    /// #[derive(Default)]
+    /// struct Countdown { left: u64, task: Option<Task> }
+    ///
+    /// #[maelstrom::node]
+    /// impl Countdown {
+    ///     /// Replies at once, while the countdown goes on.
+    ///     #[rpc]
+    ///     fn start(&mut self, ctx: &Context<Self>, from: u64) {
+    ///         let task = ctx.spawn(async move |node, ctx| {
+    ///             for left in (0..=from).rev() {
+    ///                 node.with(|countdown| countdown.left = left);
+    ///                 ctx.sleep(Duration::from_secs(1)).await;
+    ///             }
+    ///             Ok(())
+    ///         });
+    ///
+    ///         if let Some(earlier) = self.task.replace(task) {
+    ///             earlier.cancel();
+    ///         }
+    ///     }
+    /// }
+    ///
+    /// let mut node = TestNode::<Countdown>::new("n1", ["n1"]);
+    /// node.request(json!({"type": "start", "from": 3})).unwrap();
+    /// node.advance(Duration::from_secs(2));
+    /// assert_eq!(node.state().left, 1);
+    /// ```
+    ///
+    /// If `async` handlers of the node take `&self`, the task gets an `Rc` of the node and returns `Result<()>`, and `spawn`
+    /// returns nothing.
+    // The type of the task's value is no parameter, because `spawn::<W>` was released.
+    // rustc quotes the next line if `work` is no such closure, and ignores `on_unimplemented` there.
+    pub fn spawn<W>(&self, work: W /* write `async move |node, ctx| { … }` */) -> W::Task
+    where
+        N::State: ForTasks<N>,
+        W: Work<N, N::State> + 'static,
+        W: AsyncFnOnce(<N::State as ForTasks<N>>::Node, Self) -> Result<W::Value>,
+    {
+        work.spawn(self.detached())
+    }
+}
+
+/// The state of a node that can have tasks.
+#[diagnostic::on_unimplemented(
+    message = "it is not known what the tasks of `{N}` get",
+    note = "add the bound `{N}: Node<State = {N}>`"
+)]
+pub trait ForTasks<N: Node> {
+    /// What a task gets.
+    type Node;
+
+    /// Returns it, within a task.
+    fn node(ctx: &Context<N>) -> Self::Node;
+}
+
+impl<N: Node> ForTasks<N> for N {
+    type Node = Handle<N>;
+
+    fn node(ctx: &Context<N>) -> Handle<N> {
+        Handle::new(ctx)
+    }
+}
+
+impl<N: Node> ForTasks<N> for Rc<N> {
+    type Node = Self;
+
+    fn node(ctx: &Context<N>) -> Self {
+        let node = ctx.any.shared.state.borrow().as_ref().and_then(Weak::upgrade);
+        let node = node.expect("tasks run while the node exists");
+        node.downcast().expect("it is the context of this type of node")
+    }
+}
+
+/// The closure of a task, in a node with the state `S`.
+pub trait Work<N: Node, S> {
+    /// What it returns, in a `Result`.
+    type Value;
+    /// What `spawn` returns.
+    type Task;
+
+    /// Queues the task.
+    fn spawn(self, ctx: Context<N>) -> Self::Task;
+}
+
+impl<N: Node, T: 'static, W> Work<N, N> for W
+where
+    W: AsyncFnOnce(Handle<N>, Context<N>) -> Result<T> + 'static,
+{
+    type Value = T;
+    type Task = Task<T>;
+
+    fn spawn(self, ctx: Context<N>) -> Task<T> {
+        let runtime = Rc::clone(ctx.runtime());
+        if const { N::MESSAGES.is_atomic } {
+            let own = ctx.any.detached();
+            return Task::spawn(
+                runtime,
+                Stretches::of_task(own, async move { self(Handle::new(&ctx), ctx).await }),
+            );
+        }
+
+        Task::spawn(runtime, async move { self(Handle::new(&ctx), ctx).await })
+    }
+}
+
+/// Released programs use the result of this `spawn` as `()`.
+impl<N: Node, W> Work<N, Rc<N>> for W
+where
+    W: AsyncFnOnce(Rc<N>, Context<N>) -> Result<()> + 'static,
+{
+    type Value = ();
+    type Task = ();
+
+    fn spawn(self, ctx: Context<N>) {
+        let runtime = Rc::clone(ctx.runtime());
+
+        task::queue(&Rc::clone(&runtime), async move {
+            let node = <Rc<N> as ForTasks<N>>::node(&ctx);
+            match AssertUnwindSafe(self(node, ctx)).catch_unwind().await {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => task::log_error(&runtime, &error),
+                Err(panic) => drop(task::report_panic(&runtime, panic)),
+            }
+        });
+    }
+}

@@ -1,0 +1,113 @@
+//! Waiting for a condition on the node.
+
+use std::{rc::Rc, time::Duration};
+
+use super::Handle;
+use crate::{
+    node::{definition::Node, durable::DurableMap},
+    shared_state::{
+        observed::evidence::Fact,
+        waiters::{Until, WatchedEntry},
+    },
+    storage::Key,
+};
+
+/// A node with the option `atomic`.
+#[diagnostic::on_unimplemented(
+    message = "only an `atomic` node can wait for a condition, and `{Self}` is not one",
+    label = "needs the option `atomic`",
+    note = "add it to the node: `#[maelstrom::node(atomic, …)]`"
+)]
+pub trait Atomic {}
+
+impl<N: Node<State = N>> Handle<N> {
+    /// Waits until a condition on an [`atomic`](macro@crate::node#atomic-nodes) node holds, for at most `limit`. Awaiting it yields whether
+    /// the condition holds. No other handler runs between that test and the next `.await`.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use maelstrom::{DurableMap, Handle};
+    ///
+    /// #[derive(Default)]
+    /// struct Queue { jobs: DurableMap<u64, String> }
+    ///
+    /// #[maelstrom::node(atomic, durable(jobs))]
+    /// impl Queue {
+    ///     #[rpc(reply(job))]
+    ///     async fn take(node: &Handle<Self>) -> Option<(u64, String)> {
+    ///         node.until(Duration::from_secs(5), |queue| !queue.jobs.is_empty()).await;
+    ///         node.with(|queue| queue.jobs.pop_first())
+    ///     }
+    /// }
+    /// ```
+    ///
+    /// The oldest waiter is tested first, and runs before the next is tested. So one job wakes one worker. Each change of the node tests
+    /// all conditions, so prefer [`until_entry`](Self::until_entry) for thousands of waiters. A condition should depend only on the
+    /// node, and may miss a state that another task or waiter changes again at once. Write `move` before a condition that uses the
+    /// handler's parameters.
+    ///
+    /// While more than 16 conditions wait, the handlers that store nothing share one test a second. The runtime can't see whether a volatile
+    /// field has changed, so in a node with one, that applies only to the code between a wait that has timed out and its next `.await`.
+    ///
+    /// A call with an idempotency key that has stored and sent nothing runs again when it is retried after a restart or a failover. Its
+    /// limit then begins anew. The node does not notice a caller that has left, so keep the limit short.
+    ///
+    /// Up to 50,000 requests, of 32 MiB in all, can wait. A further one fails at this `.await` with error 11, or with 13 if an earlier
+    /// `.await` has committed something. Requests that don't have to wait are still served.
+    pub fn until(&self, limit: Duration, condition: impl Fn(&N) -> bool + 'static) -> Until
+    where
+        N: Atomic,
+    {
+        self.wait(limit, None, condition)
+    }
+
+    /// Like [`until`](Self::until), for one entry of a durable map. The condition is tested only when that entry is written or removed, so
+    /// waiters don't slow down other writes. `map` has to return the same field each time.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use maelstrom::{DurableMap, Handle};
+    ///
+    /// #[derive(Default)]
+    /// struct Locks { held: DurableMap<String, u64> }
+    ///
+    /// #[maelstrom::node(atomic, durable(held))]
+    /// impl Locks {
+    ///     #[rpc(reply(is_free))]
+    ///     async fn watch(node: &Handle<Self>, lock: String) -> bool {
+    ///         node.until_entry(Duration::from_secs(5), |locks| &locks.held, lock, |token| token.is_none()).await
+    ///     }
+    /// }
+    /// ```
+    ///
+    /// # Panics
+    /// If the node is in use, like [`with`](Self::with).
+    #[track_caller]
+    pub fn until_entry<K: Key, V: 'static>(
+        &self,
+        limit: Duration,
+        map: fn(&N) -> &DurableMap<K, V>,
+        key: K,
+        condition: impl Fn(Option<&V>) -> bool + 'static,
+    ) -> Until
+    where
+        N: Atomic,
+    {
+        let entry = self.access(|node| self.0.whole.durable.watched_entry(map(node), key.clone()));
+        self.wait(limit, entry, move |node| condition(map(node).get(&key)))
+    }
+
+    fn wait(
+        &self,
+        limit: Duration,
+        entry: Option<Box<dyn WatchedEntry>>,
+        condition: impl Fn(&N) -> bool + 'static,
+    ) -> Until {
+        if let Some(collector) = self.runtime().collector() {
+            collector.note_of_line(self.runtime().input.line.get(), Fact::Waited);
+        }
+
+        let handle = self.duplicate();
+        Until::new(self.runtime(), limit, entry, Rc::new(move || handle.access(|node| condition(node))))
+    }
+}

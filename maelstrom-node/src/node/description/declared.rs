@@ -1,0 +1,133 @@
+//! What annotations declare about messages. Generated code makes constants of these types.
+
+#![allow(missing_docs, reason = "only generated code uses it")]
+
+use std::marker::PhantomData;
+
+use serde::de::DeserializeOwned;
+
+use crate::base::wire::declared_names;
+
+/// The lines of a doc comment.
+pub type Docs = &'static [&'static str];
+
+/// Returns the names of a type's fields or variants, or none if it takes any name.
+pub type InnerNames = fn() -> &'static [&'static str];
+
+/// Those of a field that is not flattened.
+pub const NO_NAMES: InnerNames = || &[];
+
+/// A type of message that has a handler.
+#[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent options of an annotation")]
+pub struct Handled {
+    /// A method with aliases handles several types.
+    pub method: &'static str,
+    pub docs: Docs,
+    pub message: Shape,
+    pub reply: Option<Shape>,
+    /// The `detail` of its error replies, with `typed_error`.
+    pub detail: Option<Field>,
+    pub is_reliable: bool,
+    pub signature: Signature,
+    pub is_deprecated: bool,
+    /// Whether its own annotation has `peers_only`. `Messages::refuses_clients` knows the other marks.
+    pub is_peers_only: bool,
+    /// Whether its own annotation has `deny_unknown_fields`.
+    pub denies_unknown_fields: bool,
+    /// The part that would otherwise get the message.
+    pub overrides: Option<&'static str>,
+}
+
+/// What the signature of a handler says about its effects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signature {
+    /// It takes `&self` and no context, and replies at once.
+    Read,
+    /// It takes `&self` and the context, replies at once, and can have no effect through the context.
+    ReadOfContext,
+    /// The same, but it may store or send something through the context.
+    ReadWithContext,
+    /// It takes `&mut self`, and replies at once.
+    Write,
+    /// It may wait, has no reply, or is not known.
+    Other,
+}
+
+/// The body of a message.
+#[derive(Debug)]
+pub struct Shape {
+    pub kind: &'static str,
+    pub fields: &'static [Field],
+}
+
+#[derive(Debug)]
+pub struct Field {
+    /// A flattened value uses it only if it has no fields of its own.
+    pub name: &'static str,
+    /// Its name in Rust.
+    pub ident: &'static str,
+    pub aliases: &'static [&'static str],
+    pub docs: Docs,
+    pub presence: Presence,
+    pub inner_names: InnerNames,
+    /// Unlike the macro, it sees through aliases and type parameters.
+    pub type_name: fn() -> &'static str,
+    pub has_own_encoding: bool,
+    pub schema: SchemaSource,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presence {
+    Required,
+    Optional,
+    /// Its own fields are those of the message.
+    Flattened,
+}
+
+/// Makes the schema of a field, if its type has one.
+#[derive(Debug)]
+pub struct SchemaSource(
+    #[cfg(feature = "schemars")] pub(super) Option<fn(&mut schemars::SchemaGenerator) -> schemars::Schema>,
+);
+
+/// Facts about `T`. rustc takes an inherent constant if its impl applies, and otherwise that of [`AnyType`].
+#[expect(missing_debug_implementations, reason = "it has no values")]
+pub struct TypeOf<T: ?Sized>(PhantomData<T>);
+
+pub trait AnyType {
+    const PRESENCE: Presence = Presence::Required;
+    const INNER_NAMES: InnerNames = NO_NAMES;
+
+    #[cfg(feature = "schemars")]
+    const SCHEMA: SchemaSource = SchemaSource(None);
+    #[cfg(not(feature = "schemars"))]
+    const SCHEMA: SchemaSource = SchemaSource();
+}
+
+impl<T: ?Sized> AnyType for TypeOf<T> {}
+
+impl<T: DeserializeOwned> TypeOf<T> {
+    pub const INNER_NAMES: InnerNames = declared_names::<T>;
+}
+
+impl<T> TypeOf<Option<T>> {
+    pub const PRESENCE: Presence = Presence::Optional;
+}
+
+#[cfg(feature = "schemars")]
+impl<T: schemars::JsonSchema + ?Sized> TypeOf<T> {
+    pub const SCHEMA: SchemaSource = SchemaSource(Some(schemars::SchemaGenerator::subschema_for::<T>));
+}
+
+impl Field {
+    /// Returns its type without paths and references, as in `Option<Entry>`.
+    pub(super) fn shown_type(&self) -> String {
+        let is_in_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
+        let pieces = (self.type_name)().split_inclusive(|c| !is_in_path(c));
+        let name: String =
+            pieces.filter_map(|piece| piece.rsplit("::").next()).filter(|piece| *piece != "&").collect();
+
+        if self.has_own_encoding { format!("{name} in its own encoding") } else { name }
+    }
+}

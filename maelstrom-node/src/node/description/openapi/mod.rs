@@ -1,0 +1,149 @@
+//! A description as an OpenAPI document.
+//!
+//! The JSON Schema allows every body that a node reads. This document has one plain form of each instead, since generators of clients
+//! can't follow the other.
+
+mod bodies;
+mod components;
+
+use std::fmt::Write;
+
+use serde_json::{Map, Value, json};
+
+use self::components::{Components, pascal_case};
+use super::{
+    Description, Entry,
+    declared::Signature,
+    schema::{Generators, add_docs, field_schema},
+};
+use crate::delivery::{http::ERROR_STATUSES, idempotency::MAX_KEY_BYTES};
+
+const KEY: &str = "Send one key with all attempts of a call, and it takes effect at most once. Use a new, random key for each call, and stop retrying after a minute.";
+
+/// The schemas of one handler, whose references still lead to the definitions of the generators.
+struct Bodies {
+    request: Value,
+    reply: Option<Value>,
+    detail: Option<Value>,
+}
+
+impl Description {
+    /// Returns an OpenAPI 3.1 document of the handlers that clients may call over HTTP. Hosts and `cargo workbench run` serve it at
+    /// `/openapi.json`. It needs the feature `schemars`.
+    ///
+    /// A field allows any value, and says so in its description, if its type does not implement `schemars::JsonSchema` or it has an
+    /// encoding of its own. A type that is read in another form than it is written has a second schema, whose name ends in `Input`.
+    /// The aliases of fields and a `#[fallback]` are left out. The document's version is the node's `version`.
+    ///
+    /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. A running node survives that.
+    pub fn openapi(&self) -> Value {
+        if let Some(service) = self.messages.wrapped {
+            return Self::of(service).openapi();
+        }
+
+        let mut generators = Generators::new();
+        let entries =
+            self.entries.iter().filter(|entry| !entry.is_peers_only && !entry.kind.starts_with('$'));
+        let handlers: Vec<_> = entries.map(|entry| (entry, Bodies::of(entry, &mut generators))).collect();
+
+        let mut components = Components::of(generators);
+        let mut paths = Map::new();
+        for (entry, bodies) in handlers {
+            paths.insert(path(&entry.kind), json!({"post": self.operation(entry, bodies, &mut components)}));
+        }
+
+        let mut info = json!({"title": self.name, "version": self.messages.version.to_string()});
+        add_docs(&mut info, self.docs);
+        json!({"openapi": "3.1.0", "info": info, "paths": paths, "components": {"schemas": components.into_schemas()}})
+    }
+
+    fn operation(
+        &self,
+        entry: &Entry,
+        Bodies { request, reply, detail }: Bodies,
+        components: &mut Components,
+    ) -> Value {
+        let name = pascal_case(&entry.kind);
+        let needs_body = bodies::has_required_field(&request);
+        let request = components.add(&format!("{name}Request"), request);
+
+        let mut operation = json!({"operationId": entry.kind, "requestBody": {"required": needs_body, "content": content(&request)}});
+        add_docs(&mut operation, entry.docs);
+        if entry.handled.is_deprecated {
+            operation["deprecated"] = true.into();
+        }
+        if self.messages.is_atomic && self.messages.signature(&entry.kind) == Signature::Read {
+            operation["x-read-only"] = true.into();
+        }
+
+        if let Some(reply) = reply {
+            let reply = components.add(&format!("{name}Reply"), reply);
+            let key = json!({"type": "string", "minLength": 1, "maxLength": MAX_KEY_BYTES});
+
+            operation["responses"]["200"] =
+                json!({"description": "The handler has succeeded.", "content": content(&reply)});
+            operation["parameters"] =
+                json!([{"name": "Idempotency-Key", "in": "header", "description": KEY, "schema": key}]);
+        } else {
+            let description = "The message is on its way, and may still be lost.";
+            operation["responses"]["202"] =
+                json!({"description": description, "content": content(&json!({"type": "object"}))});
+        }
+
+        let error = error(&name, detail, components);
+        for (status, description) in ERROR_STATUSES {
+            operation["responses"][status] = json!({"description": description, "content": content(&error)});
+        }
+
+        // The server refuses such a request before it is a call, and sends no body.
+        operation["responses"]["431"] = json!({"description": "The headers are too large."});
+        operation
+    }
+}
+
+impl Bodies {
+    fn of(entry: &Entry, generators: &mut Generators) -> Self {
+        let Generators { of_messages, of_replies } = generators;
+
+        Self {
+            request: bodies::request(entry, of_messages),
+            reply: entry.handled.reply.as_ref().map(|reply| bodies::reply(reply, of_replies)),
+            detail: entry.handled.detail.as_ref().map(|detail| field_schema(detail, of_replies)),
+        }
+    }
+}
+
+/// Only the handler's own errors have the detail, so it is optional.
+fn error(handler: &str, detail: Option<Value>, components: &mut Components) -> Value {
+    let mut properties =
+        json!({"type": bodies::constant("error"), "code": {"type": "integer"}, "text": {"type": "string"}});
+
+    let name = match detail {
+        None => "ErrorReply".to_owned(),
+        Some(detail) => {
+            let name = components
+                .name_of(&detail)
+                .map_or_else(|| format!("{handler}ErrorReply"), |name| format!("{name}Reply"));
+            properties["detail"] = detail;
+            name
+        }
+    };
+    components.add(&name, json!({"type": "object", "properties": properties, "required": ["type", "code"]}))
+}
+
+fn content(schema: &Value) -> Value {
+    json!({"application/json": {"schema": schema}})
+}
+
+fn path(kind: &str) -> String {
+    let mut path = String::from("/");
+
+    for byte in kind.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte) {
+            path.push(byte.into());
+        } else {
+            _ = write!(path, "%{byte:02X}");
+        }
+    }
+    path
+}

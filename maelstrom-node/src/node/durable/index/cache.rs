@@ -1,0 +1,152 @@
+//! The list of a map's indexes, and the keys that they have missed.
+
+use std::{
+    any::Any,
+    cell::{OnceCell, RefCell},
+    collections::BTreeSet,
+    iter,
+};
+
+use crate::base::error::Result;
+
+/// An index without its types. If a cell named `K` or `V`, the map would no longer be covariant.
+pub(super) trait AnyIndex: Any {
+    /// Takes up the touched entries, and goes on with its build. After a panic, it can be called again.
+    fn update(&mut self, map: &dyn Any);
+
+    /// Whether it has all entries.
+    fn is_built(&self) -> bool;
+
+    /// Fails if its function now returns other terms for the next few entries.
+    fn check_purity(&self, map: &dyn Any) -> Result<()>;
+}
+
+pub(in crate::node::durable) struct Cache<K> {
+    /// Each change of the map empties it. So a look-up can return a plain reference, without a guard.
+    current: OnceCell<Box<Link>>,
+    outdated: RefCell<Option<Box<Link>>>,
+    /// What `outdated` has missed.
+    pub(super) touched: BTreeSet<K>,
+    /// How many further entries a look-up adds to an index that is being built. There is a limit only within a slice of a start.
+    pub(super) slice_entries: usize,
+    /// Whether the last slice has left an index incomplete.
+    awaits_slice: bool,
+    /// The field that has the map, if it is in one.
+    pub(in crate::node::durable) field: Option<&'static str>,
+    pub(in crate::node::durable) is_under_test: bool,
+}
+
+/// A list that can grow while it is borrowed.
+struct Link {
+    index: Box<dyn AnyIndex>,
+    next: OnceCell<Box<Link>>,
+}
+
+impl<K> Cache<K> {
+    pub(in crate::node::durable) fn new() -> Self {
+        Self {
+            current: OnceCell::new(),
+            outdated: RefCell::new(None),
+            touched: BTreeSet::new(),
+            slice_entries: usize::MAX,
+            awaits_slice: false,
+            field: None,
+            is_under_test: false,
+        }
+    }
+
+    #[inline]
+    pub(in crate::node::durable) fn is_empty(&mut self) -> bool {
+        self.current.get().is_none() && self.outdated.get_mut().is_none()
+    }
+
+    #[inline]
+    pub(in crate::node::durable) fn touch(&mut self, key: &K)
+    where
+        K: Ord + Clone,
+    {
+        if self.is_empty() {
+            return;
+        }
+
+        self.outdate();
+        self.touched.insert(key.clone());
+    }
+
+    /// Lets the look-ups until [`end_slice`](Self::end_slice) build only a part of their indexes. So their results must not be used.
+    pub(in crate::node::durable) fn begin_slice(&mut self, entries: usize) {
+        self.slice_entries = entries;
+    }
+
+    /// Returns whether an index is still incomplete. The next slice goes on with it, and any other look-up completes it.
+    pub(in crate::node::durable) fn end_slice(&mut self) -> bool {
+        self.slice_entries = usize::MAX;
+        self.awaits_slice = !links_from(self.current.get()).all(|link| link.index.is_built());
+
+        if self.awaits_slice {
+            self.outdate();
+        }
+        self.awaits_slice
+    }
+
+    pub(in crate::node::durable) fn clear(&mut self) {
+        self.current.take();
+        self.outdated.take();
+        self.touched.clear();
+    }
+
+    /// Updates all indexes before the map is stored. So `touched` stays small, and a function panics in the handler that is to blame.
+    pub(in crate::node::durable) fn prepare_save(&self, map: &dyn Any) -> Result<()> {
+        if self.awaits_slice {
+            return Ok(());
+        }
+        self.update(map);
+
+        let first = self.current.get().filter(|_| self.is_under_test);
+        links_from(first).try_for_each(|link| link.index.check_purity(map))
+    }
+
+    pub(super) fn find_or_add<I: AnyIndex>(&self, map: &dyn Any, build: impl Fn() -> I) -> &I {
+        self.update(map);
+        let mut place = &self.current;
+
+        loop {
+            let link =
+                place.get_or_init(|| Box::new(Link { index: Box::new(build()), next: OnceCell::new() }));
+            let index: &dyn Any = &*link.index;
+
+            match index.downcast_ref() {
+                Some(index) => return index,
+                None => place = &link.next,
+            }
+        }
+    }
+
+    #[inline]
+    fn outdate(&mut self) {
+        if let Some(first) = self.current.take() {
+            *self.outdated.get_mut() = Some(first);
+            self.touched.clear();
+        }
+    }
+
+    /// After a panic the indexes stay outdated. Dropping them would let one bad request rebuild them all.
+    fn update(&self, map: &dyn Any) {
+        let mut outdated = self.outdated.borrow_mut();
+
+        let mut next = outdated.as_mut();
+        while let Some(link) = next {
+            link.index.update(map);
+            next = link.next.get_mut();
+        }
+
+        if let Some(first) = outdated.take() {
+            self.current.get_or_init(|| first);
+        }
+    }
+}
+
+#[expect(clippy::borrowed_box, reason = "a cell returns it so")]
+fn links_from(first: Option<&Box<Link>>) -> impl Iterator<Item = &Box<Link>> {
+    iter::successors(first, |link| link.next.get())
+}

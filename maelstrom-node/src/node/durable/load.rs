@@ -1,0 +1,190 @@
+//! Gives the durable fields of a new node or part their stored values.
+//!
+//! Everything is decoded before the node answers `init`, so unreadable data never shows in the middle of a handler. A host that
+//! has other work meanwhile lets that happen in slices.
+
+use std::{any::Any, cell::OnceCell, future::poll_fn, mem, sync::Arc, task::Poll};
+
+use super::{
+    catalog::{Catalog, Shape},
+    conversion::refuse_lost_conversion,
+    field::Field,
+    generated::Listed,
+    registry::{Group, Registry, Slot},
+};
+use crate::{
+    base::error::{Error, Result},
+    node::{context::AnyContext, part::Messages},
+    shared_state::Runtime,
+    storage::{FieldHome, FieldRecords},
+};
+
+/// The entries that are taken from the storage at a time, unless the host has chosen a number.
+const SLICE_ENTRIES: usize = 1024;
+
+/// The loaded fields of a node or a part, for the [`Registry`].
+pub(crate) struct Loaded(pub(super) Group);
+
+/// Loads the fields, and stores the first values of new ones.
+pub(crate) async fn load(
+    ctx: &AnyContext,
+    node: &Messages,
+    mut catalog: Catalog,
+    state: &mut dyn Any,
+) -> Result<Loaded> {
+    let (runtime, part) = (ctx.runtime(), ctx.storage_name());
+    refuse_lost_conversion(&runtime.store, node, &catalog, state)?;
+    let is_under_test = runtime.observed.rules.is_some();
+    let mut slots = Vec::new();
+
+    for listed in node.durable {
+        let home = FieldHome::new(listed.name, runtime.fingerprints().is_some());
+        let records = home.records(runtime.storage().part(part));
+
+        let named =
+            |error: Error| error.context(format_args!("loading the durable field `{}`", listed.field));
+        let shape = listed
+            .with(state, |field| {
+                field.set_owner(listed.field, is_under_test);
+                Ok(field.as_map().map_or(Shape::Value, |_| Shape::Map))
+            })
+            .map_err(named)?;
+
+        refuse_moved(&mut catalog, listed.name, shape, &records).map_err(named)?;
+        load_field(ctx, listed, shape, state, &records, &catalog).await.map_err(named)?;
+        catalog.ownerless.remove(listed.name);
+        catalog.names.insert(listed.name.to_owned());
+
+        let value = listed.with(state, |field| Ok(field.tag().adopt()))?;
+        slots.push(Slot { listed, home, shape, value, watchers: OnceCell::new(), is_under_test });
+    }
+
+    catalog.write(&runtime.store)?;
+    runtime.store.note_part_read(part);
+    Ok(Loaded(Group::new(part, node.name, slots, &runtime.store)))
+}
+
+/// Builds in slices the indexes that loading has left out, or that a `#[loaded]` has dropped. Otherwise the first save builds them at once.
+pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
+    let Some(entries) = fields.entries_per_step.get() else { return Ok(()) };
+
+    while fields.build_index_slice(node, entries.get())? {
+        // The engine does not have the node yet, so it can't save the changes of `#[loaded]` at the end of this step.
+        let first_record = runtime.transactions.step_size.first_record.get();
+        fields.save_groups(&runtime.store, Some(node), first_record, false)?;
+
+        next_step(runtime).await;
+    }
+    Ok(())
+}
+
+/// Fails if the field is [moved](super::former). Once it has data again, it no longer is.
+fn refuse_moved(catalog: &mut Catalog, name: &str, shape: Shape, records: &FieldRecords<'_>) -> Result<()> {
+    let was_moved = catalog.moved(shape).remove(name);
+    if !was_moved || records.has_data() || catalog.has_found(name) {
+        return Ok(());
+    }
+
+    Err(Error::crash(format_args!(
+        "another version has moved or removed the data of {name:?}: run that version, or restore a backup. If this is a new \
+         field, give it another name with `rename`"
+    )))
+}
+
+async fn load_field(
+    ctx: &AnyContext,
+    listed: &Listed,
+    shape: Shape,
+    state: &mut dyn Any,
+    records: &FieldRecords<'_>,
+    catalog: &Catalog,
+) -> Result<()> {
+    let name = listed.name;
+    let is_map = shape == Shape::Map;
+    let has_entries = records.has_entries();
+
+    match records.value() {
+        Some(_) if has_entries => Err(Error::crash(format_args!(
+            "the storage has both a value and a map with the name {name:?}: move or remove one of them in `#[init]`"
+        ))),
+        None if has_entries && !is_map => Err(Error::crash(format_args!(
+            "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data in `#[init]`"
+        ))),
+        Some(value) => listed.with(state, |field| {
+            records.note_value_read(field.load(&value, records))?;
+
+            // A map that was stored as one value becomes entries.
+            if is_map {
+                records.remove(name);
+                save_all(field, records)?;
+            }
+            Ok(())
+        }),
+        None if is_map && (has_entries || catalog.is_stored_empty(name)) => {
+            load_entries(ctx, listed, state, records).await
+        }
+        None => listed.with(state, |field| save_all(field, records)),
+    }
+}
+
+async fn load_entries(
+    ctx: &AnyContext,
+    listed: &Listed,
+    state: &mut dyn Any,
+    records: &FieldRecords<'_>,
+) -> Result<()> {
+    let entries_per_step = ctx.whole().durable.entries_per_step.get();
+    let count = entries_per_step.map_or(SLICE_ENTRIES, usize::from);
+    let mut last: Option<Arc<str>> = None;
+
+    loop {
+        let (mut slice, has_more) = records.entries_after(last.as_deref(), count);
+        listed.with(state, |field| {
+            let map = field.as_map().expect("the field is a map");
+            if last.is_none() {
+                map.begin_loading();
+            }
+
+            for (place, value) in &slice {
+                map.load_entry(place, value, records)
+                    .map_err(|error| records.unreadable_entry(error, place))?;
+            }
+            Ok(())
+        })?;
+
+        // The functions of a new version need not cope with values that it has yet to convert.
+        if let Some(update) = listed.update_indexes.filter(|_| !ctx.runtime().store.is_converting.get()) {
+            update(state);
+        }
+
+        if !has_more {
+            return Ok(());
+        }
+        last = slice.pop().map(|(place, _)| place);
+
+        if entries_per_step.is_some() {
+            next_step(ctx.runtime()).await;
+        }
+    }
+}
+
+fn save_all(field: &mut dyn Field, records: &FieldRecords<'_>) -> Result<()> {
+    field.touch_all();
+    field.save(records)
+}
+
+/// Returns to the host, whose next step is due at once.
+async fn next_step(runtime: &Runtime) {
+    let mut has_waited = false;
+
+    poll_fn(|cx| {
+        if mem::replace(&mut has_waited, true) {
+            return Poll::Ready(());
+        }
+
+        runtime.use_up_polls();
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}

@@ -1,0 +1,63 @@
+//! Handlers of a node that are in other blocks than that of `#[maelstrom::node]`.
+
+use super::{Messages, NodeState};
+use crate::{
+    base::{error::Result, wire::RawMessage},
+    node::{
+        client::{PeerHandle, Recipients},
+        context::{Context, Every},
+        definition::Node,
+        description::parameters::{Input, Parameter},
+    },
+};
+
+/// The handlers of a node in the block `B`. Like [`Node`], without what a node has only once.
+#[allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code calls it")]
+pub trait Handlers<B>: Node {
+    /// [`Node::State`], or another type if only this or only the other block has `async` handlers with `&self`.
+    type State: NodeState<Self>;
+    type Event: 'static;
+    type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
+    const MESSAGES: &'static Messages;
+
+    fn __read_parameter<'m, D: Input<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
+        Ok(())
+    }
+
+    fn timers(&self) -> Vec<Every<<Self as Handlers<B>>::Event>> {
+        Vec::new()
+    }
+
+    fn receive(
+        state: &mut <Self as Handlers<B>>::State,
+        ctx: &Context<Self>,
+        message: &RawMessage<'_>,
+    ) -> Result<()>;
+
+    fn event(
+        state: &mut <Self as Handlers<B>>::State,
+        ctx: &Context<Self>,
+        event: <Self as Handlers<B>>::Event,
+    ) -> Result<()>;
+}
+
+/// The state of a node, which is the same for all its blocks of handlers.
+#[diagnostic::on_unimplemented(
+    message = "some of the node's `impl` blocks have `async` handlers that take `&self`, and others do not",
+    label = "not like the other block",
+    note = "let the `async` handlers take `node: &Handle<Self>` in place of `&self`",
+    note = "or add `async` to the block without: `#[maelstrom::node(async, …)]` or `#[maelstrom::handlers(async)]`. \
+            All handlers then take `&self`",
+    note = "an `async` `#[init]` counts as such a handler, unless one in its block takes `&mut self` or a `Handle`"
+)]
+pub trait SameState<S> {
+    /// Returns the state.
+    fn same(&mut self) -> &mut S;
+}
+
+#[diagnostic::do_not_recommend]
+impl<S> SameState<S> for S {
+    fn same(&mut self) -> &mut S {
+        self
+    }
+}

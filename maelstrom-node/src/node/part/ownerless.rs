@@ -1,0 +1,97 @@
+//! Names the stored data that a changed layout of parts has left behind.
+
+use std::collections::BTreeSet;
+
+use super::{Location, Messages, PartKind};
+use crate::{
+    node::durable::version::program_versions,
+    shared_state::{
+        Runtime,
+        observed::notice::{DataName, Notice, Ownership},
+    },
+    storage::Store,
+};
+
+/// The names under which a node has found data, before its `#[init]`.
+pub(crate) struct FoundData(BTreeSet<String>);
+
+impl FoundData {
+    /// From now on, the storage crosses off what is read.
+    pub(crate) fn watch(store: &Store) -> Self {
+        let names = stored_names(store);
+
+        store.track_reads(names.clone());
+        Self(names)
+    }
+
+    /// Logs what nobody has claimed, once all parts have started. An `#[init]` claims data by reading or removing it.
+    pub(crate) fn warn_of_ownerless(&self, messages: &Messages, runtime: &Runtime) {
+        let unread = runtime.store.take_unread_parts();
+        if unread.is_empty() && !runtime.observed.has_notices {
+            return;
+        }
+
+        let mut unclaimed = &unread & &stored_names(&runtime.store);
+        self.claim(&Location::of_node(messages), messages, &mut unclaimed, runtime);
+        self.notify_of_owners(messages, &unclaimed, runtime);
+
+        for name in unclaimed {
+            runtime.log(format_args!(
+                "stored data has no owner: `{}` has no part that stores under `{name}`. Give the field its former name (a \
+                 gossiped field has the option `rename`), wrap its former owner with `extends(…)`, or move or remove \
+                 `ctx.storage().part({name:?})` in `#[init]`",
+                messages.name
+            ));
+        }
+    }
+
+    fn notify_of_owners(&self, messages: &Messages, unclaimed: &BTreeSet<String>, runtime: &Runtime) {
+        let declared: BTreeSet<String> = program_versions(messages).into_keys().collect();
+
+        for part in declared.union(&self.0).filter(|part| !part.is_empty()) {
+            let ownership = if declared.contains(part) {
+                Ownership::Declared
+            } else if unclaimed.contains(part) {
+                Ownership::Unclaimed
+            } else {
+                Ownership::Claimed
+            };
+            runtime.notify(Notice::Data(DataName::new(part, None), ownership));
+        }
+    }
+
+    /// Removes the names of a node and its parts from `unclaimed`.
+    fn claim(
+        &self,
+        location: &Location,
+        messages: &Messages,
+        unclaimed: &mut BTreeSet<String>,
+        runtime: &Runtime,
+    ) {
+        let is_unread = unclaimed.remove(&location.storage);
+
+        for part in messages.parts.iter().filter(|part| part.kind.is_node()) {
+            let inner = location.of_part(part);
+
+            // The storage does not say who wrote it, and a handler may still read it. But this is how a wrapped node looks.
+            if is_unread && part.kind == PartKind::Node && !self.has_data_within(&inner.home) {
+                runtime.log(format_args!(
+                    "stored data may have no owner: `{}` has not read its storage in `#[init]`, and its part `{}` starts empty. If \
+                     `{}` wrote that data, list it in `extends(…)`, not in `parts(…)`",
+                    messages.name, inner.path, part.messages.name
+                ));
+            }
+            self.claim(&inner, part.messages, unclaimed, runtime);
+        }
+    }
+
+    fn has_data_within(&self, outer: &str) -> bool {
+        let mut rests = self.0.iter().filter_map(|name| name.strip_prefix(outer));
+        rests.any(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+}
+
+/// Leaves out the runtime's own names, which begin with `$`.
+fn stored_names(store: &Store) -> BTreeSet<String> {
+    store.snapshot().names_in_use().filter(|name| !name.starts_with('$')).map(str::to_owned).collect()
+}

@@ -1,0 +1,82 @@
+//! How a node or a part starts: `#[init]`, its durable fields, its parts, and `#[loaded]`, in this order.
+
+use std::{future::poll_fn, pin::pin};
+
+use super::unlisted::MadeParts;
+use crate::{
+    base::error::{Error, Result},
+    node::{
+        any_node::{AnyNode, UnstartedNode},
+        checks::check_loaded,
+        context::AnyContext,
+        durable::{self, Catalog, Loaded, Noted, Watch, generated::LoadedContext},
+    },
+    shared_state::tasks::BoxFuture,
+};
+
+pub(crate) struct Started {
+    pub(crate) state: Box<dyn AnyNode>,
+    /// Its durable fields, which whoever keeps the state has to register in the same step.
+    pub(crate) fields: Option<Loaded>,
+}
+
+/// What one `#[init]` has made, and the annotation has to list.
+#[derive(Default)]
+struct Made {
+    parts: MadeParts,
+    durable: Vec<Noted>,
+}
+
+pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<Started>> {
+    let UnstartedNode { messages, type_name, init } = node;
+    let catalog =
+        (!messages.durable.is_empty()).then(|| Catalog::read(&ctx.runtime().store, ctx.storage_name()));
+
+    let mut made = Made::default();
+    let state = made.collect(|| init(ctx));
+    let ctx = ctx.detached();
+
+    Box::pin(async move {
+        let mut state = pin!(state.result());
+        let mut state = poll_fn(|cx| made.collect(|| state.as_mut().poll(cx))).await?;
+
+        let store = &ctx.runtime().store;
+        let first_record = store.next_record();
+        let fields = match catalog {
+            None => None,
+            Some(catalog) => Some(durable::load(&ctx, messages, catalog?, state.any_state()).await?),
+        };
+
+        // A first start, a new field and a conversion have no state before them that this version has made.
+        let is_restart = store.next_record() == first_record && !store.is_converting.get();
+
+        for (part, messages) in state.parts().iter().zip(messages.parts) {
+            part.start(&ctx, messages).await?;
+        }
+
+        made.parts.warn_of_unstarted(type_name, ctx.runtime());
+        if let Some(complaint) = made.durable.iter().find_map(Noted::complaint) {
+            return Err(Error::crash(complaint).context(format_args!("starting `{}`", messages.name)));
+        }
+
+        if let Some(loaded) = messages.loaded {
+            loaded(state.any_state(), LoadedContext(ctx.own()))?;
+
+            if let Some(fields) = fields.as_ref().filter(|_| is_restart && ctx.whole().checks.is_some()) {
+                check_loaded(&ctx, messages, fields, state.any_state())?;
+            }
+        }
+        Ok(Started { state, fields })
+    })
+}
+
+impl Made {
+    /// Adds what `work` makes.
+    fn collect<R>(&mut self, work: impl FnOnce() -> R) -> R {
+        let watch = Watch::begin();
+        let result = self.parts.collect(work);
+
+        self.durable.extend(watch.take());
+        result
+    }
+}

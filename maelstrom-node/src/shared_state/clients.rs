@@ -1,0 +1,58 @@
+//! Who is a client, and the refusal of its messages that are only for peers.
+//!
+//! No handler gets such a message from a client. `part/peers_only.rs` says which types of messages are only for peers.
+
+use serde::{Serialize, Serializer};
+
+use super::{Runtime, identity::Identity};
+use crate::base::{
+    error::Error,
+    wire::{NodeId, PayloadSerializer, RawMessage},
+};
+
+/// How the reply subjects of NATS begin, within an account and across accounts. They are the names of clients there.
+const REPLY_SUBJECTS: [&str; 2] = ["_INBOX.", "_R_."];
+
+/// An error reply with a field by which a program can tell it from that for a type without a handler.
+struct Refusal(Error);
+
+impl Identity {
+    /// Returns whether a name is that of a client. All others are peers: a node is not told of the members that join after
+    /// its `init`, nor of their roles, so only clients can be known by their names.
+    pub(crate) fn is_client(&self, name: &NodeId) -> bool {
+        let has_form = name.role() == "c" || is_reply_subject(name);
+        // It may go on with a client's request, such as `topology`.
+        let is_starter = *name == self.starter && *name != self.id;
+
+        (has_form || is_starter) && !self.node_ids.contains(name)
+    }
+}
+
+impl Runtime {
+    /// Tells a client that its message is only for peers, or logs that if it expects no reply.
+    #[cold]
+    pub(crate) fn refuse_client(&self, message: &RawMessage<'_>) {
+        let (kind, client) = (message.kind(), &message.src);
+        let error =
+            Error::not_supported(format_args!("`{kind}` is only for peers: a client may not send it"));
+
+        let Some(id) = message.body.msg_id else {
+            return self.warn(format_args!("refused `{kind}` from {client}: {error}"));
+        };
+        self.reply(&self.identity().id, client, id, &Refusal(error));
+    }
+}
+
+/// Returns whether a name is that of a client whose messages come through a machine's host.
+pub(crate) fn is_reply_subject(name: &NodeId) -> bool {
+    REPLY_SUBJECTS.iter().any(|prefix| name.starts_with(prefix))
+}
+
+impl Serialize for Refusal {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self(error) = self;
+        let payload = PayloadSerializer::new(serializer, "error").field("code", &error.code().number());
+
+        payload.field("text", &error.text()).field("peers_only", &true).end()
+    }
+}

@@ -1,0 +1,275 @@
+//! Connects the [protocol of reliable messages](crate::delivery::reliable) to a node's storage, clock and output.
+//!
+//! It belongs to the runtime, and is no part: a node's messages have one order, whichever of its parts sends them, and a node
+//! that only sends them declares nothing.
+//!
+//! Reliable messages are always written to the node's storage. Making that optional would create two sets of
+//! guarantees. A node without a disk follows the same protocol, and just forgets its messages when it restarts.
+//!
+//! The model checker has to see all state of the protocol. So all of it is in the storage or in `Links::hash_pending`. The
+//! measured round-trip times are in neither, and an engine with fingerprints therefore does not measure them.
+
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    hash::{Hash, Hasher},
+    time::Duration,
+};
+
+use serde_json::value::RawValue;
+
+use super::{
+    Runtime,
+    output::{Ids, complete_body},
+};
+use crate::{
+    base::{
+        error::{Error, Result},
+        limits::shortened,
+        wire::{Body, NodeId, RawMessage},
+    },
+    delivery::reliable::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor, Inbox, Outbox, RoundTrips},
+};
+
+/// A node's ends of its reliable links.
+pub(crate) struct Links {
+    outbox: RefCell<Outbox>,
+    inbox: RefCell<Inbox>,
+    timeouts: RefCell<Timeouts>,
+    /// By receiver. Empty in an engine with fingerprints.
+    round_trips: RefCell<BTreeMap<NodeId, RoundTrips>>,
+}
+
+/// When the batch to each receiver times out.
+#[derive(Default)]
+struct Timeouts {
+    by_receiver: BTreeMap<NodeId, Duration>,
+    by_time: BTreeSet<(Duration, NodeId)>,
+}
+
+impl Links {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self {
+            outbox: RefCell::new(Outbox::new(seed)),
+            inbox: RefCell::default(),
+            timeouts: RefCell::default(),
+            round_trips: RefCell::default(),
+        }
+    }
+
+    /// Returns whether messages of this type belong to the protocol.
+    #[inline]
+    pub(crate) fn handles(kind: &str) -> bool {
+        kind == BATCH || kind == ACKNOWLEDGEMENT
+    }
+
+    #[inline]
+    pub(crate) fn deadline(&self, now: Duration) -> Option<Duration> {
+        // A test can send between two steps.
+        if self.outbox.borrow().is_ready() {
+            return Some(now);
+        }
+        self.timeouts.borrow().by_time.first().map(|(due, _)| *due)
+    }
+
+    pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
+        deadlines.extend(self.timeouts.borrow().by_receiver.values());
+    }
+
+    /// Hashes what is not in the storage, with times counted from `now`.
+    pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
+        self.outbox.borrow().hash_volatile(hasher);
+
+        for (receiver, due) in &self.timeouts.borrow().by_receiver {
+            (receiver, due.saturating_sub(now)).hash(hasher);
+        }
+    }
+}
+
+impl Runtime {
+    /// Takes over what the node's earlier incarnations have stored.
+    pub(crate) fn restore_links(&self) -> Result<()> {
+        self.links.inbox.replace(Inbox::restore(self.storage()));
+
+        let mut outbox = self.links.outbox.borrow_mut();
+        outbox
+            .restore(self.storage())
+            .map_err(|error| error.context("restoring the queues of reliable messages"))
+    }
+
+    /// Queues a message, whose payload is [serialized](Self::serialize) already.
+    pub(crate) fn send_reliably(&self, to: &[NodeId], prefix: &str, payload: &[u8]) -> Result<()> {
+        if self.transactions.are_enabled.get() {
+            let refusal =
+                "an `atomic` node can't send reliable messages: call an `#[rpc]` with `at_most_once`";
+            self.warn(refusal);
+            return Err(Error::crash(refusal));
+        }
+
+        let mut text = payload.to_vec();
+        complete_body(&mut text, prefix, Ids { msg_id: None, in_reply_to: None })?;
+        let body: Box<RawValue> = serde_json::from_slice(&text)?;
+
+        // A node takes no batch from a client, such as the `Participant` of a test.
+        if self.identity().is_client(&self.identity().id) {
+            self.send(to, "", &body);
+            return Ok(());
+        }
+
+        let queued = self.links.outbox.borrow_mut().push(self.storage(), to, body);
+        queued.inspect_err(|_| self.note_error_for_handler())
+    }
+
+    /// See [`Context::cancel_reliable`](crate::Context::cancel_reliable).
+    pub(crate) fn cancel_reliable(&self, receiver: &NodeId) -> usize {
+        let count = self.links.outbox.borrow().queued(receiver);
+        if count > 0 {
+            self.note_effect();
+        }
+
+        // An atomic node may have the queues of an earlier version.
+        let receiver = receiver.clone();
+        self.on_commit(move |runtime| {
+            runtime.clear_timeout(&receiver);
+            runtime.links.outbox.borrow_mut().cancel(runtime.storage(), &receiver);
+        });
+        count
+    }
+
+    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch.
+    pub(crate) fn receive_on_link(
+        &self,
+        message: &RawMessage<'_>,
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
+    ) {
+        if self.identity().is_client(&message.src) {
+            return self.refuse_client(message);
+        }
+
+        let result = match message.kind() {
+            BATCH => self.receive_batch(message, handle),
+            _ => self.receive_acknowledgement(message),
+        };
+
+        if let Err(error) = result {
+            self.warn(format_args!(
+                "failed while handling `{}` from {}: {error}",
+                message.kind(),
+                message.src
+            ));
+        }
+    }
+
+    /// Makes the batches ready that have timed out.
+    #[inline]
+    pub(crate) fn time_out_batches(&self) {
+        while let Some(receiver) = self.first_timed_out() {
+            self.clear_timeout(&receiver);
+            self.links.outbox.borrow_mut().time_out(&receiver);
+        }
+    }
+
+    /// Sends the batches that are ready. At the end of a step they have all that it has queued.
+    #[inline]
+    pub(crate) fn send_batches(&self) {
+        if self.links.outbox.borrow().is_ready() {
+            self.send_ready_batches();
+        }
+    }
+
+    // Out of line, so that the check before it is inlined into each step.
+    #[inline(never)]
+    fn send_ready_batches(&self) {
+        let mut outbox = self.links.outbox.borrow_mut();
+
+        while let Some((receiver, batch, pause)) = outbox.take_ready() {
+            self.send_reserved(&receiver, &batch);
+
+            let patience = self.begin_round_trip(&receiver, &batch);
+            self.set_timeout(receiver, pause.max(patience) + self.send_delay());
+        }
+    }
+
+    /// Returns the least time to wait for the acknowledgement of a batch that is sent now.
+    fn begin_round_trip(&self, receiver: &NodeId, batch: &Batch<'_>) -> Duration {
+        // The model checker has no latency to measure: it tries a timeout both before and after the acknowledgement.
+        if self.fingerprints().is_some() {
+            return Duration::ZERO;
+        }
+
+        let mut round_trips = self.links.round_trips.borrow_mut();
+        round_trips.entry(receiver.clone()).or_default().depart(batch, self.now() + self.send_delay())
+    }
+
+    fn receive_batch(
+        &self,
+        message: &RawMessage<'_>,
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
+    ) -> Result<()> {
+        let (sender, members) = (&message.src, &self.identity().node_ids);
+        let batch = Batch::read(&message.body.payload)?;
+        let admission = self.links.inbox.borrow_mut().admit(self.storage(), members, sender, batch)?;
+
+        if let Some(doubt) = admission.doubt {
+            self.warn(format_args!("reliable messages from {sender}: {doubt}"));
+        }
+
+        for body in admission.messages {
+            match unpack(message, body) {
+                Ok(mut inner) => handle(&mut inner, body.get().len()),
+                Err(error) => self.warn(format_args!("refused a reliable message from {sender}: {error}")),
+            }
+        }
+
+        self.send_reserved(sender, &admission.acknowledgement);
+        Ok(())
+    }
+
+    fn receive_acknowledgement(&self, message: &RawMessage<'_>) -> Result<()> {
+        let cursor = Cursor::read(&message.body.payload)?;
+        if let Some(round_trips) = self.links.round_trips.borrow_mut().get_mut(&message.src) {
+            round_trips.answer(cursor, self.now());
+        }
+
+        let mut outbox = self.links.outbox.borrow_mut();
+        outbox.acknowledge(self.storage(), &message.src, cursor);
+
+        if !outbox.waits_for(&message.src) {
+            self.clear_timeout(&message.src);
+        }
+        Ok(())
+    }
+
+    #[inline]
+    fn first_timed_out(&self) -> Option<NodeId> {
+        let timeouts = self.links.timeouts.borrow();
+        let (due, receiver) = timeouts.by_time.first()?;
+        (*due <= self.now()).then(|| receiver.clone())
+    }
+
+    fn set_timeout(&self, receiver: NodeId, delay: Duration) {
+        self.clear_timeout(&receiver);
+        let due = self.deadline_after(delay);
+
+        let mut timeouts = self.links.timeouts.borrow_mut();
+        timeouts.by_receiver.insert(receiver.clone(), due);
+        timeouts.by_time.insert((due, receiver));
+    }
+
+    fn clear_timeout(&self, receiver: &NodeId) {
+        let mut timeouts = self.links.timeouts.borrow_mut();
+        let Some(due) = timeouts.by_receiver.remove(receiver) else { return };
+
+        timeouts.by_time.remove(&(due, receiver.clone()));
+        self.deadline_cancelled(due);
+    }
+}
+
+/// Returns a message of a batch as if it had come alone, without ids.
+fn unpack<'m>(batch: &RawMessage<'_>, body: &'m RawValue) -> Result<RawMessage<'m>> {
+    let payload = serde_json::from_str(body.get());
+    let payload = payload.map_err(|error| Error::malformed_request(shortened(&error.to_string())))?;
+
+    let body = Body { msg_id: None, in_reply_to: None, payload };
+    Ok(RawMessage { src: batch.src.clone(), dest: batch.dest.clone(), body })
+}

@@ -1,0 +1,111 @@
+//! What a node tells its host besides messages: log lines, failures, and which handler has run.
+
+use std::{
+    any::Any,
+    cell::{Cell, RefCell},
+    fmt,
+    time::Duration,
+};
+
+use super::{
+    Runtime,
+    output::{Failure, LogLine},
+    tokio_advice,
+};
+use crate::base::{error::Error, limits::MAX_WARNINGS_PER_S, logging::NodeLog};
+
+/// Receives log lines immediately, instead of with the rest of the output.
+pub(crate) type LogSink = Box<dyn FnMut(&LogLine)>;
+
+/// Receives the name of each handler after it has run.
+pub(crate) type HandlerObserver = Box<dyn FnMut(&dyn fmt::Display)>;
+
+#[derive(Default)]
+pub(crate) struct Log {
+    pub(crate) sink: RefCell<Option<LogSink>>,
+    pub(crate) after_handler: RefCell<Option<HandlerObserver>>,
+    /// The Unix time at time zero by the host's clock, so that the lines of several nodes can be sorted.
+    pub(super) host_epoch: Duration,
+    /// The second of the last warning about input, and the number of warnings in it.
+    pub(crate) warnings: Cell<(u64, u32)>,
+}
+
+impl Runtime {
+    /// Calls the host's observer after a handler has returned or is pending.
+    pub(crate) fn handler_returned(&self, name: impl fmt::Display) {
+        if let Some(observer) = &mut *self.log.after_handler.borrow_mut() {
+            observer(&name);
+        }
+    }
+
+    pub(crate) fn log(&self, text: impl fmt::Display) {
+        let line = LogLine {
+            time: self.log.host_epoch + self.now(),
+            node: self.id().cloned(),
+            text: text.to_string(),
+        };
+        match &mut *self.log.sink.borrow_mut() {
+            Some(sink) => sink(&line),
+            None => self.output.borrow_mut().logs.push(line),
+        }
+    }
+
+    /// Logs a warning about input, unless there were too many in this second: a flood of bad lines must not fill a disk.
+    pub(crate) fn warn(&self, text: impl fmt::Display) {
+        let second = self.now().as_secs();
+        let (last_second, count) = self.log.warnings.get();
+        let earlier = if second == last_second { count } else { 0 };
+        self.log.warnings.set((second, earlier.saturating_add(1)));
+
+        match earlier {
+            0..MAX_WARNINGS_PER_S => self.log(text),
+            MAX_WARNINGS_PER_S => self.log("further warnings about input are not logged in this second"),
+            _ => {}
+        }
+    }
+
+    /// Logs the stored values that could not be read, since the node may have ignored the errors.
+    #[inline]
+    pub(super) fn log_failed_reads(&self) {
+        if !self.store.has_failed_reads() {
+            return;
+        }
+
+        for text in self.store.take_failed_reads() {
+            self.warn(text);
+        }
+    }
+
+    /// Reports a panic, and returns the error for the sender of the request.
+    pub(crate) fn report_panic(&self, doing: &str, panic: Box<dyn Any + Send>) -> Error {
+        let text = panic_text(&*panic).to_owned();
+        self.report(Failure { doing: doing.to_owned(), text, panic: Some(panic) })
+    }
+
+    pub(crate) fn report(&self, mut failure: Failure) -> Error {
+        if let Some(advice) = tokio_advice::for_panic(&failure.text, self.tasks.embedded.is_some()) {
+            failure.text = format!("{}; {advice}", failure.text.trim_end_matches('.'));
+        }
+
+        self.log(&failure);
+        let error = Error::crash(&failure);
+        self.transactions.fail(&error);
+        self.add_failure(failure);
+        error
+    }
+
+    pub(crate) fn add_failure(&self, failure: Failure) {
+        self.output.borrow_mut().failures.push(failure);
+    }
+}
+
+impl NodeLog for Runtime {
+    fn write_line(&self, text: &dyn fmt::Display) {
+        self.log(text);
+    }
+}
+
+pub(crate) fn panic_text(panic: &(dyn Any + Send)) -> &str {
+    let literal = panic.downcast_ref::<&str>().copied();
+    literal.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("unknown panic")
+}

@@ -1,0 +1,127 @@
+//! What the handlers of a derived test have done, as far as no history shows it.
+
+use std::{
+    cell::{Cell, RefCell},
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
+
+use serde_json::value::RawValue;
+
+use crate::base::{
+    error::{Error, ErrorCode},
+    wire::RawPayload,
+};
+
+/// What all engines of one run share with their test.
+#[derive(Debug, Default)]
+pub struct RunEvidence {
+    /// The durable fields that a handler may change before a definite error.
+    pub kept_on_error: BTreeSet<String>,
+    /// The host sets it before it drops the engines, which then report the requests that still wait.
+    pub ending: Cell<Option<Ending>>,
+    /// What the engines have seen so far.
+    pub evidence: RefCell<Evidence>,
+}
+
+/// How much time the requests of a run have had after its last call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// A few seconds.
+    AfterRecovery,
+    /// The final jumps of time.
+    AfterYear,
+}
+
+/// The facts of one run.
+#[derive(Clone, Debug, Default)]
+pub struct Evidence {
+    /// Whether any durable field has had another value than its first one.
+    pub has_changed_fields: bool,
+    /// By the type of a message or the method of an event. Each fact has the text of its first error, if any.
+    pub facts: BTreeMap<(String, Fact), String>,
+}
+
+/// Something that a handler has done at least once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fact {
+    /// It has ended without an error.
+    Succeeded,
+    /// It has returned an error that nobody receives.
+    FailedUnseen,
+    /// It has returned the error `crash`.
+    Crashed,
+    /// It has stored something. That is known only of the synchronous handlers of an atomic node.
+    Wrote,
+    /// It has reordered a list in a durable field before a definite error. The name is that field's.
+    Reordered,
+    /// It has waited for a condition, as a long poll does.
+    Waited,
+    /// It has not answered when the run ends.
+    Open,
+    /// It is open, and no time limit will end its wait.
+    Unanswered,
+    /// It is unanswered, and holds something for which another task waits.
+    Blocking,
+    /// A new message has ended its wait, so it also waits for other things than locks.
+    Signalled,
+}
+
+/// Collects the evidence of one engine.
+pub(crate) struct Collector {
+    pub(crate) run: Rc<RunEvidence>,
+    /// The types of the messages that have an `async` handler, by their input lines.
+    pub(crate) kinds_by_line: RefCell<BTreeMap<u64, String>>,
+    /// The types of the requests without a reply, by their idempotency keys.
+    pub(crate) open: RefCell<BTreeMap<Rc<str>, String>>,
+    /// Whether the handler that was just called is `async`, and so reports its own result.
+    pub(crate) is_async: Cell<bool>,
+}
+
+impl Collector {
+    pub(crate) fn new(run: Rc<RunEvidence>) -> Self {
+        Self { run, kinds_by_line: RefCell::default(), open: RefCell::default(), is_async: Cell::new(false) }
+    }
+
+    pub(crate) fn note(&self, handler: &str, fact: Fact) {
+        self.note_with_text(handler, fact, "");
+    }
+
+    /// Notes a fact of the `async` handler of an input line.
+    pub(crate) fn note_of_line(&self, line: Option<u64>, fact: Fact) {
+        let kinds = self.kinds_by_line.borrow();
+
+        if let Some(handler) = line.and_then(|line| kinds.get(&line)) {
+            self.note(handler, fact);
+        }
+    }
+
+    /// Notes how a handler has ended. An error `is_seen` if it becomes a reply.
+    pub(crate) fn note_result(&self, handler: &str, result: &Result<(), Error>, is_seen: bool) {
+        let Err(error) = result else { return self.note(handler, Fact::Succeeded) };
+
+        if error.code() == ErrorCode::Crash {
+            self.note_with_text(handler, Fact::Crashed, error.text());
+        }
+        if !is_seen {
+            self.note_with_text(handler, Fact::FailedUnseen, &error.to_string());
+        }
+    }
+
+    /// Notes the reply to a request with a key, which may come long after its handler has returned.
+    pub(crate) fn note_reply(&self, key: &str, reply: &RawValue) {
+        let Some(handler) = self.open.borrow_mut().remove(key) else { return };
+        let Ok(reply) = serde_json::from_str::<RawPayload<'_>>(reply.get()) else { return };
+
+        if reply.kind() != "error" {
+            self.note(&handler, Fact::Succeeded);
+        } else if matches!(reply.field::<i64>("code").map(ErrorCode::from), Ok(ErrorCode::Crash)) {
+            self.note_with_text(&handler, Fact::Crashed, &reply.str_field("text").unwrap_or_default());
+        }
+    }
+
+    fn note_with_text(&self, handler: &str, fact: Fact, text: &str) {
+        let mut evidence = self.run.evidence.borrow_mut();
+        evidence.facts.entry((handler.to_owned(), fact)).or_insert_with(|| text.to_owned());
+    }
+}

@@ -1,0 +1,186 @@
+//! Facts that a test has to know, although no message shows them. An engine reports them only if its host asks.
+
+use crate::shared_state::{Runtime, output::Output};
+
+/// A fact about a node, for the host of a test.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Notice {
+    /// Something has happened to the durable timers of an event, which has a name such as `Shop::carts.expire`.
+    Timer(String, TimerChange),
+    /// An inner engine has ended, so its timers no longer count.
+    TimersEnded,
+    /// What a start has done about some stored data.
+    Data(DataName, Ownership),
+    /// The start has asked for a version that it does not raise, or has moved a field without raising any.
+    MayHaveConverted,
+    /// Waiters were tested at once, where an engine without fingerprints would have delayed their test.
+    UndelayedTest,
+    /// Timers that make up for a jump of time have been slowed down.
+    PacedTimers,
+    /// `#[loaded]` has broken the invariant with this name, which takes `before`.
+    BrokenByLoaded(String),
+}
+
+/// What has happened to the durable timers of one event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TimerChange {
+    /// One is pending, where none was.
+    SomePending,
+    /// The last one has fired or was cancelled.
+    NonePending,
+    /// The event has succeeded for the first time since the node's start.
+    Succeeded,
+    /// The event has returned an error.
+    Failed {
+        /// The timer's key, as JSON.
+        key: String,
+        /// The text of the error.
+        error: String,
+    },
+    /// The timer with this key has failed before, and is no longer retried.
+    RetriesEnded(String),
+}
+
+/// The stored data of a part, or of one durable field.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DataName {
+    /// The name of the storage, which is empty for the node itself.
+    pub part: String,
+    /// The stored name of the field.
+    pub field: Option<String>,
+}
+
+/// How a program relates to some stored data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ownership {
+    /// It declares this field or part.
+    Declared,
+    /// The data needs no owner, usually because a start has read or removed it.
+    Claimed,
+    /// It has left the data alone.
+    Unclaimed,
+    /// It has left the data alone, but has no durable fields at all. So its handlers may well use `ctx.storage()`.
+    Unknown,
+}
+
+impl Notice {
+    /// Returns the notices of an output.
+    pub fn in_output(output: &mut Output) -> &mut Vec<Self> {
+        &mut output.notices
+    }
+
+    /// Reads a notice of the lock-step protocol. Returns `None` for one of a later release.
+    pub fn from_words(words: &[String]) -> Option<Self> {
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+
+        Some(match words[..] {
+            ["timer", event, ref change @ ..] => {
+                Self::Timer(event.to_owned(), TimerChange::from_words(change)?)
+            }
+            ["timers-ended"] => Self::TimersEnded,
+            ["data", ownership, part, ref field @ ..] => {
+                let name = DataName::new(part, field.first().copied());
+                Self::Data(name, Ownership::ALL.into_iter().find(|known| known.word() == ownership)?)
+            }
+            ["may-have-converted"] => Self::MayHaveConverted,
+            ["undelayed-test"] => Self::UndelayedTest,
+            ["paced-timers"] => Self::PacedTimers,
+            ["broken-by-loaded", invariant] => Self::BrokenByLoaded(invariant.to_owned()),
+            _ => return None,
+        })
+    }
+
+    pub(crate) fn words(&self) -> Vec<&str> {
+        match self {
+            Self::Timer(event, change) => [vec!["timer", event], change.words()].concat(),
+            Self::TimersEnded => vec!["timers-ended"],
+            Self::Data(DataName { part, field }, ownership) => {
+                ["data", ownership.word(), part].into_iter().chain(field.as_deref()).collect()
+            }
+            Self::MayHaveConverted => vec!["may-have-converted"],
+            Self::UndelayedTest => vec!["undelayed-test"],
+            Self::PacedTimers => vec!["paced-timers"],
+            Self::BrokenByLoaded(invariant) => vec!["broken-by-loaded", invariant],
+        }
+    }
+}
+
+impl TimerChange {
+    fn from_words(words: &[&str]) -> Option<Self> {
+        Some(match *words {
+            ["some-pending"] => Self::SomePending,
+            ["none-pending"] => Self::NonePending,
+            ["succeeded"] => Self::Succeeded,
+            ["failed", key, error] => Self::Failed { key: key.to_owned(), error: error.to_owned() },
+            ["retries-ended", key] => Self::RetriesEnded(key.to_owned()),
+            _ => return None,
+        })
+    }
+
+    fn words(&self) -> Vec<&str> {
+        match self {
+            Self::SomePending => vec!["some-pending"],
+            Self::NonePending => vec!["none-pending"],
+            Self::Succeeded => vec!["succeeded"],
+            Self::Failed { key, error } => vec!["failed", key, error],
+            Self::RetriesEnded(key) => vec!["retries-ended", key],
+        }
+    }
+}
+
+impl DataName {
+    pub(crate) fn new(part: &str, field: Option<&str>) -> Self {
+        Self { part: part.to_owned(), field: field.map(str::to_owned) }
+    }
+}
+
+impl Ownership {
+    const ALL: [Self; 4] = [Self::Declared, Self::Claimed, Self::Unclaimed, Self::Unknown];
+
+    fn word(self) -> &'static str {
+        match self {
+            Self::Declared => "declared",
+            Self::Claimed => "claimed",
+            Self::Unclaimed => "unclaimed",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
+impl Runtime {
+    /// Adds a notice to the output, if the host wants any.
+    pub(crate) fn notify(&self, notice: Notice) {
+        if self.observed.has_notices {
+            self.output.borrow_mut().notices.push(notice);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_notice_is_read_as_it_was_written() {
+        let changes = [
+            TimerChange::SomePending,
+            TimerChange::NonePending,
+            TimerChange::Succeeded,
+            TimerChange::Failed { key: "1".to_owned(), error: "no".to_owned() },
+            TimerChange::RetriesEnded("1".to_owned()),
+        ];
+
+        let mut notices =
+            vec![Notice::TimersEnded, Notice::MayHaveConverted, Notice::UndelayedTest, Notice::PacedTimers];
+        notices.push(Notice::BrokenByLoaded("a.b".to_owned()));
+        notices.extend(changes.map(|change| Notice::Timer("A::b".to_owned(), change)));
+        for field in [None, Some("stock")] {
+            notices.extend(Ownership::ALL.map(|ownership| Notice::Data(DataName::new("", field), ownership)));
+        }
+
+        for notice in notices {
+            let words: Vec<String> = notice.words().into_iter().map(str::to_owned).collect();
+            assert_eq!(Notice::from_words(&words), Some(notice));
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! The rules that a test checks after each handler, and how their failures are told from panics.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::shared_state::output::Failure;
+
+/// Receives the name of a task after each poll, while the node is still lent.
+pub(crate) type PollObserver = Box<dyn Fn(&'static str, Option<Handling>)>;
+
+/// The message whose own handler has just run. Events and spawned tasks have none.
+#[derive(Clone, Copy)]
+pub(crate) struct Handling {
+    /// The number of its input line.
+    pub(crate) line: u64,
+    pub(crate) is_pending: bool,
+}
+
+/// What the engine of a test checks besides invariants.
+#[derive(Clone, Debug, Default)]
+pub struct CheckedRules {
+    /// That a handler which gives a client a definite error has changed no durable field.
+    pub refusals: bool,
+    /// That `#[loaded]` keeps the invariants with `before`. Otherwise it only gets a warning, since a start may do what no handler may.
+    pub restarts: bool,
+    /// The invariants that get no such warning.
+    pub waived_for_loaded: Arc<BTreeSet<String>>,
+}
+
+/// What a node has broken. Failures with an equal rule show the same bug, whatever their values.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rule {
+    /// The method with this name, after the fields of its parts: `ledger.is_balanced`.
+    Invariant(String),
+    /// That the definite errors of this handler change nothing.
+    Refusal(String),
+}
+
+impl Rule {
+    /// Returns the rule that a failure is about, if any.
+    pub fn of(failure: &Failure) -> Option<&Self> {
+        failure.panic.as_ref()?.downcast_ref()
+    }
+
+    /// `Failure` was released and can't get a field, so the rule takes the place of a panic's payload.
+    pub(crate) fn broken_by(self, handler: &str, text: String) -> Failure {
+        Failure { doing: format!("handling {handler}"), text, panic: Some(Box::new(self)) }
+    }
+}

@@ -1,0 +1,203 @@
+//! The output of an engine: messages, stored records, log lines and failures.
+//!
+//! Every payload is written through `Serialize`, and the message's ids are added afterwards. So generated enums,
+//! handwritten enums and raw payloads all use the same code.
+
+use std::{any::Any, fmt, ops::Range, time::Duration};
+
+use super::{observed::notice::Notice, observed::rules::Rule, tokio_limitation::TokioLimitation};
+use crate::{
+    base::wire::{NodeId, write_json, write_string},
+    storage::Batch,
+};
+
+/// The size of buffers that are kept.
+pub(super) const MAX_KEPT_BYTES: usize = 1 << 20;
+
+/// The output of an [`Engine`](crate::engine::Engine) since its host last took it.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Output {
+    /// Records to make durable before the messages are sent: see [`storage`](crate::storage).
+    pub writes: Batch,
+    /// Messages, one line of JSON each, with newlines. A program writes them to stdout.
+    pub bytes: Vec<u8>,
+    /// The position and the receiver of each line in [`bytes`](Self::bytes).
+    pub lines: Vec<OutputLine>,
+    /// Log lines, unless [`EngineOptions::log`](crate::engine::EngineOptions::log) receives them.
+    pub logs: Vec<LogLine>,
+    /// Bugs in the node that the engine caught.
+    pub failures: Vec<Failure>,
+    /// The differences from tokio that a simulated node has met for the first time.
+    pub(crate) limitations: Vec<TokioLimitation>,
+    pub(crate) notices: Vec<Notice>,
+}
+
+/// One line of an [`Output`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OutputLine {
+    /// The receiver.
+    pub dest: NodeId,
+    /// The position in [`Output::bytes`], newline included.
+    pub range: Range<usize>,
+    /// The number, from 0, of the input line whose handler sent this message, even if it was pending in between; `None`
+    /// for timers and injected events.
+    pub handled: Option<u64>,
+}
+
+/// A log line. Displayed as `14:19:56.123456 n1 the text`, with the time in UTC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogLine {
+    /// The time since the Unix epoch.
+    pub time: Duration,
+    /// The node; `None` before `init`.
+    pub node: Option<NodeId>,
+    /// The text, which may have several lines.
+    pub text: String,
+}
+
+/// A bug in the node that the engine caught: a panic, a message that could not be serialized, or in a test a broken invariant.
+///
+/// A program logs it, a [`TestNode`](crate::testing::TestNode) panics, and a simulated run becomes invalid.
+pub struct Failure {
+    /// What the node was doing, with the message and its sender.
+    pub doing: String,
+    /// What went wrong.
+    pub text: String,
+    /// The payload of the panic, if it was one. A broken invariant has a payload of a private type.
+    pub panic: Option<Box<dyn Any + Send>>,
+}
+
+impl fmt::Debug for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verb = if self.panic.is_some() && Rule::of(self).is_none() { "panicked" } else { "failed" };
+        write!(f, "{verb} while {}: {}", self.doing, self.text)
+    }
+}
+
+impl fmt::Display for LogLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (secs, micros) = (self.time.as_secs(), self.time.subsec_micros());
+        let (hour, minute, second) = (secs / 3600 % 24, secs / 60 % 60, secs % 60);
+        let node = self.node.as_deref().unwrap_or("-");
+        for (i, text) in self.text.lines().enumerate() {
+            let newline = if i > 0 { "\n" } else { "" };
+            write!(f, "{newline}{hour:02}:{minute:02}:{second:02}.{micros:06} {node} {text}")?;
+        }
+        Ok(())
+    }
+}
+
+impl Output {
+    /// Removes all content. Keeps the buffers for messages, up to 1 MiB.
+    pub fn clear(&mut self) {
+        self.writes = Batch::default();
+        self.bytes.clear();
+        self.bytes.shrink_to(MAX_KEPT_BYTES);
+        self.lines.clear();
+        self.lines.shrink_to(MAX_KEPT_BYTES / 64);
+        self.logs.clear();
+        self.failures.clear();
+        self.limitations.clear();
+        self.notices.clear();
+    }
+
+    /// Returns the messages with their receivers, without newlines.
+    #[expect(clippy::missing_panics_doc, reason = "the lines are JSON, and thus UTF-8")]
+    pub fn messages(&self) -> impl Iterator<Item = (&NodeId, &str)> {
+        self.lines.iter().map(|line| {
+            let text = &self.bytes[line.range.start..line.range.end - 1];
+            (&line.dest, std::str::from_utf8(text).expect("serde_json writes UTF-8"))
+        })
+    }
+
+    /// Appends the messages of another output.
+    pub(crate) fn append(&mut self, other: &Self) {
+        let start = self.bytes.len();
+        self.bytes.extend_from_slice(&other.bytes);
+        self.lines.extend(other.lines.iter().map(|line| {
+            let range = start + line.range.start..start + line.range.end;
+            OutputLine { range, ..line.clone() }
+        }));
+    }
+
+    /// Removes and returns all messages but the first `kept`.
+    pub(crate) fn split_off(&mut self, kept: usize) -> Self {
+        let mut lines = self.lines.split_off(kept);
+        let start = lines.first().map_or(self.bytes.len(), |line| line.range.start);
+
+        for line in &mut lines {
+            line.range = line.range.start - start..line.range.end - start;
+        }
+        Self { lines, bytes: self.bytes.split_off(start), ..Self::default() }
+    }
+
+    /// Writes a message to each receiver. For `handled` see [`OutputLine::handled`].
+    pub(crate) fn write(&mut self, from: &NodeId, to: &[NodeId], body: &[u8], handled: Option<u64>) {
+        for dest in to {
+            let start = self.bytes.len();
+            self.bytes.extend_from_slice(br#"{"src":"#);
+            write_string(&mut self.bytes, from);
+            self.bytes.extend_from_slice(br#","dest":"#);
+            write_string(&mut self.bytes, dest);
+            self.bytes.extend_from_slice(br#","body":"#);
+            // Otherwise the last two bytes would double the buffer of a very long message.
+            self.bytes.reserve(body.len() + 2);
+            self.bytes.extend_from_slice(body);
+            self.bytes.extend_from_slice(b"}\n");
+            self.lines.push(OutputLine { dest: dest.clone(), range: start..self.bytes.len(), handled });
+        }
+    }
+}
+
+/// The ids of a message.
+#[derive(Clone, Copy)]
+pub(crate) struct Ids {
+    pub(crate) msg_id: Option<u64>,
+    pub(crate) in_reply_to: Option<u64>,
+}
+
+/// Makes the text of a payload a body on one line: adds the prefix of a part to the type, and the ids after the fields.
+pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde_json::Result<()> {
+    const TYPE: &[u8] = br#"{"type":""#;
+    if !text.starts_with(b"{") {
+        return Err(serde::ser::Error::custom("a payload must be a JSON object with a `type`"));
+    }
+    if !prefix.is_empty() {
+        if !text.starts_with(TYPE) {
+            return Err(serde::ser::Error::custom("the payload of a part must begin with its `type`"));
+        }
+        text.splice(TYPE.len()..TYPE.len(), prefix.bytes());
+    }
+    text.pop();
+    if let Some(id) = ids.msg_id {
+        write_id(text, br#""msg_id":"#, id)?;
+    }
+    if let Some(id) = ids.in_reply_to {
+        write_id(text, br#""in_reply_to":"#, id)?;
+    }
+    text.push(b'}');
+    // Only a raw value can contain newlines, as white space between its tokens.
+    if memchr::memchr(b'\n', text).is_some() {
+        for newline in text.iter_mut().filter(|byte| **byte == b'\n') {
+            *newline = b' ';
+        }
+    }
+    Ok(())
+}
+
+/// Adds an id to an open object.
+#[inline]
+fn write_id<const N: usize>(text: &mut Vec<u8>, key: &[u8; N], id: u64) -> serde_json::Result<()> {
+    if text.len() > 1 {
+        text.push(b',');
+    }
+    text.extend_from_slice(key);
+    write_json(text, &id)
+}

@@ -1,0 +1,55 @@
+//! Keeps the payloads of an atomic or replicated node from passing for messages of the protocol.
+//!
+//! A payload may be a client's JSON. It is read here as its receiver will read it, while its handler can still be undone. Other nodes
+//! are not checked, since they may speak the protocol by hand.
+//!
+//! Replies need no check of their type, because no runtime acts on that. Their ids are refused when they are serialized.
+
+use std::fmt;
+
+use serde::ser::Error as _;
+
+use crate::{
+    base::{limits::shortened, wire::read_body},
+    delivery::reliable::{ACKNOWLEDGEMENT, BATCH},
+};
+
+/// What the types begin with that only the members and the operator of a replicated service send.
+pub const REPLICATION_PREFIX: &str = "$replicated.";
+
+#[derive(Clone, Copy)]
+pub(crate) struct PayloadCheck {
+    /// Only a `#[fallback]` sees the id of a request, so only a node with one can mean a payload as a reply.
+    pub(crate) allows_replies: bool,
+}
+
+impl PayloadCheck {
+    /// Checks the body of a request with this id, or of a one-way message.
+    #[inline(never)]
+    pub(super) fn run(self, body: &[u8], msg_id: Option<u64>) -> serde_json::Result<()> {
+        let body = read_body(body)
+            .map_err(|error| refusal(format_args!("it is not the body of a message ({error})")))?;
+
+        if body.in_reply_to.is_some() {
+            return if self.allows_replies {
+                Ok(())
+            } else {
+                Err(refusal("the field `in_reply_to` is reserved"))
+            };
+        }
+        if body.msg_id != msg_id {
+            return Err(refusal("the field `msg_id` is reserved"));
+        }
+
+        let kind = body.payload.kind();
+        if ["init", BATCH, ACKNOWLEDGEMENT].contains(&kind) || kind.starts_with(REPLICATION_PREFIX) {
+            return Err(refusal(format_args!("the type `{kind}` is reserved")));
+        }
+        Ok(())
+    }
+}
+
+fn refusal(problem: impl fmt::Display) -> serde_json::Error {
+    let problem = shortened(&problem.to_string());
+    serde_json::Error::custom(format_args!("{problem}: send the value as a field of a message of your own"))
+}

@@ -1,0 +1,18 @@
+//! The error with which a host answers a request that it has delivered to nobody. Such a request is no effect of its handler.
+
+use std::fmt;
+
+use crate::base::error::{Error, ErrorCode};
+
+/// The field with the receiver. The code alone proves nothing, since a handler may pass on the error of its own call.
+const RECEIVER: &str = "unknown_node";
+
+/// Returns that error.
+pub fn undelivered(receiver: &str, text: impl fmt::Display) -> Error {
+    Error::node_not_found(text).with(RECEIVER, receiver)
+}
+
+pub(crate) fn is_undelivered(error: &Error, receiver: &str) -> bool {
+    error.code() == ErrorCode::NodeNotFound
+        && error.fields().get(RECEIVER).is_some_and(|name| name == receiver)
+}

@@ -12,6 +12,7 @@ mod language;
 mod leaders;
 mod ledger;
 mod local_copies;
+mod long_replies;
 mod machines;
 mod members;
 mod minorities;

@@ -48,6 +48,7 @@ fn main() {
         a_full_disk_exits_with_1_and_acknowledged_data_is_stored,
         a_failing_compaction_is_logged_and_stops_nothing,
         a_compaction_keeps_the_mode_of_the_file,
+        a_resumed_compaction_needs_no_init,
         data_stored_at_the_end_of_input_is_durable,
         a_simulation_receives_writes_and_provides_stored_data,
         a_simulation_sets_the_wall_clock,
@@ -102,6 +103,11 @@ impl Ledger {
     #[rpc(reply(value))]
     fn get(&self, ctx: &Context<Self>, key: &str) -> Result<Option<Value>> {
         ctx.storage().get(key)
+    }
+
+    #[rpc]
+    fn fill(ctx: &Context<Self>, key: &str, bytes: usize) -> Result<()> {
+        ctx.storage().put(key, &"x".repeat(bytes))
     }
 
     #[rpc(reply(unix_s))]
@@ -495,6 +501,39 @@ fn a_compaction_keeps_the_mode_of_the_file() {
         assert!(is_compacted_while_adding(&mut node, &file, 250));
         assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, mode);
     }
+    kill(node);
+}
+
+fn a_resumed_compaction_needs_no_init() {
+    let data = data("resumed");
+    let (file, copy) = (data.join("storage.wal"), data.join("storage.wal.new"));
+
+    // Each run has one request, and the data takes several steps to copy. So some run ends during a compaction.
+    for run in 0.. {
+        assert!(run < 1_000, "no run has left a copy");
+
+        let mut node = start(&data);
+        let body = json!({"type": "fill", "msg_id": 2, "key": (run % 40).to_string(), "bytes": 100_000});
+        node.write(&json!({"src": "c1", "dest": "n1", "body": body}).to_string());
+        assert!(node.finish().1.success());
+
+        if copy.exists() {
+            break;
+        }
+    }
+
+    let length = || fs::metadata(&file).unwrap().len();
+    let before = length();
+    let mut node = Running::start(&mut ledger(&data));
+
+    while length() >= before {
+        assert_eq!(node.child.try_wait().unwrap(), None);
+        thread::sleep(std::time::Duration::from_millis(10));
+    }
+
+    node.write(INIT);
+    assert!(node.line().contains("init_ok"));
+    added(&mut node, 1);
     kill(node);
 }
 

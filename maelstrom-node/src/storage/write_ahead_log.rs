@@ -291,14 +291,21 @@ impl<D: Directory> WriteAheadLog<D> {
                 synced.map_err(|error| self.error("syncing the directories above", FILE, error))?;
                 self.replace(node, LogFile::seal)
             }
-            State::NeedsCopy(lines) => self.replace(node, |new| {
-                new.append_lines(self.read_range(lines.bytes)?, lines.count)?;
-                if lines.is_sealed { Ok(()) } else { new.seal() }
-            }),
-            State::Failed => {
-                Err(Error::crash(format_args!("{} is closed, since a write has failed", self.path(FILE))))
+            State::NeedsCopy(lines) => {
+                let copy = self.replace(node, |new| {
+                    new.append_lines(self.read_range(lines.bytes)?, lines.count)?;
+                    if lines.is_sealed { Ok(()) } else { new.seal() }
+                });
+
+                // A partial copy would keep the disk full until the next start.
+                copy.inspect_err(|_| self.discard_copy())
             }
+            State::Failed => Err(self.closed()),
         }
+    }
+
+    fn closed(&self) -> Error {
+        Error::crash(format_args!("{} is closed, since a write has failed", self.path(FILE)))
     }
 
     /// Replaces the file, atomically. `write_data` writes the data that is durable already, and ends with a seal.

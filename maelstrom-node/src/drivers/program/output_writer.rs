@@ -78,7 +78,7 @@ impl<D: Directory> OutputWriter<D> {
         let Some(storage) = &mut self.storage else { return Ok(()) };
 
         if is_step_due {
-            let times = storage.continue_compaction(&runtime.identity().id)?;
+            let times = storage.continue_compaction()?;
 
             self.pace.note_step(Instant::now(), times.compaction);
             self.slow_disk.warnings(runtime.now(), times).for_each(|warning| runtime.log(warning));

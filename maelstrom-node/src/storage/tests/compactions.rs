@@ -48,7 +48,7 @@ fn write(process: &Process, seed: u64) -> ([Snapshot; 2], usize) {
             acknowledged.clone_from(&attempted);
         }
 
-        if outcome.is_err() || random.random() && log.continue_compaction("n1").is_err() {
+        if outcome.is_err() || random.random() && log.continue_compaction().is_err() {
             assert!(!log.is_compacting() && log.store("n1", &batch, &attempted).is_err());
             break;
         }
@@ -104,7 +104,7 @@ fn run_briefly(process: &Process, allowed: &[Snapshot], seed: u64) -> (Vec<Snaps
         if log.store("n1", &batch, &data).is_err() {
             return (vec![before, data], has_resumed);
         }
-        if random.random_bool(0.3) && log.continue_compaction("n1").is_err() {
+        if random.random_bool(0.3) && log.continue_compaction().is_err() {
             break;
         }
     }
@@ -222,7 +222,7 @@ fn steps_are_short_and_overtake_any_writes() {
 
             // With the first seed, the node is idle.
             if seed == 0 {
-                stored.log.continue_compaction("n1").unwrap();
+                stored.log.continue_compaction().unwrap();
             } else {
                 stored.store_batch(&batch).unwrap();
                 written_bytes += batch.to_string().len();
@@ -242,7 +242,7 @@ fn a_restart_after_a_compaction_copies_nothing() {
     let directory = FakeDirectory::default();
     let mut stored = compacting(&directory, &mut ChaCha8Rng::seed_from_u64(0));
     while stored.log.is_compacting() {
-        stored.log.continue_compaction("n1").unwrap();
+        stored.log.continue_compaction().unwrap();
     }
 
     let mut restarted = Stored::open(&directory).unwrap();

@@ -51,7 +51,7 @@ impl Node {
     /// Returns the next batch, after any restart and any step without a write.
     fn prepare_write(&mut self) -> Batch {
         if self.random.random_bool(self.idle_steps) {
-            self.stored.log.continue_compaction("n1").unwrap();
+            self.stored.log.continue_compaction().unwrap();
         }
         if self.random.random_bool(self.restarts) {
             let restarted = Stored::open_with(&self.directory, LIMITS).unwrap();

@@ -336,7 +336,7 @@ fn a_large_snapshot_is_written_in_several_lines_and_recovered() {
     stored.store_batch(&Batch(vec![Record::Append { entry }; 250])).unwrap();
     stored.store(r#"[["drop_prefix",200]]"#).unwrap();
     while stored.log.is_compacting() {
-        stored.log.continue_compaction("n1").unwrap();
+        stored.log.continue_compaction().unwrap();
     }
     let lines = String::from_utf8(directory.bytes(FILE).unwrap()).unwrap().lines().count();
     assert!(lines > 5, "{lines} lines");

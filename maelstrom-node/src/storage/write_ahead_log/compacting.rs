@@ -4,6 +4,7 @@
 
 use std::{
     io::{self, Seek, SeekFrom},
+    mem,
     time::{Duration, Instant},
 };
 
@@ -40,13 +41,17 @@ impl<D: Directory> WriteAheadLog<D> {
     }
 
     /// Takes a step of the compaction that is under way, if any. Without this, only writes would advance it.
-    pub(crate) fn continue_compaction(&mut self, node: &str) -> Result<WriteTimes> {
+    ///
+    /// A resumed compaction goes on before `init`, so this can't need the node's name.
+    pub(crate) fn continue_compaction(&mut self) -> Result<WriteTimes> {
         if !self.is_compacting() {
             return Ok(WriteTimes::default());
         }
 
         let began = Instant::now();
-        let file = self.take_durable_file(node)?;
+        let State::Durable(file) = mem::replace(&mut self.state, State::Failed) else {
+            return Err(self.closed());
+        };
         self.state = State::Durable(self.step(file)?);
 
         Ok(WriteTimes { sync: Duration::ZERO, compaction: began.elapsed() })

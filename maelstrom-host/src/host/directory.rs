@@ -24,7 +24,9 @@ use crate::rules::{
 const STORAGE: &str = "storage.wal";
 /// The copy that a compaction writes.
 const NEW_STORAGE: &str = "storage.wal.new";
-/// The least time between two warnings about the disk's space.
+/// After a compaction, the old file's space is neither free nor in a file for a moment. That deserves no warning.
+const WARNING_DELAY: Duration = Duration::from_secs(10);
+/// The time between two warnings about the disk's space.
 const WARNING_INTERVAL: Duration = Duration::from_secs(600);
 
 /// The numbers of a device and an inode.
@@ -35,7 +37,8 @@ pub(super) struct Directory {
     storage: Storage,
     /// The latest update of the host's files. It syncs, so it has a thread.
     update: Option<Update>,
-    last_warning: Option<Instant>,
+    /// When the disk's lack of space is logged next, if it lasts until then.
+    warning_due: Option<Instant>,
 }
 
 enum Storage {
@@ -65,7 +68,7 @@ pub(super) fn replacement_mark(data: &Path) -> PathBuf {
 impl Directory {
     pub(super) fn open(path: &Path) -> Result<(Self, Contents)> {
         let directory =
-            Self { path: path.to_owned(), storage: Storage::Unseen, update: None, last_warning: None };
+            Self { path: path.to_owned(), storage: Storage::Unseen, update: None, warning_due: None };
         let has_storage = directory.has_storage();
 
         let identity = if has_storage {
@@ -95,11 +98,15 @@ impl Directory {
     }
 
     pub(super) fn warn_if_running_out(&mut self, report: &Report) {
-        let is_due = self.last_warning.is_none_or(|time| time.elapsed() >= WARNING_INTERVAL);
+        let Some(disk) = DiskUse::of(report).filter(|disk| disk.is_running_out()) else {
+            self.warning_due = None;
+            return;
+        };
 
-        if let Some(disk) = DiskUse::of(report).filter(|disk| is_due && disk.is_running_out()) {
+        let now = Instant::now();
+        if now >= *self.warning_due.get_or_insert(now + WARNING_DELAY) {
             warn!("{} {disk}", report.node);
-            self.last_warning = Some(Instant::now());
+            self.warning_due = Some(now + WARNING_INTERVAL);
         }
     }
 

@@ -11,7 +11,7 @@ use super::{Reports, findings::Note, report::Report};
 
 /// With less room, a disk is running out.
 const LEAST_ROOM: Room = Room { times_stored: 8, further_bytes: 10_000_000 };
-/// What the manual asks for. It also covers a member's log as that grows and shrinks, and the second copy of a member that catches up.
+/// What the manual asks for. It also covers the usual growth of a member's log. The manual tells operators to add for a catch-up.
 const ADVISED_ROOM: Room = Room { times_stored: 10, further_bytes: 20_000_000 };
 /// A file is usually no longer than this many times the stored size.
 const FILE_TIMES_STORED: u64 = 4;

@@ -20,7 +20,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         a_node_serves_whatever_its_schema_does,
         a_node_serves_while_its_schema_hangs,
         main_runs_again_only_for_the_first_request_for_the_document,
-        an_earlier_host_gets_the_document_or_its_problem_at_the_start,
+        a_host_gets_the_document_at_the_start_without_a_second_process,
     ]
 }
 
@@ -31,6 +31,7 @@ pub(crate) fn run_node() {
     match &*mistake() {
         "main" if !is_first => return,
         "count" => std::fs::create_dir_all(starts().join(std::process::id().to_string())).unwrap(),
+        "large" => std::mem::forget(black_box(Vec::<u8>::with_capacity(1 << 30))),
         "print" if !is_first => print!("an unfinished line"),
         _ => {}
     }
@@ -107,6 +108,7 @@ fn a_node_serves_whatever_its_schema_does() {
 
     for (mistake, status, part) in [
         ("print", 200, r#""Dish":{"type":"integer"}"#),
+        ("large", 200, r#""Dish":{"type":"integer"}"#),
         ("transparent", 500, &*crash),
         ("inline", 500, &crash),
         ("exit", 500, &crash),
@@ -152,19 +154,19 @@ fn main_runs_again_only_for_the_first_request_for_the_document() {
     assert_eq!(starts(), 2);
 }
 
-fn an_earlier_host_gets_the_document_or_its_problem_at_the_start() {
+fn a_host_gets_the_document_at_the_start_without_a_second_process() {
     let deployment = json!({"is_copy": false, "wants_openapi": true});
     let init =
         json!({"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"], "$deployment": deployment});
     let line = format!("{}\n", json!({"src": "host", "dest": "n1", "body": init}));
 
-    for (mistake, has_document) in [("none", true), ("transparent", false)] {
+    for (mistake, has_document) in [("main", true), ("panic", false), ("long", false)] {
         let mut node = Command::new(env::current_exe().unwrap());
         let outcome = sandbox::run(node.args(["--kitchen", mistake]), &line);
         let reply = &outcome.stdout.parse::<Value>().unwrap()["body"];
 
         assert_eq!(reply["type"], "init_ok");
         assert_eq!(reply["$openapi"].as_str().is_some_and(|text| text.contains("/put")), has_document);
-        assert_eq!(outcome.stderr.contains(MAKING), !has_document);
+        assert_eq!(outcome.stderr.contains("the OpenAPI document can't be built"), !has_document);
     }
 }

@@ -52,6 +52,8 @@ pub(super) struct Node {
     pub(super) is_atomic: bool,
     life: Option<Life>,
     pub(super) starts: u64,
+    /// Whether its last life has ended before it accepted `init`.
+    has_failed_to_start: bool,
     /// `None` before the first life.
     restart_at: Option<Instant>,
     pause: Duration,
@@ -63,7 +65,7 @@ pub(super) struct Node {
 /// What a node has said of its OpenAPI document.
 pub(super) enum OpenApi {
     OnRequest,
-    /// A node of an earlier release gives its document at its start, if it has one.
+    /// A node usually gives its document at its start, if it has one.
     Given(Option<String>),
 }
 
@@ -97,6 +99,7 @@ impl Node {
             is_atomic: false,
             life: None,
             starts: 0,
+            has_failed_to_start: false,
             restart_at: None,
             pause: FIRST_PAUSE,
             crashes: Crashes::default(),
@@ -120,8 +123,11 @@ impl Node {
         deployment["max_reply_bytes"] = max_reply_bytes.into();
         deployment["wants_types"] = true.into();
         deployment["wants_openapi"] = true.into();
-        deployment["wants_openapi_on_request"] = true.into();
 
+        // A faulty schema may have been the cause.
+        if self.has_failed_to_start {
+            deployment["wants_openapi_on_request"] = true.into();
+        }
         if config.metrics.is_some() {
             deployment["wants_sync_times"] = true.into();
         }
@@ -173,6 +179,7 @@ impl Node {
             return Ok(None);
         };
         let status = process.end().await?;
+        self.has_failed_to_start = kind == Kind::Unknown;
 
         let last = activity.and_then(|file| file.into_last(status));
         let culprit =
@@ -186,6 +193,7 @@ impl Node {
             );
         } else if kind == Kind::Unknown
             && self.starts == 1
+            && status.code().is_some()
             && culprit.is_none()
             && is_unused_and_writable(&config.data)
         {

@@ -1,4 +1,4 @@
-//! How a program gives its OpenAPI document to its host. The engine builds none, since it has to serve whatever a schema does.
+//! How a program gives its OpenAPI document to its host. The driver builds it.
 
 use std::rc::Rc;
 
@@ -23,8 +23,8 @@ use crate::{
 pub(crate) trait OpenApiSource {
     fn request(&self) -> BoxFuture<Result<String>>;
 
-    /// The same, but it blocks.
-    fn wait(&self) -> Result<String>;
+    /// Builds the document in this process, which a faulty schema may end.
+    fn build_here(&self) -> Result<String>;
 }
 
 impl AnyEngine {
@@ -33,8 +33,11 @@ impl AnyEngine {
         match &self.openapi {
             None => Value::Null,
             Some(_) if wants.openapi_on_request => true.into(),
-            // A host of an earlier release never asks again.
-            Some(source) => source.wait().map_err(|error| explain(self.runtime(), error)).ok().into(),
+            // If the host passes requests on, each of them gets the problem.
+            Some(source) => source
+                .build_here()
+                .map_err(|error| explain(self.runtime(), error))
+                .map_or(true.into(), Value::from),
         }
     }
 

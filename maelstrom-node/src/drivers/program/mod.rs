@@ -61,8 +61,8 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::guide::storage) is kept in that
 /// directory, which is created if it does not exist.
 ///
-/// With the feature `schemars`, the first request for the OpenAPI document starts the program a second time, without `MAELSTROM_DATA`.
-/// In that process, this function builds the document and exits. So the code before it has to be safe to run twice.
+/// With the feature `schemars`, a request for the OpenAPI document may start the program a second time, without `MAELSTROM_DATA`. In that
+/// process, this function builds the document and exits. This happens under `cargo workbench run`, and under a host after a failed start.
 ///
 /// ```no_run
 /// # #[derive(Default)] struct Echo;
@@ -164,7 +164,7 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     #[cfg(unix)]
     let options = options.supervisor(unix::supervisor());
     #[cfg(feature = "schemars")]
-    let options = options.openapi(openapi::SecondProcess::default());
+    let options = options.openapi(openapi::Builder::new(node.messages.declared()));
     let send = move |output: &Output| {
         if let Err(error) = system::write_all(&stdout, &output.bytes) {
             exit_without_stdout(&error);

@@ -1,13 +1,17 @@
-//! Builds a program's OpenAPI document in a second process of that program.
+//! Builds a program's OpenAPI document.
 //!
 //! A type's schema is the user's code. It may overflow the stack or never return, and no thread of the node could recover from that.
-//! The second process runs `main` up to [`run`](super::run), writes its reports to stdout, and exits. It opens no storage.
+//! So the node builds the document itself only at its start, when a crash loses nothing. After a failed start, its host asks for the
+//! document on request instead, and the node builds it in a second process.
+//!
+//! That process runs `main` up to [`run`](super::run), writes its reports to stdout, and exits. It opens no storage. It is not the usual
+//! way, because `main` may not be safe to run beside the node.
 
 use std::{
     cell::RefCell,
     env,
     io::{self, BufRead, BufReader, Read},
-    panic::catch_unwind,
+    panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     process::{self, Child, Command, Stdio},
     sync::mpsc,
@@ -42,13 +46,19 @@ const MAX_DOCUMENT_BYTES: usize = 4 << 20;
 const MAX_OUTPUT_BYTES: u64 = 16 << 20;
 const STACK_BYTES: usize = 16 << 20;
 
-/// Runs one such process at a time, and no more once it has the document.
-#[derive(Default)]
-pub(super) struct SecondProcess {
+/// Runs one second process at a time, and no more once it has the document.
+pub(super) struct Builder {
+    messages: &'static Messages,
     latest: RefCell<Option<Shared<oneshot::Receiver<Result<String>>>>>,
 }
 
-impl OpenApiSource for SecondProcess {
+impl Builder {
+    pub(super) fn new(messages: &'static Messages) -> Self {
+        Self { messages, latest: RefCell::default() }
+    }
+}
+
+impl OpenApiSource for Builder {
     fn request(&self) -> BoxFuture<Result<String>> {
         let mut latest = self.latest.borrow_mut();
 
@@ -65,9 +75,33 @@ impl OpenApiSource for SecondProcess {
         attempt.clone().map(move |outcome| outcome.unwrap_or_else(no_thread)).boxed_local()
     }
 
-    fn wait(&self) -> Result<String> {
-        build_document()
+    fn build_here(&self) -> Result<String> {
+        let (sender, document) = mpsc::channel();
+        let messages = self.messages;
+        schema_thread().spawn(move || sender.send(build(messages, &|_| {})))?;
+
+        document.recv_timeout(TIME_LIMIT).unwrap_or_else(|_| {
+            // Only the end of the process can stop that thread.
+            eprintln!("building the OpenAPI document has not ended within {TIME_LIMIT:?}");
+            process::exit(1)
+        })
     }
+}
+
+/// Its name shows in the message of a stack overflow.
+fn schema_thread() -> thread::Builder {
+    thread::Builder::new().name("OpenAPI document".to_owned()).stack_size(STACK_BYTES)
+}
+
+fn build(messages: &'static Messages, note_step: &dyn Fn(&str)) -> Result<String> {
+    let text = catch_unwind(AssertUnwindSafe(|| Description::of(messages).openapi_text(note_step)))
+        .map_err(|panic| Error::crash(format_args!("the code has panicked: {}", panic_text(&*panic))))?;
+
+    if text.len() > MAX_DOCUMENT_BYTES {
+        let limit = MAX_DOCUMENT_BYTES >> 20;
+        return Err(Error::crash(format_args!("it has {} bytes, but the limit is {limit} MiB", text.len())));
+    }
+    Ok(text)
 }
 
 /// In the second process, prints the document and exits.
@@ -79,18 +113,14 @@ pub(super) fn print_if_requested(messages: &'static Messages) {
     limit_resources();
 
     let print = move || {
-        match catch_unwind(|| Description::of(messages).openapi_text(&|step| report(STEP, step))) {
-            Ok(text) if text.len() <= MAX_DOCUMENT_BYTES => report(DOCUMENT, &text),
-            Ok(text) => {
-                let limit = MAX_DOCUMENT_BYTES >> 20;
-                report(PROBLEM, &format!("it has {} bytes, but the limit is {limit} MiB", text.len()));
-            }
-            Err(panic) => report(PROBLEM, &format!("the code has panicked: {}", panic_text(&*panic))),
+        match build(messages, &|step| report(STEP, step)) {
+            Ok(text) => report(DOCUMENT, &text),
+            Err(problem) => report(PROBLEM, problem.text()),
         }
         process::exit(0)
     };
 
-    match thread::Builder::new().name("openapi".to_owned()).stack_size(STACK_BYTES).spawn(print) {
+    match schema_thread().spawn(print) {
         // The node ends this process sooner, unless it was killed itself.
         Ok(_) => thread::sleep(2 * TIME_LIMIT),
         Err(error) => report(PROBLEM, &format!("starting a thread: {error}")),
@@ -103,12 +133,21 @@ pub(super) fn print_if_requested(messages: &'static Messages) {
 fn limit_resources() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-    for (resource, limit) in [(Resource::Data, 512 << 20), (Resource::Core, 0)] {
+    for (resource, limit) in [(Resource::Data, present_data_bytes() + (512 << 20)), (Resource::Core, 0)] {
         let former = getrlimit(resource);
         let current = Some(former.current.map_or(limit, |current| current.min(limit)));
 
         setrlimit(resource, Rlimit { current, ..former }).ok();
     }
+}
+
+/// Returns how much memory `main` has taken already, or zero if the system does not tell.
+#[cfg(unix)]
+fn present_data_bytes() -> u64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let kibibytes = status.lines().find_map(|line| line.strip_prefix("VmData:")?.split_whitespace().next());
+
+    kibibytes.and_then(|number| number.parse::<u64>().ok()).unwrap_or(0) << 10
 }
 
 fn report(kind: &str, text: &str) {

@@ -139,17 +139,17 @@ async fn times_reach_the_node_only_if_they_are_given_and_valid(transport: Transp
         (
             "",
             "",
-            r#""$deployment":{"is_copy":false,"max_reply_bytes":8388608,"wants_openapi":true,"wants_openapi_on_request":true,"wants_types":true}"#,
+            r#""$deployment":{"is_copy":false,"max_reply_bytes":8388608,"wants_openapi":true,"wants_types":true}"#,
         ),
         (
             "--election-timeout 2s",
             "3s",
-            r#"{"election_timeout_ms":2000,"is_copy":false,"max_reply_bytes":8388608,"startup_wait_ms":3000,"wants_openapi":true,"wants_openapi_on_request":true,"wants_types":true}"#,
+            r#"{"election_timeout_ms":2000,"is_copy":false,"max_reply_bytes":8388608,"startup_wait_ms":3000,"wants_openapi":true,"wants_types":true}"#,
         ),
         (
             "--startup-wait 500ms",
             "3s",
-            r#"{"is_copy":false,"max_reply_bytes":8388608,"startup_wait_ms":500,"wants_openapi":true,"wants_openapi_on_request":true,"wants_types":true}"#,
+            r#"{"is_copy":false,"max_reply_bytes":8388608,"startup_wait_ms":500,"wants_openapi":true,"wants_types":true}"#,
         ),
         ("--election-timeout 699ms", "", "from 700ms to 89s"),
         ("--election-timeout 90s", "", "from 700ms to 89s"),

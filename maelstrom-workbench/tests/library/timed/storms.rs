@@ -17,6 +17,10 @@ enum Habit {
     ForwardsOnce,
     ForwardsUntilExpiry,
     RepeatsOneMessage,
+    /// n1 passes each of the equal messages on to n2, and n2 to n3 and n4.
+    RelaysEqualMessages,
+    /// Two nodes pass one message back and forth during a burst of other messages.
+    RalliesDuringBurst,
 }
 
 #[derive(Debug)]
@@ -37,7 +41,13 @@ impl Gossiper {
         match self.habit {
             Habit::ForwardsOnce => (0..BURST / 12).for_each(|value| self.rumor(ctx, value)),
             Habit::ForwardsUntilExpiry => (0..4).for_each(|_| self.rumor(ctx, 8)),
-            Habit::RepeatsOneMessage => (0..BURST).for_each(|_| ctx.peer("n1").rumor(0)),
+            Habit::RepeatsOneMessage | Habit::RelaysEqualMessages => {
+                (0..BURST).for_each(|_| ctx.peer("n1").rumor(0));
+            }
+            Habit::RalliesDuringBurst => {
+                (0..BURST).for_each(|value| ctx.peer("n2").rumor(value));
+                (0..200).for_each(|_| ctx.peer("n1").ball());
+            }
             _ => self.rumor(ctx, 0),
         }
     }
@@ -52,7 +62,17 @@ impl Gossiper {
             Habit::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
             Habit::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
             Habit::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
+            Habit::RelaysEqualMessages if ctx.id() == "n1" => ctx.peer("n2").rumor(value),
+            Habit::RelaysEqualMessages if ctx.id() == "n2" => ctx.peers(["n3", "n4"]).rumor(value),
             _ => {}
+        }
+    }
+
+    #[message]
+    fn ball(&mut self, ctx: &Context<Self>) {
+        if self.seen.len() < 2_000 {
+            self.seen.insert(self.seen.len() as u64);
+            ctx.peer(if ctx.id() == "n0" { "n1" } else { "n0" }).ball();
         }
     }
 
@@ -108,7 +128,13 @@ fn a_message_that_multiplies_is_named() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_much_traffic_that_ends_is_no_storm() {
-    for habit in [Habit::ForwardsOnce, Habit::ForwardsUntilExpiry, Habit::RepeatsOneMessage] {
+    for habit in [
+        Habit::ForwardsOnce,
+        Habit::ForwardsUntilExpiry,
+        Habit::RepeatsOneMessage,
+        Habit::RelaysEqualMessages,
+        Habit::RalliesDuringBurst,
+    ] {
         assert_eq!(explanations(habit), (Verdict::Valid, String::new()), "{habit:?}");
     }
 }

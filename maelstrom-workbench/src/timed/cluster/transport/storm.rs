@@ -1,9 +1,17 @@
 //! Notices a message that multiplies, long before it fills the memory.
 //!
-//! Many messages in flight prove nothing, since a correct node may send a burst. Neither does a message that is passed on, as in a
-//! flood that each node forwards once. A storm has both, and it also sends the same payload over the same link again and again.
+//! A *copy* is a message with the payload of the message that has caused it, directly or through one other message. Correct nodes send
+//! bursts, forward copies along a chain, and send copies to all their followers. A storm differs in having all of these at once:
+//!
+//! - Very many messages are in flight, and messages with more than one copy account for much of that number.
+//! - One link gets the same copy again and again.
+//! - Copies also lead from that link's receiver back to its sender, so nothing ends them.
 
-use std::{collections::HashMap, hash::BuildHasher};
+use std::{
+    collections::{BTreeSet, HashMap},
+    hash::BuildHasher,
+    mem,
+};
 
 use foldhash::fast::FixedState;
 
@@ -25,12 +33,27 @@ const MAX_WATCHED: usize = 1_000_000;
 /// The hash of a body without its ids.
 type PayloadHash = u64;
 
+/// The indices of a sender and a receiver.
+type Link = [usize; 2];
+
 #[derive(Default)]
 pub(crate) struct StormWatch {
-    /// By a message's id: its payload, and the payload of the message that has caused it.
-    payloads: HashMap<u64, [Option<PayloadHash>; 2], FixedState>,
-    /// By payload and link, how often a message has caused its own payload, directly or through a reply.
-    copies: HashMap<(PayloadHash, [usize; 2]), u32, FixedState>,
+    /// By a message's id.
+    sent: HashMap<u64, Sent, FixedState>,
+    copies: HashMap<(PayloadHash, Link), u32, FixedState>,
+    /// The number of copies that were not the first copy of their original.
+    further_copies: u64,
+    /// The links on the way from any original to its copy.
+    links: BTreeSet<Link>,
+}
+
+#[derive(Clone, Copy)]
+struct Sent {
+    payload: PayloadHash,
+    link: Link,
+    /// The id of the message that has caused it.
+    cause: u64,
+    has_copy: bool,
 }
 
 impl StormWatch {
@@ -43,7 +66,7 @@ impl StormWatch {
         message_limit: u64,
     ) -> Option<String> {
         if in_flight < MIN_WATCHED_IN_FLIGHT {
-            if !self.payloads.is_empty() {
+            if !self.sent.is_empty() {
                 *self = Self::default();
             }
             return None;
@@ -52,34 +75,62 @@ impl StormWatch {
         let copies = self.count_copy(message)?;
 
         // A test that has lowered its limit expects to end there.
-        let is_crowded = message_limit >= RunLimits::default().messages
-            && in_flight as u64 >= message_limit / MESSAGES_PER_STORM_MESSAGE;
-        (is_crowded && copies >= MIN_COPIES_PER_LINK).then(|| {
+        let crowd = message_limit / MESSAGES_PER_STORM_MESSAGE;
+        let is_crowded = message_limit >= RunLimits::default().messages && in_flight as u64 >= crowd;
+
+        let is_storm = is_crowded
+            && self.further_copies >= crowd / 2
+            && copies.is_multiple_of(MIN_COPIES_PER_LINK)
+            && self.leads_back(message.link.map(|end| end.0));
+
+        is_storm.then(|| {
             let [kind, ..] = summary(&message.line);
             kind
         })
     }
 
-    /// If the message repeats one of its last two causes, returns how often that has happened on its link.
+    /// If the message is a copy, returns how often its link has got that copy.
     #[cold]
     fn count_copy(&mut self, message: &Outgoing) -> Option<u32> {
         let Cause::Message(cause) = message.trigger?.cause else { return None };
-        if self.payloads.len() == MAX_WATCHED {
+        if self.sent.len() == MAX_WATCHED {
             *self = Self::default();
         }
 
         let (payload, is_reply) = payload_of(&message.line);
-        let causes = self.payloads.get(&cause).copied().unwrap_or_default();
-        self.payloads.insert(message.id, [Some(payload), causes[0]]);
+        let link = message.link.map(|end| end.0);
+        self.sent.insert(message.id, Sent { payload, link, cause, has_copy: false });
 
         // All acknowledgements look alike, and only their requests can multiply.
-        if is_reply || !causes.contains(&Some(payload)) {
+        if is_reply {
             return None;
         }
 
-        let copies = self.copies.entry((payload, message.link.map(|end| end.0))).or_default();
+        let parent = *self.sent.get(&cause)?;
+        let original = if parent.payload == payload { cause } else { parent.cause };
+        let original = self.sent.get_mut(&original).filter(|original| original.payload == payload)?;
+
+        self.further_copies += u64::from(mem::replace(&mut original.has_copy, true));
+        self.links.insert(link);
+        if parent.payload != payload {
+            self.links.insert(parent.link);
+        }
+
+        let copies = self.copies.entry((payload, link)).or_default();
         *copies += 1;
         Some(*copies)
+    }
+
+    /// Returns whether copies lead from a link's receiver to its sender.
+    fn leads_back(&self, [sender, receiver]: Link) -> bool {
+        let mut reached = BTreeSet::from([receiver]);
+        let mut unvisited = vec![receiver];
+
+        while let Some(node) = unvisited.pop() {
+            let next = self.links.range([node, 0]..=[node, usize::MAX]).map(|[_, to]| *to);
+            unvisited.extend(next.filter(|to| reached.insert(*to)));
+        }
+        reached.contains(&sender)
     }
 }
 

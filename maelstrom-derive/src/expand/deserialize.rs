@@ -52,7 +52,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> Option<TokenStream> {
     let block =
         if model.block == Block::Node { quote!(Node) } else { quote!(__private::Handlers<#handlers>) };
     let requests = model.handlers.iter().map(|handler| request_arm(handler, borrows_input, names, krate));
-    let replies = model.handlers.iter().filter_map(|handler| reply_arm(handler, names, krate));
+    let replies = model.handlers.iter().filter_map(|handler| reply_arm(handler, borrows_input, names, krate));
     let allow_lints = allow_lints(model);
 
     Some(quote! {
@@ -79,16 +79,15 @@ pub(super) fn expand(model: &Model, names: &Names) -> Option<TokenStream> {
     })
 }
 
+/// Replies don't count. A getter that returns a reference must not keep the enum from reading its requests in a flattened field.
 fn borrows_input(handler: &Handler) -> bool {
     let is_borrowed = |field: &Field| match field.passing {
         Passing::Str => false,
         Passing::CowStr => field.options.deserialize_with.is_some(),
         _ => types::has_lifetime(&fields::decoded_type(field), types::MESSAGE),
     };
-    let mut returned = handler.reply.iter().flat_map(|reply| &reply.fields);
 
     handler.message.fields.iter().any(is_borrowed)
-        || returned.any(|field| reading(&field.ty) == Reading::Borrowed)
 }
 
 fn reading(ty: &FieldType) -> Reading {
@@ -126,7 +125,7 @@ fn request_arm(handler: &Handler, borrows_input: bool, names: &Names, krate: &Pa
     quote!(#cfg #wire => ::core::option::Option::Some(Self::#variant { #(#values),* }),)
 }
 
-fn reply_arm(handler: &Handler, names: &Names, krate: &Path) -> Option<TokenStream> {
+fn reply_arm(handler: &Handler, borrows_input: bool, names: &Names, krate: &Path) -> Option<TokenStream> {
     let Message { variant, wire, fields, flat, .. } = handler.reply.as_ref()?;
     let (cfg, wire, incoming) = (&handler.callee.cfg, wire.value(), &names.incoming);
     let module = quote!(#krate::__private::payload);
@@ -136,10 +135,12 @@ fn reply_arm(handler: &Handler, names: &Names, krate: &Path) -> Option<TokenStre
 
         match reading(ty) {
             Reading::Owned => quote!(#ident: #module::Returned::<#payload_ty>::field(#incoming, #wire)?),
-            Reading::Borrowed => {
+            Reading::Borrowed if borrows_input => {
                 quote!(#ident: #module::Returned::<#payload_ty>::borrowed_field(#incoming, #wire)?)
             }
-            Reading::Impossible => quote!(#ident: #module::refuse_field(#incoming, #wire)?),
+            Reading::Borrowed | Reading::Impossible => {
+                quote!(#ident: #module::refuse_field(#incoming, #wire)?)
+            }
         }
     });
     let flat = flat.iter().map(|ty| {

@@ -75,6 +75,11 @@ impl Shop {
         &self.stock
     }
 
+    #[rpc(reply(count))]
+    fn get(&self, key: u64) -> Option<&u128> {
+        self.stock.get(&key)
+    }
+
     #[rpc(reply(version))]
     fn version() -> &'static str {
         "1"
@@ -259,6 +264,7 @@ fn a_node_and_its_module_read_their_own_messages() {
 fn what_it_can_not_read_is_refused_by_name() {
     let cases = [
         (json!({"type": "list_ok", "stock": {}}), "`list_ok`: the field `stock` can't be read as `&"),
+        (json!({"type": "get_ok", "count": 1}), "`get_ok`: the field `count` can't be read"),
         (json!({"type": "version_ok", "version": "1"}), "the field `version` can't be read as `&str`"),
         (
             json!({"type": "pay_ok", "number": 1}),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use maelstrom::{
-    Context, Result,
+    Context, Handle, Result, oneshot,
     testing::{TestNode, json},
 };
 
@@ -53,18 +53,17 @@ fn a_handler_can_call_its_own_node() {
         );
         assert_eq!(node.run(async |counter| counter.count_down(from, 10).await).unwrap(), from);
     }
-    assert_eq!(node.sent(), []);
 }
 
 #[test]
-fn all_other_messages_stay_for_the_test() {
+fn all_messages_stay_for_the_test() {
     let mut node = start();
     assert_eq!(node.run(async |counter| counter.ask_all().await).unwrap(), u128::MAX);
 
     let sent = node.sent();
     let sent: Vec<_> =
         sent.iter().map(|it| (it.dest.as_str(), it.body.payload["type"].as_str().unwrap())).collect();
-    assert_eq!(sent, [("n1", "note"), ("n2", "note"), ("n2", "own")]);
+    assert_eq!(sent, [("n1", "note"), ("n2", "note"), ("n1", "own"), ("n2", "own")]);
 }
 
 #[test]
@@ -75,4 +74,39 @@ fn a_test_can_still_answer_such_a_request_itself() {
     let call = node.sent().remove(0);
     node.answer(&call, json!({"type": "count_down_ok", "count": 41}));
     assert_eq!(node.reply(request).unwrap().unwrap()["count"], 42);
+}
+
+#[derive(Default)]
+struct Applier {
+    client: Option<oneshot::Sender<()>>,
+    applied: u64,
+}
+
+#[maelstrom::node]
+impl Applier {
+    #[rpc]
+    async fn submit(applier: &Handle<Self>, ctx: &Context<Self>) {
+        let (client, answered) = oneshot::channel();
+        applier.with(|applier| applier.client = Some(client));
+
+        ctx.spawn(async |applier, ctx| {
+            ctx.peer(ctx.id()).apply().await?;
+            applier.with(|applier| applier.applied += 1);
+            Ok(())
+        });
+        answered.await.unwrap();
+    }
+
+    #[rpc]
+    fn apply(&mut self) {
+        self.client.take().unwrap().send(()).unwrap();
+    }
+}
+
+#[test]
+fn a_call_gets_its_reply_although_the_client_was_answered_first() {
+    let mut node = TestNode::<Applier>::new("n1", ["n1"]);
+
+    node.request(json!({"type": "submit"})).unwrap();
+    assert_eq!(node.state().applied, 1);
 }

@@ -51,10 +51,10 @@ struct Caller {
     inbox: Vec<String>,
 }
 
-/// The requests that the node has sent to itself during the present `request` or `run`.
+/// The requests that the node has sent to itself. They are also among the sent messages, like its requests to other nodes.
 #[derive(Default)]
 struct OwnCalls {
-    /// Each with its text. They are also among the sent messages, so that a test can answer one that nothing has waited for.
+    /// Those of the present `request` or `run`, each with its text.
     undelivered: Vec<(u64, String)>,
     unanswered: BTreeSet<u64>,
     replies: Vec<String>,
@@ -91,6 +91,7 @@ impl TestDriver {
         self.seed = self.seed.wrapping_add(1);
         let options = options(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
         self.engine = engine(node, options);
+        self.own_calls = OwnCalls::default();
         if let Some((id, node_ids)) = identity {
             self.init(&id, node_ids);
         }
@@ -117,7 +118,7 @@ impl TestDriver {
     /// Passes messages between that client and the node, and advances the time, until `poll` is ready.
     pub(super) fn run_caller(&mut self, mut engine: Engine<Participant>, poll: &mut dyn FnMut() -> Poll<()>) {
         let mut output = Output::default();
-        self.own_calls = OwnCalls::default();
+        self.own_calls.undelivered.clear();
 
         loop {
             let is_done = poll().is_ready();
@@ -148,7 +149,7 @@ impl TestDriver {
     }
 
     pub(super) fn request(&mut self, payload: impl Serialize) -> Result<Value> {
-        self.own_calls = OwnCalls::default();
+        self.own_calls.undelivered.clear();
         let request = self.start_request(CLIENT.into(), payload);
 
         self.serve_own_calls(|driver| driver.position_of_reply(request).is_none());
@@ -234,25 +235,17 @@ impl TestDriver {
         self.replies.iter().position(|reply| reply.body.in_reply_to == Some(request.0))
     }
 
-    /// Delivers the node's requests to itself, and their replies, for as long as a client waits.
+    /// Delivers the node's requests to itself, for as long as a client waits.
     fn serve_own_calls(&mut self, is_waiting: impl Fn(&Self) -> bool) {
         for _ in 0..MAX_STEPS_AT_ONE_TIME {
-            if !is_waiting(self) {
+            if !is_waiting(self) || self.own_calls.undelivered.is_empty() {
                 return;
             }
 
-            let mut lines = mem::take(&mut self.own_calls.replies);
             for (msg_id, line) in mem::take(&mut self.own_calls.undelivered) {
-                self.sent
-                    .retain(|message| message.body.msg_id != Some(msg_id) || message.dest != message.src);
                 self.own_calls.unanswered.insert(msg_id);
-                lines.push(line);
+                self.receive_line(line.as_bytes());
             }
-
-            if lines.is_empty() {
-                return;
-            }
-            lines.iter().for_each(|line| self.receive_line(line.as_bytes()));
         }
         panic!("livelock at {:?}: the node keeps calling itself", self.now());
     }
@@ -291,7 +284,19 @@ impl TestDriver {
         self.receive_line(line.as_bytes());
     }
 
+    /// A call that was delivered gets its reply, even if no client waits any more.
     fn collect_output(&mut self) {
+        self.sort_output();
+
+        while !self.own_calls.replies.is_empty() {
+            for reply in mem::take(&mut self.own_calls.replies) {
+                self.engine.receive(self.now(), reply.as_bytes());
+                self.sort_output();
+            }
+        }
+    }
+
+    fn sort_output(&mut self) {
         self.engine.take_output(&mut self.output);
         for (dest, line) in self.output.messages() {
             if let Some(caller) = self.caller.as_mut().filter(|caller| caller.id == *dest) {

@@ -172,7 +172,7 @@ impl<N: Node> TestNode<N> {
     /// assert_eq!(total.unwrap(), 7);
     /// ```
     ///
-    /// While the client waits, the node gets the requests that it sends to itself. Its one-way messages stay in [`sent`](Self::sent).
+    /// While the client waits, the node gets the requests that it sends to itself. [`sent`](Self::sent) lists them too. Its one-way messages are only listed.
     /// No other node answers meanwhile: test a handler that waits for one with [`start_request`](Self::start_request)
     /// and [`answer`](Self::answer), or in a simulated cluster.
     ///

@@ -35,6 +35,7 @@ trials![
     only_types_and_own_pages_pass: both,
     the_openapi_document_describes_the_service: both,
     the_openapi_document_follows_the_running_program: both,
+    a_start_that_its_schema_ends_is_repeated_without_the_document: both,
     it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
     it_names_a_missing_init_and_serves_afterwards,
     polls_leave_room_for_their_write_and_free_it_when_they_disconnect: both,
@@ -303,6 +304,27 @@ async fn the_openapi_document_follows_the_running_program(transport: Transport) 
         (status == 404).then_some(text)
     });
     assert!(text.await.contains("the running program has no OpenAPI document"));
+}
+
+async fn a_start_that_its_schema_ends_is_repeated_without_the_document(transport: Transport) {
+    let network = Network::start(transport, "gateway-crashing-schema");
+    let mut service = service_of(&network, "bare");
+
+    let script = format!(
+        r#"read -r init
+case $init in *wants_openapi_on_request*) ;; *) kill -KILL $$ ;; esac
+{{ printf '%s\n' "$init"; cat; }} | '{}'"#,
+        service.node_program.display()
+    );
+    service.node_program = network.script(&script);
+    service.start("n1", "n1");
+
+    let gateway = Gateway::start(&service).await;
+    service.until_healthy().await;
+
+    let (status, text) = curl(gateway.port, "/openapi.json", &[]).await;
+    assert_eq!(status, 200, "{text}");
+    assert_eq!(text.parse::<Value>().unwrap(), maelstrom::describe::<nodes::Store>().openapi());
 }
 
 async fn only_types_and_own_pages_pass(transport: Transport) {

@@ -8,6 +8,7 @@ mod cases;
 use std::{
     env,
     error::Error,
+    ffi::OsStr,
     fs,
     io::{self, BufRead as _, BufReader, ErrorKind, Write as _},
     num::NonZeroUsize,

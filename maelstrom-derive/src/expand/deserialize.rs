@@ -130,7 +130,7 @@ fn reply_arm(handler: &Handler, borrows_input: bool, names: &Names, krate: &Path
     let (cfg, wire, incoming) = (&handler.callee.cfg, wire.value(), &names.incoming);
     let module = quote!(#krate::__private::payload);
 
-    let named = fields.iter().map(|Field { ident, wire, ty, .. }| {
+    let by_name = fields.iter().map(|Field { ident, wire, ty, .. }| {
         let payload_ty = &ty.payload_ty;
 
         match reading(ty) {
@@ -152,6 +152,6 @@ fn reply_arm(handler: &Handler, borrows_input: bool, names: &Names, krate: &Path
         }
     });
 
-    let values = named.chain(flat);
+    let values = by_name.chain(flat);
     Some(quote!(#cfg #wire => ::core::option::Option::Some(Self::#variant { #(#values),* }),))
 }

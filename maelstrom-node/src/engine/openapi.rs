@@ -52,7 +52,7 @@ impl AnyEngine {
 
             match document {
                 Ok(text) => {
-                    runtime.reply(id, &sender, msg_id, &json!({"type": "$openapi_ok", OPENAPI: text}))
+                    runtime.reply(id, &sender, msg_id, &json!({"type": "$openapi_ok", OPENAPI: text}));
                 }
                 Err(error) => runtime.reply(id, &sender, msg_id, &explain(&runtime, error)),
             }

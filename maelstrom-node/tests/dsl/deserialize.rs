@@ -141,7 +141,7 @@ mod plain {
 }
 
 fn error_of<P: DeserializeOwned + Debug>(payload: Value) -> String {
-    from_value::<P>(payload).unwrap_err().to_string()
+    from_value::<P>(payload).expect_err("it is refused").to_string()
 }
 
 /// A payload prints as its JSON.

@@ -94,12 +94,12 @@ impl Applier {
             applier.with(|applier| applier.applied += 1);
             Ok(())
         });
-        answered.await.unwrap();
+        answered.await.expect("`apply` answers");
     }
 
     #[rpc]
     fn apply(&mut self) {
-        self.client.take().unwrap().send(()).unwrap();
+        self.client.take().expect("a client waits").send(()).expect("it still waits");
     }
 }
 

@@ -1,12 +1,9 @@
 //! The OpenAPI document against generated requests and real replies, by a validator that shares no code with it.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use jsonschema::Validator;
-use maelstrom::{Error, Node, Result, describe, testing::TestNode};
+use maelstrom::{Error, Result, describe, testing::TestNode};
 use maelstrom_workbench::{
     Simulation,
     random::{Stream, Streams},

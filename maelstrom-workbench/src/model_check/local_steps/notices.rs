@@ -24,7 +24,7 @@ impl Noticed {
                 Notice::Timer(event, change) => self.timers.note_step(event, change),
                 Notice::UndelayedTest => _ = self.warnings.insert(UNDELAYED_TEST.to_owned()),
                 Notice::BrokenByLoaded(invariant) => {
-                    _ = self.warnings.insert(Warning::broken_by_loaded(invariant))
+                    self.warnings.insert(Warning::broken_by_loaded(invariant));
                 }
                 Notice::TimersEnded | Notice::Data(..) | Notice::MayHaveConverted | Notice::PacedTimers => {}
             }

@@ -168,6 +168,7 @@ impl<Hits: Default + 'static> Safe<Hits> {
 
     #[rpc(reply(count))]
     async fn poll(safe: &Handle<Self>) -> u64 {
+        std::future::ready(()).await;
         safe.with(|safe| *safe.openings)
     }
 }

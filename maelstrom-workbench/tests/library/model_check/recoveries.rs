@@ -31,12 +31,12 @@ impl Relay {
 
 #[test]
 fn all_deliveries_that_follow_from_the_trace_are_listed() {
-    let test = Simulation::<Relay>::without_model()
+    let simulation = Simulation::<Relay>::without_model()
         .nodes(2)
         .scenario(async |cluster| Ok(cluster.client("n0").begin().await?))
         .eventually("no share is lost", |nodes| nodes.iter().all(|node| node.sum == node.hops));
 
-    let result = test.every_order(Bounds::default());
+    let result = simulation.every_order(Bounds::default());
     let text = result.to_string();
 
     assert!(!text.contains("of 0 steps") && !text.contains("with an effect"), "{text}");

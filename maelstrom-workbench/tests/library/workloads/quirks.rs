@@ -22,16 +22,16 @@ impl Caller {
     async fn echo(&self, ctx: &Context<Self>, echo: String) -> Result<String> {
         match self.0 {
             Quirk::LwwKvNeverConverges => {
-                ctx.lww_kv().write("key", &1).await?;
+                ctx.lww_kv().write("key", 1).await?;
                 ctx.lww_kv().read_or("key", 0).await?;
             }
             Quirk::SeqKvGoesBack if ctx.id() == "n0" => {
                 for value in 0..200 {
-                    ctx.seq_kv().write("key", &value).await?;
+                    ctx.seq_kv().write("key", value).await?;
                 }
             }
             Quirk::SeqKvGoesBack => drop(ctx.seq_kv().read_or("key", 0).await?),
-            Quirk::LwwKvNeverCreates => drop(ctx.lww_kv().cas_or_create("key", &0, &0).await),
+            Quirk::LwwKvNeverCreates => drop(ctx.lww_kv().cas_or_create("key", 0, 0).await),
             _ => drop(ctx.rpc::<Value, _>("lin-kv", &json!({"type": "scan"})).await),
         }
         Ok(echo)

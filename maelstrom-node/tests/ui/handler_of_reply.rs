@@ -14,6 +14,7 @@ impl Peer {
 }
 
 // Only a failing build shows its warnings here, and this lint comes as late as the warning.
+#[deny(dead_code)]
 fn unused() {}
 
 fn main() {

@@ -44,5 +44,5 @@ fn all_deliveries_that_follow_from_the_trace_are_listed() {
         assert!(text.contains(&format!(r#"pass {{"hops":{hop},"#)), "{hop}: {text}");
     }
 
-    assert_eq!(test.in_order(&result.failure.unwrap().steps.join("\n")).verdict(), Verdict::Invalid);
+    assert_eq!(simulation.in_order(&result.failure.unwrap().steps.join("\n")).verdict(), Verdict::Invalid);
 }

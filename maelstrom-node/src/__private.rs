@@ -226,7 +226,7 @@ pub trait only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers {}
 /// Nothing implements it. It is the bound of a method that only gives this advice.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not derive `Clone`",
-    note = "add the option `derive(Clone)` to the annotation that generates it, as in `#[maelstrom::protocol(derive(Clone))]`"
+    note = "add the option `derive(Clone)` to the annotation that generates it, as in `#[maelstrom::node(derive(Clone))]` or `#[maelstrom::protocol(derive(Clone))]`"
 )]
 pub trait DerivesClone<'never> {}
 

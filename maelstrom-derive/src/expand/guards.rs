@@ -90,6 +90,7 @@ pub(super) fn clone_advice(model: &Model, names: &Names, generics: &Generics) ->
         #[automatically_derived]
         #allow_lints
         impl #impl_generics #payload #ty_generics #where_clause {
+            #[doc(hidden)]
             pub(crate) fn clone(&self) {}
         }
     }

@@ -37,6 +37,7 @@ impl<'m> CounterPayload<'m>
 where
     for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
 {
+    #[doc(hidden)]
     pub(crate) fn clone(&self) {}
 }
 #[automatically_derived]

@@ -20,6 +20,7 @@ impl LocksPayload
 where
     for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
 {
+    #[doc(hidden)]
     pub(crate) fn clone(&self) {}
 }
 #[automatically_derived]

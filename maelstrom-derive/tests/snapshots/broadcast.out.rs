@@ -36,6 +36,7 @@ impl<'m> BroadcastPayload<'m>
 where
     for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
 {
+    #[doc(hidden)]
     pub(crate) fn clone(&self) {}
 }
 #[automatically_derived]

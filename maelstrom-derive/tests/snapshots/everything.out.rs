@@ -64,6 +64,7 @@ where
     K: 'static,
     for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
 {
+    #[doc(hidden)]
     pub(crate) fn clone(&self) {}
 }
 #[automatically_derived]

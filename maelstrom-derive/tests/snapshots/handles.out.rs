@@ -24,6 +24,7 @@ impl CounterPayload
 where
     for<'never> Self: ::maelstrom::__private::DerivesClone<'never>,
 {
+    #[doc(hidden)]
     pub(crate) fn clone(&self) {}
 }
 #[automatically_derived]

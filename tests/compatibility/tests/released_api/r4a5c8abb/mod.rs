@@ -2,6 +2,7 @@
 
 mod annotations;
 mod durable;
+#[path = "../shared/gossip.rs"]
 mod gossip;
 pub mod hosts;
 #[rustfmt::skip]
@@ -15,3 +16,8 @@ mod maelstrom_workbench_api;
 mod new_names;
 mod replicated;
 mod store;
+
+use self::hosts as files;
+
+/// The stream of the reliable message that waits in this release's `gossip/storage`.
+const RELIABLE_STREAM: u64 = 239_556_312_688_433;

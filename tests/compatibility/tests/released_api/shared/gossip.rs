@@ -1,5 +1,7 @@
-//! The node that wrote `data/79932753/gossip`: durable gossip of each type, a typed map, and a reliable message that still waits
+//! The node that wrote a release's `data/COMMIT/gossip`: durable gossip of each type, a typed map, and a reliable message that still waits
 //! for `n1`.
+//!
+//! Each release with such data includes this file as a module.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -100,7 +102,7 @@ fn a_waiting_reliable_message_is_sent_under_its_number() {
 
     let batch = hosts.deliver_until(|message| message["body"]["type"] == "$reliable");
     assert_eq!(batch["messages"], json!([{"type": "credit", "amount": 5}]));
-    assert_eq!(batch["stream"], 181_638_488_481_466_u64);
+    assert_eq!(batch["stream"], super::RELIABLE_STREAM);
     assert_eq!(batch["first"], 0);
 }
 

@@ -1,6 +1,8 @@
-//! The node whose derived test saved `data/cd1ec5b1/derived`. Its `collect` forgets to cancel a timer.
+//! The node whose derived test saved a release's `data/COMMIT/derived`. Its `collect` forgets to cancel a timer.
 //!
 //! Tickets are random, so with another seed only a link finds one. The bug also needs a jump of a week.
+//!
+//! Each release with such data includes this file as a module.
 
 use std::{fs, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The node that wrote `data/cd1ec5b1/durable`: durable fields, a renamed and a moved one, durable timers, a data version, and chosen, generated and numbered keys.
+//! The node that wrote a release's `data/COMMIT/durable`: durable fields, a renamed and a moved one, durable timers, a data version, and chosen, generated and numbered keys.
 //! As `n0`, it answers `requests.jsonl` with each line of `expected.txt`. The keyed requests in it are repetitions, and do not run again.
 //!
 //! | Expected | Shows |
@@ -10,6 +10,8 @@
 //! | `"state"` | the fields, which none of those requests has changed |
 //! | `"version"` | the stored version, and the value that was converted once |
 //! | `"timers"` | two timers that stay pending, and two overdue ones that fire, of which `after` needs the stored running time |
+//!
+//! Each release with such data includes this file as a module.
 
 use std::{fs, time::Duration};
 
@@ -21,7 +23,7 @@ use crate::r4a5c8abb::hosts::Hosts;
 
 const YEAR: Duration = Duration::from_secs(365 * 86_400);
 
-struct Till {
+pub(super) struct Till {
     total: Durable<u64>,
     items: DurableMap<(String, u8), Vec<i64>>,
     /// It was emptied, and must not get its first values again.

@@ -66,10 +66,10 @@ fn pages_named_in_code_and_prose_exist() {
 }
 
 #[test]
-fn only_the_changelog_and_the_pages_on_upgrading_name_releases() {
+fn only_the_changelog_and_the_page_on_upgrading_name_releases() {
     let mut pages = book();
     pages.push(Page::read("README.md"));
-    pages.retain(|page| !page.path.ends_with("upgrading.md") && !page.path.ends_with("upgrading-earlier.md"));
+    pages.retain(|page| !page.path.ends_with("upgrading.md"));
 
     // Each frozen release has a folder there, named after its commit.
     for entry in fs::read_dir(root().join("tests/compatibility/data")).unwrap() {

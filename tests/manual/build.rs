@@ -15,7 +15,16 @@ fn main() -> io::Result<()> {
     write_shops(Path::new(&output))?;
 
     let readme = fs::read_to_string("../../README.md")?;
-    fs::write(Path::new(&output).join("README-with-count.rs"), node_with_count(&readme))
+    fs::write(Path::new(&output).join("README-with-count.rs"), node_with_count(&readme))?;
+    fs::write(Path::new(&output).join("README-with-bug.rs"), node_with_bug(&readme))
+}
+
+/// Plants the bug that the README describes. Its test then has to fail, so that becomes a plain function.
+fn node_with_bug(readme: &str) -> String {
+    let bug = readme.split('`').find(|code| code.starts_with("self.seen = "));
+    let bug = bug.expect("README.md describes a bug in `merge`");
+
+    rust_of(readme).replace("self.seen.extend(seen)", bug).replace("#[test]", "")
 }
 
 /// Writes the `src/main.rs` that a reader of the service's tutorial has after each Rust block.

@@ -22,6 +22,30 @@ mod readme {
         let types = all.map(|payload| serde_json::to_value(payload).unwrap()["type"].clone());
 
         assert_eq!(types, ["topology", "topology_ok", "broadcast", "broadcast_ok", "read", "read_ok"]);
+        assert_eq!(serde_json::to_value(Merge { seen: vec![7] }).unwrap()["type"], "merge");
+    }
+}
+
+mod readme_with_bug {
+    page!("README-with-bug.rs");
+
+    #[test]
+    fn the_test_prints_the_failure_of_the_page() {
+        let page = crate::page::Page::read("README.md").text;
+        let mut blocks = page.split("```").filter_map(|block| block.strip_prefix("text\n"));
+        let shown = blocks.find(|block| block.contains("the same failure")).unwrap();
+
+        let panic = std::panic::catch_unwind(no_value_is_lost).unwrap_err();
+        let message = panic.downcast_ref::<String>().unwrap();
+
+        // The page leaves out lines, and breaks long ones.
+        let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+        for line in shown.lines() {
+            assert!(
+                words(message).contains(&words(line)),
+                "README.md shows `{line}`, but the test prints:\n{message}"
+            );
+        }
     }
 }
 

@@ -30,9 +30,10 @@
 //!
 //! - It must depend only on its two arguments. In-process tests call it again for a few entries after each handler, and fail if it returns other terms.
 //! - If it panics for a new value, that value can't be stored. An `atomic` node undoes the handler, and any other node stops.
-//! - If it panics for a stored value, the start fails, and names the field and the key. In a start that raises the `version`, it sees the values only
-//!   after `#[loaded]`.
-//! - If equal terms differ, like `1.0` and `1.00`, the index returns the term of the entry with the least key.
+//! - If it panics for a stored value, the start fails, and names the field and the key. In a start that raises the `version`, the function
+//!   is called only after `#[loaded]` has converted the data.
+//! - If terms are equal but spelt differently, like the decimals `1.0` and `1.00`, the index returns the term of the entry with the least
+//!   key.
 //! - Its result can't borrow from the entry. If rustc says that "one type is more general than the other", collect owned terms.
 //! - Each closure is an index of its own, so name a function. A function pointer, or a closure that captures a value, does not build.
 //!
@@ -41,7 +42,7 @@
 //! A change updates only the entries that it has touched. After `retain`, `for … in &mut map` or an assignment to the whole field, the indexes are built anew.
 //! A function that `index(…)` does not list gives the same results, but its first look-up then reads the whole map.
 //!
-//! A replicated member builds the listed indexes in slices, and answers its peers in between. In a start that raises the `version`, it does so after
-//! `#[loaded]`. So a look-up within that `#[loaded]` reads the whole map in one step.
+//! A replicated member builds the listed indexes a few entries at a time, and answers its peers in between. In a start that raises the
+//! `version`, it does so after `#[loaded]`. So a look-up within that `#[loaded]` reads the whole map in one step.
 
 pub use crate::node::durable::index::{Indexed, SecondaryIndex};

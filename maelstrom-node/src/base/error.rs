@@ -194,7 +194,7 @@ impl Error {
         self.0.code.is_definite()
     }
 
-    /// Returns the error of a retry whose earlier attempt may have taken effect: a definite error becomes error 0.
+    /// Turns a definite error into `timeout (0)`. Use it for the error of a retry, if an earlier attempt may have taken effect.
     /// [`Call::retries`](crate::Call::retries) does this, and so should a retry loop of your own.
     #[must_use]
     pub fn after_unknown_outcome(self) -> Self {

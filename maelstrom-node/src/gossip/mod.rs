@@ -10,7 +10,8 @@
 //!    peer. It resends each batch until the peer acknowledges it. The peer forwards only the deltas that were new.
 //! 3. After a restart, on a new link, or when the log has dropped deltas that a peer needs, the two nodes compare
 //!    compact summaries of their states, and send only the difference.
-//! 4. The peer merges such a repair, or the changes of an interval, only when all of it and all before it has arrived.
+//! 4. The peer merges such a difference, or the changes of one interval, only when all their messages and all earlier messages have
+//!    arrived.
 //! 5. A node tells the cluster which of its peers do not answer, keep restarting, or keep missing its changes. The nodes
 //!    take turns probing the members that they can no longer reach. An answered probe opens an extra link, which closes
 //!    when it is no longer needed.
@@ -24,18 +25,19 @@
 //! # Limits
 //!
 //! - If two nodes on the path of a change fail permanently at the same moment, the change may wait for the next change.
-//! - A link carries a probe every 1.5 s if one end could forget it. This applies if only one end has passed it to
-//!   `set_peers`, or if a node's `node_ids` name no other node.
+//! - An idle link still carries a probe every 1.5 s if one of its two nodes could forget the link in a restart. That is the case if only
+//!   one of them has named the other in `set_peers`, or if a node's `node_ids` name no other node.
 //! - A node that restarts without storage finds the cluster through its `node_ids`. If all those nodes have left, the
 //!   cluster finds it with the next change. If they all lose their data at once, they catch up with each other alone.
 //! - An `AwMap` and an `OrMap` can't read each other's data.
 //! - If an old version reads a value and writes it back, that is a new write without the fields that it does not know.
 //!   The node logs the first such write.
-//! - Gossip can't look into a handwritten `Merge`. A map within one does not remove the updates that it can't read.
+//! - The runtime does not know the structure of a type with a handwritten `Merge`. So if such a type contains a map, removing a key does
+//!   not remove a newer version's updates that this version can't read.
 //! - If the keys of a map may gain a field, use an `AwMap`. In the other maps, an old version writes to the key without
 //!   that field.
-//! - If a removal has seen only one of two concurrent changes, the other change remains. That can be the losing write
-//!   of a register, or a subtraction that makes a count negative.
+//! - If a node removes a key when it has seen only one of two concurrent changes, the other change remains. So a register can return to the
+//!   write that had lost, and a counter can become negative.
 //! - Recursive structs can't derive `Merge`.
 
 // This folder uses only the public API of the rest of the crate and `__private::steps`, by the name `maelstrom`.

@@ -70,7 +70,7 @@ pub trait Node: Sized + 'static {
         None
     }
 
-    /// Returns a few words on what the node is, such as `leader, term 3`, which reports draw on its lane.
+    /// Returns a short status, such as `leader, term 3`, which a test's report draws on the node's timeline.
     fn status_text(node: &Self) -> Option<String> {
         let _ = node;
         None

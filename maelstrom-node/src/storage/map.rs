@@ -83,7 +83,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     /// Sets the value of a key.
     ///
     /// # Errors
-    /// If the key or the value cannot be serialized as JSON, or a new key would be read back as another. Then nothing is written.
+    /// If the key or the value cannot be serialized as JSON, or a new key would be read back as a different key. Then nothing is written.
     pub fn put<Q>(&self, key: &Q, value: &V) -> Result<()>
     where
         K: Borrow<Q>,
@@ -131,7 +131,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     /// Removes a key. Returns whether it existed.
     ///
     /// # Errors
-    /// Those of [every operation](Self#errors).
+    /// If the map's [stored keys can't be read](Self#errors).
     pub fn remove<Q: Ord + ?Sized>(&self, key: &Q) -> Result<bool>
     where
         K: Borrow<Q>,
@@ -142,7 +142,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     /// Returns whether it has this key.
     ///
     /// # Errors
-    /// Those of [every operation](Self#errors).
+    /// If the map's [stored keys can't be read](Self#errors).
     pub fn contains<Q: Ord + ?Sized>(&self, key: &Q) -> Result<bool>
     where
         K: Borrow<Q>,
@@ -153,7 +153,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     /// Returns the number of entries.
     ///
     /// # Errors
-    /// Those of [every operation](Self#errors).
+    /// If the map's [stored keys can't be read](Self#errors).
     pub fn len(&self) -> Result<usize> {
         self.with_index(|index| index.len())
     }
@@ -161,7 +161,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     /// Returns whether it has no entries.
     ///
     /// # Errors
-    /// Those of [every operation](Self#errors).
+    /// If the map's [stored keys can't be read](Self#errors).
     pub fn is_empty(&self) -> Result<bool> {
         Ok(self.len()? == 0)
     }

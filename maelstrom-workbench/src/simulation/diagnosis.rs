@@ -47,9 +47,9 @@ assert!(failing.run.schedule.steps.len() <= 4);
     /// Searches for the event at which failure became inevitable: see [`turning_point`](crate::turning_point). Returns `None` if
     /// the run of this seed is valid, if most runs fail in the same way, or, with a warning, if it does not repeat.
     ///
-    /// The search takes many reruns, so by default a failing test makes it only for short runs: up to about 5,000 steps
-    /// in [`run`](Self::run), 60,000 in [`find`](Self::find), 800 in `test --simulate` and 13,000 in `test --find`. For
-    /// a longer run, call this method, set a [`diagnosis_time`](Self::diagnosis_time), or pass `--shrink`.
+    /// This search takes many reruns, so by default a failing test does it only for short runs: up to about 5,000 steps in
+    /// [`run`](Self::run), 60,000 in [`find`](Self::find), 800 in `test --simulate` and 13,000 in `test --find`. For a longer run, call
+    /// this method, set a [`diagnosis_time`](Self::diagnosis_time), or pass `--shrink`.
     pub fn turning_point(&self, seed: u64) -> Option<TurningPoint> {
         self.test.diagnose_seed(seed, turning_point)
     }

@@ -81,12 +81,12 @@ Simulation::<Register>::model::<Model>()
         test.with_unmatched_names(test.every_order(bounds)).into()
     }
 
-    /// Gives the model checker an exact fingerprint of a node: states are merged if this returns equal values,
-    /// and their storage, timers and waiting tasks are equal, too. It has to cover every field that a handler or
-    /// a property reads.
+    /// Tells the model checker when two states of a node are equal, so that it explores only one of them. Two states are *merged* if this
+    /// function returns equal values, and their storage, timers and waiting tasks are equal too. The value has to cover every field that a
+    /// handler or a property reads.
     ///
-    /// A node that implements `Hash` needs none. Without either, the model checker goes by `Debug`, and has to
-    /// test whether that shows everything. Other roles and versions have [`fingerprint_of`](Self::fingerprint_of).
+    /// A node that implements `Hash` needs no fingerprint. Without either, the model checker compares the `Debug` output, and has to test
+    /// whether that output shows all state. For other roles and versions, use [`fingerprint_of`](Self::fingerprint_of).
     ///
     /// ```
     /// use maelstrom::lock::Mutex;
@@ -108,9 +108,8 @@ Simulation::<Register>::model::<Model>()
     /// test.every_order(Bounds::default()).assert_valid();
     /// ```
     ///
-    /// Merged states must also have the same version and pending events, and the same clock if the node reads it. The
-    /// fields of events are compared by `Hash`. Without `Hash`, two events are equal only if equal steps have created
-    /// them.
+    /// Merged states must also have the same version and pending events, and the same clock if the node reads it. The fields of events are
+    /// compared by `Hash`. Without `Hash`, two events are equal only if they were created by the same input in the same state.
     ///
     /// # The audit of `Debug`
     /// When states are merged by `Debug`, the order within sets and maps does not count. To find hidden state, the
@@ -158,9 +157,9 @@ Simulation::<Register>::model::<Model>()
     /// Keep the lines numbered 0, which set up the clients and the cluster. After the last line the messages in flight arrive, and
     /// the cluster recovers as in a search. The verdict is unknown if no operation succeeds and no property is checked.
     ///
-    /// In a trace that you write yourself, a stale read of a set fails only if final reads after a recovery would fail
-    /// too. If such a trace has no read, final reads decide. Unlike a search, a written trace may run more than two
-    /// versions of a role at once, and may let a majority leave.
+    /// A trace that you write yourself may read a set, as in `broadcast`, before the nodes have converged. Such a stale read fails the test
+    /// only if the final reads after a recovery would miss the value too. If the trace has no read, the final reads decide. Unlike a
+    /// search, a written trace may run more than two versions of a role at once, and may let a majority leave.
     #[track_caller]
     #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> released::Exploration {

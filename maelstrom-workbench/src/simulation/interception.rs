@@ -8,9 +8,9 @@ use maelstrom::{__private::Interception, Node, engine::Interceptor};
 use super::Simulation;
 
 impl<N: Node> Simulation<N> {
-    /// Makes `HashMap`, `Instant`, `SystemTime` and `rand` follow the seed and each node's virtual clock, in dependencies
-    /// too: `.intercept(maelstrom_deterministic::ClocksAndEntropy)`. It applies to all nodes of this simulation, and to no
-    /// other code. See `docs/guide/determinism.md` in the manual, and that crate's rustdoc for what is covered.
+    /// Makes `HashMap`, `Instant`, `SystemTime` and `rand` follow the seed and each node's virtual clock, in dependencies too:
+    /// `.intercept(maelstrom_deterministic::ClocksAndEntropy)`. It applies to all nodes of this simulation, and to no other code. The
+    /// documentation of the crate `maelstrom-deterministic` says what is covered, and which rules a node has to keep.
     ///
     /// # Panics
     /// If the interceptor does not support this platform.

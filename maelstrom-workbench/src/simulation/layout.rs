@@ -22,7 +22,7 @@ use crate::{
 };
 
 impl<N: Node> Simulation<N> {
-    /// Gives the test's own nodes a role: after `named("proxy")` they are proxy0, proxy1, …, instead of n0, n1, ….
+    /// Names the role of the nodes of type `N`: after `named("proxy")` they are proxy0, proxy1, …, instead of n0, n1, ….
     ///
     /// # Panics
     /// Like [`role`](Self::role).
@@ -34,7 +34,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Adds `count` nodes of another type. They are named after their role: `store0`, `store1`, …. Nodes find them with
-    /// [`Context::nodes_of`](maelstrom::Context::nodes_of). See the manual's chapter `docs/guide/clusters.md`.
+    /// [`Context::nodes_of`](maelstrom::Context::nodes_of).
     ///
     /// # Panics
     /// If there is such a role already, or if the name is empty, ends in a digit, or is `c`, which clients have.
@@ -58,8 +58,8 @@ impl<N: Node> Simulation<N> {
         self
     }
 
-    /// Lets clients talk to the nodes of this role, and of those in further calls. By default they talk to the test's
-    /// own nodes.
+    /// Sends the clients' requests to the nodes of this role. Call it again to add further roles. By default, clients talk to the nodes of
+    /// type `N`.
     #[must_use]
     pub fn clients_at(mut self, role: &str) -> Self {
         self.test.set("clients_at").config.layout.client_roles.insert(role.to_owned());
@@ -77,13 +77,13 @@ impl<N: Node> Simulation<N> {
     /// - a request of an unknown type, if the caller passes the error on to a client that asked for something else;
     /// - a stored value or a value in a service, if `#[init]` or a handler fails with that error.
     ///
-    /// There is a warning if a node ignores the error of a stored value, or if a handler without a caller, such as a
-    /// timer, fails with a peer's `not-supported`. Other such errors are named only if the run fails.
+    /// There is a warning if a node ignores the error of a stored value, or if a handler without a caller, such as a timer, fails with a
+    /// peer's `not-supported`. Other errors of reading are reported only if the run fails.
     ///
-    /// In a model check, the verdict is unknown if a version answers a type of request only with silence or indefinite
-    /// errors, although the previous version serves it. Definite errors, as from a follower, give only a warning,
-    /// unless the version serves nothing under a load.
-    /// If two versions have sent equal messages there, a report of an unreadable one names the last to send it.
+    /// In a model check, the verdict is unknown if a version answers a type of request only with silence or indefinite errors, although the
+    /// previous version serves it. Definite errors, such as a follower's refusal, give only a warning, unless the version serves no request
+    /// of the test's load. If both versions have sent an identical message that a node can't read, the model checker's report names the
+    /// version that sent it last.
     ///
     /// # Panics
     /// If `Old` is not the latest version of any role so far.
@@ -114,8 +114,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Sets the number of further nodes of a role, which are absent until [`Nemesis::joins`](crate::nemesis::Nemesis::joins) or a
-    /// [scenario](crate::TestCluster::join) starts them. The test's own nodes have the role `n`, unless they are
-    /// [`named`](Self::named).
+    /// [scenario](crate::TestCluster::join) starts them. The nodes of type `N` have the role `n`, unless they are [`named`](Self::named).
     ///
     /// # Panics
     /// If there is no such role so far.
@@ -130,9 +129,9 @@ impl<N: Node> Simulation<N> {
     /// [`distribution`](Self::distribution) of latencies and in the model checker. Faults still lose messages, as
     /// broken connections do.
     ///
-    /// In the model checker and the step debugger, only the first message of each link can be delivered, lost or
-    /// duplicated. This includes the links of clients and services. A node that restarts there loses all messages that
-    /// nodes and services have in flight to it.
+    /// In the model checker and the step debugger, only the first message of each link can be delivered, lost or duplicated. This includes
+    /// the links of clients and services. In these two modes, a node that restarts loses all messages that nodes and services have in
+    /// flight to it.
     #[must_use]
     #[doc(alias("fifo", "tcp"))]
     pub fn ordered_links(mut self) -> Self {

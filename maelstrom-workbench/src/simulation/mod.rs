@@ -168,7 +168,7 @@ impl<N: Node> Simulation<N> {
         self
     }
 
-    /// Sets the number of nodes. Their names are n0, n1, …. Those of other [roles](Self::role) do not count.
+    /// Sets the number of nodes. Their names are n0, n1, …. The nodes of other [roles](Self::role) are not included in this number.
     #[must_use]
     pub fn nodes(mut self, nodes: usize) -> Self {
         self.test.set_nodes(nodes);
@@ -249,16 +249,17 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Sets how long the cluster has to recover after the last fault, before final operations begin and
-    /// [liveness properties](Self::eventually) have to hold. The default is 10 s. The model checker keeps to it, too.
+    /// [liveness properties](Self::eventually) have to hold. The default is 10 s. The model checker uses the same time at the end of each
+    /// trace.
     ///
     /// The recovery lasts longer if a restarted node has not answered `init` yet.
     ///
     /// A workload without final reads, such as `echo`, skips the recovery, unless the test has a property or a
     /// scenario, or a node is still starting. A test of your own protocol always has a recovery.
     ///
-    /// Without a recovery, a run waits only for the messages in flight, for at most 100 ms plus ten mean latencies. So
-    /// even a property that always holds can reveal a late failure, by adding a recovery. A liveness property also adds
-    /// one to a model check, and to a run with `maelstrom_compat`.
+    /// Without a recovery, a run waits only for the messages in flight, for at most 100 ms plus ten mean latencies. So adding any property,
+    /// even a trivial one, can reveal a late failure, because the run then has a recovery. A liveness property also adds a recovery to a
+    /// model check, and to a run with `maelstrom_compat`.
     ///
     /// # Panics
     /// If it is longer than a week.
@@ -309,7 +310,7 @@ assert!(report.first_failure().is_some());
         self
     }
 
-    /// Declares that the nodes tolerate these faults, besides those of the test. A search for rare bugs adds them to some
+    /// Declares that the nodes tolerate these faults, besides the faults that the test injects. A search for rare bugs adds them to some
     /// runs: see [`find`](Self::find).
     #[must_use]
     pub fn survives(mut self, faults: impl IntoIterator<Item = Nemesis>) -> Self {
@@ -320,8 +321,8 @@ assert!(report.first_failure().is_some());
     /// Bounds the delays that [`find`](Self::find) adds, for nodes that rely on messages being in time: it then holds no message
     /// for longer than this, and adds no latency. With zero it delays nothing. The test's own latency and faults stay as they are.
     ///
-    /// If the test has its own [`Nemesis::holds`] with an interval below 10 s, twice that interval acts as such a
-    /// bound. With a bound of zero and no partitions, only the strategies `plain` and `swarm` run.
+    /// If the test has its own [`Nemesis::holds`] with an interval below 10 s, `find` holds no message for longer than twice that interval.
+    /// With a bound of zero and no partitions, only the strategies `plain` and `swarm` run.
     #[must_use]
     pub fn max_delay(mut self, longest: Duration) -> Self {
         self.test.set("max_delay").config.max_delay = Some(longest);
@@ -412,8 +413,8 @@ println!(\"{gossip}\");
     /// Performs each run twice, and reports a problem if they differ. A run can't be reproduced if a node uses another
     /// source of time or randomness than its [`Context`](maelstrom::Context).
     ///
-    /// The first step that differs is named only if it is among the first 4,000,000 steps of the run.
-    /// If that step is a timer of a program in lock step, the output does not say which timer.
+    /// The first step that differs is named only if it is among the first 4,000,000 steps of the run. If that step is a timer of a node
+    /// that runs as a separate program, the output does not say which timer.
     ///
     /// # What is compared
     /// Two runs must agree on each step's messages, to the byte and in order, on what the step stores, on whether it
@@ -426,13 +427,12 @@ println!(\"{gossip}\");
     /// # Reruns without this option
     /// - A failing run and its shrunk run are repeated up to eight times, or less often if they are long.
     /// - A counterexample of the model checker is repeated ten times, and the result says if a repetition passes.
-    /// - A simulated sweep repeats each of its first 20 failing runs once.
+    /// - The command `sweep`, when it simulates, repeats each of its first 20 failing runs once.
     /// - A passing test of ten or more runs repeats the beginning of one run: a hundredth of the test's steps, but at
     ///   least 1,000. A difference is only a warning.
     ///
-    /// If a failure does not repeat, the stored run is still a failing run. It may be a rerun that fails in the same
-    /// way, in which case the folder `first-run/` has the original. With [`journal`](Self::journal), the original keeps
-    /// its messages.
+    /// If a failure does not repeat exactly, the run that the test saves is still a failing run. It may be a rerun that fails in the same
+    /// way, and the folder `first-run/` then has the original run. The original's messages are saved only with [`journal`](Self::journal).
     #[must_use]
     pub fn check_determinism(mut self) -> Self {
         self.test.set("check_determinism").check_determinism = true;
@@ -479,7 +479,8 @@ Simulation::<Replica>::new(Broadcast)
         self
     }
 
-    /// Accepts runs whose verdict would be different in Maelstrom because of this quirk, and silences its warning.
+    /// Accepts runs whose verdict would be different in Maelstrom because of this *quirk*, a known difference between Maelstrom and this
+    /// simulator. It also silences the quirk's warning.
     #[must_use]
     pub fn allow(mut self, quirk: Quirk) -> Self {
         self.test.allowed.insert(quirk);

@@ -32,8 +32,8 @@ Simulation::<Replica>::new(Broadcast)
     /// that, as `nodes[0]` does when no node is up. Such a panic fails the test only if it comes right after a step of
     /// a node.
     ///
-    /// A property sees a node's fields before the node's writes are synced, which other nodes never do. If a kill then
-    /// loses such a write, the failure mentions it.
+    /// A property can see a change in a node's fields before that change is synced to disk. Other nodes can't, because messages wait for
+    /// the sync. If a kill then loses such a write, the failure mentions it.
     #[must_use]
     #[doc(alias = "invariant")]
     pub fn always(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
@@ -108,8 +108,8 @@ Simulation::<Replica>::new(Broadcast)
         self.property(When::Always, Sight::Cluster, name, holds)
     }
 
-    /// Like [`eventually`](Self::eventually), over the [whole cluster](ClusterView). It is evaluated all along, so that
-    /// it can remember.
+    /// Like [`eventually`](Self::eventually), over the [whole cluster](ClusterView). It has to hold only at the end, but is evaluated
+    /// throughout the run, so that it can record earlier states in its [memory](ClusterView::memory).
     #[must_use]
     pub fn eventually_in_cluster(
         self,

@@ -10,9 +10,10 @@ use crate::{harness::restarted_copy::CreateEngine, timed::config::RunConfig};
 impl<N: Node> Simulation<N> {
     /// Checks that a restart of a single node makes no difference. That finds a field or a timer that should be durable, without a model.
     ///
-    /// Before each request, a copy of the node is started from its storage, and has to give the same reply. After the last request of
-    /// each life, a copy also has to have the same durable fields a year later. The copies get the node's wall clock and random numbers,
-    /// and don't affect the run. The test also fails if, at a restart within the run, `#[loaded]` breaks an `#[invariant]` that takes `before`.
+    /// Before each request, a copy of the node is started from its storage, and has to give the same reply. After the last request before
+    /// each restart, and before the end of the run, a year passes for the node and for a copy. Both must then have the same durable fields.
+    /// The copies get the node's wall clock and random numbers, and don't affect the run. The test also fails if, at a restart within the
+    /// run, `#[loaded]` breaks an `#[invariant]` that takes `before`.
     ///
     /// ```
     /// use maelstrom_workbench::Simulation;
@@ -31,10 +32,10 @@ impl<N: Node> Simulation<N> {
     /// ```
     ///
     /// Don't use it for a node that shows its restarts on purpose, as by replying with a volatile statistic, its uptime or a count of its
-    /// starts. Nor may results depend on the order of a `HashMap`, or of two loops that sleep.
+    /// starts. Nor may results depend on the order of a `HashMap`, or on which of two sleeping loops wakes first.
     ///
-    /// It does not compare a reply that takes a wait, a request that arrives meanwhile, the order of lists, or the text of errors.
-    /// A test warns if it could never compare a reply, or never the data.
+    /// It does not compare the reply of a handler that has to wait, or the reply to a request that arrives during that wait. It ignores the
+    /// order of lists, and the text of errors. A test warns if it could compare no reply at all, or could never compare the data.
     ///
     /// # Panics
     /// When the test runs, if it has several nodes, a replicated node or [interception](Self::intercept), and in the model checker.

@@ -46,12 +46,13 @@ use crate::{
 };
 
 impl<N: Node> Simulation<N> {
-    /// Runs all seeds. Of ten or more, it repeats the beginning of the first, and warns if that differs: then the nodes are not
-    /// deterministic. If the first seed shows that the [model](Self::model) is at fault, the report has only that run.
+    /// Simulates one run for each seed. With ten or more seeds, it also repeats the beginning of the first run, and warns if the repetition
+    /// differs, because the nodes are then not deterministic. If the first seed shows that the [model](Self::model) is at fault, the report
+    /// has only that run.
     ///
     /// # Panics
-    /// If there is a [`schedule`](Self::schedule) with nodes of another role, or if a test in the
-    /// node's own types does nothing or checks nothing, or if there are no seeds.
+    /// If there is a [`schedule`](Self::schedule) with nodes of another role, or if a test of your own protocol does nothing or checks
+    /// nothing, or if there are no seeds.
     #[track_caller]
     pub fn run(&self) -> Report {
         self.test.run()

@@ -27,10 +27,11 @@ impl<N: Node> Simulation<N> {
     /// Operations come from a random [`load`](Self::load) and from [scenarios](Self::scenario). See the
     /// [guide](crate::guide::own_protocol).
     ///
-    /// Only the fields of a reply are compared with the model's, not its `type`. An error other than 20, 21 or 22
-    /// passes if it has no data, or if at some moment of its operation the model succeeds, or has the same or an
-    /// unrelated error. `checker::check_model` has the exact rule. A model that reads a static or the system's clock is
-    /// not detected.
+    /// Only the fields of a reply are compared with the model's reply, not its `type`. The errors `key-does-not-exist (20)`,
+    /// `key-already-exists (21)` and `precondition-failed (22)` describe the state, so the model has to give them too. Any other error is
+    /// accepted if it has no data. If it has data, there has to be a moment during the operation at which the model succeeds, gives the
+    /// same error, or gives an unrelated error. `checker::check_model` has the exact rule. A model that reads a static or the system's
+    /// clock is not detected.
     pub fn model<M: Model>() -> Self {
         let mut simulation = Self::typed(Some(check_model::<M>));
         simulation.test.specification = Some(Specification::new::<M>);
@@ -121,9 +122,9 @@ Simulation::<Register>::model::<Model>()
     /// For concurrent calls of one client, `join` their futures. A call that times out, or that the scenario drops,
     /// ends with `net-timeout` in the history.
     ///
-    /// Equal requests with the same [idempotency key](maelstrom::Call::idempotency_key) are one operation, whichever scenarios
-    /// send them to whichever nodes. While its outcome is unknown, it stays open until the scenarios end. A read of an `atomic` node
-    /// ignores its key, so each of those requests is an operation.
+    /// Equal requests with the same [idempotency key](maelstrom::Call::idempotency_key) are one operation, whichever scenarios send them to
+    /// whichever nodes. If that operation's outcome stays unknown, it may take effect at any time until the scenarios end. A read of an
+    /// `atomic` node ignores its key, so each request for such a read is an operation of its own.
     #[must_use]
     pub fn scenario(
         mut self,

@@ -58,8 +58,9 @@ impl Bytes {
         Self { data: data.into(), description: None }
     }
 
-    /// Says what the bytes mean. The text travels ahead of them, so reports, traces and journals show it. `==`, `Ord` and `Hash`
-    /// ignore it, but a model and a service compare JSON, of which it is a part.
+    /// Adds a description of the bytes. It is serialized before them, so reports, traces and journals show it. `==`, `Ord` and `Hash`
+    /// ignore the description. A test's model and Maelstrom's services compare JSON, so for them a different description makes a different
+    /// value.
     ///
     /// ```
     /// let vote = maelstrom::Bytes::new([8, 3]).described("a vote in term 3");

@@ -48,7 +48,8 @@ impl<P: Protocol + ?Sized + 'static> HostClient<P> {
     /// - error 11 if the node has stopped, or 4,096 calls of this function are unfinished. Then the function has not run;
     /// - error 13 if the node ends meanwhile, or the function panics. Then its requests may have been served.
     ///
-    /// Each closure in your code has that limit for itself, so long polls leave room for the writes of another closure.
+    /// The limit of 4,096 applies separately to each closure in your source code. So long polls that one closure makes can't block the
+    /// writes that another closure makes.
     pub fn call<T, E, F>(&self, function: F) -> HostCall<T, E>
     where
         F: AsyncFnOnce(P::Client<'_, NodeId>) -> Result<T, E> + Send + 'static,
@@ -92,7 +93,8 @@ impl<P: ?Sized> fmt::Debug for HostClient<P> {
 }
 
 impl<T, E: From<Error>> HostCall<T, E> {
-    /// Blocks until the call has ended. On the node's own thread, as in its hook, that would be forever.
+    /// Blocks until the call has ended. Don't call it on the node's own thread, as in the function passed to
+    /// [`cluster`](super::HostOptions::cluster): it would never return.
     ///
     /// # Errors
     /// See [`HostClient::call`].

@@ -53,10 +53,10 @@ pub(super) struct Permit {
 }
 
 impl Inbox {
-    /// Queues a line that the [hook](super::HostOptions::cluster) of another host has got. It never blocks. A line that is
-    /// no message, or is for another node, is logged and ignored.
+    /// Queues a message that another host has passed to its [sending function](super::HostOptions::cluster). It never blocks. A line that
+    /// is not a message, or is for another node, is logged and ignored.
     ///
-    /// The node believes the sender that a line names, so let only your nodes reach this.
+    /// The node trusts the `src` of each line, so accept lines only from your own nodes.
     ///
     /// # Errors
     /// Code 11 if the node has stopped, or more than 4,096 messages or 64 MiB would be queued. Nodes expect that messages

@@ -31,8 +31,8 @@
 //! }
 //! ```
 //!
-//! In async code, write `.await` in place of `.wait()`. To connect several hosts, use [`HostOptions::cluster`], as the
-//! [guide](crate::guide::service) shows. To do all I/O yourself, use an [`Engine`](crate::engine::Engine).
+//! In async code, write `.await` in place of `.wait()`. To connect several hosts, use [`HostOptions::cluster`]. To do all I/O yourself, use
+//! an [`Engine`](crate::engine::Engine).
 
 // Other threads reach the node only through `inbox`. On its `thread`, the `caller` runs the calls of each `client`,
 // and the `wiring` routes all lines.
@@ -80,8 +80,8 @@ impl<N: Node> Host<N> {
     /// wait for it.
     ///
     /// # Errors
-    /// If `#[init]` fails at once, or the directory is in use, damaged, not writable, or that of another node. Code 12
-    /// if the [list of nodes](HostOptions::cluster) is wrong.
+    /// If `#[init]` fails at once, or the directory is in use, damaged, not writable, or belongs to another node. Code 12 if the
+    /// [list of nodes](HostOptions::cluster) is wrong.
     pub fn start(options: HostOptions) -> Result<Self>
     where
         N::Config: NoConfig + Send,
@@ -118,20 +118,21 @@ impl<N: Node> Host<N> {
 
     /// Handles what is queued, runs `#[shutdown]`, and unlocks the directory. Pending handlers get one more second.
     ///
-    /// Before `#[shutdown]`, the node also handles its messages to itself. If these keep causing more, that ends after a second.
+    /// Before `#[shutdown]`, the node also handles its messages to itself. If these keep causing further messages, the node gives up after
+    /// a second.
     ///
     /// # Errors
-    /// That of `#[shutdown]`, or the one with which the node has ended before.
+    /// The error of `#[shutdown]`, or the error with which the node had already ended.
     pub fn stop(self) -> Result<()> {
         self.thread.inbox.stop();
         self.join()
     }
 
-    /// Returns the node's end, to await or to [`wait`](HostCall::wait) for on any thread. It does not borrow the host, which you
-    /// can still stop.
+    /// Returns a future that completes when the node has ended. Await it, or [`wait`](HostCall::wait) for it, on any thread. It does not
+    /// borrow the host, which you can still stop.
     ///
-    /// Its result is that of [`stop`](Self::stop) or [`join`](Self::join), and comes after the directory is unlocked. A server
-    /// should exit then, so that its supervisor restarts it.
+    /// It yields the same result as [`stop`](Self::stop) or [`join`](Self::join), after the directory is unlocked. A server should exit
+    /// then, so that its supervisor restarts it.
     pub fn ended(&self) -> HostCall<()> {
         HostCall(Ok(self.thread.ending.watch()))
     }
@@ -139,7 +140,8 @@ impl<N: Node> Host<N> {
     /// Blocks for as long as the node runs. To be able to stop it meanwhile, use [`ended`](Self::ended).
     ///
     /// # Errors
-    /// What has ended it: a failure of the disk or of an `async` `#[init]`, or a panic of the hook.
+    /// The error that has ended the node: a failure of the disk or of an `async` `#[init]`, or a panic of the
+    /// [function that sends its messages](HostOptions::cluster).
     pub fn join(mut self) -> Result<()> {
         self.thread.join()
     }

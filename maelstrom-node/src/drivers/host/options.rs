@@ -12,7 +12,7 @@ use crate::base::{
 
 pub(super) type Hook = Box<dyn FnMut(&NodeId, &str) + Send>;
 
-/// Who a hosted node is, where it keeps its data, and how it reaches other nodes.
+/// The options of a hosted node: its name, its data directory, and how it reaches other nodes.
 pub struct HostOptions {
     pub(super) id: NodeId,
     pub(super) data: PathBuf,
@@ -39,12 +39,12 @@ impl HostOptions {
         }
     }
 
-    /// Sets all nodes of the cluster, including this one, and the hook that gets each message to another: its receiver, and
-    /// a line of JSON without a newline. Carry that to the receiver's [`Inbox`](super::Inbox).
+    /// Sets all nodes of the cluster, including this one, and the function that sends a message to another node. That function gets the
+    /// receiver and a line of JSON without a newline, and has to deliver the line to the receiver's [`Inbox`](super::Inbox).
     ///
     /// The host does not start unless the list has this node, and each name once.
     ///
-    /// The hook runs on the node's thread, so it should drop a message rather than block. Its panic ends the node.
+    /// The function runs on the node's thread, so it should drop a message rather than block. If it panics, the node ends.
     #[must_use]
     pub fn cluster(
         mut self,
@@ -63,7 +63,8 @@ impl HostOptions {
         self
     }
 
-    /// Sets the least time for which a member of a replicated service waits for a silent leader. Measured delays raise it.
+    /// Sets the least time for which a member of a replicated service waits for a silent leader before it starts an election. The member
+    /// waits longer if it measures slow disks, links or handlers.
     ///
     /// The default is 700 ms, and a shorter time counts as that. A node that is not replicated ignores this setting.
     #[must_use]
@@ -72,8 +73,8 @@ impl HostOptions {
         self
     }
 
-    /// Sets how long a starting member of a replicated service waits for a silent member. A leader waits as long before it converts
-    /// the data to a new `version`.
+    /// Sets how long a starting member of a replicated service waits for a silent member. An upgraded leader waits equally long for a
+    /// silent member with the old program, before it converts the data to a new `version`.
     ///
     /// The default is 15 s. A node that is not replicated ignores this setting.
     #[must_use]

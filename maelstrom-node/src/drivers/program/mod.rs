@@ -53,13 +53,13 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 
 /// Runs the node over standard input and output until the input ends.
 ///
-/// Only messages go to stdout. Log lines go to stderr, and from now on so does any other output, such as that of
-/// `println!` and of child processes. When stdout is closed by its reader, the process exits with status 1. When stderr is,
-/// the node goes on without a log. On Windows nothing is redirected, so a node must not print to stdout.
-/// If stdin is a terminal, it says on stderr what it waits for.
+/// Only messages go to stdout. Log lines go to stderr, and from now on so does any other output, such as that of `println!` and of child
+/// processes. When stdout is closed by its reader, the process exits with status 1. When stderr is closed, the node goes on without a log.
+/// On Windows nothing is redirected, so a node must not print to stdout. If stdin is a terminal, the node says on stderr what input it
+/// expects.
 ///
-/// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::guide::storage) is kept in that
-/// directory, which is created if it does not exist.
+/// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::storage::Storage) is kept in that directory, which is
+/// created if it does not exist.
 ///
 /// With the feature `schemars`, a request for the OpenAPI document may start the program a second time, without `MAELSTROM_DATA`. In that
 /// process, this function builds the document and exits. This happens under `cargo workbench run`, and under a host after a failed start.
@@ -89,9 +89,9 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// handler that computes or waits for more than 100 ms is logged once.
 ///
 /// # Errors
-/// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written, or is
-/// that of another node. Also if the node runs tokio, and this thread does so already.
-/// Return the error from `main`, which prints it and exits with status 1.
+/// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written, or belongs to another node.
+/// Also if the node has the option `tokio`, and this thread is already within a tokio runtime. Return the error from `main`, which prints
+/// it and exits with status 1.
 pub fn run<N: Node>() -> Result<()>
 where
     N::Config: NoConfig,
@@ -120,8 +120,8 @@ where
 /// }
 /// ```
 ///
-/// If the environment variable `MAELSTROM_LOCKSTEP` is set, a simulation in another process drives the program in lock
-/// step, as with `maelstrom-workbench test --simulate`.
+/// If the environment variable `MAELSTROM_LOCKSTEP` is set, a simulation in another process supplies the program's input, time and disk,
+/// one step at a time, as with `maelstrom-workbench test --simulate`.
 ///
 /// # Errors
 /// See [`run`].

@@ -58,7 +58,7 @@ use crate::{
     storage::{Batch, Storage},
 };
 
-/// A node in process.
+/// One node that runs within a test, with a virtual clock and without a network.
 pub struct TestNode<N: Node> {
     driver: TestDriver,
     node: PhantomData<fn(N) -> N>,
@@ -69,7 +69,7 @@ pub struct TestNode<N: Node> {
 pub struct RequestId(u64);
 
 impl<N: Node<Config = ()>> TestNode<N> {
-    /// Returns a node after `init`, in a cluster of these nodes.
+    /// Returns a node that has handled `init`, as a member of a cluster with these names.
     ///
     /// # Panics
     /// If `#[init]` fails.
@@ -267,7 +267,7 @@ impl<N: Node> TestNode<N> {
         self.driver.take_sent()
     }
 
-    /// Returns the node's storage, also before `init`. Writes count as the node's own.
+    /// Returns the node's storage, also before `init`. What a test writes there is treated as if the node had written it.
     ///
     /// ```
     /// # use maelstrom::{Context, Result, testing::TestNode};

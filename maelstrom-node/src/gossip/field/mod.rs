@@ -63,7 +63,8 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// assert!(node.state().seen.contains(&7));
 /// ```
 ///
-/// The options are in the reference of [`node`](maelstrom::node#gossip), and the guarantees in `docs/guide/gossip.md`.
+/// The options are in the reference of [`node`](maelstrom::node#gossip), and the [module](crate::gossip) describes the protocol and its
+/// limits.
 ///
 /// If you write a fingerprint for the model checker, hash the `Gossip` itself and not only its state. Its `Hash` also
 /// covers what the peers have acknowledged.
@@ -86,7 +87,7 @@ struct Whole<'c, T, G> {
 }
 
 impl<T: 'static> Gossip<T> {
-    /// Returns a field for the node's `#[init]` that is changed at each start, after a durable state has been loaded.
+    /// Creates the field in the node's `#[init]`, with an edit that runs at each start, after any stored state has been loaded.
     ///
     /// ```
     /// # use std::collections::BTreeSet;
@@ -114,11 +115,11 @@ impl<T: 'static> Gossip<T> {
         Self { first_edit: Some(first_edit), ..Self::default() }
     }
 
-    /// Returns the right to change the state.
+    /// Returns an editor, through which the state is changed.
     ///
     /// # Panics
-    /// If the field is not declared, or the node's `#[init]` has not returned. A change panics if its delta is no JSON that can be
-    /// read back, such as NaN, and then changes nothing.
+    /// If the field is not declared, or the node's `#[init]` has not returned. A change panics if its delta can't be written as JSON and
+    /// read back, as with NaN, and then changes nothing.
     #[track_caller]
     pub fn edit(&mut self) -> Edit<'_, T>
     where
@@ -140,11 +141,11 @@ impl<T: 'static> Gossip<T> {
         part.borrow_mut().set_peers(part.ctx(), peers);
     }
 
-    /// Waits until `count` replicas, this one included, have all that this one has now. With `durable`, they have stored it.
+    /// Waits until `count` replicas, this one included, have every change that this replica has now. With `durable`, they have stored it.
     ///
-    /// The future borrows nothing. It waits as long as too few replicas answer, so limit it with [`Context::within`]. Only replicas
-    /// that this node reaches directly count. From now on it keeps links to twice as many as it needs, whatever the option `peers` says.
-    /// These links carry changes only while a handler waits, and such changes do not wait for the `interval`.
+    /// The future borrows nothing. It waits as long as too few replicas answer, so limit it with [`Context::within`]. Only replicas that
+    /// this node reaches directly count. From the first call on, the node keeps links to twice as many replicas as it needs, whatever the
+    /// option `peers` says. These links carry changes only while a handler waits, and such changes do not wait for the `interval`.
     ///
     /// # Errors
     /// Error 13 if there are fewer members than `count`, once this replica has caught up. The changes are not undone.
@@ -165,8 +166,8 @@ impl<T: 'static> Gossip<T> {
 
     /// Returns whether this replica has got, since its start, the states of all members that it can reach.
     ///
-    /// Members that are away are not waited for, but at least one has to answer. A node that knows no other waits four times the option
-    /// `timeout` for nodes that have joined it. Once it is true, it stays so.
+    /// Unreachable members are not waited for, but at least one member has to answer. A node that knows no other node waits four times the
+    /// option `timeout`, in case other nodes know it and get in touch. Once it is true, it stays so.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
@@ -190,7 +191,8 @@ impl<T: 'static> Gossip<T> {
     /// Returns the members that this replica knows no working path to. With `Peers::All` and `Peers::Topology`, these are its own
     /// peers to which the link does not work. A link to a peer that answers, but keeps restarting or missing changes, does not work.
     ///
-    /// A silent cluster notices nothing. A node is away about 2.5 times the option `timeout` after the first change that it misses.
+    /// An idle cluster sends nothing, and so detects no failure. A node is reported about 2.5 times the option `timeout` after the first
+    /// change that it misses.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
@@ -201,8 +203,9 @@ impl<T: 'static> Gossip<T> {
 
     /// Tells all replicas that a node has left for good, so that they stop looking for it, also after a restart.
     ///
-    /// Its changes stay. A node that was only cut off becomes a member again with its next change or start, and is stale until then.
-    /// It may have forgotten this node too, so each start and change is followed by a greeting to it, at most once in 1.5 `timeout`s.
+    /// That node's changes stay in the state. If it was only cut off, it becomes a member again with its next change or restart, and gets
+    /// no changes until then. It may have forgotten this node too. So this node still sends it a greeting after each start and each change,
+    /// at most once in 1.5 times the option `timeout`.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.

@@ -4,9 +4,9 @@ use std::{any::type_name, fmt, time::Duration};
 
 use crate::gossip::{Merge, Replica};
 
-/// The right to change a mergeable value: a whole state, a field of a struct, or an entry of a map.
+/// An editor of a mergeable value: a whole state, a field of a struct, or an entry of a map.
 ///
-/// Each ready type adds its own methods, such as `insert` and `add`. All of them make a delta, and [`apply`](Self::apply) it.
+/// Each built-in type adds its own methods, such as `insert` and `add`. All of them make a delta, and [`apply`](Self::apply) it.
 pub struct Edit<'e, T: Merge>(Box<dyn Place<T> + 'e>);
 
 /// Where a value is, and where its deltas go.
@@ -74,12 +74,13 @@ impl<'e, T: Merge> Edit<'e, T> {
         self.0.unix_time()
     }
 
-    /// Lends it to a method that would use it up, such as `entry`.
+    /// Borrows the editor, for a method that would otherwise consume it, such as `entry`.
     pub fn by_ref(&mut self) -> Edit<'_, T> {
         Edit::new(self)
     }
 
-    /// Narrows it to a value within this one. `get` finds that value, and `wrap` makes a delta of the whole from one of that.
+    /// Returns an editor of a value within this value. `get` finds the inner value, and `wrap` turns a delta of the inner value into a
+    /// delta of this value.
     pub fn within<U, G, W>(self, get: G, wrap: W) -> Edit<'e, U>
     where
         U: Merge,

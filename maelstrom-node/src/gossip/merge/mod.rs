@@ -76,7 +76,8 @@ pub trait Merge: Default + 'static {
     /// One small change, such as an element of a set. It is never split between messages.
     type Delta: Clone + Serialize + DeserializeOwned + 'static;
 
-    /// How a map with removal looks into a value of this type. The ready types and the derive set it; leave it out of your own.
+    /// The structure of this type, which a map needs to remove only part of a value. The built-in types and the derive set it. Leave it out
+    /// of your own implementation.
     const NESTING: Nesting<Self> = Nesting::LEAF;
 
     /// Adds a change. Returns whether the state has changed.
@@ -85,7 +86,8 @@ pub trait Merge: Default + 'static {
     /// Returns the whole state, as deltas.
     fn deltas(&self) -> impl Iterator<Item = Self::Delta>;
 
-    /// Adds to a delta what only this state can tell `on_change`, such as the keys that it removes. It is called just before the merge.
+    /// Adds information for `on_change` to a delta, such as the keys that the delta removes from this state. It is called just before the
+    /// merge.
     ///
     /// What it adds is never serialized, and has no effect on a merge. A type that contains mergeable values passes the call on.
     fn annotate(&self, _delta: &mut Self::Delta) {}

@@ -11,8 +11,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// One incarnation of one node, from its start to its crash.
 ///
-/// A node that restarts is a new replica. So it needs no memory to keep its new changes apart from its old ones, which the
-/// other nodes still have. A `durable` node is no exception, because it can't tell its disk from an old copy.
+/// A node that restarts is a new replica. So its new changes can't be confused with its old changes, which the other nodes still have, even
+/// if it has stored nothing. A `durable` node is no exception, because it can't tell its disk from an old copy.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Replica {
     node: NodeId,

@@ -87,7 +87,7 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     V: Merge,
 {
-    /// Narrows it to the value of a key, which starts empty.
+    /// Returns an editor of the value of a key, which starts empty.
     pub fn entry(self, key: K) -> Edit<'e, V> {
         let wanted = key.clone();
         self.within(move |map| map.get(&wanted), move |delta| (key.clone(), delta))
@@ -99,7 +99,7 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     V: Merge,
 {
-    /// Returns the right to change the value of a key, which starts empty.
+    /// Returns an editor of the value of a key, which starts empty.
     #[track_caller]
     pub fn entry(&mut self, key: K) -> Edit<'_, V> {
         self.edit().entry(key)

@@ -15,9 +15,9 @@ use crate::gossip::Merge;
 /// The way from a value to something within it, as the JSON of each field, key and element.
 pub(crate) type Path = Vec<String>;
 
-/// How a map with removal looks into its values: the type of [`Merge::NESTING`].
+/// The structure of a value, as a map with removal needs to know it: the type of [`Merge::NESTING`].
 ///
-/// It finds the fields, keys and elements of the ready types and of derived structs. The deltas of any other type are kept and removed
+/// It finds the fields, keys and elements of the built-in types and of derived structs. The deltas of any other type are kept and removed
 /// whole.
 pub struct Nesting<T: Merge> {
     effect: fn(&T::Delta) -> Effect,

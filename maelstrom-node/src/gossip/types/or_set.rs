@@ -24,8 +24,8 @@ use crate::gossip::{Edit, Gossip, Merge};
 /// A removal undoes the insertions that its replica has seen. So **an insertion wins over a concurrent removal**, also if the element was
 /// there already.
 ///
-/// Removed elements are not kept. What remains of them is ranges of numbers: about one for each replica and each present element.
-/// `==` compares these too.
+/// Removed elements are not kept. The set only remembers which insertions it has seen, as ranges of sequence numbers: about one range for
+/// each replica and each present element. `==` compares these ranges too.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrSet<T> {
     elements: BTreeMap<T, BTreeSet<Dot>>,
@@ -297,7 +297,7 @@ impl<T> OrSetDelta<T> {
         self.inserted.as_ref().map(|(element, _)| element)
     }
 
-    /// Returns the elements that this replica has lost by it, if it was given to `on_change`.
+    /// Returns the elements that this delta has removed at this replica. Only a delta that `on_change` has received knows them.
     pub fn removed(&self) -> impl Iterator<Item = &T> {
         self.removed_elements.iter()
     }

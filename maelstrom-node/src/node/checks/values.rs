@@ -6,10 +6,11 @@ thread_local! {
     static LAST: Cell<Option<String>> = const { Cell::new(None) };
 }
 
-/// Returns `holds`. If that is false, and the `#[invariant]` or the property that calls this fails, its failure shows the `values`.
+/// Returns `holds`. Call it within an `#[invariant]` or a test's property. If `holds` is false and that check fails, the failure's message
+/// shows the `values`.
 ///
-/// It changes no verdict. Of several false conditions in one evaluation, the last one is shown. The values are formatted only for a
-/// false condition. For a sentence, pass `format_args!(…)`.
+/// It does not affect whether a test passes. If a check calls it several times, the values of the last false condition are shown. The
+/// values are formatted only for a false condition. For a sentence, pass `format_args!(…)`.
 #[must_use = "the invariant or the property has to return it"]
 pub fn with_values(holds: bool, values: impl fmt::Debug) -> bool {
     if !holds {

@@ -37,8 +37,6 @@ use crate::{
 /// To send it without waiting, use [`send_detached`](crate::send_detached). A call that is dropped before it was sent is logged, once
 /// for each message type.
 ///
-/// The [guide](crate::guide::async_handlers) has more about requests, time-outs and retries.
-///
 /// ```
 /// use std::time::Duration;
 /// use maelstrom::{Context, NodeId, Result, testing::{TestNode, json}};
@@ -117,8 +115,9 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
     ///
     /// A key has 1 to 255 bytes, and all callers of a node share its keys. The same key with another request is error 12.
     ///
-    /// A call knows only its own attempts. It is up to you to repeat it while the receiver keeps the key: **for two minutes, or for its
-    /// [`idempotency_ttl`](Self::at_most_once).** Errors 1, 10, 11 and 12 say nothing about an earlier call.
+    /// To repeat a request in a new call, do so while the receiver still keeps the key: **for two minutes, or for its
+    /// [`idempotency_ttl`](Self::at_most_once).** A new call knows nothing of the earlier ones. So if it fails with `node-not-found (1)`,
+    /// `not-supported (10)`, `temporarily-unavailable (11)` or `malformed-request (12)`, an earlier call may still have taken effect.
     pub fn idempotency_key(self, key: impl fmt::Display) -> Self {
         self.with(|request| request.key = Some(Key::Given(key.to_string().into())))
     }
@@ -128,9 +127,10 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         self.with(|request| request.backoff = backoff)
     }
 
-    /// Declares that the request changes nothing, so that the error of a retry is returned as it is.
+    /// Declares that the request changes nothing. A definite error of a retry then stays definite, even if an earlier attempt got no reply.
     ///
-    /// In an [`atomic`](macro@crate::node#atomic-nodes) node it is then no effect, so a later `Err` still undoes the handler.
+    /// In an [`atomic`](macro@crate::node#atomic-nodes) node, such a call does not count as sending a message, so a later `Err` still
+    /// undoes the handler.
     pub fn read_only(self) -> Self {
         self.with(|request| request.is_read_only = true)
     }

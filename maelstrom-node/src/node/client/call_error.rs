@@ -17,8 +17,8 @@ const DETAIL: &str = "detail";
 
 /// The error of a call to a handler with `#[rpc(typed_error)]`. `?` converts it into an [`Error`].
 ///
-/// Such a handler may also return it in place of `E`. Then `?` works on calls and on storage, and callers get the same type.
-/// For `?` on your own error, see [`HandlerError`].
+/// Such a handler may also use `CallError<E>` as its own error type, in place of `E`. Then `?` works on calls and on storage, and callers
+/// get the same type. For `?` on your own error, see [`HandlerError`].
 ///
 /// To pass on the error of a call that has a different typed error, write `.map_err(Error::from)?`.
 ///
@@ -53,7 +53,7 @@ const DETAIL: &str = "detail";
 pub enum CallError<E> {
     /// The error that the handler returned.
     Handler(E),
-    /// Any other: a time-out, a panic, or an error reply that has no `E`.
+    /// Any other error: a time-out, a panic, or an error reply that has no `E`.
     Other(Error),
 }
 
@@ -100,7 +100,8 @@ impl<E: DeserializeOwned> From<Error> for CallError<E> {
 
 /// Lets `?` convert what it converts into an [`Error`].
 macro_rules! from_other {
-    ($($source:ty),+) => {$(
+    ($($(#[$doc:meta])* $source:ty),+) => {$(
+        $(#[$doc])*
         impl<E> From<$source> for CallError<E> {
             fn from(source: $source) -> Self {
                 Self::Other(source.into())
@@ -116,7 +117,10 @@ from_other!(
     Box<dyn std::error::Error + Send + Sync>
 );
 #[cfg(feature = "anyhow")]
-from_other!(anyhow::Error);
+from_other!(
+    /// With the feature `anyhow`.
+    anyhow::Error
+);
 
 impl<E: Serialize + Into<Error>> From<CallError<E>> for Error {
     fn from(error: CallError<E>) -> Self {

@@ -132,7 +132,8 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
 
     /// Declares that the request changes nothing, so that a definite error stays definite.
     ///
-    /// In an [`atomic`](macro@crate::node#atomic-nodes) node it is then no effect, so a later `Err` still undoes the handler.
+    /// In an [`atomic`](macro@crate::node#atomic-nodes) node, such a call does not count as sending a message, so a later `Err` still
+    /// undoes the handler.
     pub fn read_only(mut self) -> Self {
         self.request.is_read_only = true;
         self
@@ -170,8 +171,8 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
     /// Like [`quorum`](Self::quorum), but counts only values that meet a condition, such as granted votes.
     ///
     /// # Errors
-    /// See [`quorum`](Self::quorum). A value that does not count is like error 14 from a node that has served
-    /// the request.
+    /// See [`quorum`](Self::quorum). A value that does not meet the condition counts as a failed call with `abort (14)`, whose node has
+    /// served the request.
     pub async fn quorum_where(
         mut self,
         size: usize,
@@ -241,7 +242,7 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
 }
 
 impl<T, S: Shape<T> + Unpin, E: From<Error>> Replies<T, S, E> {
-    /// Waits for the next reply or time-out. Returns `None` after that of the last node.
+    /// Waits for the next reply or time-out. Returns `None` once the results of all nodes have been returned.
     pub async fn next(&mut self) -> Option<(NodeId, Result<T, E>)> {
         StreamExt::next(self).await
     }

@@ -125,7 +125,7 @@ impl KeyValue {
     /// Reads a key, or takes `default`, changes the value with `change`, and writes it with a `cas`. Starts again if
     /// another client has changed the key in the meantime. Returns the new value.
     ///
-    /// The `cas` compares with the JSON as it was read, however a `V` would be written.
+    /// The `cas` compares with the exact JSON that was read, so it works even if a `V` would be serialized differently.
     ///
     /// ```
     /// # use maelstrom::{Context, Node, Result};

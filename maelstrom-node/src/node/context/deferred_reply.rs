@@ -9,7 +9,7 @@ use crate::base::error::Error;
 #[must_use = "return it from the handler, so that the reply has a receiver"]
 pub struct Later<T>(Rc<Slot<T>>);
 
-/// Completes a [`Later`]. If it is dropped without that, the sender of the request receives error 13.
+/// Completes a [`Later`]. If it is dropped before it has sent a value or an error, the sender of the request receives `crash (13)`.
 ///
 /// A `Reply` cannot move to another thread. Keep it in the node, and let the thread [inject](crate::Injector) an event.
 #[must_use = "if it is dropped, the reply is error 13"]

@@ -20,8 +20,8 @@ use crate::{
 
 /// What an `async` handler takes in place of `self`: `node: &Handle<Self>`, or `&Handle` for short.
 ///
-/// Its only way to the node is [`with`](Self::with), whose closure cannot wait. So nothing is borrowed while the handler
-/// waits, and the node's other handlers can take `&mut self`.
+/// The handler reaches the node's state only through [`with`](Self::with), whose closure cannot `.await`. So nothing is borrowed while the
+/// handler waits, and the node's other handlers can take `&mut self`.
 ///
 /// ```
 /// use maelstrom::{Context, Handle, NodeId, Result};
@@ -43,8 +43,8 @@ use crate::{
 /// }
 /// ```
 ///
-/// Pass the handle on to `async` helpers, as in `Self::helper(node, ctx).await`. A `Drop` implementation that cleans up
-/// after a cancelled handler can use it too. See also the [guide](crate::guide::async_handlers).
+/// Pass the handle on to `async` helpers, as in `Self::helper(node, ctx).await`. A `Drop` implementation that cleans up after a cancelled
+/// handler can use it too.
 ///
 #[doc = include_str!("../../../docs/handle.md")]
 pub struct Handle<N: Node>(pub(super) Rc<Shared>, PhantomData<fn(N) -> N>);

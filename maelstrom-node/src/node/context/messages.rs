@@ -30,7 +30,7 @@ impl<N: Node> Context<N> {
     /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of), or for any node
     /// with a [protocol](macro@crate::protocol): `ctx.peer_as::<dyn Kv>(id)`.
     ///
-    /// It adds no prefix to the types of messages, so `dyn Kv` does not reach a part that has one.
+    /// It adds no prefix to the types of messages, so `dyn Kv` does not reach a part that is declared with a prefix.
     ///
     /// ```
     /// # use maelstrom::{Context, Node, Result};
@@ -74,18 +74,19 @@ impl<N: Node> Context<N> {
     /// Sends a one-way message with any payload that serializes as an object with a `type`, such as a variant of the
     /// node's payload enum.
     ///
-    /// Put a client's JSON into a field. As the whole payload, it chooses the receiver's handler, even one that is only for peers.
+    /// To forward a client's JSON, put it into a field of your own message. If that JSON is the whole payload, the client chooses which
+    /// handler runs at the receiver, even a handler that is only for peers.
     ///
-    /// An [`atomic`](macro@crate::node#atomic-nodes) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the types
-    /// `init`, `$reliable`, `$reliable_ack` and `$replicated.…`. Nothing is sent then, an atomic handler is undone, and a test fails. If
-    /// the node has a `#[fallback]`, a payload with a number in `in_reply_to` is sent, as a handwritten reply to `to`.
+    /// An [`atomic`](macro@crate::node#atomic-nodes) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the
+    /// types `init`, `$reliable`, `$reliable_ack` and `$replicated.…`. Nothing is sent then, an atomic handler is undone, and a test fails.
+    /// The exception is a node with a `#[fallback]`, which may send a payload with a number in `in_reply_to`, as a handwritten reply.
     pub fn send<T: Serialize + ?Sized>(&self, to: impl Into<NodeId>, payload: &T) {
         self.runtime().send(&[to.into()], "", payload);
     }
 
-    /// Stops resending to a node that has left for good, and returns the number of `#[message(reliable)]`s that it has not
-    /// acknowledged. It may have handled the first of them, or still do so. Those of all parts are dropped; later ones are
-    /// sent as usual, and their receiver logs that some are missing.
+    /// Stops resending to a node that has left for good, and returns the number of `#[message(reliable)]`s that it has not acknowledged.
+    /// That node may already have handled the oldest of these messages, or may still handle them. The queued messages of all parts are
+    /// dropped too. Messages that you send afterwards are delivered as usual, and their receiver logs that earlier ones are missing.
     pub fn cancel_reliable(&self, to: impl Into<NodeId>) -> usize {
         self.runtime().mix("link");
         self.runtime().cancel_reliable(&to.into())

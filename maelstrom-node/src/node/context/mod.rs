@@ -96,17 +96,17 @@ impl<N: Node> Context<N> {
         self.node_ids().iter().filter(move |id| id.role() == role)
     }
 
-    /// Whether this node was a member from the beginning. One that joins a running cluster has `"joins": true` in each
+    /// Returns whether this node was a member when its cluster was created. A node that joins a running cluster has `"joins": true` in each
     /// `init`, and the other [nodes](Self::node_ids) have not heard of it.
     pub fn is_founder(&self) -> bool {
         self.runtime().identity().is_founder
     }
 
-    /// Whether all nodes can be taken to exist. A message that can wait, such as a greeting, should wait for this.
+    /// Returns whether the other nodes have probably started. Delay a message that is not urgent, such as a greeting, until this is true.
     ///
-    /// Maelstrom ends its test if a node writes to one that it has not started yet. So the runtime holds all messages back for about half a
-    /// second, and this is false meanwhile. That is too short on a busy machine, so in a program without `MAELSTROM_DATA` it stays false for
-    /// 3 s more. The first message after `init` ends both waits.
+    /// Maelstrom ends its test if a node sends a message to a node that has not started yet. So the runtime holds all messages back for
+    /// about half a second after `init`, and this method returns false meanwhile. On a busy machine that is too short, so in a program
+    /// without `MAELSTROM_DATA` it returns false for 3 s more. The first message that the node receives after `init` ends both waits.
     pub fn is_cluster_up(&self) -> bool {
         self.runtime().is_cluster_up()
     }
@@ -205,7 +205,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     ///
-    /// See the [guide](crate::guide::storage).
+    /// [`Storage`] lists the guarantees.
     pub fn storage(&self) -> Storage<'_> {
         self.runtime().storage().part(&self.any.shared.location.storage)
     }
@@ -216,22 +216,22 @@ impl<N: Node> Context<N> {
         self.runtime().log(text);
     }
 
-    /// Sets a timer that brings an event to this node after `delay`.
+    /// Sets a timer, which delivers an event to this node after `delay`.
     ///
-    /// Without a delay, the event is handled like a [`callback`](Self::callback). But after 16 such events that have set
-    /// each other, the node stores and sends what it has, and takes input.
+    /// Without a delay, the event is handled like a [`callback`](Self::callback). But after a chain of 16 such timers, each set by the
+    /// previous one's event, the node first stores its writes, sends its messages and reads its input.
     pub fn after(&self, delay: Duration, event: N::Event) -> Timer {
         self.any.shared.set_timer(Due::After(delay), Box::new(event))
     }
 
-    /// Returns a function that makes an event from a value, and brings it to this node immediately after the current
-    /// handler. So a [part](crate::Part) can call its owner: the owner passes it the function as its configuration.
+    /// Returns a function that makes an event from a value, and delivers that event to this node immediately after the current handler. So
+    /// a [part](crate::Part) can call its owner: the owner passes it the function as its configuration.
     ///
     /// No other message comes in between, and what the event writes is stored together with the handler's writes and reply.
     ///
-    /// That holds for a chain of up to 100,000 callbacks that call each other. The node logs a longer chain as an endless loop.
-    /// From then until it restarts, it stores, sends and takes input after every 16 callbacks of any chain.
-    /// An [`atomic`](macro@crate::node#atomic-nodes) node undoes the handler instead.
+    /// That holds for a chain of up to 100,000 callbacks that call each other. The node logs a longer chain as an endless loop. From then
+    /// until it restarts, it pauses any chain after every 16 callbacks, to store its writes, send its messages and read its input. An
+    /// [`atomic`](macro@crate::node#atomic-nodes) node undoes the handler instead.
     ///
     /// ```
     /// use maelstrom::{Context, Part, testing::{TestNode, json}};

@@ -27,7 +27,7 @@ impl<N: Node> Context<N> {
     /// Limits the time of a future.
     ///
     /// # Errors
-    /// That of the future, or error 0 if it has not completed by then. It is dropped in that case.
+    /// The future's own error, or `timeout (0)` if the future has not completed in time. The future is then dropped.
     ///
     /// ```
     /// # use std::time::Duration;
@@ -52,7 +52,7 @@ impl<N: Node> Context<N> {
 
     /// Returns a context that outlives the handler. It has no request to reply to.
     ///
-    /// It is for a value in the node that needs a context of its own, such as the storage that a library owns.
+    /// Use it for a long-lived value that needs a context, such as an adapter through which a library writes to the node's storage.
     #[must_use]
     pub fn detached(&self) -> Self {
         Self::typed(self.any.detached())

@@ -41,19 +41,20 @@ impl<N: Node<State = N>> Handle<N> {
     /// }
     /// ```
     ///
-    /// The oldest waiter is tested first, and runs before the next is tested. So one job wakes one worker. Each change of the node tests
-    /// all conditions, so prefer [`until_entry`](Self::until_entry) for thousands of waiters. A condition should depend only on the
-    /// node, and may miss a state that another task or waiter changes again at once. Write `move` before a condition that uses the
-    /// handler's parameters.
+    /// The condition of the longest-waiting handler is evaluated first, and that handler runs before the next condition is evaluated. So
+    /// one new job wakes only one worker. Each change of the node evaluates all conditions, so prefer [`until_entry`](Self::until_entry)
+    /// for thousands of waiting handlers. A condition should depend only on the node. It may miss a state that another handler changes
+    /// again at once. Write `move` before a condition that uses the handler's parameters.
     ///
-    /// While more than 16 conditions wait, the handlers that store nothing share one test a second. The runtime can't see whether a volatile
-    /// field has changed, so in a node with one, that applies only to the code between a wait that has timed out and its next `.await`.
+    /// While more than 16 handlers wait, a handler that stores nothing does not cause an evaluation at once. The conditions are then
+    /// evaluated within a second. In a node with a volatile field, whose changes the runtime can't see, that delay applies only to the code
+    /// between a wait that has timed out and the handler's next `.await`.
     ///
-    /// A call with an idempotency key that has stored and sent nothing runs again when it is retried after a restart or a failover. Its
-    /// limit then begins anew. The node does not notice a caller that has left, so keep the limit short.
+    /// If a restart or a failover interrupts a handler that has stored and sent nothing, a retry with the same idempotency key runs the
+    /// handler again. Its `limit` then begins anew. The node does not notice a caller that has left, so keep the limit short.
     ///
-    /// Up to 50,000 requests, of 32 MiB in all, can wait. A further one fails at this `.await` with error 11, or with 13 if an earlier
-    /// `.await` has committed something. Requests that don't have to wait are still served.
+    /// Up to 50,000 requests, of 32 MiB in all, can wait. A further request fails at this `.await` with `temporarily-unavailable (11)`, or
+    /// with `crash (13)` if an earlier `.await` has committed something. Requests that don't have to wait are still served.
     pub fn until(&self, limit: Duration, condition: impl Fn(&N) -> bool + 'static) -> Until
     where
         N: Atomic,

@@ -84,8 +84,6 @@ use crate::{
 /// assert_eq!(node.request(json!({"type": "count"})).unwrap(), json!({"type": "count_ok", "count": 2}));
 /// ```
 ///
-/// See the [guide](crate::guide::parts).
-///
 #[doc = include_str!("../../../docs/part.md")]
 // See `Messages::has_unlisted_field`.
 #[repr(align(16))]
@@ -121,10 +119,11 @@ impl<P: Node> Part<P> {
         &self.running().ctx
     }
 
-    /// Returns a context of the part whose [`sender`](Context::sender) is that of the owner's message. With it, a handler that
-    /// [overrides](macro@crate::node#annotations) one of the part passes its message on. The reply remains the owner's.
+    /// Returns a context for calling the part's method, with the [`sender`](Context::sender) of the message that the owner is handling. Use
+    /// it in a handler that [overrides](Self#overriding-a-message) one of the part's messages, to pass that message on. The owner's handler
+    /// still sends the reply.
     ///
-    /// Call it as `Part::ctx_for(&self.field, ctx)`. As a method, it would hide one of the part.
+    /// Call it as `Part::ctx_for(&self.field, ctx)`. It is not a method, because it would hide a method of the part with the same name.
     ///
     /// # Panics
     /// Before the owner's `#[init]` has returned.
@@ -135,7 +134,7 @@ impl<P: Node> Part<P> {
     /// Returns what a task of the part gets: its [`Handle`](crate::Handle), or an `Rc` if its `async` handlers take `&self`, and
     /// its context. They borrow nothing, so the owner can await the part's `async` methods with them.
     ///
-    /// Call it as `Part::detached(&self.field)`. As a method, it would hide one of the part.
+    /// Call it as `Part::detached(&self.field)`. It is not a method, because it would hide a method of the part with the same name.
     ///
     /// # Panics
     /// Before the owner's `#[init]` has returned.

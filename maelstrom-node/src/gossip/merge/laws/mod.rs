@@ -16,8 +16,8 @@ const HISTORIES: u64 = 200;
 
 /// Checks that a type obeys each [`Law`] of [`Merge`]. `edit` makes one random change.
 ///
-/// In each of 200 histories, three replicas with skewed clocks make changes and restart empty. They get some of each other's deltas, in
-/// any order, twice, and compacted. The histories are the same in each call. Draw from few keys and values, so that changes meet.
+/// In each of 200 histories, three replicas with skewed clocks make changes and restart empty. They get some of each other's deltas, in any
+/// order, twice, and compacted. The histories are the same in each call. Draw from few keys and values, so that changes conflict.
 ///
 /// ```
 /// use maelstrom::{
@@ -36,7 +36,7 @@ const HISTORIES: u64 = 200;
 ///
 /// # Errors
 ///
-/// The first broken law, with deltas that break it and of which none can be left out.
+/// The first broken law, with a minimal list of deltas that break it.
 ///
 /// # Panics
 ///

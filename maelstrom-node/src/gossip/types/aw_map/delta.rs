@@ -70,12 +70,13 @@ impl<K, D> AwMapDelta<K, D> {
         self.update.as_ref().filter(|update| !update.is_spent()).map(|update| (&update.key, &update.delta))
     }
 
-    /// Returns the keys that this replica has lost by it, if it was given to `on_change`.
+    /// Returns the keys that this delta has removed at this replica. Only a delta that `on_change` has received knows them.
     pub fn removed(&self) -> impl Iterator<Item = &K> {
         self.removed_keys.iter()
     }
 
-    /// Returns the elements, counters and registers that values have lost by it, at any depth, if it was given to `on_change`.
+    /// Returns the elements, counters and registers that this delta has removed from within values, at any depth. Only a delta that
+    /// `on_change` has received knows them.
     ///
     /// Each is named by its key and by a delta that had written it. For a set, that is the insertion of the element.
     pub fn removed_within(&self) -> impl Iterator<Item = (&K, &D)> {

@@ -29,7 +29,7 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     V: Merge,
 {
-    /// Narrows it to the value of a key. A missing key is created by the first change of its value.
+    /// Returns an editor of the value of a key. A missing key is created by the first change of its value.
     pub fn entry(self, key: K) -> Edit<'e, V> {
         Edit::new(AtKey { map: self, key })
     }
@@ -179,7 +179,7 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     V: Merge,
 {
-    /// Returns the right to change the value of a key. A missing key is created by the first change of its value.
+    /// Returns an editor of the value of a key. A missing key is created by the first change of its value.
     #[track_caller]
     pub fn entry(&mut self, key: K) -> Edit<'_, V> {
         self.edit().entry(key)

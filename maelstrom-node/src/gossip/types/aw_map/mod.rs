@@ -28,16 +28,16 @@ use crate::gossip::Merge;
 /// A map of mergeable values with removal: an add-wins map. It serializes as a map of its keys and values.
 ///
 /// A removal undoes the updates that its replica has seen, and no others. So **an update survives a concurrent removal**. This holds at
-/// every depth, also in an [`OrMap`](super::OrMap) within it. A key is there while one of its updates remains: it goes with the last
-/// element of its set, but stays if its counter returns to zero.
+/// every depth, also in an [`OrMap`](super::OrMap) within it. A key exists while one of its updates remains. So it disappears when the last
+/// element of its set is removed, but stays if its counter returns to zero.
 ///
-/// | Value | What a removal leaves |
+/// | Value | What remains of the updates that the removing replica had not seen |
 /// | --- | --- |
-/// | a counter | the sum of the unseen additions, which is negative if they were |
+/// | a counter | the sum of the unseen additions, which can be negative |
 /// | a set | the elements of the unseen insertions, also of repeated ones |
 /// | a `Register` | the last of the unseen writes |
-/// | `Max`, `Min` | the best unseen record; a value that was beaten already is no update |
-/// | a struct, a map | that of each field or key; **a field without an unseen update is empty** |
+/// | `Max`, `Min` | the greatest or least unseen value; recording a value that does not change the result is not an update |
+/// | a struct, a map | what remains of each field or key; **a field without an unseen update is empty** |
 /// | your own [`Merge`] | the merge of the unseen deltas, each of them whole |
 ///
 /// ```
@@ -60,11 +60,13 @@ use crate::gossip::Merge;
 ///
 /// # Size
 ///
-/// An update replaces those that it supersedes. What remains of removed ones is ranges of numbers: about one for each replica and each
-/// present update. A removed counter also leaves a record for each other replica that had added to it, until that replica next updates
-/// any key. A replica ends with its node's restart, and its records then stay. `==` compares these too.
+/// The map keeps only the updates that no later update has superseded. Of removed updates, it remembers ranges of sequence numbers: about
+/// one range for each replica and each present update. A removed counter also leaves a record for each other replica that had added to it,
+/// until that replica next updates any key. A node that restarts becomes a new replica, so the records of its former replica stay for good.
+/// `==` compares these ranges and records too.
 ///
-/// The history is the map's, so its values are for reading, and their own [`deltas`](Merge::deltas) do not rebuild them.
+/// The map stores the updates itself. The values that it returns are only views for reading, and their own [`deltas`](Merge::deltas) do not
+/// rebuild them.
 ///
 /// # Upgrades
 ///
@@ -74,8 +76,8 @@ use crate::gossip::Merge;
 /// # Your own types
 ///
 /// Each of their deltas is kept until it is removed or a later one includes it, and each update is compared with those that are kept.
-/// [`Edit::replica`](super::super::Edit::replica) is the same after a removal. So a type that names its changes by counting them, or
-/// whose deltas need earlier ones, belongs in an `OrMap` that is in no `AwMap`.
+/// [`Edit::replica`](super::super::Edit::replica) is the same after a removal. So don't use an `AwMap` for a type that numbers its changes
+/// by counting them, or whose deltas depend on earlier deltas. Put such a type into an `OrMap` that is not nested in an `AwMap`.
 #[derive(Clone)]
 pub struct AwMap<K, V: Merge> {
     /// Views of `leaves`.

@@ -27,7 +27,7 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     V: Merge,
 {
-    /// Narrows it to the value of a key. A missing key is created by the first change of its value.
+    /// Returns an editor of the value of a key. A missing key is created by the first change of its value.
     pub fn entry(self, key: K) -> Edit<'e, V> {
         let author = self.replica();
         let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author));
@@ -88,7 +88,7 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     V: Merge,
 {
-    /// Returns the right to change the value of a key. A missing key is created by the first change of its value.
+    /// Returns an editor of the value of a key. A missing key is created by the first change of its value.
     #[track_caller]
     pub fn entry(&mut self, key: K) -> Edit<'_, V> {
         self.edit().entry(key)

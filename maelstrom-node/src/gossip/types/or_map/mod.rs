@@ -32,21 +32,22 @@ use crate::gossip::Merge;
 ///   same entry, and a creation wins over a concurrent removal.**
 /// - If replicas create a key concurrently, it has several entries, and its value is their merge. A replica updates the one that it has
 ///   created, or else the first in the order of their creators.
-/// - But what removes, overwrites or updates something within the value goes to the entries that have it, so that the end of another
-///   entry does not bring it back. A subtraction goes to one entry that has the counter.
+/// - A change to something that already exists within the value, such as the removal of a set's element, goes to the entries that contain
+///   it. Otherwise, removing the changed entry would bring the old content back. A subtraction goes to one entry that has the counter.
 /// - In a nested [`AwMap`](crate::gossip::AwMap), the new value of an overwrite goes to one entry. A concurrent removal of that entry
 ///   leaves neither the old value nor the new one.
 ///
-/// A counter in it is thus the sum of all that was added to the entries that remain. Removed keys and values are not kept. What remains
-/// of them is ranges of numbers: about one for each replica and each present entry. `==` compares these too.
+/// A counter in it is thus the sum of all that was added to the entries that remain. Removed keys and values are not kept. The map only
+/// remembers which creations it has seen, as ranges of sequence numbers: about one range for each replica and each present entry. `==`
+/// compares these ranges too.
 ///
 /// In an [`AwMap`](super::AwMap), the concurrent update survives.
 ///
 /// # Upgrades
 ///
-/// A version that reads only a part of some deltas can't tell whether two keys are equal, so it writes only to entries that it creates.
-/// It can remove a key that it reads in part, but nothing within the value of that key: newer versions would keep the value, and get
-/// the shortened key with an empty one. An `AwMap` has no such limit.
+/// If a newer version adds a field to the key type, an old version reads only part of such keys, and can't tell whether two keys are equal.
+/// So it writes only to entries that it creates itself. It can remove such a key, but nothing within that key's value. If it tries, newer
+/// versions keep the value, and gain the shortened key with an empty value. An `AwMap` has no such limit.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrMap<K, V> {
     keys: BTreeMap<K, Entries<V>>,
@@ -281,8 +282,8 @@ impl<K, D> OrMapDelta<K, D> {
         self.updated.as_ref().map(|(key, _, delta)| (key, delta))
     }
 
-    /// Returns the keys that this replica has lost by it, if it was given to `on_change`. A removal within a value is an update, whose
-    /// delta names what it removes.
+    /// Returns the keys that this delta has removed at this replica. Only a delta that `on_change` has received knows them. A removal
+    /// within a value is an update, whose delta names what it removes.
     pub fn removed(&self) -> impl Iterator<Item = &K> {
         self.removed_keys.iter()
     }

@@ -6,7 +6,7 @@ use std::{
     ops::RangeBounds,
 };
 
-/// The keys `K` of a map, by the terms `T` of their entries. [`by`](super::Indexed::by) returns it.
+/// An index, which finds the keys `K` of a map's entries by their terms `T`. [`by`](super::Indexed::by) returns it.
 #[derive(Debug)]
 pub struct SecondaryIndex<T, K> {
     /// Equal terms can differ, like 1.0 and 1.00. Each is spelt as in the entry with the least key, so that the order of writes does not show.
@@ -16,7 +16,7 @@ pub struct SecondaryIndex<T, K> {
 }
 
 impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
-    /// Returns the keys with a term, in order. Their `len()` takes constant time.
+    /// Returns the keys of the entries that have this term, in order. Their `len()` takes constant time.
     pub fn get<'i, Q: Ord + ?Sized>(
         &'i self,
         term: &Q,
@@ -27,7 +27,7 @@ impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
         self.keys.get(term).map(BTreeSet::iter).unwrap_or_default()
     }
 
-    /// Returns the least key with a term.
+    /// Returns the least key among the entries that have this term.
     pub fn first<Q: Ord + ?Sized>(&self, term: &Q) -> Option<&K>
     where
         T: Borrow<Q>,

@@ -65,9 +65,11 @@ use crate::node::{context::Context, definition::Node};
 /// ```
 ///
 /// A timer fires once: its removal is stored together with what its event writes. In an [`atomic`](macro@crate::node#atomic-nodes) node, an
-/// event that fails is undone with that removal, and comes again after 1, 2, 4, … and then every 64 s. A restart tries it at once.
+/// event that fails is undone, and its timer stays. The event is retried after 1 s, 2 s, 4 s and so on, up to every 64 s. After a restart,
+/// it is retried at once.
 ///
-/// Timers for the same time fire in the order of their keys. After 256 timers, the node stores what it has, and takes input.
+/// Timers for the same time fire in the order of their keys. After every 256 timers, the node stores its writes and reads its input, so
+/// that requests are not starved.
 #[derive(Clone)]
 pub struct DurableTimers<K> {
     deadlines: DurableMap<K, Deadline>,
@@ -114,8 +116,10 @@ enum Shown {
 impl<K: Ord + Clone> DurableTimers<K> {
     /// Sets or replaces the timer of a key. It is never early, whatever the wall clocks say.
     ///
-    /// Only time in which the node runs counts, so an outage extends the delay. While such a timer is pending, the node stores its running
-    /// time at intervals that double from 1 ms to 10 s. So a restart loses at most 10 s, and at most half of a life that is longer than 1 ms.
+    /// Only time in which the node runs counts, so downtime extends the delay. While such a timer is pending, the node regularly stores how
+    /// long it has run, at intervals that double from 1 ms to 10 s. The running time since the last of these writes is lost at a restart.
+    /// So each restart makes the timer later by at most 10 s, and by at most half of the time for which the node has run, if that was over
+    /// 1 ms.
     pub fn after<N: Node>(&mut self, ctx: &Context<N>, key: K, delay: Duration) {
         let (runtime, replaced) = (ctx.runtime(), self.deadlines.get(&key).copied());
 
@@ -126,7 +130,7 @@ impl<K: Ord + Clone> DurableTimers<K> {
     ///
     /// It follows the [wall clock](Context::unix_time) of the machine that runs the node then, and notices a jump of that clock within 10 s.
     ///
-    /// A time in the past is due at once. If an event sets it, the timer goes behind those that were due together with that event.
+    /// A time in the past is due at once. If a timer's event sets such a time, the other timers that are already due fire first.
     pub fn at(&mut self, key: K, unix_time: Duration) {
         self.set(key, Deadline::new(Clock::Wall, unix_time));
     }

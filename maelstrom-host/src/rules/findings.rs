@@ -129,11 +129,11 @@ impl fmt::Display for Problem {
             Self::MismatchedFounders(reason) => f.write_str(reason),
             Self::SeveralClusters(clusters) => {
                 let clusters: Vec<String> = clusters.iter().map(describe_cluster).collect();
-                write!(f, "the hosts have the data of different clusters ({}): stop the hosts of all but one", clusters.join("; "))
+                write!(f, "the hosts have the data of different clusters ({}): decide which cluster to keep, and stop the hosts of the others", clusters.join("; "))
             }
-            Self::Restoring => f.write_str("a restoration is not complete: let `restore` finish, or repeat it"),
+            Self::Restoring => f.write_str("a backup is only partly restored: let `restore` finish, or run it again"),
             Self::NoClusterInSight => f.write_str(
-                "no host that answers has a cluster: bring back the others; if the service is new, then run `init`",
+                "no host that answers belongs to a cluster: bring back the other hosts; if the service is new, run `init` once they all answer",
             ),
             Self::NoLeader => f.write_str(
                 "no leader runs the service: bring back a majority of the members; if their hosts run, check the network between them",
@@ -144,7 +144,7 @@ impl fmt::Display for Problem {
             ),
             Self::LostMajority => f.write_str(
                 "no leader runs the service, since too many members have no data or no vote: start them with their former \
-                 directories; if those are lost, save a surviving member with `backup FILE --member ID`, and `restore` that file",
+                 directories; if those are lost, back up a surviving member with `backup FILE --member ID`, and `restore` that file",
             ),
             Self::LastServer(missing) => missing.fmt(f),
             Self::Unreachable { who, failure } => write!(f, "{who} can't reach {failure}"),
@@ -176,7 +176,9 @@ impl Fault {
     fn describe(&self, node: &NodeId) -> String {
         let text = match self {
             Self::Silent => "does not answer: start its host, or see its log; if it runs, check the network",
-            Self::SameId => "is the id of two hosts: stop the one that does not belong here",
+            Self::SameId => {
+                "is the id of two running hosts: stop the host that does not belong to this service"
+            }
             Self::OtherCluster => {
                 "has the data of another cluster: stop its host, and check its service's name and its directory"
             }
@@ -187,7 +189,7 @@ impl Fault {
                 "runs the program of another service: restart its host with the members' program"
             }
             Self::LeftOut => &format!(
-                "is no member, because {ID_RULE}: start its host with such an id in a new directory, and run `add-member`"
+                "is not a member, because {ID_RULE}: start its host with an id of that form in a new directory, and run `add-member`"
             ),
             Self::LostDirectory { is_replicated: true } => &format!(
                 "has lost its directory: if that was moved, move it back; otherwise run `backup FILE --member {node}`, and only then restart its host"
@@ -197,9 +199,9 @@ impl Fault {
                  node's /proc/PID/fd into a new directory, and only then restart its host there"
             }
             Self::Diverged => {
-                "has applied other writes than another member: start all members; if the others then serve without it, stop its \
-                 host, move its data directory aside, and start it empty; keep that directory, since it may hold acknowledged writes that \
-                 the others lack"
+                "has diverged from another member: start all members; if the others then serve without this one, stop its \
+                 host, move its data directory aside, and start the host again; keep the old directory, since it may hold acknowledged \
+                 writes that the others lack"
             }
             Self::Crashed => "has crashed, and waits for its restart: see its log",
             Self::KeepsCrashing => "keeps crashing: see its log",
@@ -210,15 +212,15 @@ impl Fault {
                 "can't start the service on the present data: restart its host with the program that has written the data; its log has the cause"
             }
             Self::Unchecked => "is still checking that it can read the data: wait",
-            Self::Recovering(None) => "does not trust its disk yet: see its log",
+            Self::Recovering(None) => "is still checking whether its disk has lost writes: see its log",
             Self::Recovering(Some(recovery)) => &format!("{recovery}: {}", step_of_recovery(recovery)),
-            Self::Inactive => "takes no part: see its log",
+            Self::Inactive => "is running, but takes no part in replication: see its log",
             Self::Joining => "has no vote yet: once the service has a leader, wait while it copies the data",
             Self::OutOfContact => "has not heard from the leader lately: wait, or check its network",
             Self::Behind => "has not caught up with the leader: wait, or check its network",
             Self::Idle => "takes no requests: see its log",
             Self::LacksAuthority(name) => {
-                &format!("does not trust the new `{name}` yet: copy its credentials again")
+                &format!("does not trust the new authority `{name}` yet: copy its credentials again")
             }
             Self::OldCertificate => {
                 "still has a certificate from an old authority: after `renew`, copy its credentials again"
@@ -242,13 +244,15 @@ fn describe_cluster((lineage, hosts): &(Lineage, Vec<NodeId>)) -> String {
 fn step_of_recovery(recovery: &Recovery) -> &'static str {
     match recovery.remaining_ms {
         _ if recovery.awaited.is_empty() && recovery.is_disk_old => {
-            "keep the other members running; if they all run and elect no leader, no disk has all writes: save one with `backup FILE \
+            "keep the other members running; if they all run and elect no leader, no disk has all writes: back up one member with `backup FILE \
              --member ID`, and `restore` that file"
         }
         _ if recovery.awaited.is_empty() => "keep the other members running",
         Some(_) => "start those members, or wait",
         None if recovery.is_disk_old => "start those members, or check the network",
-        None => "start those members, or check the network; if they are lost, restart its host",
+        None => {
+            "start those members, or check the network; if they are lost for good, restart the waiting member's host"
+        }
     }
 }
 
@@ -270,7 +274,7 @@ impl fmt::Display for Note {
             ),
             Self::SilentOutsider(node) => write!(
                 f,
-                "{node} is listed, but is no member and does not answer: if it was removed, stop its host, which may accept revoked keys"
+                "{node} is in the list of addresses, but is not a member and does not answer: if it was removed, stop its host, which may accept revoked keys"
             ),
             Self::OldAuthority { is_renewed } => write!(
                 f,
@@ -280,15 +284,15 @@ impl fmt::Display for Note {
             Self::UnknownTrust(node) => {
                 write!(
                     f,
-                    "the host of {node} has an earlier release, which does not say whether it accepts revoked keys: upgrade it"
+                    "the host of {node} runs an earlier release, which does not say whether it accepts revoked keys: upgrade it"
                 )
             }
-            Self::NoMember(node) => write!(f, "{node} runs, but is no member"),
+            Self::NoMember(node) => write!(f, "{node} runs, but is not a member"),
             Self::DiskRunningOut(node, disk) => write!(f, "{node} {disk}"),
             Self::FailingCompaction { node, error } => write!(
                 f,
-                "{node} can't compact its file, which grows until the disk is full ({error}): remove the cause, and a later write \
-                 tries again"
+                "{node} can't compact its file, which grows until the disk is full ({error}): remove the cause; the node tries \
+                 again at a later write"
             ),
             Self::FailingTimers(node, timers) => {
                 write!(
@@ -299,15 +303,18 @@ impl fmt::Display for Note {
             Self::CheckedOnlyAtStart(node) => {
                 write!(
                     f,
-                    "{node} has an earlier release, which checks only at its start that it can read the data"
+                    "{node} runs an earlier release, which checks only at its start that it can read the data"
                 )
             }
             Self::CheckedEarlier { node, age_s } => {
-                write!(f, "{node} can read the data as of {age_s} s ago, and has not repeated that check yet")
+                write!(
+                    f,
+                    "{node} last checked {age_s} s ago that its program can read the data, and has not repeated that check yet"
+                )
             }
             Self::Slow { node, timeout_ms } => write!(
                 f,
-                "{node} waits {timeout_ms} ms for a silent leader, because of `--election-timeout` or a slow disk, link or handler"
+                "{node} waits {timeout_ms} ms for a silent leader before it starts an election, which is longer than usual because of `--election-timeout` or a slow disk, link or handler"
             ),
         }
     }

@@ -228,7 +228,7 @@ fn a_member_that_takes_no_part_is_a_problem_with_advice() {
         (Role::Recovering, waiting(None, true), "n3: start those members, or check the network"),
         (Role::Follower, waiting(None, true), "n2 has an old disk"),
         (Role::Diverged, None, "move its data directory aside"),
-        (Role::Other, None, "n2 takes no part"),
+        (Role::Other, None, "n2 is running, but takes no part"),
     ] {
         let (problems, _) = findings(|[_, member]| (member.role, member.recovery) = (role, recovery.clone()));
         assert!(problems.contains(text), "{problems}");
@@ -266,7 +266,7 @@ fn a_member_of_an_earlier_release_is_a_note_until_the_data_is_converted() {
         |version| findings(|[leader, member]| (leader.data_version, member.program) = (Some(version), None));
 
     let (problems, notes) = with_version(0);
-    assert!(problems.is_empty() && notes.starts_with("n2 has an earlier release"), "{problems} {notes}");
+    assert!(problems.is_empty() && notes.starts_with("n2 runs an earlier release"), "{problems} {notes}");
     assert!(with_version(1).0.contains("n2 can't start the service"));
 }
 

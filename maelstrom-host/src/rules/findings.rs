@@ -154,7 +154,7 @@ impl fmt::Display for Problem {
                  stop all hosts, move their data directories aside, start them again, and `restore` the right one",
             ),
             Self::NoData => f.write_str(
-                "the hosts have joined a cluster, but none has its data: start a member that has it; or else stop all hosts, move \
+                "the hosts have joined a cluster, but none has its data: start a further member that has the cluster's data; or else stop all hosts, move \
                  their data directories aside, start them again, and run `init` or `restore`",
             ),
             Self::NoDataInSight => f.write_str(
@@ -196,10 +196,11 @@ impl Fault {
             ),
             Self::LostDirectory { is_replicated: false } => {
                 "has lost its directory: if that was moved, move it back; otherwise copy the deleted `storage.wal` from the \
-                 node's /proc/PID/fd into a new directory, and only then restart its host there"
+                 node process's /proc/PID/fd into a new directory, and only then restart its host with that directory, since a restart \
+                 destroys the last copy"
             }
             Self::Diverged => {
-                "has diverged from another member: start all members; if the others then serve without this one, stop its \
+                "has diverged from another member: start all members; if the others then elect a leader without this one, stop its \
                  host, move its data directory aside, and start the host again; keep the old directory, since it may hold acknowledged \
                  writes that the others lack"
             }
@@ -244,14 +245,14 @@ fn describe_cluster((lineage, hosts): &(Lineage, Vec<NodeId>)) -> String {
 fn step_of_recovery(recovery: &Recovery) -> &'static str {
     match recovery.remaining_ms {
         _ if recovery.awaited.is_empty() && recovery.is_disk_old => {
-            "keep the other members running; if they all run and elect no leader, no disk has all writes: back up one member with `backup FILE \
-             --member ID`, and `restore` that file"
+            "keep the other members running; if they all run and elect no leader, no disk has all writes: back up each member with `backup FILE \
+             --member ID`, and `restore` the file with the highest term and entry"
         }
         _ if recovery.awaited.is_empty() => "keep the other members running",
         Some(_) => "start those members, or wait",
         None if recovery.is_disk_old => "start those members, or check the network",
         None => {
-            "start those members, or check the network; if they are lost for good, restart the waiting member's host"
+            "start those members, or check the network; if they are lost for good, restart the waiting member's host, which gives up the writes that only they have"
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct EngineOptions {
 impl EngineOptions {
     /// Returns default options with this seed for the node's random generator.
     ///
-    /// Give each start of a node another seed. Its peers tell its lives apart by ids that come from it.
+    /// Give each start of a node another seed. The node draws ids from it, by which its peers notice that it has restarted.
     pub fn new(seed: u64) -> Self {
         // 2024-01-01, so that ULIDs are reproducible.
         let unix_epoch = Duration::from_secs(1_704_067_200);
@@ -118,9 +118,9 @@ impl EngineOptions {
         self
     }
 
-    /// Makes equal states recognisable by [`Engine::fingerprint`](super::Engine::fingerprint). Nodes in equal states then
-    /// send equal messages: requests have ids that follow from their content, and replies have none of their own. An equal
-    /// request has the same id again once there was a reply, unless replies can be duplicated.
+    /// Makes equal states recognisable by [`Engine::fingerprint`](super::Engine::fingerprint). Nodes in equal states then send equal
+    /// messages: a request's `msg_id` follows from its content, and a reply has no `msg_id`. Once a request has been answered, an equal
+    /// request gets the same `msg_id` again, unless `are_replies_duplicated` is true.
     #[must_use]
     pub fn fingerprints(mut self, are_replies_duplicated: bool) -> Self {
         let fingerprints = Fingerprints::new(are_replies_duplicated, self.runtime.seed);
@@ -128,8 +128,8 @@ impl EngineOptions {
         self
     }
 
-    /// Sets a function that is called with a handler's name when the handler has returned or is pending. A host can use
-    /// it to find blocking handlers: see [`Stopwatch`](super::Stopwatch).
+    /// Sets a function that is called with a handler's name when the handler has returned or is pending. A host can use it to find blocking
+    /// handlers.
     #[must_use]
     pub fn after_handler(mut self, observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
         *self.runtime.log.after_handler.get_mut() = Some(Box::new(observer));

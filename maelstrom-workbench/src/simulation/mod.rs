@@ -254,8 +254,8 @@ impl<N: Node> Simulation<N> {
     ///
     /// The recovery lasts longer if a restarted node has not answered `init` yet.
     ///
-    /// A workload without final reads, such as `echo`, skips the recovery, unless the test has a property or a
-    /// scenario, or a node is still starting. A test of your own protocol always has a recovery.
+    /// A workload without final reads, such as `echo`, skips the recovery, unless the test has a property or a scenario, or a node is still
+    /// starting. A test without a workload, as from [`model`](Self::model), always has a recovery.
     ///
     /// Without a recovery, a run waits only for the messages in flight, for at most 100 ms plus ten mean latencies. So adding any property,
     /// even a trivial one, can reveal a late failure, because the run then has a recovery. A liveness property also adds a recovery to a
@@ -310,8 +310,8 @@ assert!(report.first_failure().is_some());
         self
     }
 
-    /// Declares that the nodes tolerate these faults, besides the faults that the test injects. A search for rare bugs adds them to some
-    /// runs: see [`find`](Self::find).
+    /// Declares that the nodes tolerate these faults, besides the faults that the test injects. [`find`](Self::find) adds these further
+    /// faults to some of its runs, and [`run`](Self::run) does not.
     #[must_use]
     pub fn survives(mut self, faults: impl IntoIterator<Item = Nemesis>) -> Self {
         self.test.set("survives").search.survives.extend(faults);
@@ -344,10 +344,9 @@ assert!(report.first_failure().is_some());
         self
     }
 
-    /// Replays a schedule instead of drawing operations and faults from the seed: the
-    /// [`schedule`](crate::Run::schedule) of a run, or one that was saved, possibly without some of its steps. The
-    /// schedule also sets the seed, which determines latencies, the nodes and the number of clients. So the schedule of
-    /// a shrunk run replays in the test that it came from.
+    /// Replays a schedule instead of drawing operations and faults from the seed: the [`schedule`](crate::Run::schedule) of a run, or one
+    /// that was saved, possibly without some of its steps. The schedule also sets the nodes, the number of clients, and the seed, which
+    /// determines latencies. So the schedule of a shrunk run replays in the test that it came from.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::nemesis::Nemesis;
@@ -374,8 +373,8 @@ simulation().schedule(schedule).run().assert_valid();
 
     /// Sets the maximum number of delivered messages, after which a run ends as invalid. The default is ten million.
     ///
-    /// A run also ends if a message keeps causing copies of itself while 200,000 messages are in flight. A higher limit raises that
-    /// number in proportion, and a lower one replaces this check.
+    /// A run also ends if a message keeps causing copies of itself while 200,000 messages are in flight. A limit above the default raises
+    /// that number in proportion. With a limit below the default, only that limit applies.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);
@@ -431,8 +430,9 @@ println!(\"{gossip}\");
     /// - A passing test of ten or more runs repeats the beginning of one run: a hundredth of the test's steps, but at
     ///   least 1,000. A difference is only a warning.
     ///
-    /// If a failure does not repeat exactly, the run that the test saves is still a failing run. It may be a rerun that fails in the same
-    /// way, and the folder `first-run/` then has the original run. The original's messages are saved only with [`journal`](Self::journal).
+    /// The run that a failing test saves is normally a rerun, which also records the messages. Even if the nodes are not deterministic, the
+    /// saved run is always one that has failed. If the rerun differs but has the same kind of failure, the saved run's folder has the
+    /// original in `first-run/`. The original's messages are saved only with [`journal`](Self::journal).
     #[must_use]
     pub fn check_determinism(mut self) -> Self {
         self.test.set("check_determinism").check_determinism = true;

@@ -11,9 +11,9 @@ use super::{
 use crate::harness::properties::{Property, When};
 
 impl<N: Node> Simulation<N> {
-    /// Adds an invariant over the states of all nodes that are up, in their order. It has to hold when the nodes
-    /// have started, and after each step and each fault. The run ends at the first one that violates it.
-    /// [`with_values`](crate::with_values) adds the values that did to the failure.
+    /// Adds an invariant over the states of all nodes that are up, in their order. It has to hold when the nodes have started, and after
+    /// each step and each fault. The run ends at the first one that violates it. [`with_values`](crate::with_values) adds values of your
+    /// choice to the failure's message.
     ///
     /// It sees only the nodes of the test's own type. For other roles there is [`always_across`](Self::always_across),
     /// which a test also needs if its own nodes are upgraded to another type. To see more than the states, use

@@ -95,7 +95,8 @@ Simulation::<Register>::model::<Model>()
     /// causes faults by hand. All its requests and one-way messages are operations of the history. Each scenario is a client
     /// with its own address. The main phase ends with the last of them, unless there is a load, and the recovery follows.
     ///
-    /// Beside a [workload](Self::new), its requests are administration, such as `add_node`, and not in the history.
+    /// In a test with a [workload](Self::new), a scenario is for administrative requests, such as `add_node`, which are not part of the
+    /// history.
     ///
     /// An error that `?` passes on, or a panic, makes the run invalid. The failure names the source line, and the time.
     ///

@@ -62,10 +62,9 @@ use crate::gossip::types::nesting::Nesting;
 ///
 /// # Copies of the content
 ///
-/// The ready types serialize as their content, without their history. What is deserialized from that, such as a reply, is a copy for
-/// reading. It is no replica, and need not be `==` to one. Merging it can't count anything twice: a copy of a counter, or of a set or a
-/// map with removal, has no deltas, and that of a register is older than any write by the clock. To store a replica, make its field
-/// `durable`.
+/// The built-in types serialize as their content, without their history. What is deserialized from that, such as a reply, is a copy for
+/// reading. It is no replica, and need not be `==` to one. Merging it can't count anything twice: a copy of a counter, or of a set or a map
+/// with removal, has no deltas, and a copy of a register loses against every real write. To store a replica, make its field `durable`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` can't be merged",
     label = "does not implement `maelstrom::gossip::Merge`",

@@ -79,7 +79,8 @@ impl<N: Node> Context<N> {
     ///
     /// An [`atomic`](macro@crate::node#atomic-nodes) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the
     /// types `init`, `$reliable`, `$reliable_ack` and `$replicated.…`. Nothing is sent then, an atomic handler is undone, and a test fails.
-    /// The exception is a node with a `#[fallback]`, which may send a payload with a number in `in_reply_to`, as a handwritten reply.
+    /// There is one exception: if the node has a `#[fallback]`, any of its handlers may send a payload with a number in `in_reply_to`, as a
+    /// handwritten reply.
     pub fn send<T: Serialize + ?Sized>(&self, to: impl Into<NodeId>, payload: &T) {
         self.runtime().send(&[to.into()], "", payload);
     }

@@ -105,8 +105,9 @@ impl<N: Node> Context<N> {
     /// Returns whether the other nodes have probably started. Delay a message that is not urgent, such as a greeting, until this is true.
     ///
     /// Maelstrom ends its test if a node sends a message to a node that has not started yet. So the runtime holds all messages back for
-    /// about half a second after `init`, and this method returns false meanwhile. On a busy machine that is too short, so in a program
-    /// without `MAELSTROM_DATA` it returns false for 3 s more. The first message that the node receives after `init` ends both waits.
+    /// about half a second after `init`, and this method returns false meanwhile. On a busy machine that is too short. So in a program
+    /// without `MAELSTROM_DATA`, which may be running under Maelstrom, it returns false for 3 s more. The first message that the node
+    /// receives after `init` ends both waits.
     pub fn is_cluster_up(&self) -> bool {
         self.runtime().is_cluster_up()
     }
@@ -140,8 +141,8 @@ impl<N: Node> Context<N> {
         time
     }
 
-    /// Returns the node's random generator (ChaCha8, seeded by the host) for use with the traits of
-    /// [`rand`](crate::rand): `use maelstrom::rand::RngExt;` for `ctx.rng().random_range(150..300)`, or
+    /// Returns the node's random generator (ChaCha8, seeded by the host) for use with the traits of [`rand`](https://docs.rs/rand):
+    /// `use maelstrom::rand::RngExt;` for `ctx.rng().random_range(150..300)`, or
     ///
     /// ```
     /// use maelstrom::{Context, Node, NodeId, rand::seq::IndexedRandom};
@@ -218,8 +219,9 @@ impl<N: Node> Context<N> {
 
     /// Sets a timer, which delivers an event to this node after `delay`.
     ///
-    /// Without a delay, the event is handled like a [`callback`](Self::callback). But after a chain of 16 such timers, each set by the
-    /// previous one's event, the node first stores its writes, sends its messages and reads its input.
+    /// Without a delay, the event is handled right after the current handler, like a [`callback`](Self::callback), though in an `atomic`
+    /// node as a transaction of its own. But after a chain of 16 such timers, each set by the previous one's event, the node first stores
+    /// its writes, sends its messages and reads its input.
     pub fn after(&self, delay: Duration, event: N::Event) -> Timer {
         self.any.shared.set_timer(Due::After(delay), Box::new(event))
     }
@@ -230,8 +232,9 @@ impl<N: Node> Context<N> {
     /// No other message comes in between, and what the event writes is stored together with the handler's writes and reply.
     ///
     /// That holds for a chain of up to 100,000 callbacks that call each other. The node logs a longer chain as an endless loop. From then
-    /// until it restarts, it pauses any chain after every 16 callbacks, to store its writes, send its messages and read its input. An
-    /// [`atomic`](macro@crate::node#atomic-nodes) node undoes the handler instead.
+    /// until it restarts, it pauses any chain after every 16 callbacks, to store its writes, send its messages and read its input. Other
+    /// messages can then come in between. An [`atomic`](macro@crate::node#atomic-nodes) node never pauses a chain, but undoes a handler
+    /// whose chain exceeds 100,000 callbacks.
     ///
     /// ```
     /// use maelstrom::{Context, Part, testing::{TestNode, json}};

@@ -47,8 +47,8 @@ impl<N: Node<State = N>> Handle<N> {
     /// again at once. Write `move` before a condition that uses the handler's parameters.
     ///
     /// While more than 16 handlers wait, a handler that stores nothing does not cause an evaluation at once. The conditions are then
-    /// evaluated within a second. In a node with a volatile field, whose changes the runtime can't see, that delay applies only to the code
-    /// between a wait that has timed out and the handler's next `.await`.
+    /// evaluated within a second. In a node with a volatile field, whose changes the runtime can't see, any handler that can change the
+    /// node causes an evaluation at once. The one exception is a handler whose own wait has just timed out, up to its next `.await`.
     ///
     /// If a restart or a failover interrupts a handler that has stored and sent nothing, a retry with the same idempotency key runs the
     /// handler again. Its `limit` then begins anew. The node does not notice a caller that has left, so keep the limit short.

@@ -47,12 +47,12 @@ use crate::{
     },
 };
 
-/// A node as a part of another one, its owner: a field, which the owner declares as
+/// A node within another node, which is its *owner*. The part is a field, which the owner declares as
 /// `#[maelstrom::node(parts(field: P))]`.
 ///
-/// It has messages, timers, events and storage of its own, and starts when the owner's `#[init]` has returned. The owner
-/// calls its methods with its own context, [`ctx`](Self::ctx). [`borrow`](Part::borrow) and
-/// [`borrow_mut`](Part::borrow_mut) return the part, and [`Part::detached`] returns a handle for its `async` methods.
+/// It has messages, timers, events and storage of its own, and starts when the owner's `#[init]` has returned. When the owner calls a
+/// method of the part, it passes the part's own context, [`ctx`](Self::ctx). [`borrow`](Part::borrow) and [`borrow_mut`](Part::borrow_mut)
+/// return the part, and [`Part::detached`] returns a handle for its `async` methods.
 ///
 /// ```
 /// use maelstrom::{Context, Part, testing::{TestNode, json}};

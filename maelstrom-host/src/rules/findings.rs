@@ -221,7 +221,7 @@ impl Fault {
             Self::Behind => "has not caught up with the leader: wait, or check its network",
             Self::Idle => "takes no requests: see its log",
             Self::LacksAuthority(name) => {
-                &format!("does not trust the new authority `{name}` yet: copy its credentials again")
+                &format!("does not trust the new `{name}` yet: copy its credentials again")
             }
             Self::OldCertificate => {
                 "still has a certificate from an old authority: after `renew`, copy its credentials again"

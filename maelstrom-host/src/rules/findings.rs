@@ -315,7 +315,8 @@ impl fmt::Display for Note {
             }
             Self::Slow { node, timeout_ms } => write!(
                 f,
-                "{node} waits {timeout_ms} ms for a silent leader before it starts an election, which is longer than usual because of `--election-timeout` or a slow disk, link or handler"
+                "{node} waits {timeout_ms} ms for a silent leader before it starts an election, which is longer than usual because \
+                 of `--election-timeout` or a slow disk, link or handler"
             ),
         }
     }

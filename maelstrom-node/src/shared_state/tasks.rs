@@ -35,6 +35,8 @@ pub(crate) struct Tasks {
     /// When the grace period ends, once the input has ended.
     pub(crate) shutdown_deadline: Cell<Option<Duration>>,
     pub(crate) embedded: Option<&'static Embedded>,
+    /// Whether the node is a replicated member, whose tasks are not the user's.
+    pub(crate) are_of_wrapper: Cell<bool>,
 }
 
 impl Runtime {

@@ -20,6 +20,9 @@ use crate::{
     shared_state::{Runtime, observed::fingerprint::KeptValue, tasks::HandlerTask},
 };
 
+/// The name of a replicated member's own tasks, which the user has not spawned. It begins like the member's own messages.
+const WRAPPER_TASK: &str = "$replicated.task";
+
 /// A task of [`Context::spawn`](crate::Context::spawn). Dropping this does not cancel it.
 ///
 /// Awaiting it yields what the task returns, or error 13 if it has panicked or was cancelled: it may have done a part of its
@@ -156,7 +159,8 @@ impl<T> fmt::Debug for Task<T> {
 
 /// Queues a task for the executor.
 pub(crate) fn queue(runtime: &Rc<Runtime>, task: impl Future<Output = ()> + 'static) {
-    let task = HandlerTask::new(runtime, "ctx.spawn", runtime.adopt(Box::pin(task)));
+    let name = if runtime.tasks.are_of_wrapper.get() { WRAPPER_TASK } else { "ctx.spawn" };
+    let task = HandlerTask::new(runtime, name, runtime.adopt(Box::pin(task)));
     runtime.tasks.spawned.borrow_mut().push(task);
 }
 

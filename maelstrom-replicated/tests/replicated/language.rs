@@ -1,8 +1,12 @@
 //! What a node and its tests can do is the same when it is replicated.
 
-use std::time::Duration;
+use std::{cell::RefCell, collections::BTreeSet, rc::Rc, time::Duration};
 
-use maelstrom::{CallError, ErrorCode, describe, testing::TestNode};
+use maelstrom::{
+    CallError, ErrorCode, describe,
+    engine::{BlockingHandler, Engine, EngineOptions},
+    testing::TestNode,
+};
 use maelstrom_replicated::Replicated;
 use maelstrom_workbench::{Bounds, Simulation};
 
@@ -39,6 +43,27 @@ fn handlers_of_all_kinds_work_at_any_member() {
     test.eventually("a leader has the total", move |members| members.iter().any(has_total))
         .run()
         .assert_valid();
+}
+
+#[test]
+fn only_the_users_own_code_is_blamed_for_blocking() {
+    let names = Rc::new(RefCell::new(BTreeSet::new()));
+    let observed = Rc::clone(&names);
+    let options =
+        EngineOptions::new(0).after_handler(move |name| _ = observed.borrow_mut().insert(name.to_string()));
+
+    let mut engine = Engine::<Replicated<Bank>>::new((), options);
+    let init =
+        br#"{"src":"c1","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1","n2","n3"]}}"#;
+    engine.receive(Duration::ZERO, init);
+    engine.advance(SECOND);
+
+    let warning = |handler| BlockingHandler { handler, time: SECOND }.to_string();
+    let warnings: Vec<String> = names.take().into_iter().map(warning).collect();
+    let culprits: Vec<&str> = warnings.iter().map(|warning| warning.split(' ').next().unwrap()).collect();
+
+    assert_eq!(culprits, ["replication", "`init`"]);
+    assert!(!warnings[0].contains("ctx."), "{warnings:?}");
 }
 
 #[test]

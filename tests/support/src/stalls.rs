@@ -9,5 +9,8 @@ pub fn reports_blocking(line: &str) -> bool {
     let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
     let nameless = BlockingHandler { handler: String::new(), time: Duration::ZERO };
 
-    without_digits(line).contains(&without_digits(&nameless.to_string()))
+    let words = without_digits(&nameless.to_string());
+
+    // The advice after the colon differs.
+    without_digits(line).contains(words.split_once(':').map_or(&*words, |(finding, _)| finding))
 }

@@ -54,7 +54,9 @@ impl<S: Serializer> PayloadSerializer<S> {
             let json = to_json(value).map_err(S::Error::custom)?;
 
             for (CowStr(name), value) in fields_of(&json, SPARE_OF_REPLY, empty_is_null) {
-                check_unreserved(&name, &RESERVED)?;
+                if RESERVED.contains(&&*name) {
+                    return Err(reserved_in_reply(&name));
+                }
                 map.serialize_entry(&name, value)?;
             }
             Ok(())
@@ -126,6 +128,15 @@ fn fields_of<'j>(
     });
 
     fields.unwrap_or_else(|| vec![(CowStr(spare.into()), json)])
+}
+
+/// The field is often the tag of an enum, which its author can't rename.
+#[cold]
+fn reserved_in_reply<E: serde::ser::Error>(name: &str) -> E {
+    E::custom(format_args!(
+        "the field `{name}` is reserved by Maelstrom's protocol: put the returned value into a field of the reply, as with \
+         `#[rpc(reply(value))]`"
+    ))
 }
 
 /// Reads a value from no fields: `None`, an empty map or struct, or a unit.

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::base::own_time::Lap;
+use crate::{base::own_time::Lap, shared_state::payload_check::REPLICATION_PREFIX};
 
 /// A reading of the coarse clock, which only Linux has.
 #[cfg(target_os = "linux")]
@@ -166,12 +166,18 @@ fn coarse_clock() -> Option<Tick> {
 
 impl fmt::Display for BlockingHandler {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} blocked its node for {} ms: use `ctx.sleep(…).await` or `ctx.after(…)` to wait, and a thread with \
-             `ctx.injector()` for slow work",
-            self.handler,
-            self.time.as_millis()
-        )
+        let (culprit, advice) = if self.handler.trim_start_matches('`').starts_with(REPLICATION_PREFIX) {
+            (
+                "replication",
+                "no handler was running, and the usual cause is a large write or a restart with much data",
+            )
+        } else {
+            (
+                &*self.handler,
+                "use `ctx.sleep(…).await` or `ctx.after(…)` to wait, and a thread with `ctx.injector()` for slow work",
+            )
+        };
+
+        write!(f, "{culprit} blocked its node for {} ms: {advice}", self.time.as_millis())
     }
 }

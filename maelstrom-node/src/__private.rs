@@ -89,6 +89,14 @@ pub mod restart {
     };
 }
 
+/// For `export` and `import` of `maelstrom-host`.
+pub mod tables {
+    pub use crate::{
+        drivers::program::import_check::{CHECK, DESCRIBE, REPORT_PREFIX, VARIABLE},
+        node::durable::offline::{StoredField, declare_fields, is_of_catalog, stored_fields},
+    };
+}
+
 pub mod first_panic {
     pub use crate::base::first_panic::{NotedPanic, note, take};
 }

@@ -83,6 +83,10 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
         S::__read_parameter(parameter, input)
     }
 
+    fn __unwrapped(config: S::Config) -> UnstartedNode {
+        UnstartedNode::new::<S>(config)
+    }
+
     fn init(ctx: &Context<Self>, config: S::Config) -> MaybeFuture<Self> {
         let Some(node) = wrapper::outer(ctx) else {
             return MaybeFuture::Ready(Err(Error::crash(

@@ -11,7 +11,9 @@
 
 use std::{
     fmt,
-    io::{self, BufRead, Read, Write},
+    fs::File,
+    io::{self, BufRead, BufReader, IsTerminal, Read, Write},
+    path::Path,
     time::SystemTime,
 };
 
@@ -19,21 +21,30 @@ use crc32fast::Hasher;
 use maelstrom::{Error, Result, storage::Record};
 use maelstrom_admin::{Extent, stored::MAX_BATCH_BYTES};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::transport::MAX_LINE_BYTES;
 
-const FORMAT: &str = "maelstrom backup";
 const VERSION: u64 = 1;
 /// No more of a foreign file is parsed, since a `Value` takes many times the memory of its text.
 const MAX_HEADER_BYTES: usize = 64 << 10;
 /// A record has to fit in one entry of the log, between brackets.
 pub(super) const MAX_RECORD_BYTES: usize = MAX_BATCH_BYTES - "[]".len();
 
+/// The files that have these lines.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) enum Format {
+    #[serde(rename = "maelstrom backup")]
+    Backup,
+    /// The records that `export` has put into no other file.
+    #[serde(rename = "maelstrom export")]
+    Export,
+}
+
 /// Earlier releases ignore the fields that they do not know, so an optional one needs no new version.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Header {
-    format: String,
+    format: Format,
     version: u64,
     pub(super) service: String,
     time: String,
@@ -82,7 +93,7 @@ impl Header {
     pub(super) fn new(service: &str, source: Source, generation: u64, origin: Option<u64>) -> Self {
         let time = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
         Self {
-            format: FORMAT.to_owned(),
+            format: Format::Backup,
             version: VERSION,
             service: service.to_owned(),
             time,
@@ -90,6 +101,10 @@ impl Header {
             origin,
             source,
         }
+    }
+
+    pub(super) fn with_format(self, format: Format) -> Self {
+        Self { format, ..self }
     }
 
     /// Returns the origin of a cluster that is restored from this backup.
@@ -168,6 +183,10 @@ impl<W: Write> Writer<W> {
 
 impl<R: BufRead> Reader<R> {
     pub(super) fn open(name: impl fmt::Display, file: R) -> Result<(Header, Self)> {
+        Self::open_as(Format::Backup, name, file)
+    }
+
+    pub(super) fn open_as(format: Format, name: impl fmt::Display, file: R) -> Result<(Header, Self)> {
         let mut reader = Self { name: name.to_string(), file, checksum: Hasher::new(), lines: 0 };
 
         let bytes = reader.next_line(MAX_HEADER_BYTES)?.unwrap_or_default();
@@ -175,8 +194,11 @@ impl<R: BufRead> Reader<R> {
         let line = line.trim_start_matches('\u{feff}');
         let header: Value = line.parse().unwrap_or_default();
 
-        if header["format"] != FORMAT {
-            return Err(reader.refusal("is no backup: it does not begin with the header, in UTF-8"));
+        if header["format"] != json!(format) {
+            return Err(reader.refusal(match format {
+                Format::Backup => "is no backup: it does not begin with the header, in UTF-8",
+                Format::Export => "is not as `export` wrote it: it does not begin with the header, in UTF-8",
+            }));
         }
         if let Some(version) = header["version"].as_u64().filter(|version| *version > VERSION) {
             return Err(reader.refusal(format_args!(
@@ -245,12 +267,25 @@ impl<R: BufRead> Reader<R> {
     }
 }
 
+/// Opens a file, or stdin for `-`. Also returns what errors call it.
+pub(super) fn open_input(path: &Path) -> Result<(String, Box<dyn BufRead>)> {
+    if path.as_os_str() != "-" {
+        let file = File::open(path).map_err(|error| failure("reading", path.display(), error))?;
+        return Ok((path.display().to_string(), Box::new(BufReader::new(file))));
+    }
+
+    if io::stdin().is_terminal() {
+        return Err(Error::malformed_request("`-` reads the backup from stdin, which is a terminal"));
+    }
+    Ok(("stdin".to_owned(), Box::new(io::stdin().lock())))
+}
+
 fn add_line(checksum: &mut Hasher, line: &str) {
     checksum.update(line.as_bytes());
     checksum.update(b"\n");
 }
 
-fn check_size(record: &str) -> Result<()> {
+pub(super) fn check_size(record: &str) -> Result<()> {
     if record.len() > MAX_RECORD_BYTES {
         return Err(Error::malformed_request(format_args!(
             "the record `{}…` is too large to be replicated: the limit is {} MiB",

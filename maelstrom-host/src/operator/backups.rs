@@ -12,6 +12,8 @@ use maelstrom::{Error, ErrorCode, NodeId, Result};
 use maelstrom_admin::{BeginBackup, BeginLocalBackup, BegunBackup, ReadBackup};
 use serde_json::value::RawValue;
 
+#[cfg(feature = "cli")]
+pub(super) use self::destination::directory_of;
 pub(super) use self::{checked::CheckedBackup, destination::Destination, directory::back_up_directory};
 use super::{
     Operator, RETRY_TIMEOUT,

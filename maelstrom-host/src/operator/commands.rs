@@ -99,11 +99,7 @@ async fn back_up<T: OperatorTransport>(
         (None, None) => connect().await?.back_up_service(&destination).await?,
     };
 
-    let line = format!("Wrote {} records to {destination}.", summary.records);
-    match destination {
-        Destination::Stdout => note(line),
-        Destination::File(_) => print(line),
-    }
+    destination.announce(&summary);
     Ok(())
 }
 

@@ -8,6 +8,8 @@ mod progress;
 #[cfg(feature = "cli")]
 mod single;
 mod status;
+#[cfg(feature = "cli")]
+mod tables;
 
 use std::{
     cell::Cell,
@@ -22,7 +24,7 @@ use tokio::time::{sleep, timeout};
 pub use self::commands::{OperatorCommand, operate};
 use self::progress::{Progress, QUIET_TIME};
 #[cfg(feature = "cli")]
-pub(crate) use self::single::operate_single;
+pub(crate) use self::{single::operate_single, tables::TableCommand};
 use crate::{
     rules::{Reports, report::Report},
     transport::{Answer, OperatorTransport, names::service_name},

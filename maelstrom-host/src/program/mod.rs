@@ -36,7 +36,7 @@ use crate::{
         links::Routes,
         operator::Transport,
     },
-    operator::{OperatorCommand, operate},
+    operator::{OperatorCommand, TableCommand, operate},
     transport::names::given_name,
 };
 
@@ -86,6 +86,8 @@ enum Command {
     Folders(FolderCommand),
     #[command(flatten)]
     Operator(OperatorCommand),
+    #[command(flatten)]
+    Tables(TableCommand),
 }
 
 pub fn main() -> ExitCode {
@@ -102,15 +104,14 @@ pub fn main() -> ExitCode {
         Command::Operator(command) => {
             exit_status::of_command(block_on(run_operator(command, operator.as_deref())))
         }
+        Command::Tables(command) => {
+            let service = service_of(operator.as_deref());
+            exit_status::of_command(block_on(command.run(service.as_deref())).map(|()| ExitCode::SUCCESS))
+        }
     }
 }
 
 async fn run_operator(command: OperatorCommand, path: Option<&Path>) -> Result<ExitCode> {
-    // A command that talks to no host needs only the service's name, and works with an expired or missing folder too.
-    let identity = path.map(|path| path.join(IDENTITY));
-    let own = identity.and_then(|file| read_certificate(&file, &read_text(&file).ok()?).ok());
-    let service = own.as_ref().and_then(|own| given_name(&own.holder.service));
-
     let connect = async || {
         let missing = || {
             Error::malformed_request(
@@ -120,5 +121,13 @@ async fn run_operator(command: OperatorCommand, path: Option<&Path>) -> Result<E
         let folder = Folder::open(path.ok_or_else(missing)?, Role::Operator)?;
         Transport::connect(Routes::of(folder)).await
     };
-    operate(command, service, connect).await
+    operate(command, service_of(path).as_deref(), connect).await
+}
+
+/// A command that talks to no host needs only the service's name, and works with an expired or missing folder too.
+fn service_of(operator: Option<&Path>) -> Option<String> {
+    let file = operator?.join(IDENTITY);
+    let own = read_certificate(&file, &read_text(&file).ok()?).ok()?;
+
+    given_name(&own.holder.service).map(str::to_owned)
 }

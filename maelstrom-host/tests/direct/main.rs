@@ -25,6 +25,7 @@ mod setup;
 mod single;
 mod support;
 mod surroundings;
+mod tables;
 mod wire;
 
 use futures_util::future::LocalBoxFuture;
@@ -54,6 +55,7 @@ fn main() -> maelstrom::Result<()> {
         surroundings::trials(),
         setup::trials(),
         single::trials(),
+        tables::trials(),
     ];
     libtest_mimic::run(&arguments, trials.into_iter().flatten().collect()).exit()
 }

@@ -7,6 +7,8 @@ use maelstrom_replicated::Replicated;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::tables::Archive;
+
 pub(crate) const VARIABLE: &str = "TEST_NODE";
 /// More than fits into the buffers of two sockets.
 pub(crate) const LONG_BYTES: usize = 24 << 20;
@@ -70,12 +72,28 @@ impl Rows {
     }
 }
 
+/// The fields of the example `replicated-kv`, whose backups each release has left.
+#[derive(Default)]
+struct Values {
+    values: DurableMap<u64, Value>,
+}
+
+#[maelstrom::node(durable(values))]
+impl Values {
+    #[rpc(reply(value))]
+    fn read(&self, key: u64) -> Option<&Value> {
+        self.values.get(&key)
+    }
+}
+
 pub(crate) fn run(name: &str) -> Result<()> {
     match name {
         "replicated" => maelstrom::run::<Replicated<Counter>>(),
         "slow-loader" => maelstrom::run::<Replicated<SlowLoader>>(),
         "rows" => maelstrom::run::<Rows>(),
         "replicated-rows" => maelstrom::run::<Replicated<Rows>>(),
+        "values" => maelstrom::run::<Values>(),
+        "replicated-archive" => maelstrom::run::<Replicated<Archive>>(),
         "durable" => maelstrom::run::<Counter>(),
         _ => run_by_hand(name == "talker"),
     }

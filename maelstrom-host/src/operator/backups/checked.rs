@@ -4,18 +4,17 @@
 
 use std::{
     fmt,
-    fs::File,
-    io::{self, BufRead, BufReader, BufWriter, IsTerminal, Seek, Write},
+    io::{self, BufRead, BufReader, BufWriter, Seek, Write},
     path::Path,
 };
 
-use maelstrom::{__private::wrapper::version_set_by, Error, Result};
+use maelstrom::{__private::wrapper::version_set_by, Result};
 use maelstrom_admin::BackupChunk;
 use serde_json::value::RawValue;
 use tempfile::SpooledTempFile;
 
 use super::destination::{SPOOL_BYTES, SPOOL_NAME};
-use crate::operator::backup_file::{Header, MAX_RECORD_BYTES, Reader, Summary, failure};
+use crate::operator::backup_file::{Header, MAX_RECORD_BYTES, Reader, Summary, failure, open_input};
 
 /// A chunk ends after this many bytes of records.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -40,15 +39,8 @@ struct Chunker<W> {
 impl CheckedBackup {
     /// Reads a file, or stdin for `-`.
     pub(in crate::operator) fn read(path: &Path) -> Result<Self> {
-        if path.as_os_str() != "-" {
-            let file = File::open(path).map_err(|error| failure("reading", path.display(), error))?;
-            return Self::read_from(path.display(), BufReader::new(file));
-        }
-
-        if io::stdin().is_terminal() {
-            return Err(Error::malformed_request("`-` reads the backup from stdin, which is a terminal"));
-        }
-        Self::read_from("stdin", io::stdin().lock())
+        let (name, file) = open_input(path)?;
+        Self::read_from(name, file)
     }
 
     /// Returns what a cluster knows this backup by. Chunks are known by their numbers, so their size belongs to the name.

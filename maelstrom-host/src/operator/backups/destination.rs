@@ -10,7 +10,10 @@ use std::{
 use maelstrom::{Error, Result};
 use tempfile::{NamedTempFile, SpooledTempFile};
 
-use crate::operator::backup_file::{Header, Writer, failure};
+use crate::{
+    cli::console,
+    operator::backup_file::{Header, Summary, Writer, failure},
+};
 
 /// A temporary copy stays in memory up to this size.
 pub(super) const SPOOL_BYTES: usize = 16 << 20;
@@ -22,7 +25,7 @@ pub(in crate::operator) enum Destination {
 }
 
 /// A backup that vanishes unless it is published.
-pub(super) enum Draft<'d> {
+pub(in crate::operator) enum Draft<'d> {
     Stdout(SpooledTempFile),
     File(NamedTempFile, &'d Path),
 }
@@ -42,6 +45,16 @@ impl Destination {
         Ok(Self::File(path))
     }
 
+    /// Says that the backup has been written, on stderr if stdout has the backup.
+    pub(in crate::operator) fn announce(&self, summary: &Summary) {
+        let line = format!("Wrote {} records to {self}.", summary.records);
+
+        match self {
+            Self::Stdout => console::note(line),
+            Self::File(_) => console::print(line),
+        }
+    }
+
     pub(super) fn is_within(&self, directory: &Path) -> bool {
         let Self::File(path) = self else { return false };
 
@@ -51,7 +64,7 @@ impl Destination {
         }
     }
 
-    pub(super) fn draft(&self) -> Result<Draft<'_>> {
+    pub(in crate::operator) fn draft(&self) -> Result<Draft<'_>> {
         let Self::File(path) = self else { return Ok(Draft::Stdout(SpooledTempFile::new(SPOOL_BYTES))) };
 
         let file =
@@ -70,7 +83,10 @@ impl fmt::Display for Destination {
 }
 
 impl Draft<'_> {
-    pub(super) fn writer(&mut self, header: &Header) -> Result<Writer<BufWriter<&mut dyn Write>>> {
+    pub(in crate::operator) fn writer(
+        &mut self,
+        header: &Header,
+    ) -> Result<Writer<BufWriter<&mut dyn Write>>> {
         let (name, file): (_, &mut dyn Write) = match self {
             Self::Stdout(file) => (SPOOL_NAME.into(), file),
             Self::File(file, path) => (path.to_string_lossy(), file),
@@ -78,7 +94,7 @@ impl Draft<'_> {
         Writer::new(name, BufWriter::new(file), header)
     }
 
-    pub(super) fn publish(self) -> Result<()> {
+    pub(in crate::operator) fn publish(self) -> Result<()> {
         match self {
             Self::Stdout(file) => print(file).map_err(|error| failure("writing", "to stdout", error)),
             Self::File(file, path) => {
@@ -100,7 +116,7 @@ fn persist(file: NamedTempFile, path: &Path) -> io::Result<()> {
     File::open(directory_of(path))?.sync_all()
 }
 
-fn directory_of(path: &Path) -> &Path {
+pub(in crate::operator) fn directory_of(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 

@@ -3,6 +3,7 @@
 pub mod activity_file;
 mod compaction_pace;
 mod event_loop;
+pub(crate) mod import_check;
 mod introduction;
 mod lockstep;
 #[cfg(feature = "schemars")]
@@ -63,6 +64,7 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// With the feature `schemars`, a request for the OpenAPI document may start the program a second time, without `MAELSTROM_DATA`. In that
 /// process, this function builds the document and exits. This happens under `cargo workbench run`, and under a host after a failed start.
+/// `maelstrom-host import` also runs the program. This function then starts the node on the imported data, drops its output, and exits.
 ///
 /// ```no_run
 /// # #[derive(Default)] struct Echo;
@@ -134,6 +136,9 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
 /// # Errors
 /// See [`run`].
 pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interception>) -> Result<()> {
+    if let Some(request) = import_check::request() {
+        import_check::answer(request, N::__unwrapped(config));
+    }
     run_any(UnstartedNode::new::<N>(config), interception)
 }
 

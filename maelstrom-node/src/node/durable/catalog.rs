@@ -14,7 +14,7 @@ use crate::{
 /// The part of the storage that has a catalog under the name of each other part.
 pub(super) const CATALOGS: &str = "$durable";
 /// The same for the names whose data has no owner.
-const OWNERLESS: &str = "$durable/ownerless";
+pub(super) const OWNERLESS: &str = "$durable/ownerless";
 
 /// The keys of a catalog with moved fields.
 const FIELDS: &str = "fields";

@@ -50,8 +50,11 @@ pub(crate) async fn load(
             })
             .map_err(named)?;
 
+        runtime.store.note_load(|report| report.begin_field(part, listed.name, shape == Shape::Map));
         refuse_moved(&mut catalog, listed.name, shape, &records).map_err(named)?;
         load_field(ctx, listed, shape, state, &records, &catalog).await.map_err(named)?;
+        runtime.store.note_load(|report| report.place = None);
+
         catalog.ownerless.remove(listed.name);
         catalog.names.insert(listed.name.to_owned());
 
@@ -111,6 +114,7 @@ async fn load_field(
             "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data in `#[init]`"
         ))),
         Some(value) => listed.with(state, |field| {
+            ctx.runtime().store.note_load(|report| report.place = Some(name.into()));
             records.note_value_read(field.load(&value, records))?;
 
             // A map that was stored as one value becomes entries.
@@ -134,7 +138,11 @@ async fn load_entries(
     records: &FieldRecords<'_>,
 ) -> Result<()> {
     let entries_per_step = ctx.whole().durable.entries_per_step.get();
-    let count = entries_per_step.map_or(SLICE_ENTRIES, usize::from);
+    let store = &ctx.runtime().store;
+
+    // A report has to know at which entry an index panics.
+    let is_one_by_one = listed.update_indexes.is_some() && store.load_report.borrow().is_some();
+    let count = if is_one_by_one { 1 } else { entries_per_step.map_or(SLICE_ENTRIES, usize::from) };
     let mut last: Option<Arc<str>> = None;
 
     loop {
@@ -146,6 +154,7 @@ async fn load_entries(
             }
 
             for (place, value) in &slice {
+                store.note_load(|report| report.place = Some(Arc::clone(place)));
                 map.load_entry(place, value, records)
                     .map_err(|error| records.unreadable_entry(error, place))?;
             }
@@ -153,7 +162,7 @@ async fn load_entries(
         })?;
 
         // The functions of a new version need not cope with values that it has yet to convert.
-        if let Some(update) = listed.update_indexes.filter(|_| !ctx.runtime().store.is_converting.get()) {
+        if let Some(update) = listed.update_indexes.filter(|_| !store.is_converting.get()) {
             update(state);
         }
 

@@ -13,6 +13,7 @@ pub(crate) mod inspection;
 mod load;
 mod map;
 mod map_records;
+pub(crate) mod offline;
 mod registry;
 mod tag;
 mod timers;

@@ -117,7 +117,7 @@ fn stored_version(runtime: &Runtime, part: &str) -> u32 {
     pretended_version(runtime.storage(), part).unwrap_or(version)
 }
 
-fn has_data(store: &Store, part: &str) -> bool {
+pub(super) fn has_data(store: &Store, part: &str) -> bool {
     let stored = store.snapshot();
     if part.is_empty() {
         return !stored.is_empty();
@@ -128,7 +128,7 @@ fn has_data(store: &Store, part: &str) -> bool {
         || stored.parts_within(part).any(|(_, inner)| !inner.is_empty())
 }
 
-fn write_versions(store: &Store, versions: &Versions) -> Result<()> {
+pub(super) fn write_versions(store: &Store, versions: &Versions) -> Result<()> {
     for (part, version) in versions {
         let mut catalog = Catalog::read(store, part)?;
 

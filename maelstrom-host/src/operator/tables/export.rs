@@ -1,0 +1,220 @@
+//! Writes the files of a backup. It keeps one record in memory at a time, and the names of the fields.
+//!
+//! Whatever can't have a file stays in `runtime.records`, such as a map whose name the file system refuses. So nothing is lost.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File, OpenOptions, Permissions},
+    io::{self, BufRead, BufReader, BufWriter, ErrorKind, Seek, Write},
+    os::unix::fs::{OpenOptionsExt, PermissionsExt},
+    path::Path,
+};
+
+use maelstrom::{
+    __private::tables::{StoredField, is_of_catalog, stored_fields},
+    Error, Result,
+    storage::{Batch, Record, Snapshot},
+};
+use serde_json::value::RawValue;
+
+use super::{
+    manifest::{ExportedFile, MANIFEST_PART, Manifest, RUNTIME_FILE, split},
+    names::{Field, Shape},
+};
+use crate::{
+    cli::console::print,
+    operator::{
+        backup_file::{Format, Header, Reader, Writer, failure, open_input},
+        backups::directory_of,
+    },
+};
+
+struct Exporter<'d> {
+    directory: &'d Path,
+    manifest: Manifest,
+    /// The entries of a map follow each other, so one open file is enough.
+    map: Option<OpenMap>,
+    /// The records that are no entries. Only the catalogs, which come later, tell the values of fields among them.
+    others: BufWriter<File>,
+    catalogs: Batch,
+}
+
+struct OpenMap {
+    prefix: String,
+    exported: ExportedFile,
+    file: BufWriter<File>,
+}
+
+/// Nothing appears at `directory` before the whole backup has been read and found sound.
+pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
+    if directory.symlink_metadata().is_ok() {
+        return Err(Error::precondition_failed(format_args!(
+            "{} exists, and an export replaces nothing: name a new directory",
+            directory.display()
+        )));
+    }
+
+    let (name, input) = open_input(backup)?;
+    let (header, reader) = Reader::open(&name, input)?;
+
+    let writing = |error| failure("writing", directory.display(), error);
+    let parent = directory_of(directory);
+    let private = Permissions::from_mode(0o700);
+    let draft = tempfile::Builder::new().permissions(private).tempdir_in(parent).map_err(writing)?;
+
+    let mut exporter = Exporter::new(draft.path()).map_err(writing)?;
+    let summary = reader.read(|text, record| {
+        refuse_foreign(record).map_err(|error| error.context(&name))?;
+        exporter.add(text, record).map_err(writing)
+    })?;
+    let files = exporter.finish(header).map_err(|error| error.context(directory.display()))?;
+
+    // A rename replaces no directory that has got files meanwhile.
+    File::open(draft.path()).and_then(|draft| draft.sync_all()).map_err(writing)?;
+    fs::rename(draft.path(), directory).map_err(writing)?;
+    _ = draft.keep();
+    File::open(parent).and_then(|parent| parent.sync_all()).map_err(writing)?;
+
+    print(format_args!("Wrote {} records to {files} files in {}.", summary.records, directory.display()));
+    Ok(())
+}
+
+/// The files keep no order between their records, on which a removal would depend.
+fn refuse_foreign(record: &Record) -> Result<()> {
+    match split(record) {
+        (MANIFEST_PART, _) | (_, Record::Remove { .. }) => Err(Error::malformed_request(format_args!(
+            "`backup` writes no record such as `{:.80}`: restore this file, and export a new backup",
+            record.to_string()
+        ))),
+        _ => Ok(()),
+    }
+}
+
+impl<'d> Exporter<'d> {
+    fn new(directory: &'d Path) -> io::Result<Self> {
+        let others = BufWriter::new(tempfile::tempfile_in(directory)?);
+        Ok(Self { directory, manifest: Manifest::new(), map: None, others, catalogs: Batch::default() })
+    }
+
+    fn add(&mut self, text: &str, record: &Record) -> io::Result<()> {
+        if let (part, Record::Put { key: place, value }) = split(record)
+            && let Some(map) = self.map_of(part, place)?
+            && let Some(key) = place.strip_prefix(&map.prefix).filter(|key| is_json(key))
+        {
+            map.exported.add_row(key, value.as_str());
+            return writeln!(map.file, r#"{{"key":{key},"value":{value}}}"#);
+        }
+
+        if is_of_catalog(record) {
+            self.catalogs.push(record.clone());
+        }
+        writeln!(self.others, "{text}")
+    }
+
+    /// Returns the file for the entry at this place, if it is one.
+    fn map_of(&mut self, part: &str, place: &str) -> io::Result<Option<&mut OpenMap>> {
+        if self
+            .map
+            .as_ref()
+            .is_some_and(|map| map.exported.field.part == part && place.starts_with(&map.prefix))
+        {
+            return Ok(self.map.as_mut());
+        }
+
+        // The runtime's own parts begin with `$`.
+        let Some(field) = Field::of_entry(part, place).filter(|_| !part.starts_with('$')) else {
+            return Ok(None);
+        };
+        self.close_map()?;
+
+        let (name, prefix) = (field.file_name(Shape::Map), field.prefix());
+        let opened = match self.manifest.remove(&name) {
+            Some(exported) => {
+                Some((exported, OpenOptions::new().append(true).open(self.directory.join(name))?))
+            }
+            None => create(self.directory, &name)?.map(|file| (ExportedFile::new(field, Shape::Map), file)),
+        };
+
+        self.map = opened.map(|(exported, file)| OpenMap { prefix, exported, file: BufWriter::new(file) });
+        Ok(self.map.as_mut())
+    }
+
+    fn close_map(&mut self) -> io::Result<()> {
+        let Some(OpenMap { exported, file, .. }) = self.map.take() else { return Ok(()) };
+
+        self.manifest.insert(exported.field.file_name(Shape::Map), exported);
+        file.into_inner()?.sync_all()
+    }
+
+    /// Writes the files of plain values and of empty maps, and `runtime.records`. Returns the number of all files.
+    fn finish(mut self, header: Header) -> Result<usize> {
+        self.close_map()?;
+        self.others.rewind()?;
+
+        let mut catalogs = Snapshot::default();
+        catalogs.apply(&self.catalogs);
+        let is_former = |StoredField { part, name, is_former }| (Field { part, name }, is_former);
+        let mut without_value: BTreeMap<Field, bool> =
+            stored_fields(&catalogs).into_iter().map(is_former).collect();
+
+        let file = create(self.directory, RUNTIME_FILE)?.expect("no field's file has this extension");
+        let mut runtime =
+            Writer::new(RUNTIME_FILE, BufWriter::new(&file), &header.with_format(Format::Export))?;
+
+        for line in BufReader::new(self.others.get_ref().try_clone()?).lines() {
+            let line = line?;
+
+            if let (part, Record::Put { key, value }) = split(&line.parse()?)
+                && let field = (Field { part: part.to_owned(), name: key.to_string() })
+                && without_value.remove(&field).is_some()
+                && self.write_whole(field, Some(value.as_str()))?
+            {
+                continue;
+            }
+            runtime.add(&line)?;
+        }
+
+        for (field, _) in without_value.into_iter().filter(|(_, is_former)| !is_former) {
+            self.write_whole(field, None)?;
+        }
+        for (name, exported) in &self.manifest {
+            runtime.add(&exported.record(name)?.to_string())?;
+        }
+
+        runtime.finish()?;
+        file.sync_all()?;
+        Ok(self.manifest.len() + 1)
+    }
+
+    /// Writes the file of a plain value, or else that of an empty map, unless its name is taken. Returns whether it has.
+    fn write_whole(&mut self, field: Field, value: Option<&str>) -> io::Result<bool> {
+        let shape = if value.is_some() { Shape::Value } else { Shape::Map };
+        let name = field.file_name(shape);
+        let Some(mut file) = create(self.directory, &name)? else { return Ok(false) };
+
+        let mut exported = ExportedFile::new(field, shape);
+        if let Some(value) = value {
+            exported.add_row("", value);
+            writeln!(file, "{value}")?;
+        }
+
+        file.sync_all()?;
+        self.manifest.insert(name, exported);
+        Ok(true)
+    }
+}
+
+/// Returns `None` if the name is too long, or is taken. Some file systems take `Stock` and `stock` for one name.
+fn create(directory: &Path, name: &str) -> io::Result<Option<File>> {
+    match OpenOptions::new().write(true).create_new(true).mode(0o600).open(directory.join(name)) {
+        Err(error) if matches!(error.kind(), ErrorKind::AlreadyExists | ErrorKind::InvalidFilename) => {
+            Ok(None)
+        }
+        file => file.map(Some),
+    }
+}
+
+/// Whether a row can have this text as its key, and give it back. `ctx.storage().put` can write to any place.
+fn is_json(text: &str) -> bool {
+    !text.contains('\n') && serde_json::from_str::<&RawValue>(text).is_ok_and(|json| json.get() == text)
+}

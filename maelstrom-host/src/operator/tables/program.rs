@@ -1,0 +1,162 @@
+//! Runs the node's program for an import. The runtime's `drivers/program/import_check.rs` specifies the exchange.
+
+use std::{collections::BTreeMap, ffi::OsString, path::PathBuf, process::Stdio, time::Duration};
+
+use maelstrom::{
+    __private::{
+        tables::{CHECK, DESCRIBE, REPORT_PREFIX, VARIABLE},
+        wrapper::Versions,
+    },
+    Error, Result,
+    storage::Snapshot,
+};
+use serde::Deserialize;
+use tokio::{
+    io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
+    join,
+    process::{Child, ChildStdin, ChildStdout, Command},
+    time::timeout,
+};
+
+use super::names::{Field, Shape};
+use crate::operator::backup_file::failure;
+
+/// How long `main` may take to reach `maelstrom::run`. The check itself has no limit, since its time grows with the data.
+const START_TIME: Duration = Duration::from_secs(60);
+
+pub(super) struct Program {
+    pub(super) path: PathBuf,
+    pub(super) arguments: Vec<OsString>,
+}
+
+/// What the annotations of the node and its parts declare.
+#[derive(Deserialize)]
+pub(super) struct Description {
+    pub(super) fields: Vec<Field>,
+    pub(super) versions: Versions,
+}
+
+/// What a start on the data has shown.
+pub(super) struct Check {
+    /// The fields that the start has reached.
+    pub(super) shapes: BTreeMap<Field, Shape>,
+    /// For each part, the program's own place for each key that it spells differently.
+    pub(super) own_places: BTreeMap<String, BTreeMap<String, String>>,
+    pub(super) outcome: std::result::Result<Started, Failure>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Started {
+    pub(super) written_bytes: usize,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Failure {
+    pub(super) text: String,
+    /// The part and the place of the record that is the reason.
+    pub(super) record: Option<(String, String)>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Report {
+    Program(Description),
+    Field { part: String, name: String, is_map: bool },
+    Spellings { part: String, places: Vec<(String, String)> },
+    Started(Started),
+    Failed(Failure),
+}
+
+impl Program {
+    pub(super) async fn describe(&self) -> Result<Description> {
+        // A program that does not know the request sees the end of its input, and exits.
+        let mut child = self.start(DESCRIBE, Stdio::null())?;
+        let mut output = BufReader::new(child.stdout.take().expect("it is piped"));
+
+        let answer = async {
+            while let Some(report) = next_report(&mut output).await {
+                if let Report::Program(description) = report {
+                    return Ok(description);
+                }
+            }
+            Err(child.wait().await)
+        };
+
+        match timeout(START_TIME, answer).await {
+            Ok(Ok(description)) => Ok(description),
+            Ok(Err(Ok(status))) if status.success() => Err(self.refusal(
+                "can't check an import: it is no node, or was built with an earlier release. Build it with this release. \
+                 The backup will still restore on members that run the earlier build",
+            )),
+            Ok(Err(status)) => Err(self.refusal(&format!(
+                "has ended before `maelstrom::run` ({}): give it the arguments and the environment that it has under its host",
+                status?
+            ))),
+            Err(_) => Err(self.refusal(&format!("has not called `maelstrom::run` within {START_TIME:?}"))),
+        }
+    }
+
+    pub(super) async fn check(&self, data: &Snapshot) -> Result<Check> {
+        let mut child = self.start(CHECK, Stdio::piped())?;
+        let input = child.stdin.take().expect("it is piped");
+        let output = child.stdout.take().expect("it is piped");
+
+        let (sent, check) = join!(send(data, input), read_check(BufReader::new(output)));
+        let status = child.wait().await?;
+
+        sent.ok()
+            .and(check)
+            .ok_or_else(|| self.refusal(&format!("has ended during its start on the data ({status})")))
+    }
+
+    fn start(&self, request: &str, input: Stdio) -> Result<Child> {
+        let mut command = Command::new(&self.path);
+
+        // A program of an earlier release would open that storage.
+        command.args(&self.arguments).env(VARIABLE, request).env_remove("MAELSTROM_DATA");
+        command.stdin(input).stdout(Stdio::piped()).kill_on_drop(true);
+        command.spawn().map_err(|error| failure("starting", self.path.display(), error))
+    }
+
+    pub(super) fn refusal(&self, reason: &str) -> Error {
+        Error::precondition_failed(format_args!("{} {reason}", self.path.display()))
+    }
+}
+
+async fn send(data: &Snapshot, mut input: ChildStdin) -> std::io::Result<()> {
+    for batch in data.to_batches() {
+        input.write_all(format!("{batch}\n").as_bytes()).await?;
+    }
+    Ok(())
+}
+
+async fn read_check(mut output: BufReader<ChildStdout>) -> Option<Check> {
+    let mut shapes = BTreeMap::new();
+    let mut own_places = BTreeMap::<_, BTreeMap<_, _>>::new();
+
+    let outcome = loop {
+        match next_report(&mut output).await? {
+            Report::Field { part, name, is_map } => {
+                shapes.insert(Field { part, name }, if is_map { Shape::Map } else { Shape::Value });
+            }
+            Report::Spellings { part, places } => own_places.entry(part).or_default().extend(places),
+            Report::Started(started) => break Ok(started),
+            Report::Failed(failure) => break Err(failure),
+            Report::Program(_) => {}
+        }
+    };
+    Some(Check { shapes, own_places, outcome })
+}
+
+/// Skips what `main` prints, and the reports of later releases.
+async fn next_report(output: &mut BufReader<ChildStdout>) -> Option<Report> {
+    let mut line = Vec::new();
+
+    while output.read_until(b'\n', &mut line).await.ok()? > 0 {
+        if let Some(Ok(report)) = line.strip_prefix(REPORT_PREFIX.as_bytes()).map(serde_json::from_slice) {
+            return Some(report);
+        }
+        line.clear();
+    }
+    None
+}

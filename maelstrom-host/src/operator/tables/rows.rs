@@ -1,0 +1,220 @@
+//! Reads the text of a file, as tools and people save it.
+//!
+//! The rows of a map may be on one line each, spread over lines, or in one array. Keys and values stay text, so no number is rounded.
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use super::names::Shape;
+
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
+pub(super) struct Row<'t> {
+    pub(super) line: usize,
+    /// `None` for a plain value.
+    pub(super) key: Option<&'t RawValue>,
+    pub(super) value: &'t RawValue,
+}
+
+#[derive(Debug, PartialEq)]
+pub(super) struct BadLine {
+    pub(super) line: usize,
+    pub(super) cause: String,
+}
+
+/// A further member would be a column that the import drops.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with `key` and `value`")]
+struct Entry<'t> {
+    #[serde(borrow)]
+    key: &'t RawValue,
+    #[serde(borrow)]
+    value: &'t RawValue,
+}
+
+/// Finds the lines of positions that only move forward.
+struct Lines<'t> {
+    text: &'t str,
+    position: usize,
+    line: usize,
+}
+
+/// Decodes UTF-8, or UTF-16 with a byte-order mark.
+pub(super) fn decode(bytes: Vec<u8>) -> Result<String, BadLine> {
+    let unit: fn([u8; 2]) -> u16 = match bytes[..] {
+        [0xff, 0xfe, ..] => u16::from_le_bytes,
+        [0xfe, 0xff, ..] => u16::from_be_bytes,
+        _ => {
+            return String::from_utf8(bytes).map_err(|error| {
+                wrong_encoding(&String::from_utf8_lossy(
+                    &error.as_bytes()[..error.utf8_error().valid_up_to()],
+                ))
+            });
+        }
+    };
+
+    let (pairs, rest) = bytes.as_chunks();
+    let mut text = String::new();
+    for letter in char::decode_utf16(pairs.iter().copied().map(unit)) {
+        let letter = letter.map_err(|_| wrong_encoding(&text))?;
+        text.push(letter);
+    }
+
+    if rest.is_empty() { Ok(text) } else { Err(wrong_encoding(&text)) }
+}
+
+pub(super) fn parse(text: &str, shape: Shape) -> Result<Vec<Row<'_>>, BadLine> {
+    let text = text.trim_start_matches(BYTE_ORDER_MARK);
+    let mut lines = Lines { text, position: 0, line: 1 };
+
+    match shape {
+        _ if text.trim().is_empty() => Ok(Vec::new()),
+        Shape::Value => parse_value(&mut lines),
+        Shape::Map if text.trim_start().starts_with('[') => {
+            let entries: Vec<Entry<'_>> = serde_json::from_str(text).map_err(|error| bad_line(&error))?;
+            Ok(entries.into_iter().map(|entry| lines.row(entry)).collect())
+        }
+        Shape::Map => parse_entries(&mut lines),
+    }
+}
+
+fn parse_value<'t>(lines: &mut Lines<'t>) -> Result<Vec<Row<'t>>, BadLine> {
+    let mut values = serde_json::Deserializer::from_str(lines.text).into_iter::<&RawValue>();
+    let value = values.next().expect("the text is not blank").map_err(|error| bad_line(&error))?;
+
+    if let Some(second) = values.next().transpose().map_err(|error| bad_line(&error))? {
+        let cause = "a `.json` file has only one value, and the rows of a map belong in a `.jsonl` file";
+        return Err(BadLine { line: lines.of(second.get()), cause: cause.to_owned() });
+    }
+    Ok(vec![Row { line: lines.of(value.get()), key: None, value }])
+}
+
+fn parse_entries<'t>(lines: &mut Lines<'t>) -> Result<Vec<Row<'t>>, BadLine> {
+    let mut rows = Vec::new();
+    let mut rest = lines.text;
+
+    loop {
+        // Files that were joined have a byte-order mark each.
+        rest = rest.trim_start_matches(|letter: char| letter.is_whitespace() || letter == BYTE_ORDER_MARK);
+
+        // The row's first line is named, since a missing bracket shows only in a later row.
+        let line = lines.of(rest);
+        let mut entries = serde_json::Deserializer::from_str(rest).into_iter::<Entry<'_>>();
+        let Some(entry) = entries.next() else { return Ok(rows) };
+        let Entry { key, value } = entry.map_err(|error| BadLine { line, ..bad_line(&error) })?;
+
+        rows.push(Row { line, key: Some(key), value });
+        rest = &rest[entries.byte_offset()..];
+    }
+}
+
+/// Removes the white space between the tokens.
+pub(super) fn compact(json: &RawValue) -> Cow<'_, RawValue> {
+    let (mut is_in_string, mut is_escaped) = (false, false);
+    let mut is_kept = |byte: u8| {
+        is_in_string ^= byte == b'"' && !is_escaped;
+        is_escaped = byte == b'\\' && !is_escaped;
+        is_in_string || !byte.is_ascii_whitespace()
+    };
+
+    let text = json.get();
+    let Some(first_blank) = text.bytes().position(|byte| !is_kept(byte)) else { return Cow::Borrowed(json) };
+
+    let (start, rest) = text.as_bytes().split_at(first_blank);
+    let bytes: Vec<u8> =
+        start.iter().copied().chain(rest.iter().copied().filter(|byte| is_kept(*byte))).collect();
+    Cow::Owned(serde_json::from_slice(&bytes).expect("it is the same JSON"))
+}
+
+/// Removes the position that `serde_json` appends to an error. It counts within one key or value, and would contradict the file's line.
+pub(super) fn without_position(cause: &str) -> &str {
+    let is_position = |text: &str| text.split(" column ").all(|number| number.parse::<u64>().is_ok());
+    cause
+        .rsplit_once(" at line ")
+        .filter(|(_, position)| is_position(position))
+        .map_or(cause, |(cause, _)| cause)
+}
+
+impl<'t> Lines<'t> {
+    /// Returns the line in which a slice of the text begins.
+    fn of(&mut self, slice: &str) -> usize {
+        let position = slice.as_ptr().addr() - self.text.as_ptr().addr();
+
+        self.line += self.text[self.position..position].matches('\n').count();
+        self.position = position;
+        self.line
+    }
+
+    fn row(&mut self, Entry { key, value }: Entry<'t>) -> Row<'t> {
+        Row { line: self.of(key.get()), key: Some(key), value }
+    }
+}
+
+fn bad_line(error: &serde_json::Error) -> BadLine {
+    let kind = if error.is_data() { "" } else { "invalid JSON: " };
+    BadLine { line: error.line(), cause: format!("{kind}{}", without_position(&error.to_string())) }
+}
+
+fn wrong_encoding(before: &str) -> BadLine {
+    let cause = "the text is not in Unicode: save the file as UTF-8".to_owned();
+    BadLine { line: before.matches('\n').count() + 1, cause }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROWS: [&str; 2] = [r#"{"key":"t\" é\\","value":[1,{"a":" "}]}"#, r#"{"key":[2],"value":null}"#];
+
+    /// Returns each row as `export` would write it, after its line.
+    fn read(bytes: impl Into<Vec<u8>>) -> Result<Vec<(usize, String)>, BadLine> {
+        let text = decode(bytes.into())?;
+        let written = |row: Row<'_>| {
+            (row.line, format!(r#"{{"key":{},"value":{}}}"#, compact(row.key.unwrap()), compact(row.value)))
+        };
+
+        Ok(parse(&text, Shape::Map)?.into_iter().map(written).collect())
+    }
+
+    #[test]
+    fn each_layout_and_encoding_gives_the_same_rows() {
+        let [first, second] = ROWS;
+        let spread = "{\n \"value\": [ 1,\r\n\t{ \"a\" : \" \" } ],\n \"key\": \"t\\\" é\\\\\"\n}";
+
+        for (text, lines) in [
+            (format!("{first}\n{second}"), [1, 2]),
+            (format!("\r\n{first}\r\n\r\n{second}\r\n\r\n"), [2, 4]),
+            (format!("{first}\n\u{feff}{second}\n"), [1, 2]),
+            (format!("{spread}\n{second}\n"), [1, 6]),
+            (format!("[\n{first},\n{second}\n]\n"), [2, 3]),
+        ] {
+            let marked = format!("\u{feff}{text}");
+            let utf16 =
+                |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+            let expected: Vec<_> = lines.into_iter().zip(ROWS.map(str::to_owned)).collect();
+
+            for bytes in
+                [utf16(u16::to_le_bytes), utf16(u16::to_be_bytes), marked.clone().into(), text.into()]
+            {
+                assert_eq!(read(bytes).unwrap(), expected);
+            }
+        }
+    }
+
+    #[test]
+    fn a_bad_row_is_named_by_its_first_line() {
+        for (row, cause) in [
+            (&br#"{"key":1,"value":2"#[..], "invalid JSON: expected `,` or `}`"),
+            (br#"{"key":1}"#, "missing field `value`"),
+            (br#"{"key":1,"key":2,"value":3}"#, "duplicate field `key`"),
+            (br#"{"key":1,"value":2,"name":3}"#, "unknown field `name`, expected `key` or `value`"),
+            (b"7", "invalid type: integer `7`, expected an object with `key` and `value`"),
+            (b"{\"key\":\"\xe9\",\"value\":2}", "the text is not in Unicode: save the file as UTF-8"),
+        ] {
+            let bytes = [ROWS[0].as_bytes(), row, ROWS[1].as_bytes()].join(&b'\n');
+            assert_eq!(read(bytes), Err(BadLine { line: 2, cause: cause.to_owned() }));
+        }
+    }
+}

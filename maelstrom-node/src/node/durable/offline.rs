@@ -1,0 +1,68 @@
+//! The catalogs in stored data that no node is running on, as an export reads them and an import completes them.
+
+#![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
+
+use super::{
+    catalog::{CATALOGS, Catalog, OWNERLESS, Shape},
+    version::{Versions, has_data, write_versions},
+};
+use crate::{
+    base::error::Result,
+    storage::{Batch, Record, Snapshot, Storage, Store},
+};
+
+/// A durable field that a catalog lists.
+#[derive(Debug)]
+pub struct StoredField {
+    /// The storage of its part, which is empty for the node itself.
+    pub part: String,
+    /// Its name in the storage.
+    pub name: String,
+    /// Whether the last program has left its data without an owner, or has moved it away.
+    pub is_former: bool,
+}
+
+/// Whether [`stored_fields`] needs this record.
+pub fn is_of_catalog(record: &Record) -> bool {
+    matches!(record, Record::Part { name, .. } if [CATALOGS, OWNERLESS].contains(&&**name))
+}
+
+/// A catalog that can't be read is left out, since it fails the start anyway.
+pub fn stored_fields(data: &Snapshot) -> Vec<StoredField> {
+    let store = Store::new(data.clone(), None);
+    let mut fields = Vec::new();
+
+    for part in Storage::new(&store).part(CATALOGS).keys() {
+        let Ok(mut catalog) = Catalog::read(&store, &part) else { continue };
+
+        for name in &catalog.names | &catalog.ownerless {
+            let is_moved =
+                [Shape::Value, Shape::Map].iter().any(|shape| catalog.moved(*shape).contains(&name));
+            let is_former = is_moved || !catalog.names.contains(&name);
+
+            fields.push(StoredField { part: part.clone(), name, is_former });
+        }
+    }
+    fields
+}
+
+/// Returns the records that prepare `data` for the contents of these fields, which are pairs of a part and a name.
+///
+/// A part without data gets the program's version, or else its new contents would be converted. And each field is listed, or else
+/// an empty map would get its first values.
+pub fn declare_fields(data: &Snapshot, program: &Versions, fields: &[(&str, &str)]) -> Result<Batch> {
+    let store = Store::new(data.clone(), None);
+
+    let mut new = program.clone();
+    new.retain(|part, version| *version > 0 && !has_data(&store, part));
+    write_versions(&store, &new)?;
+
+    for (part, name) in fields {
+        let mut catalog = Catalog::read(&store, part)?;
+
+        if catalog.names.insert((*name).to_owned()) {
+            catalog.write(&store)?;
+        }
+    }
+    Ok(store.take_writes())
+}

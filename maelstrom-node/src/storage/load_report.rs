@@ -1,0 +1,40 @@
+//! What a start finds out about the records of its durable fields. Only the check of an import asks for it.
+
+use std::sync::Arc;
+
+use crate::base::error::Error;
+
+#[derive(Default)]
+pub(crate) struct LoadReport {
+    /// The fields that the start has reached, in its order.
+    pub(crate) fields: Vec<LoadedField>,
+    /// The record of the last field that is being decoded or indexed. If the start fails meanwhile, that record is the reason.
+    pub(crate) place: Option<Arc<str>>,
+    /// Why that record is unreadable, without its location. A panic leaves none.
+    pub(crate) cause: Option<Error>,
+}
+
+pub(crate) struct LoadedField {
+    pub(crate) part: String,
+    pub(crate) name: &'static str,
+    pub(crate) is_map: bool,
+    /// The place of each key that this program spells differently, and its own place. That is empty if it can't write the key.
+    pub(crate) spellings: Vec<(Arc<str>, Arc<str>)>,
+}
+
+impl LoadReport {
+    pub(crate) fn begin_field(&mut self, part: &str, name: &'static str, is_map: bool) {
+        self.fields.push(LoadedField { part: part.to_owned(), name, is_map, spellings: Vec::new() });
+    }
+
+    /// An undo also decodes entries, but those are not of the last field.
+    pub(super) fn note_spelling(&mut self, own_place: &Arc<str>) {
+        if let (Some(field), Some(place)) = (self.fields.last_mut(), &self.place) {
+            field.spellings.push((Arc::clone(place), Arc::clone(own_place)));
+        }
+    }
+
+    pub(super) fn note_failed_read(&mut self, error: &Error) {
+        self.cause = self.place.is_some().then(|| error.clone());
+    }
+}

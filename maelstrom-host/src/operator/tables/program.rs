@@ -73,26 +73,21 @@ impl Program {
         let mut child = self.start(DESCRIBE, Stdio::null())?;
         let mut output = BufReader::new(child.stdout.take().expect("it is piped"));
 
-        let answer = async {
-            while let Some(report) = next_report(&mut output).await {
-                if let Report::Program(description) = report {
-                    return Ok(description);
-                }
-            }
-            Err(child.wait().await)
+        // It has to end before the check begins, since its `main` may hold a port or a lock.
+        let answer = async { (next_report(&mut output).await, child.wait().await) };
+        let Ok((report, status)) = timeout(START_TIME, answer).await else {
+            return Err(self.refusal(&format!("has not called `maelstrom::run` within {START_TIME:?}")));
         };
 
-        match timeout(START_TIME, answer).await {
-            Ok(Ok(description)) => Ok(description),
-            Ok(Err(Ok(status))) if status.success() => Err(self.refusal(
+        match (report, status?) {
+            (Some(Report::Program(description)), _) => Ok(description),
+            (_, status) if status.success() => Err(self.refusal(
                 "can't check an import: it is no node, or was built with an earlier release. Build it with this release. \
                  The backup will still restore on members that run the earlier build",
             )),
-            Ok(Err(status)) => Err(self.refusal(&format!(
-                "has ended before `maelstrom::run` ({}): give it the arguments and the environment that it has under its host",
-                status?
+            (_, status) => Err(self.refusal(&format!(
+                "has ended before `maelstrom::run` ({status}): give it the arguments and the environment that it has under its host"
             ))),
-            Err(_) => Err(self.refusal(&format!("has not called `maelstrom::run` within {START_TIME:?}"))),
         }
     }
 

@@ -128,6 +128,57 @@ mod service {
     page!("docs/guide/service.md");
 }
 
+mod machines {
+    page!("docs/guide/machines.md");
+
+    #[test]
+    fn the_leader_has_the_settings_of_the_test() {
+        let has_token =
+            |member: &&Replicated<Shop>| member.node().is_some_and(|shop| shop.settings.admin_token == "t");
+
+        maelstrom_workbench::Simulation::<Replicated<Shop>>::without_model()
+            .nodes(3)
+            .config(|_| Settings { admin_token: "t".into() })
+            .eventually("a leader has the token", move |members| members.iter().any(has_token))
+            .run()
+            .assert_valid();
+    }
+}
+
+mod data {
+    use maelstrom::testing::TestNode;
+
+    page!("docs/guide/data.md");
+
+    #[test]
+    fn a_portion_can_be_repeated_and_has_a_limit() {
+        let mut node = TestNode::<Catalog>::new("n1", ["n1"]);
+        let mut load = |count| {
+            let rows = (0..count).map(|number: u64| (number.to_string(), number)).collect();
+            node.run(async |catalog| catalog.load(rows).await).is_ok()
+        };
+
+        assert_eq!([1_000, 1_000, 1_001].map(&mut load), [true, true, false]);
+        assert_eq!(node.state().prices.len(), 1_000);
+    }
+
+    #[test]
+    fn the_job_moves_exactly_the_old_orders() -> Result<()> {
+        let mut node = TestNode::<Orders>::new("n1", ["n1"]);
+        node.state_mut().closed.extend((0..1_600).map(|number| (number, String::new())));
+
+        for moved in [0..1_000, 1_000..1_500, 0..0] {
+            let orders = node.run(async |orders| orders.oldest(1_500).await)?;
+            let numbers: Vec<u64> = orders.into_iter().map(|(number, _)| number).collect();
+
+            assert_eq!(numbers, Vec::from_iter(moved));
+            node.run(async |orders| orders.forget(numbers).await)?;
+        }
+        assert!(node.state().closed.keys().copied().eq(1_500..1_600));
+        Ok(())
+    }
+}
+
 mod failures {
     use maelstrom::testing::{TestNode, json};
 
@@ -154,6 +205,47 @@ mod handlers {
     use maelstrom::testing::json;
 
     page!("docs/guide/handlers.md");
+
+    #[test]
+    fn a_module_adds_to_the_client_but_not_to_the_type() -> Result<()> {
+        let mut node = TestNode::<Library>::new("n1", ["n1"]);
+        node.run(async |library| library.lending().lend("Emma".into(), "Ada".into()).await)?;
+        node.request(json!({"type": "lend", "book": "Ulysses", "reader": "Bob"}))?;
+
+        assert_eq!(node.state().loans.len(), 2);
+        Ok(())
+    }
+
+    #[derive(serde::Serialize, serde::Deserialize)]
+    #[serde(tag = "type")]
+    enum Payment {
+        Cash,
+    }
+
+    #[derive(Default)]
+    struct Checkout;
+
+    #[maelstrom::node]
+    impl Checkout {
+        #[rpc]
+        fn flat(&self) -> Payment {
+            Payment::Cash
+        }
+
+        #[rpc(reply(payment))]
+        fn named(&self) -> Payment {
+            Payment::Cash
+        }
+    }
+
+    #[test]
+    fn a_reply_with_a_tag_needs_a_field_and_its_error_says_so() {
+        let mut node = TestNode::<Checkout>::new("n1", ["n1"]).allow_failures();
+        let error = node.request(json!({"type": "flat"})).unwrap_err();
+
+        assert!(error.text().ends_with("as with `#[rpc(reply(value))]`"), "{error}");
+        assert_eq!(node.request(json!({"type": "named"})).unwrap()["payment"], json!({"type": "Cash"}));
+    }
 
     #[test]
     fn items_are_counted() -> Result<()> {
@@ -249,6 +341,21 @@ mod replication {
 
 mod storage {
     page!("docs/guide/storage.md");
+
+    #[test]
+    fn the_pages_have_each_name_of_one_owner() -> Result<()> {
+        let mut node = TestNode::<Drive>::new("n1", ["n1"]);
+        let names: Vec<String> =
+            [String::new()].into_iter().chain((100..250).map(|name| name.to_string())).collect();
+        for owner in 1..=3 {
+            node.state_mut().sizes.extend(names.iter().map(|name| ((owner, name.clone()), 0)));
+        }
+
+        let first = node.run(async |drive| drive.list(2, None).await)?;
+        let second = node.run(async |drive| drive.list(2, first.last().cloned()).await)?;
+        assert_eq!((first.len(), [first, second].concat()), (100, names));
+        Ok(())
+    }
 
     #[derive(Default)]
     struct FormerTill {

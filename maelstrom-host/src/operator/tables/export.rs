@@ -64,7 +64,9 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
 
     let mut exporter = Exporter::new(draft.path()).map_err(writing)?;
     let summary = reader.read(|text, record| {
-        refuse_foreign(record).map_err(|error| error.context(&name))?;
+        if matches!(split(record), (MANIFEST_PART, _) | (_, Record::Remove { .. })) {
+            return Err(foreign(record));
+        }
         exporter.add(text, record).map_err(writing)
     })?;
     let files = exporter.finish(header).map_err(|error| error.context(directory.display()))?;
@@ -79,15 +81,12 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The files keep no order between their records, on which a removal would depend.
-fn refuse_foreign(record: &Record) -> Result<()> {
-    match split(record) {
-        (MANIFEST_PART, _) | (_, Record::Remove { .. }) => Err(Error::malformed_request(format_args!(
-            "`backup` writes no record such as `{:.80}`: restore this file, and export a new backup",
-            record.to_string()
-        ))),
-        _ => Ok(()),
-    }
+/// The files keep no order between their records, on which a removal or a second value would depend.
+fn foreign(record: &Record) -> Error {
+    Error::malformed_request(format_args!(
+        "the backup has the record `{:.80}`, which `backup` would not have written: restore the file, and export a new backup",
+        record.to_string()
+    ))
 }
 
 impl<'d> Exporter<'d> {
@@ -163,13 +162,17 @@ impl<'d> Exporter<'d> {
 
         for line in BufReader::new(self.others.get_ref().try_clone()?).lines() {
             let line = line?;
+            let record = line.parse()?;
 
-            if let (part, Record::Put { key, value }) = split(&line.parse()?)
-                && let field = (Field { part: part.to_owned(), name: key.to_string() })
-                && without_value.remove(&field).is_some()
-                && self.write_whole(field, Some(value.as_str()))?
-            {
-                continue;
+            if let (part, Record::Put { key, value }) = split(&record) {
+                let field = Field { part: part.to_owned(), name: key.to_string() };
+
+                if self.manifest.contains_key(&field.file_name(Shape::Value)) {
+                    return Err(foreign(&record));
+                }
+                if without_value.remove(&field).is_some() && self.write_whole(field, Some(value.as_str()))? {
+                    continue;
+                }
             }
             runtime.add(&line)?;
         }

@@ -30,6 +30,8 @@ trials![
     nothing_is_replaced_or_left_half_written,
     a_first_load_is_served_and_a_removed_entry_stays_away,
     an_edit_changes_only_its_own_records,
+    data_of_an_earlier_version_returns_unconverted,
+    a_backup_whose_order_matters_is_refused,
     a_wrong_row_is_named_by_file_and_line,
     a_file_that_cannot_be_checked_is_refused,
     a_program_that_cannot_check_is_refused,
@@ -176,6 +178,32 @@ async fn an_edit_changes_only_its_own_records() {
     );
 }
 
+async fn data_of_an_earlier_version_returns_unconverted() {
+    let records = [
+        r#"["put","$map/\"seats\"/{\"row\":1,\"letter\":\"a\",\"deck\":2}",{"name":"A","credit":0,"weight":1}]"#,
+        r#"["put","$map/\"stock\"/\"tea\"",3]"#,
+        r#"["put","euros",5]"#,
+        r#"["part","$durable",["put","",["euros","seats","stock"]]]"#,
+    ];
+    let shell = Shell::new();
+    write(&shell, "first.backup", &backup_with(&records.map(str::to_owned)));
+    shell.run("export first.backup tables").await;
+
+    assert_says(&succeed(import(&shell, ARCHIVE).await), "unchanged and unchecked: euros.json");
+    assert_eq!(read(&shell, "new.backup"), read(&shell, "first.backup"));
+}
+
+async fn a_backup_whose_order_matters_is_refused() {
+    for last in [r#"["put","total",2]"#, r#"["remove","total"]"#] {
+        let records = [r#"["part","$durable",["put","",["total"]]]"#, r#"["put","total",1]"#, last];
+        let shell = Shell::new();
+        write(&shell, "first.backup", &backup_with(&records.map(str::to_owned)));
+
+        assert_says(&fail(shell.attempt("export first.backup tables").await), last);
+        assert_eq!(names_in(shell.path()), ["first.backup"]);
+    }
+}
+
 async fn a_wrong_row_is_named_by_file_and_line() {
     let seat = |key: &str, guest: &str| format!(r#"{{"key":{key},"value":{guest}}}"#);
     let first = seat(r#"{"row":9,"letter":"c"}"#, ADA);
@@ -273,6 +301,10 @@ fn backup_of(writes: &Batch) -> String {
     data.apply(writes);
 
     let records: Vec<String> = data.to_batch().records().iter().map(ToString::to_string).collect();
+    backup_with(&records)
+}
+
+fn backup_with(records: &[String]) -> String {
     let text = format!("{HEADER}\n{}\n", records.join("\n"));
     format!(
         "{text}{{\"records\":{},\"crc32\":\"{:08x}\"}}\n",

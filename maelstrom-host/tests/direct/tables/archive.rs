@@ -103,7 +103,6 @@ impl Archive {
     }
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "the function of an index takes `&K`")]
 fn initial(_: &Seat, guest: &Guest) -> [char; 1] {
     [guest.name.chars().next().expect("a guest has a name")]
 }

@@ -64,7 +64,6 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// With the feature `schemars`, a request for the OpenAPI document may start the program a second time, without `MAELSTROM_DATA`. In that
 /// process, this function builds the document and exits. This happens under `cargo workbench run`, and under a host after a failed start.
-/// `maelstrom-host import` also runs the program. This function then starts the node on the imported data, drops its output, and exits.
 ///
 /// ```no_run
 /// # #[derive(Default)] struct Echo;
@@ -89,6 +88,8 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// Input is read in blocks of up to 64 KiB, and the output for a block is written together. A lone request is answered
 /// at once. A handler that blocks or exits the process therefore delays or loses the other replies of its block. A
 /// handler that computes or waits for more than 100 ms is logged once.
+///
+/// Under `maelstrom-host import`, this function only starts the node on the imported data, drops its output, and exits.
 ///
 /// # Errors
 /// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written, or belongs to another node.

@@ -17,8 +17,9 @@ fn main() {
         None => {
             println!("cargo::rerun-if-changed=Cargo.toml");
             let manifest = fs::read_to_string(package.join("Cargo.toml")).expect("cargo has read this file");
-            let runtime = renamed_runtime(&manifest).unwrap_or("maelstrom");
-            println!("cargo::rustc-env=WORKBENCH_RUNTIME_PACKAGE={runtime}");
+            // The runtime's package is named by the prefix alone.
+            let prefix = renamed_runtime(&manifest).unwrap_or("maelstrom");
+            println!("cargo::rustc-env=WORKBENCH_REGISTRY_PREFIX={prefix}");
             "registry"
         }
         // Cargo marks the checkouts in its cache with this file.

@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # For `release.yml`.
+  workflow_call:
 
 permissions:
   contents: read
@@ -40,7 +42,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: cargo workbench demo --all
 
-  # The program as users install it. That is two optimised builds, so it is not in `.ci/run`.
+  # The program as users install it. That is an optimised build and several others, so it is not in `.ci/run`.
   install:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -129,7 +129,9 @@ fn outside_of_clone(workbench: &Path) -> String {
     let hint = match Origin::of(workbench) {
         Ok(Origin::Clone(clone)) => format!(" (`cd {}`)", quoted(&clone.to_string_lossy())),
         Ok(Origin::Git { url, .. }) => format!(" (`git clone {}`)", quoted(&url)),
-        Ok(Origin::Registry { .. }) | Err(_) => String::new(),
+        // `.ci/package` sets the repository.
+        Ok(Origin::Registry { .. }) => format!(" (`git clone {}`)", quoted(env!("CARGO_PKG_REPOSITORY"))),
+        Err(_) => String::new(),
     };
     format!("`demo` works only in a clone of the repository{hint}; `test` tests your own program")
 }

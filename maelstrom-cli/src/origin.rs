@@ -12,8 +12,8 @@ pub(crate) enum Origin {
     Clone(PathBuf),
     /// A commit that `cargo install --git` fetched.
     Git { url: String, revision: String },
-    /// A published package. `runtime` is the name under which the library `maelstrom` is published.
-    Registry { runtime: String },
+    /// A published package. In the registry, `prefix` replaces `maelstrom` in the name of each package.
+    Registry { prefix: String },
 }
 
 impl Origin {
@@ -27,7 +27,7 @@ impl Origin {
                 option_env!("WORKBENCH_GIT_REVISION").unwrap_or_default(),
             ),
             "clone" => Self::of_clone(),
-            _ => Self::of_registry(option_env!("WORKBENCH_RUNTIME_PACKAGE").unwrap_or_default()),
+            _ => Self::of_registry(option_env!("WORKBENCH_REGISTRY_PREFIX").unwrap_or_default()),
         }
     }
 
@@ -62,14 +62,14 @@ impl Origin {
         })
     }
 
-    fn of_registry(runtime: &str) -> Result<Self, String> {
-        if runtime == "maelstrom" {
+    fn of_registry(prefix: &str) -> Result<Self, String> {
+        if prefix == "maelstrom" {
             return Err("this program was packaged without `.ci/package`, so a new crate would depend on \
                         `maelstrom` from the registry, which may be another project; install the program with \
                         `cargo install --git URL maelstrom-cli --locked --force`"
                 .to_owned());
         }
-        Ok(Self::Registry { runtime: runtime.to_owned() })
+        Ok(Self::Registry { prefix: prefix.to_owned() })
     }
 }
 

@@ -146,7 +146,7 @@ maelstrom = {{ {node}{features} }}
 {of_service}serde = {{ version = "1", features = ["derive"] }}
 
 {dev_dependencies}"#,
-        node = source(origin, "maelstrom-node"),
+        node = source(origin, "maelstrom"),
         dev_dependencies = dev_dependencies(template, origin, libraries),
     )
 }
@@ -157,7 +157,7 @@ fn dockerfile(name: &str, origin: &Origin) -> String {
             format!("--path {}", toml_string(&clone.join("maelstrom-host").to_string_lossy()))
         }
         Origin::Git { url, revision } => format!("--git {url} --rev {revision} maelstrom-host"),
-        Origin::Registry { .. } => format!("maelstrom-host@{}", env!("CARGO_PKG_VERSION")),
+        Origin::Registry { prefix } => format!("{prefix}-host@{}", env!("CARGO_PKG_VERSION")),
     };
     DOCKERFILE.replace("{name}", name).replace("{image}", &name.to_lowercase()).replace("{host}", &host)
 }
@@ -165,8 +165,8 @@ fn dockerfile(name: &str, origin: &Origin) -> String {
 fn profiles(origin: &Origin, libraries: Libraries) -> String {
     match (libraries, origin) {
         (Libraries::OfProgram, _) => [PROFILES, FOR_REAL_TIME].concat(),
-        // A profile names the runtime by its package.
-        (_, Origin::Registry { runtime }) => PROFILES.replace("\nmaelstrom.", &format!("\n{runtime}.")),
+        // A profile names a dependency by its package, not by its key.
+        (_, Origin::Registry { prefix }) => PROFILES.replace("\nmaelstrom", &format!("\n{prefix}")),
         _ => PROFILES.to_owned(),
     }
 }
@@ -194,21 +194,24 @@ maelstrom-check = {{ {check}, default-features = false, features = ["edn"] }}
     }
 }
 
-/// Returns the keys of a dependency on the package in this directory of the repository.
-fn source(origin: &Origin, directory: &str) -> String {
+/// Returns the keys of a dependency on the package that has this name in the repository.
+fn source(origin: &Origin, package: &str) -> String {
     match origin {
-        Origin::Clone(clone) => format!("path = {}", toml_string(&clone.join(directory).to_string_lossy())),
+        Origin::Clone(clone) => {
+            let directory = if package == "maelstrom" { "maelstrom-node" } else { package };
+            format!("path = {}", toml_string(&clone.join(directory).to_string_lossy()))
+        }
         Origin::Git { url, revision } => {
             format!("git = {}, rev = {}", toml_string(url), toml_string(revision))
         }
-        Origin::Registry { runtime } if directory == "maelstrom-node" => {
+        Origin::Registry { prefix } => {
+            let published = package.replacen("maelstrom", prefix, 1);
             format!(
                 "package = {}, version = {}",
-                toml_string(runtime),
+                toml_string(&published),
                 toml_string(env!("CARGO_PKG_VERSION"))
             )
         }
-        Origin::Registry { .. } => format!("version = {}", toml_string(env!("CARGO_PKG_VERSION"))),
     }
 }
 
@@ -273,7 +276,7 @@ mod tests {
         let [service, node] = [Template::Replicated, of("echo")]
             .map(|it| manifest("node", it, &registry(), Libraries::Minimal));
 
-        assert!(service.contains("\nmaelstrom-replicated = { version = "), "{service}");
+        assert!(service.contains("\nmaelstrom-replicated = { "), "{service}");
         assert!(
             !node.contains("replicated") && !node.contains("openraft") && !node.contains("schemars"),
             "{node}"
@@ -301,18 +304,28 @@ mod tests {
     }
 
     fn registry() -> Origin {
-        Origin::Registry { runtime: "free-name".to_owned() }
+        Origin::Registry { prefix: "free-name".to_owned() }
     }
 
     #[test]
     fn a_program_from_the_registry_depends_on_its_own_version_and_the_published_name() {
-        let manifest = manifest("node", of("echo"), &registry(), Libraries::Minimal);
+        let manifest = manifest("node", Template::Replicated, &registry(), Libraries::Minimal);
+        let version = env!("CARGO_PKG_VERSION");
 
-        let version = format!("version = \"{}\"", env!("CARGO_PKG_VERSION"));
-        let runtime = format!("\nmaelstrom = {{ package = \"free-name\", {version} }}\n");
-        assert!(manifest.contains(&runtime), "{manifest}");
-        assert!(manifest.contains(&format!("\nmaelstrom-workbench = {{ {version}, ")), "{manifest}");
-        assert!(manifest.contains("\nfree-name.debug-assertions"), "{manifest}");
+        for suffix in ["", "-replicated", "-workbench"] {
+            let dependency =
+                format!("\nmaelstrom{suffix} = {{ package = \"free-name{suffix}\", version = \"{version}\"");
+            assert!(manifest.contains(&dependency), "{manifest}");
+        }
+
+        let (_, profiles) = manifest.split_once("[profile.dev.package]").unwrap();
+        for package in ["\nfree-name.", "\nfree-name-check ", "\nfree-name-workbench "] {
+            assert!(profiles.contains(package), "{profiles}");
+        }
+        assert!(!profiles.contains("maelstrom"), "{profiles}");
+
+        let dockerfile = dockerfile("node", &registry());
+        assert!(dockerfile.contains(&format!(" free-name-host@{version}\n")), "{dockerfile}");
     }
 
     #[test]

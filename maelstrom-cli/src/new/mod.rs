@@ -152,9 +152,11 @@ fn describe_dependency(origin: &Origin) -> String {
             clone.display()
         ),
         Origin::Git { url, revision } => format!("The crate depends on commit {revision} of {url}."),
-        Origin::Registry { runtime } => {
-            format!("The crate depends on `{runtime}` {} from the registry.", env!("CARGO_PKG_VERSION"))
-        }
+        Origin::Registry { prefix } => format!(
+            "The crate depends on `{prefix}` {} from the registry.\n\
+             All our packages have that prefix there: for example, `cargo install {prefix}-host` installs `maelstrom-host`.",
+            env!("CARGO_PKG_VERSION")
+        ),
     }
 }
 

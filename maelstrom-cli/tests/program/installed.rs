@@ -93,7 +93,7 @@ fn a_program_from_the_registry_knows_the_published_name_of_the_runtime() {
     machine.write_package(&[("maelstrom", "free-name")]);
 
     succeed(&mut machine.install("--path package"));
-    assert_eq!(succeed(&mut machine.origin()), r#"Ok(Registry { runtime: "free-name" })"#);
+    assert_eq!(succeed(&mut machine.origin()), r#"Ok(Registry { prefix: "free-name" })"#);
 }
 
 #[test]

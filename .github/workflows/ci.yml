@@ -24,6 +24,13 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
+      # Keeps the compiled dependencies of the tests and the lints, but none of our own crates.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          workspaces: |
+            . -> target
+            maelstrom-tokio -> ../target/tokio
+          cache-on-failure: true
       - run: .ci/run
 
   # A node and its in-process tests, which `.ci/run` only type-checks for Windows.

@@ -1,15 +1,10 @@
 //! What the project's design fixes. A change that needs one of these tests removed changes the design.
 //!
 //! Unique ids, broadcast, gossip and topologies are pinned by the tests of the examples `2-unique-ids`,
-//! `3a-single-node-broadcast` and `hardened/broadcast`. This program runs itself as the node under test.
-
-#![allow(clippy::unwrap_used)]
-
-mod process;
+//! `3a-single-node-broadcast` and `hardened/broadcast`.
 
 use std::{
     collections::BTreeMap,
-    env,
     path::Path,
     process::Command,
     thread::{self, JoinHandle},
@@ -20,13 +15,16 @@ use maelstrom::{
     Body, Context, Error, Message, RawMessage, Result,
     testing::{TestNode, Value, json},
 };
-use process::{INIT, Running, node};
+use test_support::Trial;
 
-fn main() -> Result<()> {
-    if let Ok(name) = env::var("NODE_UNDER_TEST") {
-        return maelstrom::run_with::<Worker>(name);
-    }
-    test_support::run(test_support::trials![
+use crate::process::{INIT, Running, node};
+
+pub(crate) fn run_node(mood: &str) -> Result<()> {
+    maelstrom::run_with::<Worker>(mood.to_owned())
+}
+
+pub(crate) fn trials() -> Vec<Trial> {
+    test_support::trials![
         the_top_level_has_a_workspace_the_macro_the_runtime_examples_and_a_readme,
         the_macro_is_built_on_syn_quote_and_proc_macro2,
         the_runtime_is_built_on_serde_serde_json_and_ulid,
@@ -46,7 +44,7 @@ fn main() -> Result<()> {
         the_end_of_input_lets_the_node_join_its_threads_and_exit_with_0,
         a_panic_and_an_error_of_a_thread_are_reported_with_their_context,
         a_panic_of_a_handler_is_reported_with_its_message_and_sender,
-    ]);
+    ]
 }
 
 #[derive(Default)]

@@ -1,7 +1,5 @@
 //! Nodes on threads of this process, with real directories.
 
-#![allow(clippy::unwrap_used)]
-
 use std::{
     collections::BTreeMap,
     env, fs,

@@ -1,30 +1,29 @@
-//! Idempotency keys on a real disk: this program runs itself as the node under test.
+//! Idempotency keys on a real disk.
 
-#![allow(clippy::unwrap_used)]
-
-mod process;
-
-use std::{collections::BTreeMap, env, path::Path, time::Duration};
+use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use maelstrom::{
     Context, Result,
     host::{Host, HostOptions},
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
 };
-use process::{INIT, Running, node};
 use serde_json::{Value, json};
+use test_support::Trial;
+
+use crate::process::{INIT, Running, node};
 
 const KILLS: u64 = 100;
 const ORDERS_PER_LIFE: u64 = 20;
 
-fn main() {
-    if env::var_os("NODE_UNDER_TEST").is_some() {
-        return maelstrom::run::<Orders>().unwrap();
-    }
-    test_support::run(test_support::trials![
+pub(crate) fn run_node() -> Result<()> {
+    maelstrom::run::<Orders>()
+}
+
+pub(crate) fn trials() -> Vec<Trial> {
+    test_support::trials![
         retries_across_kills_lose_nothing_and_double_nothing,
         a_restarted_host_knows_given_keys_and_makes_new_ones,
-    ]);
+    ]
 }
 
 #[derive(Default)]

@@ -1,7 +1,5 @@
 //! Dropping a prefix of the stored log.
 
-#![allow(clippy::unwrap_used)]
-
 use std::collections::BTreeMap;
 
 use maelstrom::{

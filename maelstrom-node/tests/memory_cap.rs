@@ -1,8 +1,4 @@
-//! Huge input and closed pipes, in a process with 400 MB of address space: this program runs itself as the node under test.
-
-#![allow(clippy::unwrap_used)]
-
-mod process;
+//! Huge input and closed pipes, in a process with 400 MB of address space.
 
 use std::{
     env,
@@ -16,16 +12,18 @@ use std::{
 };
 
 use maelstrom::{Context, Result};
-use process::{INIT, Running, wait};
+use test_support::Trial;
+
+use crate::process::{INIT, Running, wait};
 
 /// Only Linux limits the address space of a process.
 const IS_CAPPED: bool = cfg!(target_os = "linux");
 
-fn main() -> Result<()> {
-    if env::var_os("NODE_UNDER_TEST").is_some() {
-        return maelstrom::run::<Probe>();
-    }
+pub(crate) fn run_node() -> Result<()> {
+    maelstrom::run::<Probe>()
+}
 
+pub(crate) fn trials() -> Vec<Trial> {
     let mut trials = test_support::trials![
         an_endless_line_is_skipped,
         an_endless_message_is_skipped_in_lock_step,
@@ -46,7 +44,7 @@ fn main() -> Result<()> {
     if IS_CAPPED {
         trials.extend(test_support::trials![data_that_does_not_fit_is_an_error_that_names_the_file]);
     }
-    test_support::run(trials)
+    trials
 }
 
 struct Probe;

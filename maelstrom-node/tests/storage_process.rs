@@ -1,8 +1,4 @@
-//! Tests of the storage of real processes: this program runs itself as the node under test.
-
-#![allow(clippy::unwrap_used)]
-
-mod process;
+//! Tests of the storage of real processes.
 
 use std::{
     env, fs,
@@ -19,19 +15,18 @@ use maelstrom::{
 };
 #[cfg(target_os = "linux")]
 use nix::fcntl::{FcntlArg, fcntl};
-use process::{INIT, Running, node, wait, without_stalls};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use test_support::Trial;
 
-fn main() {
-    if env::var_os("NODE_UNDER_TEST").is_some() {
-        if let Err(error) = maelstrom::run::<Ledger>() {
-            eprintln!("Error: {error:?}");
-            std::process::exit(1);
-        }
-        return;
-    }
-    test_support::run(test_support::trials![
+use crate::process::{INIT, Running, node, wait, without_stalls};
+
+pub(crate) fn run_node() -> Result<()> {
+    maelstrom::run::<Ledger>()
+}
+
+pub(crate) fn trials() -> Vec<Trial> {
+    test_support::trials![
         stored_data_survives_a_restart,
         reliable_messages_are_resent_and_handled_once_across_kills,
         a_missing_directory_is_created,
@@ -53,7 +48,7 @@ fn main() {
         a_simulation_receives_writes_and_provides_stored_data,
         a_simulation_sets_the_wall_clock,
         no_acknowledged_data_is_lost_in_a_thousand_crashes,
-    ]);
+    ]
 }
 
 /// Stores the numbers from `base` on in its log, and the last one in its map.

@@ -9,7 +9,7 @@ use base64::{
 use maelstrom::{Bytes, ErrorCode, testing::json};
 use proptest::prelude::*;
 
-use crate::start;
+use super::start;
 
 #[derive(Default)]
 struct Mirror;

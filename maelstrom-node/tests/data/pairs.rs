@@ -10,7 +10,7 @@ use maelstrom::{
 use proptest::{collection::btree_map, prelude::*};
 use serde::{Deserialize, Serialize, Serializer, ser::SerializeMap};
 
-use crate::{Idle, Key, key, start};
+use super::{Idle, Key, key, start};
 
 type Plain = BTreeMap<Key, u8>;
 type Cells = BTreeMap<(u8, u8), u8>;

@@ -16,7 +16,7 @@ use maelstrom::{
 use proptest::{collection::vec, prelude::*, sample::select};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::{Idle, Key, key, start};
+use super::{Idle, Key, key, start};
 
 /// The part and the name of maps. Some names begin with others.
 const MAPS: [Address; 4] = [("", "a"), ("", "a\"/"), ("inner", "a"), ("inner", "")];

@@ -6,7 +6,7 @@ use maelstrom::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Idle, start};
+use super::{Idle, start};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Old {

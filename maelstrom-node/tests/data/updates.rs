@@ -9,7 +9,7 @@ use maelstrom::{
 use proptest::{collection::vec, prelude::*};
 use serde::{Deserialize, Serialize};
 
-use crate::start;
+use super::start;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Account {

@@ -10,7 +10,7 @@ use maelstrom::gossip::{
 };
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::SliceRandom};
 
-use crate::{
+use super::{
     drawn::{Action, Drawn, Latest, Path, Record, content},
     support::{Site, json, through_json},
 };

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maelstrom::gossip::{Counter, Edit, Max, Merge, OrMap, OrSet, Register, check_laws};
 use rand::RngExt;
 
-use crate::support::{Site, json};
+use super::support::{Site, json};
 
 #[derive(Debug, Default, PartialEq, Merge)]
 struct Cart {

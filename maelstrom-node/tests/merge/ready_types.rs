@@ -10,7 +10,7 @@ use maelstrom::gossip::{
 };
 use rand::{RngExt, rngs::ChaCha8Rng};
 
-use crate::support::{Site, json, through_json};
+use super::support::{Site, json, through_json};
 
 fn small(rng: &mut ChaCha8Rng) -> u8 {
     rng.random_range(0..3)

@@ -8,7 +8,7 @@ use std::{
 use maelstrom::gossip::{AwMap, Counter, Max, OrMap, OrSet, Register};
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::SliceRandom};
 
-use crate::{
+use super::{
     drawn::{Drawn, Latest, Record, RecordEdit, content},
     support::{Site, json, through_json},
 };

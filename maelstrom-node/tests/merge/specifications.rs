@@ -13,7 +13,7 @@ use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::support::{Site, through_json};
+use super::support::{Site, through_json};
 
 /// The operations that a replica knows, by their numbers in the history.
 type Known<'h, O> = BTreeMap<usize, &'h O>;

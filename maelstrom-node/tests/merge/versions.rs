@@ -9,7 +9,7 @@ use maelstrom::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::support::{Site, json};
+use super::support::{Site, json};
 
 const OLD: OldItem = OldItem { sku: 1 };
 const PLAIN: Item = Item { sku: 1, note: None };

@@ -1,10 +1,10 @@
 //! Prepares the test programs.
 
-#[expect(dead_code, reason = "the test `gossip` reads the rest")]
+#[expect(dead_code, reason = "the tests of gossip read the rest")]
 #[path = "../gossip/mistakes.rs"]
 mod gossip;
 mod planting;
-#[expect(dead_code, reason = "the test `reliable` reads the rest")]
+#[expect(dead_code, reason = "the tests of reliable messages read the rest")]
 #[path = "../reliable/mistakes.rs"]
 mod reliable;
 
@@ -29,7 +29,7 @@ fn copy_reliable() {
     for mistake in reliable::MISTAKES {
         copy.plant(mistake.name, mistake.right, mistake.wrong);
     }
-    copy.write();
+    write_below("reliable", copy);
 }
 
 fn copy_gossip() {
@@ -40,5 +40,11 @@ fn copy_gossip() {
     for mistake in gossip::MISTAKES {
         copy.plant(mistake.name, mistake.right, mistake.wrong);
     }
+    write_below("gossip", copy);
+}
+
+/// Writes a copy whose module `copy` is in this module of the test program.
+fn write_below(module: &str, mut copy: Copy) {
+    copy.source = copy.source.replace("crate::copy::", &format!("crate::{module}::copy::"));
     copy.write();
 }

@@ -4,7 +4,7 @@
 macro_rules! require {
     ($symptom:ident, $condition:expr, $($text:tt)+) => {
         if !$condition {
-            super::note(crate::mistakes::Symptom::$symptom);
+            super::note(crate::gossip::mistakes::Symptom::$symptom);
             panic!($($text)+);
         }
     };

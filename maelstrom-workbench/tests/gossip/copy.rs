@@ -11,7 +11,7 @@ use std::{
     },
 };
 
-use crate::mistakes::{MISTAKES, Symptom};
+use crate::gossip::mistakes::{MISTAKES, Symptom};
 
 const IS_PLANTED: bool = true;
 

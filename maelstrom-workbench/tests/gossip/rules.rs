@@ -9,7 +9,7 @@ use maelstrom::{
 use runtime::gossip::{AwMap, Gossip, Max, Peers, Register};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::network::{Network, exchange, start};
+use crate::gossip::network::{Network, exchange, start};
 
 checks![
     an_overwritten_key_outlives_any_lost_message,

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod data;
 mod derived;
 mod diagnosis;
 mod model_check;

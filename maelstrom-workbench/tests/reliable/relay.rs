@@ -6,7 +6,7 @@ use maelstrom::{Context, NodeId, RawMessage, Result};
 use maelstrom_workbench::{ClusterView, NodeView, Simulation};
 use serde::{Deserialize, Serialize};
 
-use crate::{
+use crate::reliable::{
     copy::{CopiedLinks, Links},
     mistakes::Rule,
 };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{Bounds, Simulation, checker::Verdict};
 
-use crate::{copy::Links, posting, relay::Config};
+use crate::reliable::{copy::Links, posting, relay::Config};
 
 #[derive(Default, Hash)]
 struct Old {

@@ -20,7 +20,7 @@ use super::{
     cluster::{Cluster, Transmission},
     wiki::{Page, Tuning, Version},
 };
-use crate::generated::{case::one_of, deep_seeds};
+use crate::gossip::generated::{case::one_of, deep_seeds};
 
 /// Each has failed in the release `4a5c8abb`.
 const QUICK_CASES: [u64; 5] = [6, 8, 52, 59, 96];

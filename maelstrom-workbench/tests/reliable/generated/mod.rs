@@ -11,7 +11,7 @@ mod world;
 use std::env;
 
 use self::{specification::Violation, world::World};
-use crate::{
+use crate::reliable::{
     copy::Links,
     mistakes::{Finder, MISTAKES},
 };

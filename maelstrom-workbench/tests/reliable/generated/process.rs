@@ -9,7 +9,7 @@ use maelstrom::{
 };
 use serde_json::json;
 
-use crate::copy::{CopiedLinks, Links};
+use crate::reliable::copy::{CopiedLinks, Links};
 
 pub(super) const SENDER: &str = "n0";
 pub(super) const RECEIVER: &str = "n1";

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::mistakes::Rule;
+use crate::reliable::mistakes::Rule;
 
 #[derive(Debug, PartialEq)]
 pub(super) struct Violation {

@@ -9,7 +9,7 @@ use super::{
     script::{Side, Step},
     specification::{Past, Specification, Violation, require},
 };
-use crate::{copy::Links, mistakes::Rule};
+use crate::reliable::{copy::Links, mistakes::Rule};
 
 /// Far more than the messages of any case need.
 const MAX_DELIVERIES: usize = 2_000;

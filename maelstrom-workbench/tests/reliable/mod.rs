@@ -14,7 +14,7 @@ use std::{env, time::Duration};
 
 use maelstrom_workbench::{Bounds, Exploration, Simulation, checker::Verdict, nemesis::Nemesis};
 
-use crate::{
+use crate::reliable::{
     copy::Links,
     mistakes::{Fault, Finder, MISTAKES},
     relay::{Config, Relay, cluster},

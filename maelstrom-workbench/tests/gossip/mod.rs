@@ -19,7 +19,7 @@ mod wire;
 mod unplanted {
     use maelstrom as runtime;
 
-    use crate::mistakes::Symptom;
+    use crate::gossip::mistakes::Symptom;
 
     const IS_PLANTED: bool = false;
 

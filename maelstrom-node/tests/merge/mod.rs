@@ -1,7 +1,5 @@
 //! The mergeable types, their derive, and the check of their laws.
 
-#![allow(clippy::unwrap_used)]
-
 mod absurd_deltas;
 mod add_wins;
 mod derive;

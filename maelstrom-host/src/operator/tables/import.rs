@@ -123,16 +123,25 @@ fn check_owners(tables: &[Table], exported: &Snapshot, description: &Description
     let stored = stored_fields(exported);
     let stored_versions = stored_versions(exported);
 
+    let would_convert = |part: &String| {
+        stored.iter().any(|field| field.part == *part)
+            && description.versions.get(part).unwrap_or(&0) > stored_versions.get(part).unwrap_or(&0)
+    };
+
     // A later version may convert the field, and a node without durable fields may read it through `ctx.storage()`.
     let is_abandoned = |Field { part, name }: &Field| {
         stored.iter().any(|field| (&field.part, &field.name) == (part, name) && !field.is_former)
             && description.fields.iter().any(|field| field.part == *part)
-            && description.versions.get(part).unwrap_or(&0) <= stored_versions.get(part).unwrap_or(&0)
+            && !would_convert(part)
     };
 
     let mut unchecked = Vec::new();
     for table in tables {
         let reason = match (description.fields.contains(&table.field), table.len()) {
+            // The conversion could overwrite the new data.
+            _ if table.state == State::New && would_convert(&table.field.part) => {
+                "is new, but the program would first convert the exported data: upgrade the service, and export again"
+            }
             (true, 0) if table.shape == Shape::Value => "is empty: write the value of the field into it",
             (true, _) | (false, 0) => continue,
             _ if table.state != State::Unchanged => {

@@ -15,7 +15,8 @@ use tokio::{
     io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
     join,
     process::{Child, ChildStdin, ChildStdout, Command},
-    time::timeout,
+    select,
+    time::{sleep, timeout},
 };
 
 use super::names::{Field, Shape};
@@ -96,7 +97,18 @@ impl Program {
         let input = child.stdin.take().expect("it is piped");
         let output = child.stdout.take().expect("it is piped");
 
-        let (sent, check) = join!(send(data, input), read_check(BufReader::new(output)));
+        let exchange = async { join!(send(data, input), read_check(BufReader::new(output))) };
+
+        // A child of the program may keep the pipes open after the program has died.
+        let long_dead = async {
+            child.wait().await.ok();
+            sleep(START_TIME).await;
+        };
+
+        let (sent, check) = select! {
+            outcome = exchange => outcome,
+            () = long_dead => (Ok(()), None),
+        };
         let status = child.wait().await?;
 
         sent.ok()

@@ -191,6 +191,13 @@ async fn data_of_an_earlier_version_returns_unconverted() {
 
     assert_says(&succeed(import(&shell, ARCHIVE).await), "unchanged and unchecked: euros.json");
     assert_eq!(read(&shell, "new.backup"), read(&shell, "first.backup"));
+
+    fs::remove_file(shell.path().join("new.backup")).unwrap();
+    write(&shell, "tables/total.json", "7");
+    assert_says(
+        &fail(import(&shell, ARCHIVE).await),
+        "total.json is new, but the program would first convert",
+    );
 }
 
 async fn a_backup_whose_order_matters_is_refused() {

@@ -50,8 +50,8 @@ async fn each_deployment_has_its_own_name_and_volumes() {
         assert!(file.ends_with("\nvolumes:\n  \"nu0153ud2-data\":\n  \"n3-data\":\n"), "{file}");
 
         // Compose stops if `.env` is lost, and the file says what it had.
-        assert_says(&settings, "\nMAELSTROM_ENV_FILE=present\n");
-        assert_says(&file, "${MAELSTROM_ENV_FILE:?");
+        assert_says(&settings, "\nDOT_ENV_FILE=present\n");
+        assert_says(&file, "${DOT_ENV_FILE:?");
         for line in settings.lines() {
             assert_says(&file, &format!("#   {line}\n"));
         }

@@ -23,7 +23,7 @@ pub(super) const FILE: &str = "compose.yaml";
 /// It names the project, since Compose 1 refuses a `name` in the file itself.
 pub(super) const ENVIRONMENT_FILE: &str = ".env";
 /// Only [`ENVIRONMENT_FILE`] sets it, so the Compose file requires it. Compose 2 gives `COMPOSE_PROJECT_NAME` a value even without that file.
-const REQUIRED_VARIABLE: &str = "MAELSTROM_ENV_FILE";
+const REQUIRED_VARIABLE: &str = "DOT_ENV_FILE";
 const PROMETHEUS_PORT: u16 = 9090;
 /// Compose reads only one file of these names and [`FILE`].
 const OTHER_FILES: [&str; 3] = ["compose.yml", "docker-compose.yaml", "docker-compose.yml"];

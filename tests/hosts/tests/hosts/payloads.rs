@@ -1,11 +1,10 @@
 //! What passes between a client and a node, and what does not. The node is a script that returns each request's body.
 
-use std::{
-    fs::{self, File},
-    time::Duration,
-};
+use std::{fs::File, time::Duration};
 
-use crate::support::{CONFIGURATION, NODE_PASSWORD, PATIENCE, Program, Server, client_options, until};
+use crate::support::{
+    CONFIGURATION, NODE_PASSWORD, PATIENCE, Program, Server, client_options, until, until_logged,
+};
 use async_nats::{Client, ConnectOptions, Request};
 use futures_util::StreamExt;
 use serde_json::{Value, json};
@@ -80,10 +79,10 @@ impl Service {
         String::from_utf8(reply.payload.to_vec()).unwrap()
     }
 
-    /// Returns the host's log, after a request that shows that it still serves.
-    async fn log(&self) -> String {
+    /// Returns the host's log once it has this text, after a request that shows that the host still serves.
+    async fn until_logged(&self, text: &str) -> String {
         assert_eq!(self.request("{}").await, r#"{"msg_id":1,"type":"write"}"#);
-        fs::read_to_string(self.server.directory.join("log")).unwrap()
+        until_logged(&self.server.directory.join("log"), text).await
     }
 }
 
@@ -102,12 +101,7 @@ async fn a_malformed_request_gets_error_12() {
     }
 
     service.client.publish("request.write", "{}".into()).await.unwrap();
-    assert!(
-        service
-            .log()
-            .await
-            .contains("n1: ignored a `write` whose reply subject does not begin with `_INBOX.`")
-    );
+    service.until_logged("n1: ignored a `write` whose reply subject does not begin with `_INBOX.`").await;
 }
 
 async fn an_empty_payload_is_a_request_without_fields() {
@@ -150,7 +144,7 @@ async fn a_server_without_accounts_works_too() {
 
     // There a client chooses the subject that the host sees.
     service.client.publish_with_reply("request.write", "n2", "{}".into()).await.unwrap();
-    assert!(service.log().await.contains("n1: ignored a `write`"));
+    service.until_logged("n1: ignored a `write`").await;
 }
 
 async fn the_released_configuration_works_too() {
@@ -224,7 +218,6 @@ async fn send_long_lines(server: Server) {
     );
 
     service.request(r#"{"send":70000000}"#).await;
-    let log = service.log().await;
-    assert!(log.contains("n1: a message was dropped: it is longer than 64 MiB\n"), "{log}");
+    let log = service.until_logged("n1: a message was dropped: it is longer than 64 MiB\n").await;
     assert!(!log.contains("restarted") && !log.contains("disconnected"), "{log}");
 }

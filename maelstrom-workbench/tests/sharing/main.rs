@@ -5,5 +5,7 @@
 mod descriptions;
 mod indexes;
 mod openapi;
+mod openapi_forms;
+mod openapi_names;
 mod peers_only;
 mod simulations;

@@ -52,6 +52,32 @@ enum Cut {
     Between(u8, i16),
 }
 
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "season")]
+enum Season {
+    /// Nothing grows.
+    Winter,
+    Summer(Refusal),
+}
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+enum Water {
+    /// Only what falls.
+    Rain,
+    Litres(u32),
+    Hours(u8),
+}
+
+/// Has fields beside two enums, of which one holds a third.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+struct Bed {
+    id: u64,
+    #[serde(flatten)]
+    season: Season,
+    #[serde(flatten)]
+    water: Water,
+}
+
 #[derive(Default)]
 struct Garden;
 
@@ -76,6 +102,11 @@ impl Garden {
     #[rpc(typed_error)]
     fn refuse(&self, #[field(flatten)] refusal: Refusal) -> Result<(), Refusal> {
         Err(refusal)
+    }
+
+    #[rpc(reply(bed))]
+    fn dig(&self, bed: Bed) -> Bed {
+        bed
     }
 
     #[rpc(peers_only)]
@@ -158,7 +189,7 @@ fn the_node_reads_each_request_that_the_document_allows_and_its_replies_fit() {
     let mut random = Streams::new(0).stream("requests");
     let mut replies = String::new();
 
-    for kind in ["plant", "find", "prune", "refuse"] {
+    for kind in ["plant", "find", "prune", "refuse", "dig"] {
         let validators = Validators::new(&document, kind);
 
         for _ in 0..200 {
@@ -178,6 +209,7 @@ fn the_node_reads_each_request_that_the_document_allows_and_its_replies_fit() {
     for part in [&u64::MAX.to_string(), &i64::MIN.to_string(), r#""children":[{"#, "Outside", "rowNumber"] {
         assert!(replies.contains(part), "{part}");
     }
+    assert!(["Summer", "Hours", "Rain"].iter().all(|part| replies.contains(part)));
 }
 
 #[test]
@@ -222,10 +254,13 @@ fn it_refuses_what_the_node_refuses() {
 fn it_has_what_a_client_needs_and_no_message_of_peers() {
     let document = describe::<Garden>().openapi();
     let paths: BTreeSet<&str> = document["paths"].as_object().unwrap().keys().map(String::as_str).collect();
-    assert_eq!(paths, ["/find", "/plant", "/prune", "/refuse"].into());
+    assert_eq!(paths, ["/dig", "/find", "/plant", "/prune", "/refuse"].into());
 
     let plant = &document["paths"]["/plant"]["post"];
     assert_eq!(plant["description"], "Plants a tree.");
+    assert_eq!(plant["summary"], "Plants a tree.");
+    assert_eq!(document["paths"]["/find"]["post"]["summary"], "find");
+    assert_eq!((&document["servers"], &document["security"]), (&json!([{"url": "/"}]), &json!([])));
     assert_eq!(plant["parameters"][0]["name"], "Idempotency-Key");
 
     let error = resolved(&document, schema(&document, "refuse", Some("409")));

@@ -6,6 +6,7 @@
 use schemars::SchemaGenerator;
 use serde_json::{Map, Value, json};
 
+use super::{plain::merge_unit_variants, variants::any_of};
 use crate::node::description::{
     Entry,
     declared::{Field, Presence, Shape},
@@ -14,9 +15,9 @@ use crate::node::description::{
 
 /// A value with more forms, or with more levels of flattening, is left open.
 const MAX_FORMS: usize = 256;
-const MAX_DEPTH: usize = 8;
+pub(super) const MAX_DEPTH: usize = 8;
 
-const OTHERS: &str = "additionalProperties";
+pub(super) const OTHERS: &str = "additionalProperties";
 
 pub(super) fn request(entry: &Entry, generator: &mut SchemaGenerator) -> Value {
     let mut base = json!({"type": "object"});
@@ -55,7 +56,7 @@ fn body(base: Value, fields: &[Field], generator: &mut SchemaGenerator) -> Value
         forms = combinations(&forms, &own);
     }
 
-    if forms.len() == 1 { forms.remove(0) } else { json!({"anyOf": forms}) }
+    any_of(forms)
 }
 
 struct Flattened<'f> {
@@ -83,6 +84,7 @@ impl Flattened<'_> {
         // A value has one form of each of these lists.
         let mut lists: Vec<Vec<Value>> = Vec::from_iter(definition_of(schema, self.definitions).map(inner));
         own.remove("$ref");
+        merge_unit_variants(&mut own);
 
         for keyword in ["oneOf", "anyOf", "allOf"] {
             match own.remove(keyword) {
@@ -136,11 +138,11 @@ impl Flattened<'_> {
     }
 }
 
-fn open() -> Value {
+pub(super) fn open() -> Value {
     json!({"type": "object", OTHERS: true})
 }
 
-fn with_field(name: &str, schema: Value, is_required: bool) -> Value {
+pub(super) fn with_field(name: &str, schema: Value, is_required: bool) -> Value {
     let mut form = json!({"type": "object", "properties": {name: schema}});
     if is_required {
         form["required"] = json!([name]);
@@ -148,7 +150,7 @@ fn with_field(name: &str, schema: Value, is_required: bool) -> Value {
     form
 }
 
-fn combinations(forms: &[Value], others: &[Value]) -> Vec<Value> {
+pub(super) fn combinations(forms: &[Value], others: &[Value]) -> Vec<Value> {
     let others = if others.len() > 1 && forms.len() * others.len() > MAX_FORMS { &[open()] } else { others };
     forms.iter().flat_map(|form| others.iter().map(|other| merged(form.clone(), other))).collect()
 }

@@ -1,202 +1,243 @@
-//! The named schemas of a document. Generators make a type of each, so each name has to be a distinct identifier.
+//! The named schemas of a document: types, bodies, and the variants of enums.
+//!
+//! Names are decided last, when all schemas are known. Until then, a reference ends in its schema's position.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use schemars::{Schema, transform::transform_subschemas};
 use serde_json::{Map, Value, json};
 
-use crate::node::description::schema::{Generators, REPLIES, bound_integers, unescaped};
+use super::{
+    names::{self, Assigned, Name},
+    plain::{allow_new_fields, simplify, visit},
+    types::{Positions, Types},
+    variants::{CHOICES, group_by_tag, name_of_variant},
+};
 
-/// A definition of the generators: whether it is for replies, and its name there.
-type Definition = (bool, String);
+const PREFIX: &str = "#/components/schemas/";
 
-#[derive(Default)]
 pub(super) struct Components {
-    schemas: Map<String, Value>,
-    names: BTreeMap<Definition, String>,
+    list: Vec<Component>,
+    positions: Positions,
+    /// The schemas of the types as schemars has made them, by their positions.
+    definitions: Map<String, Value>,
+    error: Option<usize>,
+}
+
+struct Component {
+    name: Name,
+    schema: Value,
+    is_in_replies: bool,
+    /// The positions of the types of which it is made. Its own name, and those of its variants, give way to theirs.
+    parts: Vec<usize>,
+}
+
+/// The schema of a request, a reply or an error, as the generators have made it.
+pub(super) struct Body<'b> {
+    pub(super) schema: Value,
+    pub(super) is_reply: bool,
+    /// The schemas of the handler's fields, before any was flattened.
+    pub(super) fields: &'b [Value],
 }
 
 impl Components {
-    pub(super) fn of(mut generators: Generators) -> Self {
-        let inputs = generators.of_messages.take_definitions(true);
-        let outputs = generators.of_replies.take_definitions(true);
-        let shared = shared_definitions(&inputs, &outputs);
+    pub(super) fn of(Types { list: types, positions }: Types) -> Self {
+        let mut components = Self { list: Vec::new(), positions, definitions: Map::new(), error: None };
 
-        // All names come first, since types refer to each other.
-        let mut components = Self::default();
-        let mut named = Vec::new();
-
-        for (own_name, schema) in &outputs {
-            let name = components.reserve(&pascal_case(own_name));
-            components.names.insert((true, own_name.clone()), name.clone());
-            components.names.insert((false, own_name.clone()), name.clone());
-            named.push((name, schema));
-        }
-        for (own_name, schema) in inputs.iter().filter(|(name, _)| !shared.contains(name)) {
-            let suffix = if outputs.contains_key(own_name) { "Input" } else { "" };
-            let name = components.reserve(&(pascal_case(own_name) + suffix));
-            components.names.insert((false, own_name.clone()), name.clone());
-            named.push((name, schema));
+        for (position, own) in types.iter().enumerate() {
+            let schema = components.with_positions(own.schema.clone());
+            components.definitions.insert(position.to_string(), schema);
         }
 
-        for (name, schema) in named {
-            components.define(&name, components.adapted(schema.clone()));
+        for own in types {
+            let parts = components.types_in(std::slice::from_ref(&own.schema));
+            let schema = components.adapted(own.schema);
+            components.list.push(Component {
+                name: own.name,
+                schema,
+                is_in_replies: own.is_in_replies,
+                parts,
+            });
         }
         components
     }
 
-    /// Returns a reference to a schema, which has this name unless another schema does.
-    pub(super) fn add(&mut self, name: &str, schema: Value) -> Value {
-        self.add_adapted(name, self.adapted(schema))
+    /// Returns a reference to the body.
+    pub(super) fn add(&mut self, name: Name, body: Body<'_>) -> Value {
+        let parts = self.types_in(body.fields);
+        let schema = self.adapted(body.schema);
+
+        reference(self.insert(Component { name, schema, is_in_replies: body.is_reply, parts }))
+    }
+
+    /// Returns a reference to the body of an error that has no detail.
+    pub(super) fn add_plain_error(&mut self, schema: Value) -> Value {
+        let schema = self.adapted(schema);
+        let error =
+            Component { name: Name::plain(names::ERROR), schema, is_in_replies: true, parts: Vec::new() };
+
+        self.error = Some(self.insert(error));
+        self.error.map(reference).into()
     }
 
     /// Returns the name of the type that a schema of the generators refers to.
-    pub(super) fn name_of(&self, schema: &Value) -> Option<&String> {
-        self.names.get(&target(schema)?)
+    pub(super) fn name_of(&self, schema: &Value) -> Option<&Name> {
+        Some(&self.list[self.positions.of(schema)?].name)
     }
 
-    pub(super) fn into_schemas(self) -> Map<String, Value> {
-        self.schemas
+    /// Returns the schemas by their names, and puts these names into the references of `paths`.
+    pub(super) fn into_schemas(mut self, paths: &mut Value) -> Map<String, Value> {
+        for component in self.list.iter_mut().filter(|component| component.is_in_replies) {
+            allow_new_fields(&mut component.schema);
+        }
+
+        // A variant is added at the end, and may have variants of its own.
+        let mut position = 0;
+        while position < self.list.len() {
+            self.name_variants(position);
+            position += 1;
+        }
+
+        let names: Vec<&Name> = self.list.iter().map(|component| &component.name).collect();
+        let names = names::assign(&names, self.error);
+        put_names(paths, &names);
+
+        let mut schemas = Map::new();
+        for (mut component, Assigned { name, short }) in self.list.into_iter().zip(&names) {
+            put_names(&mut component.schema, &names);
+
+            if let Some(short) = short.as_ref().filter(|_| component.schema.is_object()) {
+                schemas.insert(short.clone(), component.under_short_name(short, name));
+            }
+            schemas.insert(name.clone(), component.schema);
+        }
+        schemas
     }
 
-    fn add_adapted(&mut self, wanted: &str, schema: Value) -> Value {
-        let mut taken = numbered(wanted).take_while(|name| self.schemas.contains_key(name));
+    /// Returns the component's position, which is that of an earlier one if they have the same name and schema.
+    fn insert(&mut self, mut component: Component) -> usize {
+        let is_same = |(position, other): (usize, &Component)| {
+            let is_part = component.parts.contains(&position);
+            let wanted = &component.name.wanted;
 
-        let name = taken.find(|name| self.schemas[name] == schema).unwrap_or_else(|| self.reserve(wanted));
-        self.define(&name, schema);
-        json!({"$ref": reference(&name)})
+            other.schema == component.schema
+                && (other.name.wanted == *wanted || is_part && other.name.includes(wanted))
+        };
+        if let Some(position) = self.list.iter().enumerate().position(is_same) {
+            self.list[position].is_in_replies |= component.is_in_replies;
+            return position;
+        }
+
+        let parts: Vec<&Name> = component.parts.iter().map(|position| &self.list[*position].name).collect();
+        component.name = component.name.apart_from(&parts);
+
+        self.list.push(component);
+        self.list.len() - 1
     }
 
-    /// Generators name files after types, so names have to differ in more than their case.
-    fn reserve(&mut self, wanted: &str) -> String {
-        let is_free = |name: &String| !self.schemas.keys().any(|taken| taken.eq_ignore_ascii_case(name));
-        let name = numbered(wanted).find(is_free).expect("the numbers have no end");
+    /// Gives each variant of an enum a name, or generators would number them. A tagged enum also gets its discriminator.
+    fn name_variants(&mut self, position: usize) {
+        let Component { name, schema, is_in_replies, parts } = &mut self.list[position];
+        let (name, is_in_replies, mut parts) = (name.clone(), *is_in_replies, parts.clone());
+        let mut schema = schema.take();
 
-        self.schemas.insert(name.clone(), Value::Null);
-        name
-    }
+        let discriminator = group_by_tag(&mut schema);
+        let mut mapping = Map::new();
 
-    /// Also gives each variant of an enum a name, or generators would number them.
-    fn define(&mut self, name: &str, mut schema: Value) {
-        for keyword in ["oneOf", "anyOf"] {
-            let Some(variants) = schema.get_mut(keyword).and_then(Value::as_array_mut) else { continue };
-            let tags: Vec<Option<String>> =
-                variants.iter().map(|variant| tag_of(variant, variants)).collect();
+        for keyword in CHOICES {
+            let Some(Value::Array(variants)) = schema.get_mut(keyword) else { continue };
+            let originals = variants.clone();
 
-            for (variant, tag) in variants.iter_mut().zip(tags) {
-                if let Some(tag) = tag {
-                    *variant = self.add_adapted(&format!("{name}{tag}"), variant.take());
-                }
+            for (index, variant) in variants.iter_mut().enumerate() {
+                let tag = discriminator.as_ref().map(|discriminator| discriminator.values[index].as_str());
+                let Some(suffix) = tag.or_else(|| name_of_variant(&originals[index], &originals)) else {
+                    continue;
+                };
+
+                let name = name.followed_by(&names::pascal_case(suffix));
+                let added = self.insert(Component {
+                    name,
+                    schema: variant.take(),
+                    is_in_replies,
+                    parts: parts.clone(),
+                });
+
+                // Two tags may differ only in signs that no name can have.
+                parts.push(added);
+                *variant = reference(added);
+                mapping.extend(tag.map(|tag| (tag.to_owned(), variant["$ref"].clone())));
             }
         }
-        self.schemas.insert(name.to_owned(), schema);
+
+        if let Some(discriminator) = discriminator {
+            schema["discriminator"] = json!({"propertyName": discriminator.field, "mapping": mapping});
+        }
+        self.list[position].schema = schema;
     }
 
     fn adapted(&self, schema: Value) -> Value {
-        let mut schema = Schema::try_from(schema).expect("it is an object or a boolean");
-
-        bound_integers(&mut schema);
-        self.adapt(&mut schema);
-        schema.to_value()
+        let mut schema = self.with_positions(schema);
+        simplify(&mut schema, &self.definitions);
+        schema
     }
 
-    fn adapt(&self, schema: &mut Schema) {
-        transform_subschemas(&mut |inner: &mut Schema| self.adapt(inner), schema);
-        if schema.as_bool() == Some(false) {
-            return;
+    fn with_positions(&self, mut schema: Value) -> Value {
+        visit(&mut schema, &mut |inner| {
+            if let Some(position) = self.positions.of(inner) {
+                inner["$ref"] = reference(position)["$ref"].take();
+            }
+        });
+        schema
+    }
+
+    fn types_in(&self, schemas: &[Value]) -> Vec<usize> {
+        let mut positions = Vec::new();
+        for schema in schemas {
+            visit(&mut schema.clone(), &mut |inner| positions.extend(self.positions.of(inner)));
         }
-
-        // openapi-python-client refuses the schema `true`, and names a type by its title.
-        let name = self.name_of(schema.as_value());
-        let object = schema.ensure_object();
-        object.remove("title");
-
-        // openapi-typescript takes a field with a default for a required one.
-        object.remove("default");
-
-        if let Some(Value::String(comment)) = object.remove("$comment") {
-            let docs = object.get("description").and_then(Value::as_str).unwrap_or_default();
-            object.insert("description".to_owned(), format!("{docs}\n\n{comment}").trim_start().into());
-        }
-
-        let Some(name) = name else { return };
-        object.insert("$ref".to_owned(), reference(name).into());
-
-        // Generators ignore the fields beside a reference, such as the tag of a variant that holds a struct.
-        if object.contains_key("properties") {
-            let content = json!({"$ref": object.remove("$ref")});
-            let tag = std::mem::take(object);
-            object.insert("allOf".to_owned(), json!([tag, content]));
-        }
+        positions
     }
 }
 
-pub(super) fn pascal_case(text: &str) -> String {
-    let words =
-        text.split(|sign: char| !sign.is_ascii_alphanumeric()).filter_map(|word| word.split_at_checked(1));
-    let name: String = words.map(|(first, rest)| first.to_ascii_uppercase() + rest).collect();
-
-    if name.starts_with(char::is_alphabetic) { name } else { format!("Type{name}") }
-}
-
-fn numbered(name: &str) -> impl Iterator<Item = String> {
-    (1..usize::MAX).map(move |number| if number == 1 { name.to_owned() } else { format!("{name}{number}") })
-}
-
-fn reference(name: &str) -> String {
-    format!("#/components/schemas/{name}")
-}
-
-fn target(schema: &Value) -> Option<Definition> {
-    let (path, name) = schema.get("$ref")?.as_str()?.rsplit_once('/')?;
-    Some((path.contains(REPLIES), unescaped(name)?))
-}
-
-/// Returns what tells a variant from the others: the value of its tag, or else the one field that they don't all have.
-fn tag_of(variant: &Value, variants: &[Value]) -> Option<String> {
-    fn fields(variant: &Value) -> &Value {
-        &variant["allOf"].get(0).unwrap_or(variant)["properties"]
-    }
-
-    let is_own = |(name, schema): &(&String, &Value)| {
-        variants.len() == 1 || variants.iter().any(|other| fields(other)[name] != **schema)
-    };
-    let own: Vec<_> = fields(variant).as_object()?.iter().filter(is_own).collect();
-
-    let tag = own.iter().find_map(|(_, schema)| schema["const"].as_str());
-    tag.or_else(|| (own.len() == 1).then(|| own[0].0.as_str())).map(pascal_case)
-}
-
-/// Returns the types that are read as they are written, together with all that they contain.
-fn shared_definitions<'d>(
-    inputs: &'d Map<String, Value>,
-    outputs: &Map<String, Value>,
-) -> BTreeSet<&'d String> {
-    let mut shared: BTreeSet<&String> = inputs.keys().filter(|name| outputs.contains_key(*name)).collect();
-
-    while let Some(name) =
-        shared.iter().copied().find(|name| !is_same(&inputs[*name], &outputs[*name], &shared))
-    {
-        shared.remove(name);
-    }
-    shared
-}
-
-fn is_same(input: &Value, output: &Value, shared: &BTreeSet<&String>) -> bool {
-    if let (Some((_, one)), Some((_, other))) = (target(input), target(output))
-        && (one != other || !shared.contains(&one))
-    {
-        return false;
-    }
-
-    match (input, output) {
-        (Value::Object(one), Value::Object(other)) => {
-            one.keys().eq(other.keys())
-                && one.iter().all(|(name, value)| name == "$ref" || is_same(value, &other[name], shared))
+impl Component {
+    /// Returns the schema that keeps a released name working in the code around a regenerated client.
+    fn under_short_name(&mut self, short: &str, name: &str) -> Value {
+        // Each instance of a generic type has to stay as it is when a second one comes.
+        if self.name.has_arguments {
+            let mut copy = self.schema.clone();
+            copy["deprecated"] = true.into();
+            return copy;
         }
-        (Value::Array(one), Value::Array(other)) => {
-            one.len() == other.len() && one.iter().zip(other).all(|(one, other)| is_same(one, other, shared))
+
+        // openapi-python-client names a class by its title, and an unnamed variant by its title or else its position.
+        self.schema["title"] = short.into();
+        for keyword in CHOICES {
+            let variants = self.schema.get_mut(keyword).and_then(Value::as_array_mut).into_iter().flatten();
+
+            for (index, variant) in variants.enumerate() {
+                if variant.get("enum").is_some() || variant["type"] == "object" {
+                    variant["title"] = format!("{short}Type{index}").into();
+                }
+            }
         }
-        _ => input == output,
+
+        // For a single reference, that generator would make the class a second time, and fail.
+        let target = json!({"$ref": format!("{PREFIX}{name}")});
+        json!({"anyOf": [target, target], "deprecated": true})
+    }
+}
+
+fn reference(position: usize) -> Value {
+    json!({"$ref": format!("{PREFIX}{position}")})
+}
+
+fn put_names(value: &mut Value, names: &[Assigned]) {
+    match value {
+        Value::String(text) => {
+            let position = text.strip_prefix(PREFIX).and_then(|position| position.parse::<usize>().ok());
+            if let Some(Assigned { name, .. }) = position.and_then(|position| names.get(position)) {
+                *text = format!("{PREFIX}{name}");
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| put_names(item, names)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| put_names(field, names)),
+        _ => {}
     }
 }

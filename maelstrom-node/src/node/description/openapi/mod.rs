@@ -5,15 +5,24 @@
 
 mod bodies;
 mod components;
+mod names;
+mod plain;
+mod types;
+mod variants;
 
 use std::fmt::Write;
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use self::components::{Components, pascal_case};
+use self::{
+    components::{Body, Components},
+    names::{Name, pascal_case},
+    types::Types,
+};
 use super::{
     Description, Entry,
     declared::Signature,
+    lines,
     schema::{Generators, add_docs, field_schema},
 };
 use crate::delivery::{http::ERROR_STATUSES, idempotency::MAX_KEY_BYTES};
@@ -25,6 +34,8 @@ struct Bodies {
     request: Value,
     reply: Option<Value>,
     detail: Option<Value>,
+    /// Those of the fields of the request and the reply.
+    fields: Vec<Value>,
 }
 
 impl Description {
@@ -46,28 +57,42 @@ impl Description {
             self.entries.iter().filter(|entry| !entry.is_peers_only && !entry.kind.starts_with('$'));
         let handlers: Vec<_> = entries.map(|entry| (entry, Bodies::of(entry, &mut generators))).collect();
 
-        let mut components = Components::of(generators);
-        let mut paths = Map::new();
+        let parameters = handlers.iter().flat_map(|(entry, _)| entry.handled.message.fields);
+        let mut components = Components::of(Types::of(generators, parameters));
+
+        let mut paths = json!({});
         for (entry, bodies) in handlers {
-            paths.insert(path(&entry.kind), json!({"post": self.operation(entry, bodies, &mut components)}));
+            paths[path(&entry.kind)] = json!({"post": self.operation(entry, bodies, &mut components)});
         }
+        let schemas = components.into_schemas(&mut paths);
 
         let mut info = json!({"title": self.name, "version": self.messages.version.to_string()});
         add_docs(&mut info, self.docs);
-        json!({"openapi": "3.1.0", "info": info, "paths": paths, "components": {"schemas": components.into_schemas()}})
+
+        // The server that has served the document also takes the calls, and asks for no login.
+        json!({
+            "openapi": "3.1.0",
+            "info": info,
+            "servers": [{"url": "/"}],
+            "security": [],
+            "paths": paths,
+            "components": {"schemas": schemas},
+        })
     }
 
     fn operation(
         &self,
         entry: &Entry,
-        Bodies { request, reply, detail }: Bodies,
+        Bodies { request, reply, detail, fields }: Bodies,
         components: &mut Components,
     ) -> Value {
-        let name = pascal_case(&entry.kind);
+        let name = Name::plain(&pascal_case(&entry.kind));
         let needs_body = bodies::has_required_field(&request);
-        let request = components.add(&format!("{name}Request"), request);
+        let request = Body { schema: request, is_reply: false, fields: &fields };
+        let request = components.add(name.followed_by("Request"), request);
 
         let mut operation = json!({"operationId": entry.kind, "requestBody": {"required": needs_body, "content": content(&request)}});
+        operation["summary"] = summary(entry).into();
         add_docs(&mut operation, entry.docs);
         if entry.handled.is_deprecated {
             operation["deprecated"] = true.into();
@@ -77,7 +102,8 @@ impl Description {
         }
 
         if let Some(reply) = reply {
-            let reply = components.add(&format!("{name}Reply"), reply);
+            let reply = Body { schema: reply, is_reply: true, fields: &fields };
+            let reply = components.add(name.followed_by("Reply"), reply);
             let key = json!({"type": "string", "minLength": 1, "maxLength": MAX_KEY_BYTES});
 
             operation["responses"]["200"] =
@@ -105,7 +131,12 @@ impl Bodies {
     fn of(entry: &Entry, generators: &mut Generators) -> Self {
         let Generators { of_messages, of_replies } = generators;
 
+        let parameters = entry.handled.message.fields.iter().map(|field| field_schema(field, of_messages));
+        let results = entry.handled.reply.iter().flat_map(|reply| reply.fields);
+        let fields = parameters.chain(results.map(|field| field_schema(field, of_replies))).collect();
+
         Self {
+            fields,
             request: bodies::request(entry, of_messages),
             reply: entry.handled.reply.as_ref().map(|reply| bodies::reply(reply, of_replies)),
             detail: entry.handled.detail.as_ref().map(|detail| field_schema(detail, of_replies)),
@@ -114,21 +145,27 @@ impl Bodies {
 }
 
 /// Only the handler's own errors have the detail, so it is optional.
-fn error(handler: &str, detail: Option<Value>, components: &mut Components) -> Value {
-    let mut properties =
+fn error(handler: &Name, detail: Option<Value>, components: &mut Components) -> Value {
+    let properties =
         json!({"type": bodies::constant("error"), "code": {"type": "integer"}, "text": {"type": "string"}});
+    let mut schema = json!({"type": "object", "properties": properties, "required": ["type", "code"]});
 
-    let name = match detail {
-        None => "ErrorReply".to_owned(),
-        Some(detail) => {
-            let name = components
-                .name_of(&detail)
-                .map_or_else(|| format!("{handler}ErrorReply"), |name| format!("{name}Reply"));
-            properties["detail"] = detail;
-            name
-        }
+    let Some(detail) = detail else { return components.add_plain_error(schema) };
+    let name = match components.name_of(&detail) {
+        Some(name) => name.followed_by("Reply"),
+        None => handler.followed_by(names::ERROR),
     };
-    components.add(&name, json!({"type": "object", "properties": properties, "required": ["type", "code"]}))
+
+    schema["properties"]["detail"] = detail;
+    components.add(name, Body { schema, is_reply: true, fields: &[] })
+}
+
+/// Returns the first paragraph of the handler's doc comment, or else its name.
+fn summary(entry: &Entry) -> String {
+    let paragraph = lines(entry.docs).skip_while(|line| line.is_empty()).take_while(|line| !line.is_empty());
+    let paragraph = paragraph.collect::<Vec<_>>().join(" ");
+
+    if paragraph.is_empty() { entry.kind.clone() } else { paragraph }
 }
 
 fn content(schema: &Value) -> Value {

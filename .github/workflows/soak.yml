@@ -25,6 +25,8 @@ jobs:
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - if: matrix.part == 'benchmarks'
         run: sudo apt-get update && sudo apt-get install --yes etcd-server
+      - if: matrix.part == 'clients'
+        run: sudo apt-get update && sudo apt-get install --yes golang-go default-jdk-headless libjakarta-annotation-api-java
       - run: .ci/soak ${{ matrix.part }}
 
   # The guest is built from the packages of its host, which has to be Debian.

@@ -15,6 +15,7 @@ struct Numbers {
     millis: Option<u64>,
     size: usize,
     huge: i128,
+    nothing: (),
     by_id: BTreeMap<u32, String>,
 }
 
@@ -108,6 +109,11 @@ fn an_integer_has_a_format_that_holds_it_and_keeps_its_range() {
         fields["unsigned"],
         json!({"type": "integer", "format": "int64", "minimum": 0, "maximum": u32::MAX})
     );
+}
+
+#[test]
+fn a_unit_is_a_constant() {
+    assert_eq!(schemas()["Numbers"]["properties"]["nothing"], json!({"const": null}));
 }
 
 #[test]

@@ -114,7 +114,8 @@ fn every_rust_block_is_compiled() {
                     assert!(examples.contains(&format!("page!(\"{path}\")")), "add {path} to examples.rs");
                 }
                 // `excerpts.rs` compares blocks of the first kind with their sources.
-                "rust,ignore" | "json" | "python" | "sh" | "text" | "toml" | "typescript" | "yaml" => {}
+                "rust,ignore" | "go" | "java" | "json" | "python" | "sh" | "text" | "toml" | "typescript"
+                | "yaml" => {}
                 other => panic!("{path}: mark the block as plain `rust` or another language, not {other:?}"),
             }
         }

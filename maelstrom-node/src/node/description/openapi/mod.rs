@@ -34,7 +34,7 @@ struct Bodies {
     request: Value,
     reply: Option<Value>,
     detail: Option<Value>,
-    /// Those of the fields of the request and the reply.
+    /// The schemas of the single fields of the request and the reply.
     fields: Vec<Value>,
 }
 
@@ -43,8 +43,14 @@ impl Description {
     /// `/openapi.json`. It needs the feature `schemars`.
     ///
     /// A field allows any value, and says so in its description, if its type does not implement `schemars::JsonSchema` or it has an
-    /// encoding of its own. A type that is read in another form than it is written has a second schema, whose name ends in `Input`.
-    /// The aliases of fields and a `#[fallback]` are left out. The document's version is the node's `version`.
+    /// encoding of its own. The aliases of fields and a `#[fallback]` are left out. The document's version is the node's `version`.
+    ///
+    /// A schema's name does not depend on the other handlers, unless two schemas would get the same name. `Page<String>` is
+    /// `PageOfString`, and a type that is read in another form than it is written has the suffix `Input` in requests. While the name
+    /// without these additions has only one meaning, the document also has that name, as a deprecated schema.
+    ///
+    /// An integer has the format `int32` or `int64`, beside its range. A struct in a reply allows other fields, so that an upgrade
+    /// can add one. That includes a struct with `deny_unknown_fields`, although the node refuses them in a request.
     ///
     /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. A running node survives that.
     pub fn openapi(&self) -> Value {

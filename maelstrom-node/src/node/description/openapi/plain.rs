@@ -32,13 +32,19 @@ pub(super) fn simplify(schema: &mut Value, definitions: &Map<String, Value>) {
             widen_integer(inner);
             type_map_values(inner);
         }
+
+        // In a choice, generators take the type `null` for the mark of an `Option`.
+        if !is_choice(inner) {
+            for_subschemas(inner, &mut untype_null);
+        }
     });
+    untype_null(schema);
 }
 
 /// Says of each object in a reply that it may have other fields, since some clients otherwise refuse a field that an upgrade adds.
 pub(super) fn allow_new_fields(schema: &mut Value) {
     let has_tag = tag_field(schema).is_some();
-    let is_untagged = !has_tag && CHOICES.iter().any(|keyword| schema.get(keyword).is_some());
+    let is_untagged = !has_tag && is_choice(schema);
     let is_externally_tagged = !has_tag && schema.get("oneOf").is_some();
 
     for_subschemas(schema, &mut |inner| {
@@ -199,6 +205,20 @@ fn type_map_values(schema: &mut Map<String, Value>) {
 
     schema.remove("patternProperties");
     schema.insert(OTHERS.to_owned(), values);
+}
+
+/// Describes `()` by its value. For the type `null`, openapi-generator writes Go that does not compile.
+fn untype_null(schema: &mut Value) {
+    if let Some(schema) = schema.as_object_mut()
+        && schema.get("type").is_some_and(|kind| kind == "null")
+    {
+        schema.remove("type");
+        schema.insert("const".to_owned(), Value::Null);
+    }
+}
+
+fn is_choice(schema: &Value) -> bool {
+    CHOICES.iter().any(|keyword| schema.get(keyword).is_some())
 }
 
 fn for_subschemas(schema: &mut Value, action: &mut dyn FnMut(&mut Value)) {

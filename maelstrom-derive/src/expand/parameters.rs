@@ -1,11 +1,11 @@
-//! The function through which a derived load learns the types of parameters.
+//! The function through which a derived load learns the types of parameters and replies.
 
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
 use super::{Names, fields, parts, protocols};
 use crate::{
-    model::{Field, Model},
+    model::{Field, Message, Model},
     types,
 };
 
@@ -22,6 +22,14 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
         for (index, field) in handler.message.fields.iter().enumerate() {
             let index = Literal::usize_unsuffixed(index);
             let read = read(field, model, &module, names);
+            arms.push(quote!(#cfg ([], #kind, #index) => #read,));
+        }
+
+        // A type that is only ever written may demand any lifetime of its input.
+        let returned = handler.reply.iter().flat_map(Message::types);
+        for (index, ty) in (handler.message.fields.len()..).zip(returned) {
+            let (index, ty) = (Literal::usize_unsuffixed(index), &ty.client_ty);
+            let read = quote!(#module::Plain::<#ty>::read_parameter(#module::Input::into_static(#incoming)));
             arms.push(quote!(#cfg ([], #kind, #index) => #read,));
         }
     }

@@ -405,6 +405,20 @@ impl ::maelstrom::Node for Counter {
                     u64,
                 >::read_parameter(incoming)
             }
+            ([], "read", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
+            ([], "cached", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    BTreeMap<NodeId, u64>,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             #[cfg(feature = "gossip")]
             ([], "gossip", 0) => {
                 ::maelstrom::__private::parameters::Plain::<

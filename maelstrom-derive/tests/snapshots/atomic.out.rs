@@ -258,6 +258,13 @@ impl ::maelstrom::Node for Locks {
                     String,
                 >::read_parameter(incoming)
             }
+            ([], "is_held", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    bool,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             _ => ::core::result::Result::Ok(()),
         }
     }

@@ -399,6 +399,13 @@ impl ::maelstrom::Node for Broadcast {
                     u64,
                 >::read_parameter(incoming)
             }
+            ([], "read", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    BTreeSet<u64>,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             ([], "topology", 0) => {
                 ::maelstrom::__private::parameters::Plain::<
                     HashMap<NodeId, Vec<NodeId>>,

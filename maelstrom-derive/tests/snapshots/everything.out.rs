@@ -736,11 +736,39 @@ where
         #[allow(unused_imports)]
         use ::maelstrom::__private::parameters::Unreadable as _;
         match (request.parts, request.kind, request.index) {
+            ([], "get-all", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
+            ([], "get-all", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    BTreeMap<K, u64>,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             ([], "status", 0) => {
                 ::maelstrom::__private::parameters::Plain::<u8>::read_parameter(incoming)
             }
+            ([], "status", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    Status<'static>,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             ([], "get", 0) => {
                 ::maelstrom::__private::parameters::Plain::<K>::read_parameter(incoming)
+            }
+            ([], "get", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    <Everything<K, N>>::Value,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
             }
             ([], "echo", 0) => {
                 ::maelstrom::__private::parameters::Plain::<
@@ -756,6 +784,13 @@ where
                 ::maelstrom::__private::parameters::Plain::<
                     ::std::string::String,
                 >::read_parameter(incoming)
+            }
+            ([], "echo", 3) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    ::std::boxed::Box<RawValue>,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
             }
             #[cfg(feature = "merge")]
             ([], "merge", 0) => {

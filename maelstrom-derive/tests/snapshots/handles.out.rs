@@ -253,6 +253,13 @@ impl ::maelstrom::Node for Counter {
         #[allow(unused_imports)]
         use ::maelstrom::__private::parameters::Unreadable as _;
         match (request.parts, request.kind, request.index) {
+            ([], "take", 0) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             ([], "collect", 0) => {
                 ::maelstrom::__private::parameters::Plain::<
                     NodeId,

@@ -198,6 +198,13 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                     String,
                 >::read_parameter(incoming)
             }
+            ([], "get", 1) => {
+                ::maelstrom::__private::parameters::Plain::<
+                    u64,
+                >::read_parameter(
+                    ::maelstrom::__private::parameters::Input::into_static(incoming),
+                )
+            }
             ([], "put", 0) => {
                 ::maelstrom::__private::parameters::Plain::<
                     String,

@@ -28,6 +28,7 @@ pub struct Parameter<'p, 'm> {
     pub parts: &'p [usize],
     /// The type of the message, without the prefixes of those parts.
     pub kind: &'p str,
+    /// The fields of the reply are numbered after the parameters, and are read as the typed client reads them.
     pub index: usize,
     /// A message with the field `value`. A `deserialize_with` function reads that, since it need not accept another deserializer.
     /// Without it, the parameter's type reads instead.

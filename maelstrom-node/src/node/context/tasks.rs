@@ -141,6 +141,9 @@ impl AnyContext {
                 _ => format!("{}{name}", self.shared.prefix),
             };
             collector.note_result(&handler, result, self.request.get().is_some());
+            if self.message_bytes().is_none() {
+                collector.note_last_attempt(&handler, result);
+            }
         }
         self.finish(result, &|| format!("handling `{name}` from {}", self.sender));
     }

@@ -49,6 +49,8 @@ pub enum Fact {
     Succeeded,
     /// It has returned an error that nobody receives.
     FailedUnseen,
+    /// It is an event that is not tried again, and has returned an error that neither a timeout nor an outage explains.
+    Lost,
     /// It has returned the error `crash`.
     Crashed,
     /// It has stored something. That is known only of the synchronous handlers of an atomic node.
@@ -105,6 +107,15 @@ impl Collector {
         }
         if !is_seen {
             self.note_with_text(handler, Fact::FailedUnseen, &error.to_string());
+        }
+    }
+
+    /// Notes how an event has ended that nothing tries again.
+    pub(crate) fn note_last_attempt(&self, event: &str, result: &Result<(), Error>) {
+        if let Err(error) = result
+            && !matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
+        {
+            self.note_with_text(event, Fact::Lost, &error.to_string());
         }
     }
 

@@ -29,6 +29,8 @@ pub enum Format {
     Steps,
     /// The [lock-step](crate::lockstep) protocol.
     Lockstep,
+    /// The file of [`Simulation::assert_recorded`](crate::Simulation::assert_recorded).
+    Record,
 }
 
 impl Format {
@@ -78,6 +80,7 @@ impl Format {
             Self::Sweep => Version { format: "sweep format", number: 1 },
             Self::Steps => Version { format: "steps format", number: 2 },
             Self::Lockstep => Version { format: "lock-step protocol", number: 1 },
+            Self::Record => Version { format: "record format", number: 1 },
         }
     }
 }

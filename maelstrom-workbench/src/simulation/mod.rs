@@ -7,6 +7,7 @@
 //! | [`unused_options`] | the options that a test sets in vain |
 //! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
 //! | [`derived`] | the load and the preset that follow from a node's declaration |
+//! | [`guided`], [`recorded`] | the guided phase of such a test's search; its comparison with a file |
 //! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`], [`names`] | properties, what they see, and names that match nothing |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
 //! | [`ready_properties`], [`interception`] | convergence and silence; the system's clocks and entropy |
@@ -23,7 +24,7 @@ mod deprecated;
 mod derived;
 mod diagnosis;
 mod every_order;
-
+mod guided;
 mod interception;
 mod layout;
 mod load;
@@ -34,6 +35,7 @@ mod node_states;
 
 mod properties;
 mod ready_properties;
+mod recorded;
 mod report;
 mod restarts;
 mod roles;

@@ -74,6 +74,16 @@ pub struct Report {
 pub(super) struct Searched {
     pub(super) runs: u64,
     pub(super) coverage: Coverage,
+    pub(super) origin: Origin,
+}
+
+/// What has made the run that a search has kept.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Origin {
+    Strategy,
+    GuidedPhase,
+    /// The search for the series of a record.
+    Recording,
 }
 
 impl Report {
@@ -323,9 +333,20 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     /// Returns the message of a failing assertion.
     fn describe_failure(&self, run: &RunRecord, transcript: &Transcript, caller: &Location<'_>) -> String {
         let seeds = format!(".seeds({}..{})", run.seed, run.seed + 1);
-        let (seeds, count) = if let Some(Searched { runs, .. }) = &self.searched {
+        let (seeds, count) = if let Some(Searched { runs, origin, .. }) = &self.searched {
             let strategy = self.test.strategy.name;
-            (format!("{seeds}.strategy({strategy:?}).find(1)"), format!("run {runs} of the search"))
+
+            match origin {
+                Origin::Strategy => {
+                    (format!("{seeds}.strategy({strategy:?}).find(1)"), format!("run {runs} of the search"))
+                }
+                Origin::GuidedPhase => {
+                    (format!("{seeds}.find({runs})"), "the guided phase of the search".to_owned())
+                }
+                Origin::Recording => {
+                    (format!("{seeds}.assert_recorded(…)"), "so nothing was recorded".to_owned())
+                }
+            }
         } else {
             let failed = self.runs.iter().filter(|run| run.verdict() != Verdict::Valid).count();
             (seeds, format!("{failed} of {} seeds failed", self.runs.len()))

@@ -17,12 +17,12 @@ use maelstrom_check::__private::{Cause, CompactSort};
 use super::{
     Operations, Simulation, TestDefinition,
     node_handlers::NodeHandlers,
-    report::{FailureRank, Report, Searched, failure_rank},
+    report::{FailureRank, Origin, Report, Searched, failure_rank},
     roles::Roles,
 };
 use crate::{
     Value,
-    base::{input::listed, layout::role_of, parallel::for_each, speed::suggest_release},
+    base::{clock::AwakeInstant, input::listed, layout::role_of, parallel::for_each, speed::suggest_release},
     diagnosis::repeat::{Divergence, FirstRun, Simulator},
     harness::{
         checker::{Options, Verdict},
@@ -65,6 +65,8 @@ impl<N: Node> Simulation<N> {
     /// A search injects the test's own faults and the faults that the nodes [survive](Self::survives). Unless the test
     /// has a scenario, it also [holds](crate::nemesis::Nemesis::holds) messages and adds latency, within
     /// [`max_delay`](Self::max_delay).
+    ///
+    /// A [derived](Self::derived) test of a single node with durable fields then has a [guided phase](Self::derived#the-guided-phase).
     ///
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
@@ -171,6 +173,7 @@ impl TestDefinition {
             panic!("{mistake}");
         }
 
+        let start = AwakeInstant::now();
         let outcomes = Mutex::new(Outcomes::default());
         let found = search::find(&search, &config, &|config| {
             let (run, transcript) = self.run_transcribed(config, Transcriber::for_search());
@@ -187,8 +190,17 @@ impl TestDefinition {
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());
-        let outcomes = outcomes.into_inner().unwrap_or_else(PoisonError::into_inner);
-        simulation.report(vec![run], transcript, Some(Searched { runs, coverage })).with_outcomes(&outcomes)
+        let mut searched = Searched { runs, coverage, origin: Origin::Strategy };
+        let mut outcomes = outcomes.into_inner().unwrap_or_else(PoisonError::into_inner);
+
+        let is_late = || search.time_limit.is_some_and(|limit| start.elapsed() >= limit);
+        if run.verdict() == Verdict::Valid
+            && self.has_guided_phase()
+            && let Some(report) = self.run_guided_phase(&mut run, &mut searched, &mut outcomes, &is_late)
+        {
+            return report;
+        }
+        simulation.report(vec![run], transcript, Some(searched)).with_outcomes(&outcomes)
     }
 
     #[track_caller]
@@ -399,6 +411,12 @@ impl TestDefinition {
         Rounds::new(&config, &self.search.survives).config_for(self.strategy, seed)
     }
 
+    /// Returns what the engines of a derived test report to.
+    pub(super) fn new_evidence(&self) -> Option<Rc<RunEvidence>> {
+        let kept_on_error = self.derived_load()?.kept_on_error();
+        Some(Rc::new(RunEvidence { kept_on_error, ..RunEvidence::default() }))
+    }
+
     pub(super) fn host(
         &self,
         config: RunConfig,
@@ -412,9 +430,7 @@ impl TestDefinition {
         let handled = Rc::clone(&step_handlers);
         let handlers = Rc::<HandlerNames>::default();
         let of_host = Rc::clone(&handlers);
-        let evidence = self.derived_load().map(|load| {
-            Rc::new(RunEvidence { kept_on_error: load.kept_on_error(), ..RunEvidence::default() })
-        });
+        let evidence = self.new_evidence();
         let of_engines = evidence.clone();
         let start = move |start: NodeStart| {
             // The test names the handlers of its own role only.

@@ -26,6 +26,7 @@ const NOT_GENERATED: &[(&str, &str)] = &[
         "the model checker refuses it; `library/modes/restarts.rs` has its right and wrong nodes",
     ),
     ("Simulation::derived", "`derived_tests` generates it"),
+    ("Simulation::assert_recorded", "it makes no runs; `library/derived/recorded` has its edits and changes"),
     ("Simulation::derived_load", "`derived_tests` generates it"),
     ("Simulation::values", "`derived_tests` generates it"),
     ("Simulation::skip", "`derived_tests` generates it"),

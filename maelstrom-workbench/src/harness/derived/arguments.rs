@@ -1,6 +1,6 @@
 //! Draws the arguments of one call: values of earlier calls, new values, and boundary values.
 
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, ops::Range, rc::Rc, time::Duration};
 
 use maelstrom::__private::declared::Presence;
 
@@ -20,9 +20,12 @@ use crate::{Value, base::random::Stream};
 const MAX_ATTEMPTS: usize = 20;
 /// From this depth on, collections have at most one item, which keeps the values of recursive types small.
 const DEEP: usize = 3;
-const USUAL_LENGTHS: [u8; 10] = [0, 1, 1, 1, 1, 2, 2, 2, 3, 5];
-/// Each is just above a common limit.
-const LONG_LENGTHS: [u8; 8] = [6, 9, 11, 17, 21, 33, 65, 101];
+const USUAL_LENGTHS: [u16; 12] = [0, 1, 1, 1, 1, 1, 2, 2, 2, 3, 4, 5];
+/// A long list has any of these lengths, or one just above a common limit, or one near a number in the source.
+const MEDIUM_LENGTHS: Range<u16> = 6..21;
+const ABOVE_COMMON_LIMITS: [u16; 4] = [21, 33, 65, 101];
+/// A greater number in the source is seldom the length of a list, and such lists would take most of the test's time.
+const MAX_LITERAL_LENGTH: u16 = 256;
 
 /// The probabilities of a literal from the source: for a handler that keeps refusing, and in the runs that use literals anyway.
 const LITERAL_TEXT_IF_REFUSED: f64 = 0.5;
@@ -71,7 +74,7 @@ pub(super) struct Arguments<'a> {
     /// The call that it follows up, or else the one from which the last value was taken.
     pub(super) source: Option<&'a [Known]>,
     /// The position within the long list that is being drawn.
-    pub(super) long_list_index: Option<u8>,
+    pub(super) long_list_index: Option<u16>,
     /// The numbers and texts so far.
     pub(super) drawn: Vec<Known>,
 }
@@ -164,7 +167,7 @@ impl<'a> Arguments<'a> {
 
         let earlier = self.drawn.len();
         let mut items = Vec::new();
-        for index in 0..self.random.one_of(&LONG_LENGTHS) {
+        for index in 0..self.long_length() {
             // Only the last item is remembered, or the list would crowd out all other values.
             self.drawn.truncate(earlier);
             self.long_list_index = Some(index);
@@ -175,15 +178,27 @@ impl<'a> Arguments<'a> {
         items
     }
 
+    fn long_length(&mut self) -> u16 {
+        let numbers = self.literals.numbers.iter().filter_map(|number| u16::try_from(*number).ok());
+        let limits: Vec<u16> = numbers.filter(|number| *number <= MAX_LITERAL_LENGTH).collect();
+
+        match self.random.below(3) {
+            0 if !limits.is_empty() => self.random.one_of(&limits) - 1 + self.random.one_of(&[0, 1, 1, 2]),
+            1 => self.random.one_of(&ABOVE_COMMON_LIMITS),
+            _ => self.random.one_of(&MEDIUM_LENGTHS.collect::<Vec<_>>()),
+        }
+    }
+
     /// In some runs the items of a long list all differ, so that a set or a map of them is long too.
     fn distinct_item(&self, name: Name, shape: &Shape) -> Option<Value> {
         let index = self.long_list_index.filter(|_| self.style.choice(name.text, 3) > 0)?;
 
         match shape {
             Shape::Integer(integers) => Some(integers.nearest(i128::from(index) + 1).into()),
-            Shape::Text(formats) if formats[0] == Format::LETTER => Some(
-                String::from_iter([index / 26, index % 26].map(|letter| char::from(b'a' + letter))).into(),
-            ),
+            Shape::Text(formats) if formats[0] == Format::LETTER => {
+                let letter = |place: u16| ('a'..='z').nth(usize::from(place % 26));
+                Some(String::from_iter([letter(index / 26)?, letter(index)?]).into())
+            }
             _ => None,
         }
     }
@@ -357,7 +372,7 @@ impl<'a> Arguments<'a> {
 
             let mut members = Vec::new();
             for call in &self.memory.calls {
-                for known in &call.values {
+                for known in &*call.values {
                     if known.link.is_some() == is_made
                         && known.suits(name.words) == suits
                         && shape.may_have(&known.value)

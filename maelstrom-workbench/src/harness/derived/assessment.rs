@@ -1,7 +1,7 @@
 //! What a derived test without a failure has not tested.
 //!
 //! The verdict is unknown if the test has exercised nothing, or if a hint would surely get it further. Whatever else a correct node could
-//! also do is a warning, with the line that silences it.
+//! also do is a warning, with the line that silences it. A short test has gaps whatever its node does, so they share one line.
 
 use std::collections::BTreeSet;
 
@@ -9,6 +9,7 @@ use maelstrom::{
     __private::{Fact, declared::Signature},
     ErrorCode,
 };
+use maelstrom_check::__private::{format, shortened_with_size};
 
 use super::{
     DerivedLoad,
@@ -16,8 +17,13 @@ use super::{
     hints::Allowance,
     name::Words,
     outcomes::{Calls, Occurrences, Outcomes},
+    successes::Successes,
 };
 use crate::base::history::{NO_REPLY, is_transient};
+
+/// With fewer runs, a test is too short to be expected to exercise each handler.
+const MIN_THOROUGH_RUNS: u64 = 100;
+const MAX_REPLY_CHARS: usize = 200;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Assessment {
@@ -25,6 +31,13 @@ pub(crate) struct Assessment {
     pub(crate) causes: Vec<String>,
     /// Each with the first seed that shows it, unless it is about all runs.
     pub(crate) warnings: Vec<(String, Option<u64>)>,
+}
+
+/// What a handler has never done.
+struct Gap {
+    handler: String,
+    /// It has the remedy, and the line that accepts the gap.
+    text: String,
 }
 
 struct Assessor<'a> {
@@ -40,6 +53,7 @@ impl Assessment {
         let mut assessor = Assessor { outcomes, load, result: Self { causes, warnings: Vec::new() } };
 
         assessor.add_facts();
+        assessor.add_unreadable_replies();
         if !is_replay {
             assessor.add_untested();
         }
@@ -70,11 +84,15 @@ impl Assessor<'_> {
                 Fact::Crashed => {
                     (Allowance::Crash, format!("`{name}` has returned the error `crash`: {error}"))
                 }
-                Fact::FailedUnseen
-                    if !outcomes.has(name, Fact::Succeeded) && !outcomes.has(name, Fact::Crashed) =>
-                {
+                Fact::FailedUnseen if self.has_always_failed(name) && !outcomes.has(name, Fact::Crashed) => {
                     (Allowance::Untested, format!("`{name}` has failed each time that it ran: {error}"))
                 }
+                Fact::Lost if !self.has_other_warning(name) => (
+                    Allowance::Untested,
+                    format!(
+                        "`{name}` has returned an error that nobody receives, and is not retried: {error}"
+                    ),
+                ),
                 Fact::Reordered => (
                     Allowance::ChangeOnError,
                     format!("a handler has reordered a list in `{name}`, and then returned a definite error"),
@@ -84,6 +102,34 @@ impl Assessor<'_> {
 
             let warning = self.unless_allowed(name, allowance, &text);
             self.result.warnings.extend(warning.map(|text| (text, Some(*seed))));
+        }
+    }
+
+    fn has_always_failed(&self, name: &str) -> bool {
+        self.outcomes.has(name, Fact::FailedUnseen) && !self.outcomes.has(name, Fact::Succeeded)
+    }
+
+    /// Whether the errors of an event are shown anyway.
+    fn has_other_warning(&self, name: &str) -> bool {
+        self.has_always_failed(name)
+            || self.outcomes.has(name, Fact::Crashed)
+            || self.outcomes.timers.warns_of(name)
+    }
+
+    /// That is no failure, since the service may have only other clients.
+    fn add_unreadable_replies(&mut self) {
+        for (kind, calls) in &self.outcomes.calls {
+            // No reply tells which version has sent it, so any version's client may read it.
+            let versions: Vec<&Handler> = self.load.handlers().filter(|it| it.kind == *kind).collect();
+            let Some((reply, refusal)) = calls.successes.unreadable(&versions) else { continue };
+
+            let reply = shortened_with_size(&reply.to_string(), MAX_REPLY_CHARS).into_owned();
+            let text = format!(
+                "the typed client can't read the reply {reply} of `{kind}`: {refusal}. Let its type's \
+                 `Deserialize` accept what its `Serialize` writes"
+            );
+            let warning = self.unless_allowed(kind, Allowance::Untested, &text);
+            self.result.warnings.extend(warning.map(|text| (text, None)));
         }
     }
 
@@ -97,14 +143,15 @@ impl Assessor<'_> {
         handlers.sort_by_key(|handler| (handler.is_read(), self.needs_earlier_calls(handler)));
 
         for handler in &handlers {
-            let Some(text) = self.lack_of(handler) else { continue };
-            let text = self.unless_allowed(&handler.kind, Allowance::Untested, &text);
+            let Some(gap) = self.lack_of(handler).and_then(|text| self.gap(&handler.kind, &text)) else {
+                continue;
+            };
 
             // The few runs of a replicated service can't show much. The test of its bare node has to.
             if load.node.wrapped.is_none() && self.needs_hint(handler) {
-                self.result.causes.extend(text);
+                self.result.causes.push(gap.text);
             } else {
-                gaps.extend(text);
+                gaps.push(gap);
             }
         }
 
@@ -128,13 +175,38 @@ impl Assessor<'_> {
         } else {
             None
         };
-        if nothing.is_some() || !self.result.causes.is_empty() {
-            self.result.causes.append(&mut gaps);
-            self.result.causes.extend(nothing.map(str::to_owned));
+
+        if !self.result.causes.is_empty() && !gaps.is_empty() {
+            // They probably follow from those causes, and would bury them.
+            let text = format!("the test has not exercised {} either", names_of(&std::mem::take(&mut gaps)));
+            self.result.causes.push(text);
+        }
+        if let Some(nothing) = nothing {
+            self.result.causes.extend(gaps.drain(..).map(|gap| gap.text));
+            self.result.causes.push(nothing.to_owned());
         }
 
-        gaps.extend(self.unrun());
-        self.result.warnings.extend(gaps.into_iter().map(|text| (text, None)));
+        if self.result.causes.is_empty() {
+            gaps.extend(self.unrun());
+            self.warn_of(gaps);
+        }
+    }
+
+    fn warn_of(&mut self, gaps: Vec<Gap>) {
+        let is_short = self.outcomes.runs < MIN_THOROUGH_RUNS;
+
+        let texts = if is_short && self.load.node.wrapped.is_some() {
+            // The few runs of a replicated service are for its failovers. The test of its bare node is for the handlers.
+            Vec::new()
+        } else if is_short && gaps.len() > 1 {
+            vec![format!(
+                "this short test has not exercised {}: `find(200)` gets further, and says what each handler still lacks",
+                names_of(&gaps)
+            )]
+        } else {
+            gaps.into_iter().map(|gap| gap.text).collect()
+        };
+        self.result.warnings.extend(texts.into_iter().map(|text| (text, None)));
     }
 
     fn are_fields_unchanged(&self) -> bool {
@@ -163,18 +235,20 @@ impl Assessor<'_> {
     }
 
     /// Describes the handlers that never ran, and that no client can call.
-    fn unrun(&self) -> Vec<String> {
+    fn unrun(&self) -> Vec<Gap> {
         let unrun: BTreeSet<String> = self.outcomes.coverage.unrun_methods().collect();
 
-        let texts = unrun.intersection(&self.load.internal_handlers).filter_map(|name| {
+        // The warning of a pending timer has a better remedy.
+        let internal = unrun.intersection(&self.load.internal_handlers);
+        let gaps = internal.filter(|name| !self.outcomes.timers.warns_of(name)).filter_map(|name| {
             let remedy = if self.load.is_alone {
                 "add runs, or `.nodes(3)` if peers send its message"
             } else {
                 "add runs"
             };
-            self.unless_allowed(name, Allowance::Untested, &format!("`{name}` never ran: {remedy}"))
+            self.gap(name, &format!("`{name}` never ran: {remedy}"))
         });
-        texts.collect()
+        gaps.collect()
     }
 
     /// Describes what a handler has never done, with the remedy.
@@ -186,9 +260,8 @@ impl Assessor<'_> {
 
         let lack = if !self.outcomes.has_succeeded(kind) {
             never_succeeded(kind, calls)?
-        } else if self.may_refuse_by_value(handler) && calls.negative > 0 && calls.negative == calls.successes
-        {
-            format!("`{kind}` has replied only with `false` or `None`")
+        } else if let Some(refusal) = self.refusal_by_value(handler, &calls.successes) {
+            format!("`{kind}` {refusal}")
         } else if message.signature == Signature::Write
             && self.load.stores_all()
             && !self.outcomes.has(kind, Fact::Wrote)
@@ -202,34 +275,68 @@ impl Assessor<'_> {
         Some(format!("{lack}. {}", self.remedy(handler, calls)))
     }
 
-    /// With `false` or `None`, a read only says what it has found, and a long poll that its time is up.
-    fn may_refuse_by_value(&self, handler: &Handler) -> bool {
-        !handler.is_read() && !self.outcomes.has(&handler.kind, Fact::Waited)
+    /// Describes how all replies of a handler have said no, if they have.
+    fn refusal_by_value(&self, handler: &Handler, successes: &Successes) -> Option<String> {
+        let has = |fact| self.outcomes.has(&handler.kind, fact);
+
+        // A long poll only says that its time is up.
+        if has(Fact::Waited) {
+            return None;
+        }
+
+        if handler.is_read() {
+            // Without a parameter, `false` is a state such as `is_closed`, and not the result of a lookup.
+            if successes.are_all_empty() || successes.are_all_negative() && !handler.parameters.is_empty() {
+                return Some("has never found anything, so check that it looks where the data is".to_owned());
+            }
+        } else if successes.are_all_negative() && !(has(Fact::Wrote) && successes.are_only_remarks()) {
+            return Some("has replied only with `false` or `None`".to_owned());
+        }
+
+        let is_known = |variant: &str| self.outcomes.calls.values().any(|it| it.successes.mention(variant));
+        successes.constant_refusal(handler, &is_known).map(|name| format!("has replied only with `{name}`"))
     }
 
     fn remedy(&self, handler: &Handler, calls: &Calls) -> String {
-        if calls.successes == 0 && calls.commonest_error().is_some_and(|error| error.least.name == NO_REPLY) {
+        let error = calls.commonest_error().filter(|_| calls.successes.count == 0).map(|it| &*it.least.name);
+        if error == Some(NO_REPLY) {
             return "Wait longer with `.client_timeout(…)`".to_owned();
         }
 
-        // A parameter of which no value is known is surely to blame.
-        let mut suspects: Vec<&Parameter> =
-            handler.parameters.iter().filter(|it| !self.is_from_earlier_call(it)).collect();
-        if suspects.iter().any(|it| it.shape.example().is_none()) {
-            suspects.retain(|it| it.shape.example().is_none());
+        // A parameter of which no value is known is surely to blame, unless replies have values for it.
+        let is_unknown =
+            |it: &&Parameter| it.shape.example().is_none() && !self.outcomes.has_values_for(it.name.words);
+        let mut suspects: Vec<&Parameter> = handler.parameters.iter().filter(is_unknown).collect();
+        let is_sure = suspects.iter().any(|it| !self.is_from_earlier_call(it));
+        if is_sure {
+            suspects.retain(|it| !self.is_from_earlier_call(it));
+        } else if suspects.is_empty() {
+            suspects.extend(handler.parameters.iter().filter(|it| !self.is_from_earlier_call(it)));
         }
 
-        let lines: Vec<String> = suspects
-            .iter()
-            .map(|it| format!("`.values(\"{}.{}\", […])`", handler.kind, it.name.text))
-            .collect();
+        // The arguments of a refusal by value pass for those of a successful write, so any of them may be to blame.
+        let is_guess = suspects.is_empty() && calls.successes.count > 0;
+        if is_guess {
+            suspects.extend(&handler.parameters);
+        }
+
+        let line = |it: &&Parameter| format!("`.values(\"{}.{}\", […])`", handler.kind, it.name.text);
+        let lines = suspects.iter().map(line).collect::<Vec<_>>().join(" or ");
         let lacks_id =
             |it: &Parameter| self.is_from_earlier_call(it) && !self.outcomes.has_values_for(it.name.words);
 
-        if lines.is_empty() || handler.parameters.iter().any(lacks_id) {
-            return "It may need a series of other calls before it: add runs, or a `.load(…)` that makes them".to_owned();
+        if lines.is_empty() {
+            "It may need a series of other calls before it: add runs, or a `.load(…)` that makes them"
+                .to_owned()
+        } else if is_sure {
+            format!("Give it values that it accepts with {lines}")
+        } else if is_guess || handler.parameters.iter().any(lacks_id) {
+            format!(
+                "It may need values that it accepts, with {lines}, or a `.load(…)` that makes other calls first"
+            )
+        } else {
+            format!("Give it values that it accepts with {lines}, or add runs")
         }
-        format!("Give it values that it accepts with {}, or add runs", lines.join(" or "))
     }
 
     /// Whether a handler never succeeded for a cause that is not the state of the node.
@@ -271,6 +378,11 @@ impl Assessor<'_> {
                 .any(|made| Words::of(if made.name == "$value" { "id" } else { made.name }).are_within(field))
     }
 
+    fn gap(&self, handler: &str, text: &str) -> Option<Gap> {
+        let text = self.unless_allowed(handler, Allowance::Untested, text)?;
+        Some(Gap { handler: handler.to_owned(), text })
+    }
+
     fn is_allowed(&self, name: &str, allowance: Allowance) -> bool {
         self.load.allowed.contains(&(allowance, name.to_owned()))
     }
@@ -279,6 +391,11 @@ impl Assessor<'_> {
         let is_allowed = self.is_allowed(name, allowance);
         (!is_allowed).then(|| format!("{text}. `.{}({name:?})` accepts that", allowance.method()))
     }
+}
+
+fn names_of(gaps: &[Gap]) -> String {
+    let names: Vec<String> = gaps.iter().map(|gap| format!("`{}`", gap.handler)).collect();
+    format::list(&names, "and")
 }
 
 fn never_succeeded(kind: &str, calls: &Calls) -> Option<String> {

@@ -14,8 +14,8 @@ use super::{
     links,
     memory::{Known, Memory, OpenCall},
     name::Words,
-    outcomes::is_negative,
     style::{Style, weighted},
+    successes::is_negative,
 };
 use crate::{
     Value,
@@ -36,7 +36,16 @@ pub(crate) struct Caller {
     pub(crate) unix_time: Duration,
 }
 
-#[derive(Debug)]
+/// A call as the guided phase makes it.
+#[derive(Clone, Debug)]
+pub(super) struct Call {
+    pub(super) number: u64,
+    pub(super) kind: String,
+    /// An object, with links.
+    pub(super) fields: Value,
+}
+
+#[derive(Clone, Debug)]
 pub(crate) struct DerivedCalls {
     load: Arc<DerivedLoad>,
     /// It is drawn with the first call.
@@ -86,6 +95,27 @@ impl DerivedCalls {
         links::numbered(op, self.count)
     }
 
+    /// Returns the next call for a client that has any number of calls open. Each then counts as a worker.
+    pub(super) fn next_call(&mut self, caller: Caller, random: &mut Stream) -> Call {
+        self.count += 1;
+
+        let (op, _) = self.draw_request(Caller { worker: worker_of(self.count), ..caller }, random);
+        Call { number: self.count, kind: op.f.into_owned(), fields: op.value }
+    }
+
+    /// Learns from the reply to such a call, which is `None` for an error.
+    pub(super) fn ended(&mut self, call: &Call, reply: Option<&Value>) {
+        match reply {
+            Some(reply) => self.succeeded(worker_of(call.number), reply),
+            None => _ = self.open.remove(&worker_of(call.number)),
+        }
+    }
+
+    /// Lets the next call draw another style.
+    pub(super) fn forget_style(&mut self) {
+        self.style = None;
+    }
+
     /// Learns from the successful reply to a worker's last call.
     pub(crate) fn succeeded(&mut self, worker: usize, reply: &Value) {
         if let Some(call) = self.open.remove(&worker) {
@@ -100,6 +130,11 @@ impl DerivedCalls {
 
     /// Returns a call without a number. It has links only after a reply.
     pub(crate) fn draw(&mut self, caller: Caller, random: &mut Stream) -> Op {
+        let (op, sending) = self.draw_request(caller, random);
+        sending.attach(op)
+    }
+
+    fn draw_request(&mut self, caller: Caller, random: &mut Stream) -> (Op, Sending) {
         let style = self.style.get_or_insert_with(|| Style::draw(random, &self.load.suggested_formats()));
         let earlier =
             (random.fraction() < style.follow_ups).then(|| self.memory.choose_call(random)).flatten();
@@ -139,13 +174,13 @@ impl DerivedCalls {
         // A one-way message that the node can't read is sent as a request, so that its error shows.
         if handler.message.handled.reply.is_none() && are_readable {
             self.succeeded(caller.worker, &Value::Null);
-            return Sending::OneWay.attach(op);
+            return (op, Sending::OneWay);
         }
 
         let mut patience = Patience::default();
         patience.retries = RETRIES;
         patience.has_key = true;
-        Sending::Call(patience).attach(op)
+        (op, Sending::Call(patience))
     }
 
     /// Notes the call of another load, whose values and reply later calls may use too.
@@ -163,6 +198,10 @@ impl DerivedCalls {
         op.value = links::escaped(op.value);
         if let Some(sending) = sending { sending.attach(op) } else { op }
     }
+}
+
+fn worker_of(call: u64) -> usize {
+    usize::try_from(call).unwrap_or(usize::MAX)
 }
 
 /// Returns how likely a handler is called next. A follow-up has the values of its `source`.

@@ -14,6 +14,7 @@ use super::{
     hints::HintsInUse,
     inference::{Reader, infer},
     input::{Input, Refusal},
+    literals::Literals,
     name::{Name, Words},
     scalars::{rare_texts, scalars},
     shape::Shape,
@@ -64,6 +65,33 @@ impl Handler {
 
     pub(super) fn is_read(&self) -> bool {
         is_read(&self.message)
+    }
+
+    /// Returns the values within a reply, each with its index for [`shape_of_returned`](Self::shape_of_returned).
+    pub(super) fn returned<'v>(&self, reply: &'v Value) -> impl Iterator<Item = (usize, &'v Value)> {
+        let fields = self.message.handled.reply.iter().flat_map(|reply| reply.fields);
+
+        (self.parameters.len()..).zip(fields).map(move |(index, field)| {
+            let absent = if field.presence == Presence::Flattened { reply } else { &Value::Null };
+            (index, reply.get(field.name).unwrap_or(absent))
+        })
+    }
+
+    pub(super) fn shape_of_returned(&self, index: usize) -> Shape {
+        let read = |input: Input<'_>| without_panic(&|| self.read(index, input, None));
+        infer(&read, &|_, _| None, &Literals::default())
+    }
+
+    /// Returns why the typed client can't read a reply. It never reads a type without `Deserialize`.
+    pub(super) fn reply_refusal(&self, reply: &Value) -> Option<String> {
+        self.returned(reply).find_map(|(index, value)| {
+            let read = |input| without_panic(&|| self.read(index, input, None));
+            let refusal = read(Input::Value(value)).err()?;
+
+            // A reply without fields also stands for an empty struct or map.
+            let refusal = if reply.is_null() { read(Input::Object(&[])).err()? } else { refusal };
+            Some(refusal.to_string())
+        })
     }
 
     fn parameter(&self, index: usize, hints: &HintsInUse<'_>) -> Parameter {

@@ -76,6 +76,10 @@ impl Replies {
         }
     }
 
+    pub(super) fn insert(&mut self, call: u64, reply: &Value) {
+        self.by_call.insert(call.cast_signed(), reply.clone());
+    }
+
     /// Returns the replies to the numbered calls of a finished run.
     pub(crate) fn of(run: &RunRecord) -> Self {
         let reply_to = |(step, invoked): (&Step, usize)| {
@@ -117,7 +121,7 @@ impl Replies {
     }
 
     /// Returns the value of a text that is a link, or is escaped.
-    fn target(&self, text: &str) -> Option<Value> {
+    pub(super) fn target(&self, text: &str) -> Option<Value> {
         if text.starts_with("@@") {
             return Some(text[1..].into());
         }
@@ -139,6 +143,13 @@ impl Replies {
 pub(super) fn escaped(mut value: Value) -> Value {
     replace_texts(&mut value, &|text| text.starts_with('@').then(|| format!("@{text}").into()));
     value
+}
+
+/// Replaces each link by what follows from its text, the number of its call, and its path.
+pub(super) fn replace_links(value: &mut Value, replacement: &dyn Fn(&str, u64, &str) -> Value) {
+    replace_texts(value, &|text| {
+        Some(replacement(text, Link::read(text)?.call.try_into().ok()?, path_of(text)))
+    });
 }
 
 /// Also replaces keys.

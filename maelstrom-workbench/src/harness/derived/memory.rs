@@ -37,7 +37,7 @@ pub(super) fn suits(name: Words, owner: Words, field: Words) -> bool {
 }
 
 /// A call that has no reply yet.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct OpenCall {
     pub(super) number: u64,
     pub(super) handler: Words,
@@ -46,15 +46,15 @@ pub(super) struct OpenCall {
 }
 
 /// A successful call.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct EarlierCall {
     /// They belong together, as a lock and its token do.
-    pub(super) values: Vec<Known>,
+    pub(super) values: Rc<[Known]>,
     /// The weight with which it is chosen for a follow-up.
     pub(super) priority: f64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Memory {
     pub(super) calls: Vec<EarlierCall>,
     /// The number of calls so far. It varies what is kept, without a draw from the seed.
@@ -84,7 +84,7 @@ impl Memory {
             for earlier in &mut self.calls {
                 earlier.priority *= PRIORITY_AFTER_NEW_CALL;
             }
-            self.calls.push(EarlierCall { values, priority });
+            self.calls.push(EarlierCall { values: values.into(), priority });
         }
         // Some of the first calls stay, since later ones build on what they have created.
         if self.calls.len() > MAX_CALLS {
@@ -93,7 +93,7 @@ impl Memory {
     }
 
     pub(super) fn values(&self) -> impl Iterator<Item = &Known> {
-        self.calls.iter().flat_map(|call| &call.values)
+        self.calls.iter().flat_map(|call| &*call.values)
     }
 
     /// Returns the index of the call that the next one is to follow up, if there is any.

@@ -8,13 +8,17 @@
 //! | in a run | [`calls`], [`arguments`] | the next call, and its arguments |
 //! | in a run | [`style`], [`formats`], [`name`] | new values |
 //! | in a run | [`memory`], [`links`] | the values of earlier calls, and how a schedule names them |
-//! | at the end | [`outcomes`], [`stalls`] | what each handler has done |
+//! | at the end | [`outcomes`], [`successes`], [`forms`], [`stalls`] | what each handler has done |
 //! | at the end | [`assessment`], [`misfits`] | what was not tested |
+//! | after the runs | [`guided`] | the search that goes on from new states |
+//! | on request | [`recorded`] | the series that a test compares with a file |
 
 mod arguments;
 mod assessment;
 mod calls;
 mod formats;
+mod forms;
+mod guided;
 mod handler;
 mod hints;
 mod inference;
@@ -25,10 +29,12 @@ mod memory;
 mod misfits;
 mod name;
 mod outcomes;
+mod recorded;
 mod scalars;
 mod shape;
 mod stalls;
 mod style;
+mod successes;
 mod tokens;
 
 use std::collections::BTreeSet;
@@ -38,10 +44,12 @@ use maelstrom::__private::Messages;
 pub(crate) use self::{
     assessment::Assessment,
     calls::{Caller, DerivedCalls},
+    guided::{FailingSeries, GuidedSearch, Interruption, Subject},
     handler::ReadParameter,
     hints::{Allowance, Hints},
     links::Replies,
     outcomes::Outcomes,
+    recorded::RecordFile,
 };
 use self::{
     formats::Format,
@@ -62,6 +70,8 @@ pub(crate) struct DerivedLoad {
     /// The methods that only peers, events and timers reach.
     internal_handlers: BTreeSet<String>,
     literals: Literals,
+    /// The names of the parameters, and of their fields and variants.
+    declared_words: BTreeSet<String>,
     /// Handlers are named by the types of their messages here.
     allowed: BTreeSet<(Allowance, String)>,
     /// The first version of the node.
@@ -85,6 +95,7 @@ impl DerivedLoad {
             skipped: BTreeSet::new(),
             internal_handlers: declared.iter().flat_map(|node| node.internal_handlers()).collect(),
             literals: Literals::of_files(declared.iter().flat_map(|node| node.files())),
+            declared_words: BTreeSet::new(),
             allowed: hints.allowances(&declared)?,
             node: versions[0].0,
             is_alone: nodes.len() == 1,
@@ -107,6 +118,11 @@ impl DerivedLoad {
                     messages.name
                 ));
             }
+
+            for parameter in handlers.iter().flat_map(|handler| &handler.parameters) {
+                load.declared_words.insert(parameter.name.text.to_owned());
+                parameter.shape.add_words(&mut load.declared_words);
+            }
             load.versions.push(handlers);
         }
 
@@ -121,6 +137,10 @@ impl DerivedLoad {
 
     fn handlers(&self) -> impl Iterator<Item = &Handler> {
         self.versions.iter().flatten()
+    }
+
+    fn is_one_way(&self, kind: &str) -> bool {
+        self.handlers().any(|handler| handler.kind == kind && handler.message.handled.reply.is_none())
     }
 
     /// Whether each change of the node shows in its durable fields.

@@ -2,29 +2,35 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::__private::Fact;
+use maelstrom::__private::{Evidence, Fact};
 
 use super::{
     DerivedLoad,
     memory::{Memory, suits},
     name::Words,
     stalls::Stall,
+    successes::Successes,
 };
 use crate::{
     Value,
     base::history::{History, Kind, OperationError, is_transient, without_numbers},
-    harness::{handler_coverage::HandlerCoverage, record::RunRecord},
+    harness::{
+        handler_coverage::HandlerCoverage,
+        record::{RunRecord, TimerFindings},
+    },
 };
 
 /// The order of the runs makes no difference.
 #[derive(Debug, Default)]
 pub(crate) struct Outcomes {
+    pub(super) runs: u64,
     /// By the type of the request.
     pub(super) calls: BTreeMap<String, Calls>,
     /// Each with the lowest seed that shows it, and its text there.
     pub(super) facts: BTreeMap<(String, Fact), (u64, String)>,
     pub(super) has_changed_fields: bool,
     pub(super) coverage: HandlerCoverage,
+    pub(super) timers: TimerFindings,
     /// Why a replayed schedule does not fit the node.
     pub(super) misfits: BTreeSet<String>,
     /// The names and owners of the values in successful writes and their replies.
@@ -34,9 +40,7 @@ pub(crate) struct Outcomes {
 /// How the calls of one handler have ended.
 #[derive(Debug, Default)]
 pub(super) struct Calls {
-    pub(super) successes: usize,
-    /// The successes whose reply [says no](is_negative).
-    pub(super) negative: usize,
+    pub(super) successes: Successes,
     /// By the error without its numbers. They are counted only until the first success.
     pub(super) errors: BTreeMap<String, Occurrences>,
 }
@@ -49,15 +53,13 @@ pub(super) struct Occurrences {
 
 impl Outcomes {
     pub(crate) fn add(&mut self, run: &RunRecord, load: &DerivedLoad) {
+        self.runs += 1;
         self.add_history(&run.history, load);
-        self.has_changed_fields |= run.derived.evidence.has_changed_fields;
-        self.coverage.add(&run.derived.handlers);
+        self.add_evidence(&run.derived.evidence, &run.derived.handlers, run.seed);
+        self.add_timers(&run.timers);
         self.misfits.extend(run.derived.misfits.iter().cloned());
 
         let facts = &run.derived.evidence.facts;
-        for (fact, text) in facts {
-            self.add_fact(fact.clone(), run.seed, text);
-        }
 
         // Without the final year, only a row of timeouts shows a handler that polls for ever.
         if run.schedule.final_jumps.is_empty()
@@ -69,13 +71,33 @@ impl Outcomes {
         }
     }
 
+    /// Adds what engines have reported.
+    pub(crate) fn add_evidence(&mut self, evidence: &Evidence, handlers: &HandlerCoverage, seed: u64) {
+        self.has_changed_fields |= evidence.has_changed_fields;
+        self.coverage.add(handlers);
+
+        for (fact, text) in &evidence.facts {
+            self.add_fact(fact.clone(), seed, text);
+        }
+    }
+
+    pub(crate) fn add_timers(&mut self, timers: &TimerFindings) {
+        self.timers.add(timers);
+    }
+
+    /// Returns whether the reply says no.
+    pub(super) fn add_success(&mut self, kind: &str, reply: &Value, load: &DerivedLoad) -> bool {
+        let returns_value = load.handlers().any(|it| it.kind == kind && it.returns_value());
+        self.calls.entry(kind.to_owned()).or_default().successes.add(reply, returns_value)
+    }
+
     pub(super) fn has(&self, handler: &str, fact: Fact) -> bool {
         self.facts.contains_key(&(handler.to_owned(), fact))
     }
 
     /// A long poll may succeed only after its client has given up.
     pub(super) fn has_succeeded(&self, kind: &str) -> bool {
-        self.has(kind, Fact::Succeeded) || self.calls.get(kind).is_some_and(|calls| calls.successes > 0)
+        self.has(kind, Fact::Succeeded) || self.calls.get(kind).is_some_and(|calls| calls.successes.count > 0)
     }
 
     /// Whether a successful write has had a value that this field may mean.
@@ -83,7 +105,7 @@ impl Outcomes {
         self.names_of_writes.iter().any(|(name, owner)| suits(*name, *owner, field))
     }
 
-    fn add_fact(&mut self, fact: (String, Fact), seed: u64, text: &str) {
+    pub(super) fn add_fact(&mut self, fact: (String, Fact), seed: u64, text: &str) {
         if self.facts.get(&fact).is_none_or(|(lowest, known)| (seed, text) < (*lowest, known)) {
             self.facts.insert(fact, (seed, text.to_owned()));
         }
@@ -95,21 +117,17 @@ impl Outcomes {
 
         for (invocation, _) in history.outline().invocations() {
             let Some(entry) = history.completion(invocation) else { continue };
-            let calls = self.calls.entry(entry.f.to_string()).or_default();
 
             if entry.kind != Kind::Ok && !entry.is_one_way() {
-                if calls.successes == 0 {
+                let calls = self.calls.entry(entry.f.to_string()).or_default();
+                if calls.successes.count == 0 {
                     calls.add_error(OperationError::of(&entry));
                 }
                 continue;
             }
 
-            // A `None` without `reply(…)` has no fields.
-            let is_none =
-                entry.value.is_null() && load.handlers().any(|it| *it.kind == *entry.f && it.returns_value());
-            let is_refusal = !entry.is_one_way() && (is_none || is_negative(&entry.value));
-            calls.successes += 1;
-            calls.negative += usize::from(is_refusal);
+            let reply = if entry.is_one_way() { &Value::Null } else { &entry.value };
+            let is_refusal = self.add_success(&entry.f, reply, load);
 
             if !is_refusal && unseen_writes.remove(&*entry.f) {
                 for value in [&invocation.value, &entry.value] {
@@ -136,10 +154,4 @@ impl Calls {
             alike.least = error;
         }
     }
-}
-
-/// Whether a reply has fields, and each is `false` or `None`.
-pub(super) fn is_negative(reply: &Value) -> bool {
-    let Value::Object(fields) = reply else { return false };
-    !fields.is_empty() && fields.values().all(|value| matches!(value, Value::Null | Value::Bool(false)))
 }

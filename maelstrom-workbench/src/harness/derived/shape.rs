@@ -1,5 +1,7 @@
 //! The values that a parameter's type reads.
 
+use std::collections::BTreeSet;
+
 use super::{formats::Format, name::Name};
 use crate::Value;
 
@@ -101,6 +103,28 @@ impl Shape {
 
         for shape in inner {
             shape.limit_texts(values);
+        }
+    }
+
+    /// Adds the names of its fields and variants, and the texts that the test has listed.
+    pub(super) fn add_words(&self, words: &mut BTreeSet<String>) {
+        match self {
+            Self::Exactly(value) => words.extend(value.as_str().map(str::to_owned)),
+            Self::Given(values) => words.extend(values.iter().filter_map(Value::as_str).map(str::to_owned)),
+            Self::List(element) => element.add_words(words),
+            Self::Map(entry) => entry.iter().for_each(|shape| shape.add_words(words)),
+            Self::Tuple(shapes) | Self::OneOf(shapes) => {
+                for shape in shapes {
+                    shape.add_words(words);
+                }
+            }
+            Self::Struct(fields) => {
+                for field in fields {
+                    words.insert(field.name.text.to_owned());
+                    field.shape.add_words(words);
+                }
+            }
+            Self::Unknown | Self::Integer(_) | Self::Text(_) | Self::RareText(_) => {}
         }
     }
 

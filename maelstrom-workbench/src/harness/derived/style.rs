@@ -17,7 +17,7 @@ use crate::{
 const SCALES: usize = 8;
 const SECONDS_PER_DAY: u64 = 86_400;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Style {
     salt: u64,
     /// The number of different letters in texts.

@@ -96,15 +96,22 @@ impl TimerFindings {
 
     /// Returns at most one warning for each event, with the first seed that shows it.
     pub(crate) fn texts(&self) -> impl Iterator<Item = (String, u64)> {
-        let standing = self
-            .by_event
-            .iter()
-            .filter(|(event, finding)| finding.kind == Kind::Failing || !self.succeeded.contains(*event));
-        standing.map(|(_, finding)| (finding.text.clone(), finding.seed))
+        self.standing().map(|(_, finding)| (finding.text.clone(), finding.seed))
+    }
+
+    /// Whether it has a warning of the event with this name, as in `carts.expire`.
+    pub(crate) fn warns_of(&self, method: &str) -> bool {
+        self.standing().any(|(event, _)| event.split_once("::").is_some_and(|(_, name)| name == method))
     }
 
     pub(crate) fn warnings(&self) -> impl Iterator<Item = Warning> {
         self.texts().map(|(text, _)| Warning { text, kind: WarningKind::Timer })
+    }
+
+    /// Returns the findings that no success has refuted.
+    fn standing(&self) -> impl Iterator<Item = (&String, &Finding)> {
+        let findings = self.by_event.iter();
+        findings.filter(|(event, finding)| finding.kind == Kind::Failing || !self.succeeded.contains(*event))
     }
 
     fn note(&mut self, event: &str, finding: Finding) {

@@ -12,7 +12,8 @@ use crate::{
 };
 
 const PACED_TIMERS: &str = "timers that make up for each period of a jump of time were slowed down, and may still be behind at the end; \
-                            a longer `.recovery_time(…)` lets more of them run";
+                            a longer `.recovery_time(…)` lets more of them run. If a timer is due again at once, check that \
+                            it passes a Unix time to `at`, and a delay to `after`";
 
 impl SimulatedHost<'_> {
     /// Takes the notices from a node's output, to which that may add failures.

@@ -24,6 +24,8 @@ pub struct Coverage {
     reached: BTreeSet<String>,
     handlers: HandlerCoverage,
     pub(crate) has_valid_run: bool,
+    /// The length of the guided phase, if the search has had one.
+    pub(crate) guided_steps: Option<u64>,
     /// The number of excused runs, by what has failed in them. They cover nothing.
     excused: BTreeMap<String, usize>,
 }
@@ -49,6 +51,10 @@ impl Coverage {
         self.has_valid_run |= run.verdict() == Verdict::Valid;
         self.reached.extend(run.reached.iter().cloned());
         self.handlers.add(&transcript.handlers);
+    }
+
+    pub(crate) fn add_handlers(&mut self, handlers: &HandlerCoverage) {
+        self.handlers.add(handlers);
     }
 
     pub(super) fn add_excused(&mut self, expectation: String) {
@@ -122,6 +128,9 @@ impl fmt::Display for Coverage {
             }
         }
 
+        if let Some(steps) = self.guided_steps {
+            write!(f, "\nguided phase: {steps} steps")?;
+        }
         for line in self.excused().chain(self.handlers.lines()) {
             write!(f, "\n{line}")?;
         }

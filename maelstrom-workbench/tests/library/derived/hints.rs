@@ -67,8 +67,7 @@ fn a_handler_that_never_succeeds_makes_the_verdict_unknown() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     expect![[r#"
         the Vault test is unknown: `open` never succeeded; 41 of its 41 calls ended with error 12 (malformed-request): the wrong word. Give it values that it accepts with `.values("open.word", […])`, or add runs. `.allow_untested("open")` accepts that
-          `close` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `close`: the field `token`: not a token. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("close")` accepts that
-          `store` never succeeded; 42 of its 42 calls ended with error 12 (malformed-request): `store`: the field `token`: not a token. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("store")` accepts that
+          the test has not exercised `close` and `store` either
           no call that can write has succeeded"#]].assert_eq(&panic_of(|| report.assert_valid()));
 }
 

@@ -1,8 +1,11 @@
 //! Tests that are derived from a node's declaration. `verdicts` has generated ones, with planted mistakes.
 
 mod changes;
+mod guided;
 mod hints;
 mod presets;
+mod recorded;
+mod replies;
 mod saved;
 mod stalls;
 mod types;

@@ -1,11 +1,15 @@
 //! What a correct node could also do is a warning, with the line that silences it.
 
+use std::time::Duration;
+
 use expect_test::expect;
 use maelstrom::{Context, Durable, DurableMap, Error, Handle, Later, Part, Result};
 use maelstrom_workbench::{Simulation, checker::Verdict};
 
 use super::panic_of;
 use crate::support::captured::visible_warnings;
+
+const SHORT: Duration = Duration::from_millis(500);
 
 #[derive(serde::Serialize, serde::Deserialize)]
 struct Stamp {
@@ -95,7 +99,9 @@ impl Town {}
 
 #[test]
 fn each_doubt_names_its_handler() {
-    let Some(shown) = visible_warnings(|| Simulation::<Town>::derived().find(5).assert_valid()) else {
+    let Some(shown) =
+        visible_warnings(|| Simulation::<Town>::derived().time_limit(SHORT).find(100).assert_valid())
+    else {
         return;
     };
     expect![[r#"
@@ -106,7 +112,7 @@ fn each_doubt_names_its_handler() {
         `mail/decline` takes `&mut self`, but never changed a durable field. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/decline")` accepts that
         `mail/find_none` has replied only with `false` or `None`. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/find_none")` accepts that
         `mail/refuse` has replied only with `false` or `None`. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/refuse")` accepts that
-        `mail/archive` never succeeded; 205 of its 207 calls ended with error 14 (abort): it is too early. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/archive")` accepts that
+        `mail/archive` never succeeded; 417 of its 418 calls ended with error 14 (abort): it is too early. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/archive")` accepts that
         `office.mirror` never ran: add runs, or `.nodes(3)` if peers send its message. `.allow_untested("office.mirror")` accepts that"#]].assert_eq(&shown.join("\n"));
 }
 

@@ -1,0 +1,286 @@
+//! Steps one node without a network, a history or the time of a sync.
+
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, VecDeque},
+    fmt::Write as _,
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
+
+use maelstrom::{
+    __private::notice::{Notice, TimerChange},
+    engine::Output,
+    storage::Snapshot,
+};
+
+use super::{
+    series::{STEP_TIME, Step},
+    writes::{self, Write},
+};
+use crate::{
+    Value,
+    base::history::declared_fields,
+    harness::{
+        derived::{DerivedLoad, Replies, calls::Call},
+        node::{NodeInput, NodeStart, SIMULATED_EPOCH, SimulatedNode},
+        record::{ProblemKind, TimerFindings},
+    },
+};
+
+const CLIENT: &str = "c1";
+/// No call has this number.
+const ID_OF_INIT: u64 = u64::MAX >> 12;
+/// A timer may set itself again without a pause, and a node may keep sending to itself. They continue in the next step.
+const MAX_TURNS_PER_STEP: usize = 100;
+/// The time for which a start may wait, as for a timer.
+const MAX_START_TIME: Duration = Duration::from_secs(10);
+/// Each so many bytes of a request cost as much as a write.
+const BYTES_PER_COST: usize = 200;
+
+/// The node of a test, and what the test allows.
+pub(crate) struct Subject<'t> {
+    pub(crate) load: Arc<DerivedLoad>,
+    pub(crate) name: &'t str,
+    /// Starts it as a run with this seed would.
+    pub(crate) start: &'t dyn Fn(NodeStart, u64) -> Box<dyn SimulatedNode>,
+    pub(crate) has_restarts: bool,
+    pub(crate) has_jumps: bool,
+    /// The events of durable timers that have succeeded so far.
+    pub(crate) timers: RefCell<TimerFindings>,
+}
+
+/// What outlasts a life of the node.
+#[derive(Clone, Default)]
+pub(in crate::harness::derived) struct Machine {
+    disk: Snapshot,
+    /// The time since the first start, with all waits.
+    pub(super) elapsed: Duration,
+    starts: u32,
+    has_jumped: bool,
+}
+
+pub(in crate::harness::derived) struct Driver<'s> {
+    subject: &'s Subject<'s>,
+    seed: u64,
+    pub(super) machine: Machine,
+    life: Option<Life>,
+    /// The replies that links follow. Without them a link has the value with which it was drawn.
+    pub(super) replies: Replies,
+    output: Output,
+}
+
+struct Life {
+    node: Box<dyn SimulatedNode>,
+    /// The time since the start, without waits.
+    now: Duration,
+    /// The machine's time at the start, and the clock of the node's durable timers then.
+    started_at: Duration,
+    running_at_start: Duration,
+    is_up: bool,
+    open: BTreeMap<u64, Rc<Call>>,
+    /// The messages that it has sent to itself.
+    inbox: VecDeque<Arc<str>>,
+}
+
+/// What a step has brought about.
+#[derive(Default)]
+pub(in crate::harness::derived) struct Effects {
+    /// The fields of its request as they were sent.
+    pub(in crate::harness::derived) request: Value,
+    /// They may answer earlier calls.
+    pub(in crate::harness::derived) replies: Vec<Reply>,
+    pub(in crate::harness::derived) writes: Vec<Write>,
+    pub(in crate::harness::derived) stop: Option<Stop>,
+    /// Whether the call itself has written, and not a timer after it.
+    pub(super) has_call_written: bool,
+    request_bytes: usize,
+}
+
+pub(in crate::harness::derived) struct Reply {
+    pub(in crate::harness::derived) call: Rc<Call>,
+    /// The fields of the reply or of the error.
+    pub(in crate::harness::derived) result: Result<Value, Value>,
+}
+
+/// Why a series can't go on.
+pub(crate) enum Stop {
+    Failure {
+        kind: ProblemKind,
+        text: String,
+    },
+    /// The node has sent a message to this service.
+    Message(String),
+}
+
+impl Effects {
+    pub(super) fn cost(&self) -> usize {
+        usize::from(!self.writes.is_empty()) + self.request_bytes / BYTES_PER_COST
+    }
+}
+
+impl<'s> Driver<'s> {
+    /// The first step has to be a start.
+    pub(super) fn stopped(subject: &'s Subject<'s>, seed: u64, machine: Machine) -> Self {
+        Self { subject, seed, machine, life: None, replies: Replies::default(), output: Output::default() }
+    }
+
+    pub(super) fn unix_time(&self) -> Duration {
+        SIMULATED_EPOCH + self.machine.elapsed
+    }
+
+    pub(super) fn time_to_next_timer(&self) -> Option<Duration> {
+        let life = self.life.as_ref()?;
+        Some(life.node.work_deadline()?.saturating_sub(life.now))
+    }
+
+    pub(super) fn perform(&mut self, step: &Step) -> Effects {
+        let mut effects = Effects::default();
+
+        match step {
+            Step::Start => self.start(&mut effects),
+            Step::Call(call) => self.call(call, &mut effects),
+            Step::Wait(length) => {
+                self.machine.elapsed += *length;
+                self.machine.has_jumped = true;
+                self.turn(&NodeInput::Jump(*length), &mut effects);
+            }
+        }
+        self.let_pass(STEP_TIME, &mut effects);
+
+        effects.writes.retain(|write| write.old != write.new);
+        effects
+    }
+
+    fn start(&mut self, effects: &mut Effects) {
+        // The old life ends first, as with a kill.
+        self.life = None;
+
+        let Machine { disk, elapsed, starts, has_jumped } = self.machine.clone();
+        let running_at_start = writes::running_time(&disk);
+        let start = NodeStart {
+            restarts: starts,
+            started_at: elapsed,
+            epoch: self.unix_time(),
+            has_time_jumped: has_jumped,
+            stored: disk,
+            ..NodeStart::first(0)
+        };
+
+        self.machine.starts += 1;
+        self.life = Some(Life {
+            node: (self.subject.start)(start, self.seed),
+            now: Duration::ZERO,
+            started_at: elapsed,
+            running_at_start,
+            is_up: false,
+            open: BTreeMap::new(),
+            inbox: VecDeque::new(),
+        });
+
+        let name = Value::from(self.subject.name);
+        let init = format!(
+            r#"{{"src":"c0","dest":{name},"body":{{"type":"init","msg_id":{ID_OF_INIT},"node_id":{name},"node_ids":[{name}]}}}}"#
+        );
+        self.turn(&NodeInput::Message(init.into()), effects);
+
+        while !self.life().is_up && self.life().now < MAX_START_TIME && effects.stop.is_none() {
+            self.let_pass(STEP_TIME, effects);
+        }
+    }
+
+    fn call(&mut self, call: &Rc<Call>, effects: &mut Effects) {
+        let mut request = call.fields.clone();
+        self.replies.follow_links(&mut request);
+
+        let (name, kind) = (Value::from(self.subject.name), Value::from(call.kind.as_str()));
+        let mut line = format!(r#"{{"src":"{CLIENT}","dest":{name},"body":{{"type":{kind}"#);
+        if !self.subject.load.is_one_way(&call.kind) {
+            _ = write!(line, r#","msg_id":{}"#, call.number);
+            self.life().open.insert(call.number, Rc::clone(call));
+        }
+        match request.to_string().strip_prefix('{') {
+            Some(fields) if fields != "}" => line.extend([",", fields, "}"]),
+            _ => line.push_str("}}"),
+        }
+
+        (effects.request, effects.request_bytes) = (request, line.len());
+        self.turn(&NodeInput::Message(line.into()), effects);
+        effects.has_call_written = !effects.writes.is_empty();
+    }
+
+    /// Runs what is due at the end of this time.
+    fn let_pass(&mut self, time: Duration, effects: &mut Effects) {
+        self.life().now += time;
+        self.machine.elapsed += time;
+
+        for _ in 0..MAX_TURNS_PER_STEP {
+            let life = self.life();
+            let is_due = life.node.deadline().is_some_and(|deadline| deadline <= life.now);
+            let input = life.inbox.pop_front().map(NodeInput::Message).or(is_due.then_some(NodeInput::Time));
+
+            let Some(input) = input else { return };
+            self.turn(&input, effects);
+        }
+    }
+
+    fn life(&mut self) -> &mut Life {
+        self.life.as_mut().expect("a series begins with a start")
+    }
+
+    /// Gives the node one input, and takes its output.
+    fn turn(&mut self, input: &NodeInput, effects: &mut Effects) {
+        let Self { subject, machine, life, output, .. } = self;
+        let life = life.as_mut().expect("a series begins with a start");
+        life.node.give(life.now, input).expect("an engine takes any input");
+        life.node.take_output(output);
+
+        if let Some(failure) = output.failures.first() {
+            let text = format!("{} {failure}", subject.name);
+            effects.stop.get_or_insert(Stop::Failure { kind: ProblemKind::of_failure(failure, &text), text });
+        }
+        for notice in Notice::in_output(output).drain(..) {
+            if let Notice::Timer(event, change @ TimerChange::Succeeded) = notice {
+                subject.timers.borrow_mut().note_step(&event, &change);
+            }
+        }
+
+        let clocks = writes::Clocks {
+            running: life.running_at_start + machine.elapsed.saturating_sub(life.started_at),
+            unix: SIMULATED_EPOCH + machine.elapsed,
+        };
+        writes::add(&output.writes, &machine.disk, clocks, &mut effects.writes);
+        machine.disk.apply(&output.writes);
+
+        for (receiver, line) in output.messages() {
+            match &**receiver {
+                "c0" | CLIENT => life.take_reply(line, subject.name, effects),
+                own if own == subject.name => life.inbox.push_back(line.into()),
+                other => _ = effects.stop.get_or_insert(Stop::Message(other.to_owned())),
+            }
+        }
+    }
+}
+
+impl Life {
+    fn take_reply(&mut self, line: &str, name: &str, effects: &mut Effects) {
+        let Ok(Value::Object(mut message)) = line.parse() else { return };
+        let body = message.remove("body").unwrap_or_default();
+        let Some(id) = body.get("in_reply_to").and_then(|id| u64::try_from(id.as_i64()?).ok()) else {
+            return;
+        };
+        let is_error = body.get("type").and_then(Value::as_str) == Some("error");
+
+        if let Some(call) = self.open.remove(&id) {
+            let fields = declared_fields(body);
+            effects.replies.push(Reply { call, result: if is_error { Err(fields) } else { Ok(fields) } });
+        } else if id == ID_OF_INIT && is_error {
+            let kind = ProblemKind::Handshake { reply_type: "init_ok", is_timeout: false };
+            let text = format!("{name} could not start: {}", declared_fields(body));
+            effects.stop.get_or_insert(Stop::Failure { kind, text });
+        } else if id == ID_OF_INIT {
+            self.is_up = true;
+        }
+    }
+}

@@ -1,0 +1,271 @@
+//! The guided phase of a search: it calls one node directly, and goes on from the states in which something new has happened.
+//!
+//! Independent runs seldom get through a long series of calls twice. So for each [feature](features) this search keeps the cheapest
+//! known way there, as a copy of the disk and of the load's memory. To go on from such a *checkpoint* is a restart, which the test
+//! allows. Therefore each way is a legal [`series`] from an empty disk, whatever the node keeps in volatile fields.
+//!
+//! It runs on one thread and counts steps, so its result depends only on its seed.
+
+pub(super) mod driver;
+pub(super) mod features;
+pub(super) mod series;
+pub(super) mod writes;
+
+use std::{collections::BTreeMap, rc::Rc, sync::Arc, time::Duration};
+
+use maelstrom::__private::Fact;
+
+use self::{
+    driver::{Driver, Effects, Machine},
+    features::{Feature, Observer},
+    series::Step,
+};
+pub(crate) use self::{
+    driver::{Stop, Subject},
+    series::FailingSeries,
+};
+use super::{Caller, DerivedCalls, Outcomes, style::weighted};
+use crate::base::random::{Stream, Streams};
+
+/// These three bound the memory. The cost of a series is the number of its steps that write, and more for long requests.
+const MAX_FEATURES_PER_CAUSE: usize = 300;
+const MAX_STEPS: usize = 600;
+const MAX_COST: usize = 100;
+
+/// The numbers of steps from an empty disk, and from a checkpoint.
+const FRESH_WALK: u64 = 60;
+const WALKS: [u64; 4] = [4, 8, 16, 32];
+/// One in so many walks begins with an empty disk.
+const WALKS_PER_FRESH_WALK: u64 = 25;
+/// A walk draws one of each of these.
+const STEPS_PER_WAIT: [u64; 4] = [u64::MAX, 48, 16, 6];
+const LONGEST_WAITS_S: [u64; 4] = [100, 10_000, 1_000_000, 100_000_000];
+const STEPS_PER_RESTART: u64 = 60;
+/// No wait is longer, and none begins after 50 years, so that a Unix time still fits a `u32`.
+const LONGEST_WAIT: Duration = Duration::from_secs(3 * 365 * 86_400);
+const LAST_WAIT: Duration = Duration::from_secs(50 * 365 * 86_400);
+
+pub(crate) struct GuidedSearch<'s> {
+    subject: &'s Subject<'s>,
+    seed: u64,
+    random: Stream,
+    /// By the handler that was called. Waits and restarts have a group each.
+    groups: BTreeMap<u64, BTreeMap<u64, Entry>>,
+    steps: u64,
+}
+
+/// Why a search has ended before its last step.
+pub(crate) enum Interruption {
+    Failure(FailingSeries),
+    /// The node has sent a message to this service, which only a simulated run has.
+    Message(String),
+}
+
+/// What is known of a feature.
+pub(super) struct Entry {
+    pub(super) feature: Feature,
+    /// Whether its step has written anything. Otherwise the state after it is nothing new.
+    pub(super) has_written: bool,
+    hits: u32,
+    walks: u32,
+    pub(super) cheapest: Rc<Checkpoint>,
+}
+
+/// All that it takes to go on after a series.
+#[derive(Clone)]
+pub(super) struct Checkpoint {
+    machine: Machine,
+    calls: DerivedCalls,
+    observer: Observer,
+    pub(super) series: Vec<Step>,
+    pub(super) cost: usize,
+}
+
+impl<'s> GuidedSearch<'s> {
+    pub(crate) fn new(subject: &'s Subject<'s>, seed: u64) -> Self {
+        Self { subject, seed, random: Streams::new(seed).stream("guided"), groups: BTreeMap::new(), steps: 0 }
+    }
+
+    /// Makes about this many steps, unless it `is_late` before, and adds what handlers have done to the outcomes.
+    pub(crate) fn run(
+        &mut self,
+        steps: u64,
+        is_late: &dyn Fn() -> bool,
+        outcomes: &mut Outcomes,
+    ) -> Result<(), Interruption> {
+        while self.steps < steps && !is_late() {
+            self.walk(outcomes)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn steps(&self) -> u64 {
+        self.steps
+    }
+
+    pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.groups.values().flat_map(BTreeMap::values)
+    }
+
+    /// Makes some random steps from a checkpoint, or from an empty disk.
+    fn walk(&mut self, outcomes: &mut Outcomes) -> Result<(), Interruption> {
+        let goes_on = self.subject.has_restarts && self.random.below(WALKS_PER_FRESH_WALK) > 0;
+        let (mut here, length) = match goes_on.then(|| self.choose_checkpoint()).flatten() {
+            Some(checkpoint) => (Checkpoint::clone(&checkpoint), self.random.one_of(&WALKS)),
+            None => (Checkpoint::first(self.subject), FRESH_WALK),
+        };
+        if self.random.coin() {
+            here.calls.forget_style();
+        }
+
+        let steps_per_wait = self.random.one_of(&STEPS_PER_WAIT);
+        let longest_wait_s = self.random.one_of(&LONGEST_WAITS_S);
+
+        let mut driver = Driver::stopped(self.subject, self.seed, here.machine.clone());
+        self.perform(Step::Start, &mut driver, &mut here, outcomes)?;
+
+        for _ in 0..length {
+            let step = if self.may_wait(&driver) && self.random.below(steps_per_wait) == 0 {
+                Step::Wait(self.draw_wait(&driver, longest_wait_s))
+            } else if self.subject.has_restarts && self.random.below(STEPS_PER_RESTART) == 0 {
+                Step::Start
+            } else {
+                let caller = Caller { unix_time: driver.unix_time(), ..Caller::default() };
+                Step::Call(Rc::new(here.calls.next_call(caller, &mut self.random)))
+            };
+            self.perform(step, &mut driver, &mut here, outcomes)?;
+        }
+
+        // A timer that should have been cancelled does harm only when it fires.
+        if self.may_wait(&driver) && driver.time_to_next_timer().is_some() {
+            self.perform(Step::Wait(LONGEST_WAIT / 3), &mut driver, &mut here, outcomes)?;
+        }
+        Ok(())
+    }
+
+    fn may_wait(&self, driver: &Driver<'_>) -> bool {
+        self.subject.has_jumps && driver.machine.elapsed < LAST_WAIT
+    }
+
+    /// Half of the waits end just after the next timer, so that later timers are still pending.
+    fn draw_wait(&mut self, driver: &Driver<'_>, longest_s: u64) -> Duration {
+        let seconds = match driver.time_to_next_timer() {
+            Some(time) if time < LONGEST_WAIT && self.random.coin() => time.as_secs(),
+            _ => self.random.below(longest_s) >> self.random.below(9),
+        };
+        Duration::from_secs(seconds + 1)
+    }
+
+    fn perform(
+        &mut self,
+        step: Step,
+        driver: &mut Driver<'_>,
+        here: &mut Checkpoint,
+        outcomes: &mut Outcomes,
+    ) -> Result<(), Interruption> {
+        self.steps += 1;
+        let mut effects = driver.perform(&step);
+        here.series.push(step.clone());
+
+        match effects.stop.take() {
+            Some(Stop::Message(receiver)) => return Err(Interruption::Message(receiver)),
+            Some(Stop::Failure { kind, text }) => {
+                let steps = std::mem::take(&mut here.series);
+                return Err(Interruption::Failure(FailingSeries { steps, seed: self.seed, kind, text }));
+            }
+            None => {}
+        }
+
+        here.cost += effects.cost();
+        for reply in &effects.replies {
+            here.calls.ended(&reply.call, reply.result.as_ref().ok());
+        }
+        self.add_outcomes(&step, &effects, outcomes);
+
+        let features = here.observer.features(&step, &effects, &self.subject.load);
+        if here.series.len() <= MAX_STEPS && here.cost <= MAX_COST {
+            self.keep(&step, &features, !effects.writes.is_empty(), here.cost, &|| Checkpoint {
+                machine: driver.machine.clone(),
+                ..here.clone()
+            });
+        }
+        Ok(())
+    }
+
+    fn add_outcomes(&self, step: &Step, effects: &Effects, outcomes: &mut Outcomes) {
+        for reply in &effects.replies {
+            let Ok(value) = &reply.result else { continue };
+            outcomes.add_success(&reply.call.kind, value, &self.subject.load);
+        }
+        if let Step::Call(call) = step
+            && effects.has_call_written
+        {
+            outcomes.add_fact((call.kind.clone(), Fact::Wrote), self.seed, "");
+        }
+    }
+
+    /// Counts the features of a step, and makes it the checkpoint of each that has no cheaper one.
+    fn keep(
+        &mut self,
+        step: &Step,
+        features: &[Feature],
+        has_written: bool,
+        cost: usize,
+        create: &dyn Fn() -> Checkpoint,
+    ) {
+        let group = self.groups.entry(step.cause()).or_default();
+        let mut created = None;
+        let mut checkpoint = || Rc::clone(created.get_or_insert_with(|| Rc::new(create())));
+
+        for feature in features {
+            let has_room = group.len() < MAX_FEATURES_PER_CAUSE;
+
+            if let Some(entry) = group.get_mut(&feature.hash) {
+                entry.hits += 1;
+
+                // Ways of equal cost take turns, since their values differ.
+                if cost < entry.cheapest.cost || cost == entry.cheapest.cost && self.random.below(4) == 0 {
+                    entry.cheapest = checkpoint();
+                }
+            } else if has_room {
+                let entry =
+                    Entry { feature: *feature, has_written, hits: 1, walks: 0, cheapest: checkpoint() };
+                group.insert(feature.hash, entry);
+            }
+        }
+    }
+
+    /// A handler with many features gets only a somewhat larger share for them.
+    fn choose_checkpoint(&mut self) -> Option<Rc<Checkpoint>> {
+        let total = |group: &BTreeMap<u64, Entry>| group.values().map(Entry::weight).sum::<f64>().sqrt();
+        let totals: Vec<f64> = self.groups.values().map(total).collect();
+        let group = self.groups.values_mut().nth(weighted(&mut self.random, totals.into_iter()))?;
+
+        let index = weighted(&mut self.random, group.values().map(Entry::weight));
+        let entry = group.values_mut().nth(index)?;
+        entry.walks += 1;
+        Some(Rc::clone(&entry.cheapest))
+    }
+}
+
+impl Entry {
+    /// Prefers a feature that is rare, and from which few walks have begun.
+    fn weight(&self) -> f64 {
+        let kind = if self.feature.is_basic { 3.0 } else { 1.0 } * if self.has_written { 1.0 } else { 0.1 };
+        let cost = u32::try_from(self.cheapest.cost.max(10)).unwrap_or(u32::MAX);
+
+        kind / (f64::from(self.hits).sqrt() + f64::from(self.walks) / 4.0) / f64::from(cost)
+    }
+}
+
+impl Checkpoint {
+    fn first(subject: &Subject<'_>) -> Self {
+        Self {
+            machine: Machine::default(),
+            calls: DerivedCalls::new(Arc::clone(&subject.load)),
+            observer: Observer::default(),
+            series: Vec::new(),
+            cost: 0,
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Chooses few and short series that together show the basic features of a guided search.
+//!
+//! The deepest features come first, since their series show many others. A refusal or a read then joins a series that already has
+//! the state for it. A series is kept only if all seeds give the same lines, so that one more random draw can't change it.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    rc::Rc,
+    time::Duration,
+};
+
+use super::{
+    file::{RecordFile, Series},
+    notation::placeholder,
+    rendering::Renderings,
+};
+use crate::{
+    Value,
+    harness::{
+        derived::{
+            Replies,
+            calls::Call,
+            guided::{
+                GuidedSearch, Subject,
+                features::{Feature, Observer},
+                series::{Step, replay, shrink},
+            },
+            links,
+        },
+        nemesis::TimeJump,
+    },
+};
+
+/// It is not the search's seed, with which a link that has lost its reply would still have the right value.
+const SEED: u64 = 1 << 62;
+/// The second group has to confirm which values are random.
+const SEEDS_OF_LINES: [Range<u64>; 2] = [0..12, 12..24];
+const SEEDS_OF_LINKS: Range<u64> = 0..8;
+/// Nobody would review a longer series.
+const MAX_COST: usize = 25;
+const MAX_JOINED_STEPS: usize = 14;
+
+struct Chosen {
+    series: Series,
+    features: BTreeSet<Feature>,
+}
+
+/// Returns the series to add to the `known` ones. Each calls one of the `handlers`.
+pub(super) fn choose(
+    subject: &Subject<'_>,
+    search: &GuidedSearch<'_>,
+    known: &[Series],
+    handlers: &BTreeSet<String>,
+) -> Vec<Series> {
+    let is_wanted = |steps: &[Step]| {
+        steps.iter().any(|it| matches!(it, Step::Call(call) if handlers.contains(&call.kind)))
+    };
+    let of_known: BTreeSet<Feature> =
+        known.iter().flat_map(|it| features(subject, SEED, &it.steps)).flatten().collect();
+
+    let mut entries: Vec<_> =
+        search.entries().filter(|it| it.feature.is_basic && it.cheapest.cost <= MAX_COST).collect();
+    entries.sort_by_key(|entry| (!entry.has_written, Reverse(entry.cheapest.cost)));
+
+    let mut chosen: Vec<Chosen> = Vec::new();
+    for entry in entries {
+        let (feature, way) = (entry.feature, &entry.cheapest.series);
+        let is_shown = of_known.contains(&feature) || chosen.iter().any(|it| it.features.contains(&feature));
+        if is_shown || !is_wanted(way) {
+            continue;
+        }
+
+        let Some(steps) = shortest(subject, way, feature).filter(|steps| is_wanted(steps)) else { continue };
+        if entry.has_written || !join(subject, &mut chosen, &steps, feature) {
+            chosen.extend(Chosen::new(subject, &steps).filter(|it| it.features.contains(&feature)));
+        }
+    }
+
+    // A later series may show all that an earlier one does.
+    for index in (0..chosen.len()).rev() {
+        let series = chosen.remove(index);
+        let is_shown =
+            |it: &Feature| of_known.contains(it) || chosen.iter().any(|other| other.features.contains(it));
+
+        if !series.features.iter().all(is_shown) {
+            chosen.insert(index, series);
+        }
+    }
+
+    let mut all: Vec<Series> = chosen.into_iter().map(|chosen| chosen.series).collect();
+    all.sort_by(|one, other| (one.blocks.len(), &one.blocks).cmp(&(other.blocks.len(), &other.blocks)));
+    all
+}
+
+impl Chosen {
+    /// Returns `None` if the lines of these steps depend on the seed, or if a file can't have them.
+    fn new(subject: &Subject<'_>, steps: &[Step]) -> Option<Self> {
+        let steps = tidied(subject, steps)?;
+        let [first, second] = SEEDS_OF_LINES.map(|seeds| Renderings::of(subject, &steps, seeds).into_only());
+        let blocks = first.filter(|first| Some(first) == second.as_ref())?;
+
+        let mut file = RecordFile::default();
+        file.series.push(Series::new(steps, blocks));
+        let series = RecordFile::parse(&file.to_string()).ok()?.series.pop()?;
+
+        let features = features(subject, SEED, &series.steps).into_iter().flatten().collect();
+        series.changed(subject).is_none().then_some(Self { series, features })
+    }
+}
+
+/// Returns the basic features of each step, up to one that stops the series.
+fn features(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Vec<Feature>> {
+    let mut observer = Observer::default();
+    let effects = replay(subject, seed, steps);
+
+    let of_steps = steps.iter().zip(&effects).take_while(|(_, effects)| effects.stop.is_none());
+    let all = of_steps.map(|(step, effects)| observer.features(step, effects, &subject.load));
+    all.map(|features| features.into_iter().filter(|feature| feature.is_basic).collect()).collect()
+}
+
+/// Returns the shortest part of a series that still ends with a feature, with round waits.
+fn shortest(subject: &Subject<'_>, steps: &[Step], feature: Feature) -> Option<Vec<Step>> {
+    let shows_with = |seed: u64, steps: &[Step]| {
+        features(subject, seed, steps).get(steps.len() - 1).is_some_and(|last| last.contains(&feature))
+    };
+    let shows = |steps: &[Step]| shows_with(SEED, steps);
+    let mut steps = shows(steps).then(|| shrink(subject, SEED, steps, &shows))?;
+
+    for index in 0..steps.len() {
+        let Step::Wait(drawn) = steps[index] else { continue };
+
+        // A timer with jitter has to fire with any seed.
+        let mut lengths = TimeJump::ROUND_LENGTHS_S.map(Duration::from_secs).into_iter();
+        let round = lengths.find(|length| {
+            steps[index] = Step::Wait(*length);
+            SEEDS_OF_LINKS.into_iter().all(|seed| shows_with(seed, &steps))
+        });
+        steps[index] = Step::Wait(round.unwrap_or(drawn));
+    }
+    Some(steps)
+}
+
+/// Tries to show a feature by inserting the last of these steps, which writes nothing, into a chosen series.
+fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: Feature) -> bool {
+    let Some(Step::Call(call)) = tidied(subject, steps).and_then(|mut steps| steps.pop()) else {
+        return false;
+    };
+    let probe =
+        |number: usize| Step::Call(Rc::new(Call { number: (1_000 + number) as u64, ..Call::clone(&call) }));
+
+    chosen.sort_by_key(|it| it.series.steps.len());
+    for host in chosen.iter_mut().filter(|it| it.series.steps.len() <= MAX_JOINED_STEPS) {
+        // One replay tries the call after each step.
+        let own = &host.series.steps;
+        let probed: Vec<Step> =
+            own.iter().enumerate().flat_map(|(index, it)| [it.clone(), probe(index)]).collect();
+        let mut of_probes = features(subject, SEED, &probed).into_iter().skip(1).step_by(2);
+        let Some(index) = of_probes.rposition(|it| it.contains(&feature)) else {
+            continue;
+        };
+
+        let mut steps = own.clone();
+        steps.insert(index + 1, probe(index));
+        let shows_all =
+            |it: &Chosen| it.features.contains(&feature) && it.features.is_superset(&host.features);
+
+        if let Some(joined) = Chosen::new(subject, &steps).filter(shows_all) {
+            *host = joined;
+            return true;
+        }
+    }
+    false
+}
+
+/// Numbers the calls from 1, and replaces each link by its value, unless that is random. Returns `None` if the series stops.
+fn tidied(subject: &Subject<'_>, steps: &[Step]) -> Option<Vec<Step>> {
+    let mut of_seeds: Vec<(Replies, Vec<_>)> = Vec::new();
+    for seed in SEEDS_OF_LINKS {
+        let effects = replay(subject, seed, steps);
+        effects.iter().all(|it| it.stop.is_none()).then_some(())?;
+        of_seeds.push((Replies::default(), effects));
+    }
+
+    let mut numbers = BTreeMap::new();
+    let mut tidy = Vec::new();
+    for (index, step) in steps.iter().enumerate() {
+        tidy.push(if let Step::Call(call) = step {
+            let mut fields = call.fields.clone();
+            links::replace_links(&mut fields, &|link, target, path| {
+                let values: BTreeSet<Value> = of_seeds.iter().filter_map(|(it, _)| it.target(link)).collect();
+
+                match numbers.get(&target) {
+                    Some(number) if values.len() > 1 => placeholder(&format!("{number}/{path}")).into(),
+                    _ => links::escaped(values.into_iter().next().unwrap_or_default()),
+                }
+            });
+
+            let number = numbers.len() as u64 + 1;
+            numbers.insert(call.number, number);
+            Step::Call(Rc::new(Call { number, kind: call.kind.clone(), fields }))
+        } else {
+            step.clone()
+        });
+
+        for (replies, effects) in &mut of_seeds {
+            for reply in &effects[index].replies {
+                reply.result.iter().for_each(|value| replies.insert(reply.call.number, value));
+            }
+        }
+    }
+    Some(tidy)
+}

@@ -1,0 +1,174 @@
+//! A recorded behaviour: short series of calls with their replies and writes, which a test replays and compares.
+//!
+//! The file has the calls, so neither the load nor the literals of the source matter once it is written.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | [`choice`] | the series that show what a guided search has found |
+//! | [`rendering`], [`random_values`] | the lines of a series, whatever random numbers the node draws |
+//! | [`file`](mod@file), [`notation`] | the text of a record, and of a value in it |
+
+mod choice;
+mod file;
+mod notation;
+mod random_values;
+mod rendering;
+
+use std::collections::BTreeSet;
+
+use maelstrom_check::__private::format;
+
+pub(crate) use self::file::RecordFile;
+use self::{
+    file::Series,
+    rendering::{Block, Renderings},
+};
+use super::{
+    guided::{
+        GuidedSearch, Stop, Subject,
+        series::{Step, replay},
+    },
+    hints::Allowance,
+};
+
+/// A series is replayed with more seeds only while it differs. Most have no random value, and need one.
+const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
+
+impl RecordFile {
+    /// Describes how the node differs from the record, if it does.
+    pub(crate) fn difference(&self, subject: &Subject<'_>) -> Option<String> {
+        let changed = self.series.iter().filter_map(|series| Some((series, series.changed(subject)?)));
+        let changed: Vec<(&Series, Vec<Block>)> = changed.collect();
+
+        let (series, diff) = changed
+            .iter()
+            .map(|(series, blocks)| (series, diff(&series.blocks, blocks)))
+            .min_by_key(|(_, diff)| diff.len())?;
+
+        Some(format!(
+            "{} of {} series. The shortest difference is in the series at line {}:\n\n{}",
+            changed.len(),
+            self.series.len(),
+            series.line,
+            diff.concat().join("\n")
+        ))
+    }
+
+    /// Replaces the replies and the writes by the node's, and drops the calls of handlers that it no longer has.
+    ///
+    /// # Errors
+    /// If a series can't be recorded, as when the node panics in it.
+    pub(crate) fn accept(&mut self, subject: &Subject<'_>) -> Result<(), String> {
+        let load = &subject.load;
+        let exists =
+            |kind: &String| load.handlers().any(|it| it.kind == *kind) || load.skipped.contains(kind);
+
+        for series in &mut self.series {
+            series.steps.retain(|step| !matches!(step, Step::Call(call) if !exists(&call.kind)));
+            let Some(blocks) = series.changed(subject) else { continue };
+
+            if let Some(stop) = replay(subject, 0, &series.steps).pop().and_then(|effects| effects.stop) {
+                let lines: Vec<String> = blocks.iter().flat_map(Block::lines).collect();
+                let cause = if matches!(stop, Stop::Failure { .. }) { "fails" } else { "calls a service" };
+                return Err(format!(
+                    "the node {cause} in the series at line {}:\n\n{}",
+                    series.line,
+                    lines.join("\n")
+                ));
+            }
+            series.blocks = blocks;
+        }
+
+        self.series.retain(|series| series.calls().next().is_some());
+        Ok(())
+    }
+
+    /// Returns the handlers that have not succeeded in any of its series.
+    pub(crate) fn handlers_without_success(&self, subject: &Subject<'_>) -> BTreeSet<String> {
+        let mut kinds: BTreeSet<String> = subject.load.handlers().map(|it| it.kind.clone()).collect();
+
+        for series in &self.series {
+            for reply in replay(subject, 0, &series.steps).iter().flat_map(|effects| &effects.replies) {
+                if reply.result.is_ok() {
+                    kinds.remove(&reply.call.kind);
+                }
+            }
+            for kind in series.calls().filter(|kind| subject.load.is_one_way(kind)) {
+                kinds.remove(kind);
+            }
+        }
+        kinds
+    }
+
+    /// Adds series that call these handlers, and show something that the record lacks.
+    pub(crate) fn add_series(
+        &mut self,
+        subject: &Subject<'_>,
+        search: &GuidedSearch<'_>,
+        handlers: &BTreeSet<String>,
+    ) {
+        let added = choice::choose(subject, search, &self.series, handlers);
+        self.series.extend(added);
+    }
+
+    /// Describes the handlers that no series calls, unless the test accepts that.
+    pub(crate) fn lack(&self, subject: &Subject<'_>) -> Option<String> {
+        let load = &subject.load;
+        let called: BTreeSet<&str> = self.series.iter().flat_map(Series::calls).collect();
+
+        let kinds = load.handlers().map(|handler| &handler.kind);
+        let lacking: Vec<String> = kinds
+            .filter(|kind| !called.contains(kind.as_str()))
+            .filter(|kind| !load.allowed.contains(&(Allowance::Untested, (*kind).clone())))
+            .map(|kind| format!("`{kind}`"))
+            .collect();
+        (!lacking.is_empty()).then(|| format!("has no call of {}", format::list(&lacking, "or")))
+    }
+}
+
+impl Series {
+    /// Returns what the node does instead, unless it does what is recorded with some seed.
+    fn changed(&self, subject: &Subject<'_>) -> Option<Vec<Block>> {
+        let mut commonest = None;
+
+        for seeds in SEEDS_OF_CHECK {
+            let renderings = Renderings::of(subject, &self.steps, 0..seeds);
+            if renderings.contain(&self.blocks) {
+                return None;
+            }
+            commonest = renderings.into_commonest();
+        }
+        commonest
+    }
+}
+
+/// Returns the lines of each step up to the first that differs, with `-` for what is recorded and `+` for what the node does.
+fn diff(recorded: &[Block], actual: &[Block]) -> Vec<Vec<String>> {
+    let mut steps = Vec::new();
+
+    for (old, new) in recorded.iter().zip(actual) {
+        let (old, new): (Vec<String>, Vec<String>) = (old.lines().collect(), new.lines().collect());
+        let mut added = new.iter().filter(|line| !old.contains(line)).map(|line| format!("+ {line}"));
+        let last_removed = old.iter().rposition(|line| !new.contains(line));
+        let mut lines = Vec::new();
+
+        for (index, line) in old.iter().enumerate() {
+            let is_kept = new.contains(line);
+            lines.push(format!("{} {line}", if is_kept { ' ' } else { '-' }));
+
+            // New lines stand right below the lines that they replace.
+            if last_removed == Some(index) {
+                lines.extend(&mut added);
+            } else if index == 0 && !is_kept {
+                lines.extend(added.next());
+            }
+        }
+        lines.extend(added);
+
+        steps.push(lines);
+        if old != new {
+            break;
+        }
+    }
+    steps
+}

@@ -1,0 +1,132 @@
+//! Tells the random values in a series from the others, and names them by their origin.
+//!
+//! The series is replayed with several seeds. A number, a text or a key is random if the other replays lack it at its place. That
+//! needs no help from the node, and also covers what follows from a draw, such as a salted hash.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::notation::placeholder;
+use crate::{
+    Value,
+    base::random::hash,
+    harness::derived::{forms::mix, links::escaped},
+};
+
+/// A random value is recognised when it recurs, unless it is so short that another draw could equal it.
+const MIN_TEXT_BYTES: usize = 4;
+const MIN_NUMBER: u64 = 1_000;
+
+/// The number of replays that have each value at each place.
+#[derive(Default)]
+pub(super) struct Census {
+    counts: BTreeMap<(u64, Value), usize>,
+    replays: usize,
+}
+
+/// The names of the random values in one replay.
+pub(super) struct Names<'c> {
+    census: &'c Census,
+    /// By the value as a key would have it.
+    origins: BTreeMap<String, String>,
+}
+
+impl Census {
+    /// Adds the values of a replay, each with its place.
+    pub(super) fn add<'v>(&mut self, values: impl Iterator<Item = (u64, &'v Value)>) {
+        let mut seen = BTreeSet::new();
+        values.for_each(|(place, value)| collect(place, value, &mut seen));
+
+        self.replays += 1;
+        for leaf in seen {
+            *self.counts.entry(leaf).or_default() += 1;
+        }
+    }
+
+    /// One replay may have taken a rare branch.
+    fn is_random(&self, place: u64, leaf: &Value) -> bool {
+        self.counts.get(&(place, leaf.clone())).is_none_or(|count| count + 1 < self.replays)
+    }
+}
+
+impl<'c> Names<'c> {
+    pub(super) fn new(census: &'c Census) -> Self {
+        Self { census, origins: BTreeMap::new() }
+    }
+
+    /// Returns a value with placeholders. A new random value is named by the `origin` and its path, if it `has_paths`.
+    pub(super) fn replace(&mut self, place: u64, value: &Value, origin: &str, has_paths: bool) -> Value {
+        let inner = |step: &str| if has_paths { format!("{origin}/{step}") } else { origin.to_owned() };
+
+        match value {
+            Value::List(items) => {
+                let items = items.iter().enumerate();
+                items
+                    .map(|(index, it)| self.replace(place, it, &inner(&index.to_string()), has_paths))
+                    .collect()
+            }
+            Value::Object(fields) => Value::object(fields.iter().map(|(key, field)| {
+                let name = self.replace(place_of_keys(place), &key.as_str().into(), &inner("key"), has_paths);
+                let name = name.as_str().unwrap_or_default().to_owned();
+
+                let origin = inner(if name == *key { key } else { "value" });
+                (name, self.replace(place_of_field(place, key), field, &origin, has_paths))
+            })),
+            _ if self.census.is_random(place, value) => placeholder(&self.name(value, origin)).into(),
+            _ => escaped(value.clone()),
+        }
+    }
+
+    /// Like [`replace`](Self::replace), but gives no name away. So the result can decide the order in which values get their names.
+    pub(super) fn preview(&self, place: u64, value: &Value) -> Value {
+        Self { census: self.census, origins: self.origins.clone() }.replace(place, value, "", false)
+    }
+
+    fn name(&mut self, value: &Value, origin: &str) -> String {
+        let text = match value {
+            Value::String(text) if text.len() >= MIN_TEXT_BYTES => text.clone(),
+            Value::Integer(_) if value.as_i64().is_none_or(|it| it.unsigned_abs() >= MIN_NUMBER) => {
+                value.to_string()
+            }
+            _ => return "random".to_owned(),
+        };
+        if let Some(name) = self.origins.get(&text) {
+            return name.clone();
+        }
+
+        let mut name = origin.to_owned();
+        for number in 2.. {
+            if !self.origins.values().any(|taken| *taken == name) {
+                break;
+            }
+            name = format!("{origin} {number}");
+        }
+        self.origins.insert(text, name.clone());
+        name
+    }
+}
+
+fn collect(place: u64, value: &Value, seen: &mut BTreeSet<(u64, Value)>) {
+    match value {
+        Value::List(items) => items.iter().for_each(|item| collect(place, item, seen)),
+        Value::Object(fields) => {
+            for (key, field) in fields {
+                seen.insert((place_of_keys(place), key.as_str().into()));
+                collect(place_of_field(place, key), field, seen);
+            }
+        }
+        _ => _ = seen.insert((place, value.clone())),
+    }
+}
+
+fn place_of_keys(place: u64) -> u64 {
+    mix([place, 1])
+}
+
+/// A key that may be random must not set its value apart.
+fn place_of_field(place: u64, key: &str) -> u64 {
+    mix([place, if is_field_name(key) { hash(key.as_bytes()) } else { 2 }])
+}
+
+pub(super) fn is_field_name(key: &str) -> bool {
+    !key.is_empty() && key.bytes().all(|sign| sign.is_ascii_alphabetic() || sign == b'_')
+}

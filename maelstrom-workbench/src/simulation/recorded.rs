@@ -1,0 +1,183 @@
+//! [`Simulation::assert_recorded`]: when a record is read, compared and written.
+
+use std::{
+    env, fs, io,
+    path::{self, Path},
+    process,
+};
+
+use maelstrom::Node;
+
+use super::{
+    Simulation, TestDefinition,
+    node_handlers::NodeHandlers,
+    report::{Origin, Report, Searched},
+};
+use crate::{
+    base::{
+        input::read_regular,
+        terminal::{harmless, warn_visibly},
+    },
+    harness::derived::{GuidedSearch, Interruption, Outcomes, RecordFile, Subject},
+    timed::search::Coverage,
+};
+
+const VARIABLE: &str = "MAELSTROM_RECORD";
+const MAX_MIB: u64 = 64;
+/// The search for series is as long as the guided phase after this many runs.
+const RUNS: u64 = 400;
+
+/// Why a record is not written.
+enum Refusal {
+    Text(String),
+    Failure(Box<Report>),
+}
+
+impl<N: Node> Simulation<N> {
+    /// Fails if the node's replies or writes differ from a file that an earlier run of this test has recorded.
+    ///
+    #[doc = include_str!("../../docs/recorded.md")]
+    #[doc(alias("snapshot test", "golden file"))]
+    #[track_caller]
+    pub fn assert_recorded(&self, path: impl AsRef<Path>) {
+        self.test.assert_recorded(path.as_ref());
+    }
+}
+
+impl TestDefinition {
+    #[track_caller]
+    fn assert_recorded(&self, path: &Path) {
+        if let Some(obstacle) = self.obstacle_to_direct_calls() {
+            panic!(
+                "`assert_recorded` can't take a test with {obstacle}: use `Simulation::derived()` on a single node, without `Replicated`"
+            );
+        }
+        self.check_setup();
+
+        let records = is_recording();
+        let mut file = read(path, records);
+        let before = file.to_string();
+        let (name, shown) = (self.workload().name(), path.display());
+
+        let evidence = self.new_evidence();
+        let (outcome, lack) = self.with_subject(evidence.as_ref(), &NodeHandlers::default(), |subject| {
+            let outcome = if records {
+                self.record(&mut file, subject).map(|()| None)
+            } else {
+                Ok(file.difference(subject))
+            };
+            (outcome, file.lack(subject))
+        });
+
+        match outcome {
+            Ok(None) => {}
+            Ok(Some(difference)) => panic!(
+                "{name} differs from {shown} in {}\n\nIf the change is intended, run the test with `{VARIABLE}=1`, and commit the file",
+                harmless(&difference)
+            ),
+            Err(Refusal::Text(text)) => panic!("{shown} was not written, since {}", harmless(&text)),
+            Err(Refusal::Failure(report)) => {
+                report.assert_valid();
+                unreachable!("its run is invalid");
+            }
+        }
+
+        let text = file.to_string();
+        if text != before
+            && let Err(error) = write(path, &text)
+        {
+            panic!("{shown} can't be written: {error}");
+        }
+        if let Some(lack) = lack {
+            let remedy = if records {
+                "its outcome depends on chance, so test it otherwise, and add `.allow_untested(…)`".to_owned()
+            } else {
+                format!("run the test with `{VARIABLE}=1` to add some")
+            };
+            warn_visibly(&format!("in the {name} record"), &format!("{shown} {lack}: {remedy}"));
+        }
+    }
+
+    /// Accepts what the node does in the file's series, and searches for series of the handlers that have no success there.
+    fn record(&self, file: &mut RecordFile, subject: &Subject<'_>) -> Result<(), Refusal> {
+        file.accept(subject).map_err(Refusal::Text)?;
+
+        let handlers = file.handlers_without_success(subject);
+        if handlers.is_empty() {
+            return Ok(());
+        }
+
+        let mut search = GuidedSearch::new(subject, self.seeds.start);
+        match search.run(self.guided_steps(RUNS), &|| false, &mut Outcomes::default()) {
+            Ok(()) => file.add_series(subject, &search, &handlers),
+            Err(Interruption::Message(receiver)) => {
+                return Err(Refusal::Text(format!(
+                    "the node sends a message to {receiver}, and a record is of a single node"
+                )));
+            }
+            Err(Interruption::Failure(failing)) => {
+                let searched = Searched { runs: 0, coverage: Coverage::default(), origin: Origin::Recording };
+                let report = self.report_of(&failing, subject, searched).map(Box::new);
+                return Err(report.map_or(Refusal::Text(failing.text), Refusal::Failure));
+            }
+        }
+
+        if file.is_empty() {
+            return Err(Refusal::Text(
+                "no series of calls gives the same replies and writes with each seed".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+}
+
+#[track_caller]
+fn is_recording() -> bool {
+    let value = env::var_os(VARIABLE).unwrap_or_default();
+
+    match value.to_str() {
+        Some("" | "0") => false,
+        Some("1") => true,
+        _ => panic!(
+            "`{VARIABLE}` is `{}`: set it to `1` to record, or leave it out to compare",
+            value.display()
+        ),
+    }
+}
+
+/// A file that can't be read is never replaced, since its calls may be the work of a person.
+#[track_caller]
+fn read(path: &Path, records: bool) -> RecordFile {
+    let advice =
+        format!("run the test with `{VARIABLE}=1` to record it, and then review and commit the file");
+
+    let text = match read_regular(path, MAX_MIB) {
+        Ok(text) => text,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            let whole = path::absolute(path).unwrap_or(path.into());
+            assert!(records, "there is no record {}: {advice}", whole.display());
+            String::new()
+        }
+        Err(error) => panic!("the record can't be read: {error}"),
+    };
+
+    match RecordFile::parse(&text) {
+        Ok(_) if records && text.trim().is_empty() => RecordFile::default(),
+        Ok(file) if records || !file.is_empty() => file,
+        Ok(_) => panic!("the record {} has no calls: {advice}", path.display()),
+        Err(error) => panic!("the record {} can't be read: {}", path.display(), harmless(&error.to_string())),
+    }
+}
+
+/// Replaces the file at once, so that a full disk leaves the old record.
+fn write(path: &Path, text: &str) -> io::Result<()> {
+    let path = fs::canonicalize(path).or_else(|_| path::absolute(path))?;
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder)?;
+    }
+
+    let mut copy = path.clone().into_os_string();
+    copy.push(format!(".{}.new", process::id()));
+    let written = fs::write(&copy, text).and_then(|()| fs::rename(&copy, &path));
+    written.inspect_err(|_| _ = fs::remove_file(&copy))
+}

@@ -1,0 +1,206 @@
+//! A record notices a changed reply or write, and no harmless edit.
+
+mod versions;
+
+use std::{env, fs, path::PathBuf, process::Command, thread, time::Duration};
+
+use expect_test::expect;
+use maelstrom::Node;
+use maelstrom_workbench::Simulation;
+use tempfile::TempDir;
+
+use self::versions::{EDIT, Edit, extended, first::Cloakroom, renamed, reordered};
+use super::panic_of;
+use crate::support::captured::visible_warnings;
+
+/// A record of the first version. Later releases have to read it.
+const RECORD: &str = include_str!("cloakroom.record");
+
+struct File {
+    path: PathBuf,
+    _folder: TempDir,
+}
+
+impl File {
+    fn with(text: Option<&str>) -> Self {
+        let folder = TempDir::new().unwrap();
+        let path = folder.path().join("cloakroom.record");
+        if let Some(text) = text {
+            fs::write(&path, text).unwrap();
+        }
+        Self { path, _folder: folder }
+    }
+
+    fn check<N: Node>(&self) {
+        Simulation::<N>::derived().assert_recorded(&self.path);
+    }
+
+    fn failure(&self) -> String {
+        panic_of(|| self.check::<Cloakroom>()).replace(self.path.to_str().unwrap(), "FILE")
+    }
+}
+
+/// Runs the calling test again with `MAELSTROM_RECORD=1`, and returns the file and whether that passed. In the child, it returns `None`.
+fn recorded<N: Node>(before: Option<&str>) -> Option<(Option<String>, bool)> {
+    if let Some(path) = env::var_os("RECORD_OF_CHILD") {
+        Simulation::<N>::derived().time_limit(Duration::from_secs(1)).assert_recorded(path);
+        return None;
+    }
+
+    let file = File::with(before);
+    let child = Command::new(env::current_exe().unwrap())
+        .args(["--exact", thread::current().name().unwrap()])
+        .env("RECORD_OF_CHILD", &file.path)
+        .env("MAELSTROM_RECORD", "1")
+        .output()
+        .unwrap();
+    Some((fs::read_to_string(&file.path).ok(), child.status.success()))
+}
+
+#[test]
+fn a_new_record_is_short_and_shows_each_handler() {
+    let Some((text, has_passed)) = recorded::<Cloakroom>(None) else { return };
+    assert!(has_passed);
+    let text = text.unwrap();
+
+    for part in
+        ["# format-version: 1\n", "pay {ticket: <1/ticket>} → {coat", "] due in 7d\n", "wait 7d\n", "→ error"]
+    {
+        assert!(text.contains(part), "{text}");
+    }
+    assert!(text.lines().count() < 100, "{text}");
+    File::with(Some(&text)).check::<Cloakroom>();
+}
+
+#[test]
+fn another_order_of_handlers_and_fields_changes_nothing() {
+    File::with(Some(RECORD)).check::<reordered::Cloakroom>();
+}
+
+#[test]
+fn other_private_names_change_nothing() {
+    File::with(Some(RECORD)).check::<renamed::Wardrobe>();
+}
+
+#[test]
+fn a_reworded_error_changes_nothing() {
+    EDIT.set(Some(Edit::Text));
+    File::with(Some(RECORD)).check::<Cloakroom>();
+}
+
+#[test]
+fn one_more_random_draw_changes_nothing() {
+    EDIT.set(Some(Edit::Draw));
+    File::with(Some(RECORD)).check::<Cloakroom>();
+}
+
+#[test]
+fn a_new_index_and_a_new_literal_change_nothing_and_a_new_handler_is_a_warning() {
+    let Some(shown) = visible_warnings(|| File::with(Some(RECORD)).check::<extended::Cloakroom>()) else {
+        return;
+    };
+
+    assert_eq!(shown.len(), 1, "{shown:?}");
+    assert!(
+        shown[0]
+            .ends_with("has no call of `count_yellow`: run the test with `MAELSTROM_RECORD=1` to add some")
+    );
+}
+
+#[test]
+fn line_ends_a_byte_order_mark_and_comments_change_nothing() {
+    for text in [format!("\u{feff}{}", RECORD.replace('\n', " \r\n")), RECORD.replace("\n\n", "\r\r# why\r")]
+    {
+        File::with(Some(&text)).check::<Cloakroom>();
+    }
+}
+
+#[test]
+fn a_change_is_shown_as_the_shortest_diff() {
+    let messages = [Edit::Deadline, Edit::Price].map(|edit| {
+        EDIT.set(Some(edit));
+        File::with(Some(RECORD)).failure()
+    });
+    expect![[r#"
+        Cloakroom differs from FILE in 2 of 2 series. The shortest difference is in the series at line 5:
+
+          1 hand_in {colour: "a"} → {ticket: <1/ticket>}
+              coats[<1/ticket>] = {colour: "a", is_paid: false}
+        -     deadlines[<1/ticket>] due in 7d
+        +     deadlines[<1/ticket>] due in 1d
+
+        If the change is intended, run the test with `MAELSTROM_RECORD=1`, and commit the file
+
+        Cloakroom differs from FILE in 1 of 2 series. The shortest difference is in the series at line 5:
+
+          1 hand_in {colour: "a"} → {ticket: <1/ticket>}
+              coats[<1/ticket>] = {colour: "a", is_paid: false}
+              deadlines[<1/ticket>] due in 7d
+          2 pay {ticket: "b"} → error key-does-not-exist
+          3 pay {ticket: <1/ticket>} → {coat: {colour: "a", is_paid: true}}
+              coats[<1/ticket>].is_paid = true
+        -     takings = 2
+        +     takings = 3
+
+        If the change is intended, run the test with `MAELSTROM_RECORD=1`, and commit the file"#]]
+    .assert_eq(&messages.join("\n\n"));
+}
+
+#[test]
+fn accepting_keeps_the_calls_and_the_comments() {
+    let commented = RECORD.replacen("\n\n", "\n\n# Mind the price.\n", 1);
+    EDIT.set(Some(Edit::Price));
+
+    let Some(result) = recorded::<Cloakroom>(Some(&commented)) else { return };
+    let expected = commented.replace("takings = 2", "takings = 3");
+    assert_eq!(result, (Some(expected), true));
+}
+
+#[test]
+fn accepting_adds_series_for_a_new_handler() {
+    let Some((text, has_passed)) = recorded::<extended::Cloakroom>(Some(RECORD)) else { return };
+
+    assert!(has_passed);
+    assert!(text.unwrap().strip_prefix(RECORD).unwrap().contains("count_yellow → {count: 0}"));
+}
+
+#[test]
+fn a_panic_is_not_accepted() {
+    EDIT.set(Some(Edit::Panic));
+
+    let Some(result) = recorded::<Cloakroom>(Some(RECORD)) else { return };
+    assert_eq!(result, (Some(RECORD.to_owned()), false));
+}
+
+#[test]
+fn a_node_that_fails_the_search_is_not_recorded() {
+    EDIT.set(Some(Edit::Panic));
+
+    let Some(result) = recorded::<Cloakroom>(None) else { return };
+    assert_eq!(result, (None, false));
+}
+
+#[test]
+fn mistakes_are_named() {
+    let texts = [
+        None,
+        Some("# only a comment"),
+        Some("# format-version: 2\n?"),
+        Some("1 pay {ticket: \"a\"}\n<<<<<<< HEAD"),
+        Some("1 pay {ticket: \"a}"),
+        Some("1 pay\n1 pay"),
+        Some("wait 200years"),
+    ];
+    let mut messages = Vec::from(texts.map(|text| File::with(text).failure()));
+    messages.push(panic_of(|| Simulation::<Cloakroom>::derived().nodes(3).assert_recorded("unused")));
+
+    expect![[r#"
+        there is no record FILE: run the test with `MAELSTROM_RECORD=1` to record it, and then review and commit the file
+        the record FILE has no calls: run the test with `MAELSTROM_RECORD=1` to record it, and then review and commit the file
+        the record FILE can't be read: line 1: version 2 of the record format is newer than this release supports (up to 1); upgrade maelstrom-workbench
+        the record FILE can't be read: line 2: expected a call such as `1 restock {item: "tea"}`, or `wait 7d`, or `restart`
+        the record FILE can't be read: line 1: a text is malformed, or has no end
+        the record FILE can't be read: line 2: the series already has a call 1; an empty line begins a new one
+        the record FILE can't be read: line 1: the waits of a series may last 100 years together
+        `assert_recorded` can't take a test with several nodes: use `Simulation::derived()` on a single node, without `Replicated`"#]].assert_eq(&messages.join("\n"));
+}

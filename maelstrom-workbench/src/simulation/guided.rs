@@ -121,6 +121,7 @@ impl TestDefinition {
             start: &start,
             has_restarts: self.fault(FaultKind::Kill).is_some(),
             has_jumps: self.fault(FaultKind::TimeJump).is_some(),
+            clients: self.client_count(),
             timers: RefCell::default(),
         };
         without_messages(|| work(&subject))

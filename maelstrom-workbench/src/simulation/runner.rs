@@ -254,7 +254,7 @@ impl TestDefinition {
         (run, transcript)
     }
 
-    fn client_count(&self) -> usize {
+    pub(super) fn client_count(&self) -> usize {
         let nodes = self.config.nodes.len();
         let clients = match self.clients_per_node {
             _ if self.has_no_load() => 0,

@@ -114,3 +114,32 @@ fn a_node_that_calls_a_service_is_left_to_the_simulated_runs() {
     };
     assert_eq!(shown, [""; 0]);
 }
+
+/// It is correct as long as calls don't overlap.
+#[derive(Default)]
+struct Booth {
+    visits: Durable<u8>,
+    is_occupied: bool,
+}
+
+#[maelstrom::node(durable(visits))]
+impl Booth {
+    #[rpc]
+    async fn visit(booth: &maelstrom::Handle<Self>, ctx: &Context<Self>) {
+        booth.with(|booth| assert!(!std::mem::replace(&mut booth.is_occupied, true)));
+        ctx.sleep(std::time::Duration::from_millis(50)).await;
+
+        booth.with(|booth| {
+            booth.is_occupied = false;
+            *booth.visits = booth.visits.wrapping_add(1);
+        });
+    }
+}
+
+#[test]
+fn it_has_no_more_open_calls_than_the_test_has_clients() {
+    let report = Simulation::<Booth>::derived().concurrency(1).find(2);
+
+    assert!(has_guided_phase(&report));
+    report.assert_valid();
+}

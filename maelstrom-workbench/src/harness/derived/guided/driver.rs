@@ -36,7 +36,9 @@ const ID_OF_INIT: u64 = u64::MAX >> 12;
 const MAX_TURNS_PER_STEP: usize = 100;
 /// The time for which a start may wait, as for a timer.
 const MAX_START_TIME: Duration = Duration::from_secs(10);
-/// Each so many bytes of a request cost as much as a write.
+/// A timer that catches up may write a hundred entries in one step.
+const WRITES_PER_COST: usize = 10;
+/// Each so many bytes of a request cost as much as a step with writes.
 const BYTES_PER_COST: usize = 200;
 
 /// The node of a test, and what the test allows.
@@ -47,6 +49,8 @@ pub(crate) struct Subject<'t> {
     pub(crate) start: &'t dyn Fn(NodeStart, u64) -> Box<dyn SimulatedNode>,
     pub(crate) has_restarts: bool,
     pub(crate) has_jumps: bool,
+    /// No more calls than this are open at once.
+    pub(crate) clients: usize,
     /// The events of durable timers that have succeeded so far.
     pub(crate) timers: RefCell<TimerFindings>,
 }
@@ -116,7 +120,7 @@ pub(crate) enum Stop {
 
 impl Effects {
     pub(super) fn cost(&self) -> usize {
-        usize::from(!self.writes.is_empty()) + self.request_bytes / BYTES_PER_COST
+        self.writes.len().div_ceil(WRITES_PER_COST) + self.request_bytes / BYTES_PER_COST
     }
 }
 
@@ -124,6 +128,10 @@ impl<'s> Driver<'s> {
     /// The first step has to be a start.
     pub(super) fn stopped(subject: &'s Subject<'s>, seed: u64, machine: Machine) -> Self {
         Self { subject, seed, machine, life: None, replies: Replies::default(), output: Output::default() }
+    }
+
+    pub(super) fn has_free_client(&self) -> bool {
+        self.life.as_ref().is_none_or(|life| life.open.len() < self.subject.clients)
     }
 
     pub(super) fn unix_time(&self) -> Duration {

@@ -129,6 +129,8 @@ impl<'s> GuidedSearch<'s> {
                 Step::Wait(self.draw_wait(&driver, longest_wait_s))
             } else if self.subject.has_restarts && self.random.below(STEPS_PER_RESTART) == 0 {
                 Step::Start
+            } else if !driver.has_free_client() {
+                break;
             } else {
                 let caller = Caller { unix_time: driver.unix_time(), ..Caller::default() };
                 Step::Call(Rc::new(here.calls.next_call(caller, &mut self.random)))

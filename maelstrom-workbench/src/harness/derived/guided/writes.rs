@@ -57,6 +57,13 @@ pub(super) fn add(batch: &Batch, disk: &Snapshot, clocks: Clocks, writes: &mut V
             });
 
         let is_append = matches!(record, Record::Append { .. });
+
+        // Writes are compared in the order of their keys, and the order of a log's entries counts.
+        let earlier_appends = writes.iter().filter(|it| is_append && it.field == write.field).count() as u64;
+        if earlier_appends > 0 {
+            write.key = Some(earlier_appends.into());
+        }
+
         match writes.iter_mut().find(|it| !is_append && it.field == write.field && it.key == write.key) {
             Some(earlier) => (earlier.new, earlier.due_in) = (write.new, write.due_in),
             None => writes.push(write),

@@ -31,6 +31,9 @@ use super::{
     hints::Allowance,
 };
 
+/// So many seeds have to agree on a changed series before it is accepted.
+const SEEDS_OF_CHANGE: u64 = 12;
+
 /// A series is replayed with more seeds only while it differs. Most have no random value, and need one.
 const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
 
@@ -74,6 +77,14 @@ impl RecordFile {
                     "the node {cause} in the series at line {}:\n\n{}",
                     series.line,
                     lines.join("\n")
+                ));
+            }
+
+            // Otherwise the file would have one of several orders, and later tests would fail by chance.
+            if Renderings::of(subject, &series.steps, 0..SEEDS_OF_CHANGE).into_only().is_none() {
+                return Err(format!(
+                    "chance decides the series at line {}: sort the node's lists, or remove that series",
+                    series.line
                 ));
             }
             series.blocks = blocks;

@@ -20,6 +20,8 @@ const MIN_NUMBER: u64 = 1_000;
 #[derive(Default)]
 pub(super) struct Census {
     counts: BTreeMap<(u64, Value), usize>,
+    /// The places at which any replay has a number of at least [`MIN_NUMBER`].
+    places_of_large_numbers: BTreeSet<u64>,
     replays: usize,
 }
 
@@ -38,6 +40,11 @@ impl Census {
 
         self.replays += 1;
         for leaf in seen {
+            if matches!(leaf.1, Value::Integer(_))
+                && leaf.1.as_i64().is_none_or(|it| it.unsigned_abs() >= MIN_NUMBER)
+            {
+                self.places_of_large_numbers.insert(leaf.0);
+            }
             *self.counts.entry(leaf).or_default() += 1;
         }
     }
@@ -71,7 +78,7 @@ impl<'c> Names<'c> {
                 let origin = inner(if name == *key { key } else { "value" });
                 (name, self.replace(place_of_field(place, key), field, &origin, has_paths))
             })),
-            _ if self.census.is_random(place, value) => placeholder(&self.name(value, origin)).into(),
+            _ if self.census.is_random(place, value) => placeholder(&self.name(place, value, origin)).into(),
             _ => escaped(value.clone()),
         }
     }
@@ -81,12 +88,11 @@ impl<'c> Names<'c> {
         Self { census: self.census, origins: self.origins.clone() }.replace(place, value, "", false)
     }
 
-    fn name(&mut self, value: &Value, origin: &str) -> String {
+    fn name(&mut self, place: u64, value: &Value, origin: &str) -> String {
         let text = match value {
             Value::String(text) if text.len() >= MIN_TEXT_BYTES => text.clone(),
-            Value::Integer(_) if value.as_i64().is_none_or(|it| it.unsigned_abs() >= MIN_NUMBER) => {
-                value.to_string()
-            }
+            // The place decides, or else a small draw from a wide range would be shown in another way than a large one.
+            Value::Integer(_) if self.census.places_of_large_numbers.contains(&place) => value.to_string(),
             _ => return "random".to_owned(),
         };
         if let Some(name) = self.origins.get(&text) {

@@ -204,3 +204,25 @@ fn mistakes_are_named() {
         the record FILE can't be read: line 1: the waits of a series may last 100 years together
         `assert_recorded` can't take a test with several nodes: use `Simulation::derived()` on a single node, without `Replicated`"#]].assert_eq(&messages.join("\n"));
 }
+
+#[derive(Default)]
+struct Pins {
+    last: maelstrom::Durable<u32>,
+}
+
+#[maelstrom::node(durable(last))]
+impl Pins {
+    #[rpc(reply(pin))]
+    fn issue(&mut self, ctx: &maelstrom::Context<Self>) -> u32 {
+        *self.last = maelstrom::rand::RngExt::random_range(&mut ctx.rng(), 0..5_000);
+        *self.last
+    }
+}
+
+#[test]
+fn a_random_number_is_recorded_although_some_draws_are_small() {
+    let Some((text, has_passed)) = recorded::<Pins>(None) else { return };
+
+    assert!(has_passed);
+    assert!(text.as_ref().unwrap().contains("issue → {pin: <1/pin>}"), "{text:?}");
+}

@@ -14,7 +14,7 @@ use crate::node::description::{
 };
 
 /// A value with more forms, or with more levels of flattening, is left open.
-const MAX_FORMS: usize = 256;
+pub(super) const MAX_FORMS: usize = 256;
 pub(super) const MAX_DEPTH: usize = 8;
 
 pub(super) const OTHERS: &str = "additionalProperties";

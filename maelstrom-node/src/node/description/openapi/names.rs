@@ -39,7 +39,12 @@ impl Name {
         // Another name is the type's own choice, and already has the arguments: `Result_of_string_or_uint8`.
         let number = own_name.strip_prefix(name);
         if !number.is_some_and(|number| number.bytes().all(|byte| byte.is_ascii_digit())) {
-            return Self { qualified: in_words(id), ..Self::plain(&pascal_case(own_name)) };
+            let own = Self { qualified: in_words(id), ..Self::plain(&pascal_case(own_name)) };
+
+            if !has_generic_argument(arguments) {
+                return own;
+            }
+            return Self { wanted: in_words(&without_paths(id)), has_arguments: true, ..own };
         }
 
         Self {
@@ -112,6 +117,14 @@ pub(super) fn pascal_case(text: &str) -> String {
 fn in_words(id: &str) -> String {
     let words = [("<", " Of "), (",", " And "), ("[", " ListOf "), ("(", " TupleOf ")];
     pascal_case(&words.iter().fold(id.to_owned(), |id, (sign, word)| id.replace(sign, word)))
+}
+
+/// Returns whether these type arguments include a user's generic type, as in `<shop::Page<string>,string>`. A name such as
+/// `Result_of_Page_or_string` lacks the arguments of that type.
+fn has_generic_argument(arguments: &str) -> bool {
+    arguments
+        .split_inclusive(|sign| "<>()[],; ".contains(sign))
+        .any(|piece| piece.ends_with('<') && piece.contains("::"))
 }
 
 fn without_paths(id: &str) -> String {

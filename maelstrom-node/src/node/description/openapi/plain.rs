@@ -4,7 +4,7 @@ use schemars::{Schema, transform::transform_subschemas};
 use serde_json::{Map, Value, json};
 
 use super::{
-    bodies::{MAX_DEPTH, OTHERS, combinations, open, with_field},
+    bodies::{MAX_DEPTH, MAX_FORMS, OTHERS, combinations, open, with_field},
     variants::{CHOICES, any_of, tag_field},
 };
 use crate::node::description::schema::{bound_integers, definition_of};
@@ -144,7 +144,13 @@ fn object_forms(schema: &Value, definitions: &Map<String, Value>, depth: usize) 
     for keyword in COMPOSITIONS {
         match own.remove(keyword) {
             Some(Value::Array(parts)) if keyword == "allOf" => lists.extend(parts.iter().map(inner)),
-            Some(Value::Array(choices)) => lists.push(choices.iter().flat_map(inner).collect()),
+            Some(Value::Array(choices)) => {
+                let forms: Vec<Value> = choices.iter().flat_map(inner).collect();
+
+                // Enums within enums multiply their variants. A single enum keeps all of its own.
+                let is_too_many = forms.len() > MAX_FORMS.max(choices.len());
+                lists.push(if is_too_many { vec![open()] } else { forms });
+            }
             _ => {}
         }
     }

@@ -508,7 +508,8 @@ fn a_resumed_compaction_needs_no_init() {
         assert!(run < 1_000, "no run has left a copy");
 
         let mut node = start(&data);
-        let body = json!({"type": "fill", "msg_id": 2, "key": (run % 40).to_string(), "bytes": 100_000});
+        let body =
+            json!({"type": "fill", "msg_id": 2, "key": (run % 40).to_string(), "bytes": 100_000 + run});
         node.write(&json!({"src": "c1", "dest": "n1", "body": body}).to_string());
         assert!(node.finish().1.success());
 

@@ -77,14 +77,10 @@ impl<S: Node<Config: Clone>> Node for Replicated<S> {
     type Event = std::convert::Infallible;
     type Client<'c, To: Recipients> = Client<'c, S, To>;
 
-    const MESSAGES: &'static Messages = &S::MESSAGES.replicated();
+    const MESSAGES: &'static Messages = &Messages::replicating::<S>();
 
     fn __read_parameter<'m, D: Input<'m>>(parameter: Parameter<'_, 'm>, input: D) -> Result<(), D::Error> {
         S::__read_parameter(parameter, input)
-    }
-
-    fn __unwrapped(config: S::Config) -> UnstartedNode {
-        UnstartedNode::new::<S>(config)
     }
 
     fn init(ctx: &Context<Self>, config: S::Config) -> MaybeFuture<Self> {

@@ -277,6 +277,7 @@ impl ::maelstrom::Node for Bank {
             invariants: &[],
             unchecked_size: ::core::mem::size_of::<Self>(),
             wrapped: ::core::option::Option::None,
+            make_wrapped: ::core::option::Option::None,
         }
     };
     fn __read_parameter<'m, S: ::maelstrom::__private::parameters::Input<'m>>(

@@ -184,6 +184,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             invariants: &[],
             unchecked_size: 0,
             wrapped: ::core::option::Option::None,
+            make_wrapped: ::core::option::Option::None,
         }
     };
     fn __read_parameter<'m, S: ::maelstrom::__private::parameters::Input<'m>>(

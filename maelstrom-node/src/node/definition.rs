@@ -5,7 +5,6 @@ use std::{fmt, hash::Hasher, pin::Pin};
 use crate::{
     base::{error::Result, wire::RawMessage},
     node::{
-        any_node::UnstartedNode,
         client::{PeerHandle, Recipients},
         context::{Context, Every},
         description::parameters::{Input, Parameter},
@@ -57,12 +56,6 @@ pub trait Node: Sized + 'static {
     /// If the type refuses the input.
     fn __read_parameter<'m, D: Input<'m>>(_: Parameter<'_, 'm>, _: D) -> Result<(), D::Error> {
         Ok(())
-    }
-
-    /// Returns the node that has the service's data: this one, or the one that it replicates.
-    #[doc(hidden)]
-    fn __unwrapped(config: Self::Config) -> UnstartedNode {
-        UnstartedNode::new::<Self>(config)
     }
 
     /// Handles `init`, which is then answered with `init_ok`. Until a [`MaybeFuture::Future`] has completed, messages

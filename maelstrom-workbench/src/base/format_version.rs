@@ -15,6 +15,9 @@ pub use maelstrom_check::__private::version::VersionError;
 pub(crate) use maelstrom_check::__private::version::{KEY, without_bom};
 use serde::Serialize;
 
+/// The version of the file of [`Simulation::assert_recorded`](crate::Simulation::assert_recorded).
+pub(crate) const RECORD: Version = Version { format: "record format", number: 1 };
+
 /// A format that has a version of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -29,8 +32,6 @@ pub enum Format {
     Steps,
     /// The [lock-step](crate::lockstep) protocol.
     Lockstep,
-    /// The file of [`Simulation::assert_recorded`](crate::Simulation::assert_recorded).
-    Record,
 }
 
 impl Format {
@@ -80,7 +81,6 @@ impl Format {
             Self::Sweep => Version { format: "sweep format", number: 1 },
             Self::Steps => Version { format: "steps format", number: 2 },
             Self::Lockstep => Version { format: "lock-step protocol", number: 1 },
-            Self::Record => Version { format: "record format", number: 1 },
         }
     }
 }

@@ -66,7 +66,7 @@ impl<N: Node> Simulation<N> {
     /// has a scenario, it also [holds](crate::nemesis::Nemesis::holds) messages and adds latency, within
     /// [`max_delay`](Self::max_delay).
     ///
-    /// A [derived](Self::derived) test of a single node with durable fields then has a [guided phase](Self::derived#the-guided-phase).
+    /// A [derived](Self::derived) test of a single node with durable fields then has a [guided phase](Self::derived).
     ///
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///

@@ -138,7 +138,12 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
 /// See [`run`].
 pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interception>) -> Result<()> {
     if let Some(request) = import_check::request() {
-        import_check::answer(request, N::__unwrapped(config));
+        // The data belongs to the service, also if that is replicated.
+        let service = match N::MESSAGES.make_wrapped {
+            Some(make) => make(Box::new(config)),
+            None => UnstartedNode::new::<N>(config),
+        };
+        import_check::answer(request, service);
     }
     run_any(UnstartedNode::new::<N>(config), interception)
 }

@@ -5,7 +5,7 @@
 //! overrides, a search's coverage of handlers and `describe` all read this constant. It also says whether the handlers need
 //! tokio.
 
-use std::time::Duration;
+use std::{any::Any, time::Duration};
 
 use super::{
     atomic, layout, overrides,
@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     node::{
+        any_node::UnstartedNode,
         checks::generated::Invariant,
         description::declared::{Docs, Handled, Signature},
         durable::generated::{Listed, LoadedHook},
@@ -62,7 +63,11 @@ pub struct Messages {
     pub unchecked_size: usize,
     /// Those of the node that it replicates.
     pub wrapped: Option<&'static Messages>,
+    /// Makes that node from this node's configuration.
+    pub make_wrapped: Option<MakeNode>,
 }
+
+type MakeNode = fn(Box<dyn Any>) -> UnstartedNode;
 
 /// The types of messages that a part handles.
 #[derive(Debug)]
@@ -127,6 +132,7 @@ impl Messages {
         invariants: &[],
         unchecked_size: 0,
         wrapped: None,
+        make_wrapped: None,
     };
 
     /// Returns the async runtime that the node itself or one of its parts needs.

@@ -1,14 +1,25 @@
 //! What a node has to be like to be replicated. rustc evaluates these checks.
 
 use super::{Messages, Part, PartKind, text::Text};
-use crate::node::participant::Participant;
+use crate::node::{any_node::UnstartedNode, definition::Node, participant::Participant};
 
 impl Messages {
-    /// Returns those of a node that replicates this one. It gets every message as it is, and passes it on.
+    /// Returns the messages of a node that replicates `S`, and has the configuration of `S`. It gets every message as it is, and passes it on.
+    ///
+    /// # Panics
+    /// At compile time, if `S` can't be replicated.
     #[must_use]
-    pub const fn replicated(&'static self) -> Self {
-        self.check_replicable();
-        Self { name: self.name, wrapped: Some(self), ..Self::UNDECLARED }
+    pub const fn replicating<S: Node>() -> Self {
+        S::MESSAGES.check_replicable();
+
+        Self {
+            name: S::MESSAGES.name,
+            wrapped: Some(S::MESSAGES),
+            make_wrapped: Some(|config| {
+                UnstartedNode::new::<S>(*config.downcast().expect("it is the configuration of `S`"))
+            }),
+            ..Self::UNDECLARED
+        }
     }
 
     /// Returns what users see of a node: the messages of the node within, if it is a wrapper.

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt, rc::Rc, time::Duration};
 use super::{notation::read_fields, rendering::Block};
 use crate::{
     base::{
-        format_version::{self, Format, version_in_comment, without_bom},
+        format_version::{self, version_in_comment, without_bom},
         input::InputError,
     },
     harness::{
@@ -53,7 +53,9 @@ impl RecordFile {
         let lines = || (1..).zip(text.lines().map(str::trim_end));
 
         for (line, version) in lines().filter_map(|(line, text)| Some((line, version_in_comment(text)?))) {
-            Format::Record.check(version).map_err(|error| InputError { line, cause: error.to_string() })?;
+            format_version::RECORD
+                .check(version)
+                .map_err(|error| InputError { line, cause: error.to_string() })?;
         }
 
         let mut file = Self { comments: Vec::new(), series: Vec::new() };
@@ -152,7 +154,7 @@ fn read_step(text: &str) -> Result<(Step, Option<&str>), String> {
 
 impl fmt::Display for RecordFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&format_version::comment(Format::Record.version()))?;
+        f.write_str(&format_version::comment(format_version::RECORD.number))?;
         self.comments.iter().try_for_each(|comment| writeln!(f, "{comment}"))?;
 
         for series in &self.series {

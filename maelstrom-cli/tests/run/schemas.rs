@@ -107,8 +107,8 @@ fn a_node_serves_whatever_its_schema_does() {
     let panic = format!("{MAKING}the code has panicked: no schema");
 
     for (mistake, status, part) in [
-        ("print", 200, r#""Dish":{"type":"integer"}"#),
-        ("large", 200, r#""Dish":{"type":"integer"}"#),
+        ("print", 200, r#""Dish":{"format":"int64","type":"integer"}"#),
+        ("large", 200, r#""Dish":{"format":"int64","type":"integer"}"#),
         ("transparent", 500, &*crash),
         ("inline", 500, &crash),
         ("exit", 500, &crash),

@@ -148,8 +148,8 @@ fn each_crate_consists_of_its_layers() {
 fn the_layers_of_the_runtime_import_only_from_those_below_them() {
     let sources = runtime_sources();
     let mut exported = sources.iter().find(|file| file.module.is_empty()).unwrap().used_paths();
-    // The macros `node` and `protocol` have the names of modules.
-    exported.retain(|item| item[0] != "maelstrom_derive");
+    // The macro `node` has the name of a layer, and the `*` from `deprecated` names no item.
+    exported.retain(|item| item[0] != "maelstrom_derive" && item[0] != "deprecated");
 
     let layer_of = |path: &[String]| {
         let module = path.first()?.as_str();
@@ -283,6 +283,8 @@ fn follow(tokens: &[TokenTree], mut path: Vec<String>, paths: &mut Vec<Vec<Strin
         Some(TokenTree::Ident(word)) if word == "crate" => path.clear(),
         Some(TokenTree::Ident(word)) if word == "super" => drop(path.pop()),
         Some(TokenTree::Ident(word)) if word != "self" => path.push(word.to_string()),
+        // A `self` at the beginning of a path.
+        Some(TokenTree::Ident(_)) if is_separator(&tokens[1..]) => {}
         _ => return paths.push(path),
     }
 

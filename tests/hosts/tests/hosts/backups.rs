@@ -132,7 +132,7 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     kill_restore_after(text.len() as u64 / 2, "large", &server, &service).await;
 
     let is_incomplete = |status: &Value| {
-        status["problems"][0].as_str().is_some_and(|problem| problem.contains("not complete"))
+        status["problems"][0].as_str().is_some_and(|problem| problem.contains("only partly restored"))
     };
     let status = service.until_status("it is incomplete", is_incomplete).await;
     assert_eq!(status["is_healthy"], false);

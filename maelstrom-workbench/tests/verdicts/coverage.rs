@@ -32,6 +32,7 @@ const NOT_GENERATED: &[(&str, &str)] = &[
     ("Simulation::skip", "`derived_tests` generates it"),
     ("Simulation::allow_untested", "`derived_tests` generates it"),
     ("Simulation::allow_crash", "`derived_tests` generates it"),
+    ("Simulation::allow_loaded_to_break", "`derived_tests` generates it"),
     ("Simulation::allow_unanswered", "`derived_tests` generates it"),
     ("Simulation::allow_change_on_error", "`derived_tests` generates it"),
     ("Simulation::diagnosis_time", "only a failing `assert_valid` uses it, and no verdict depends on it"),

@@ -27,7 +27,7 @@ use maelstrom_workbench::{
     workload::Broadcast,
 };
 
-use crate::lockstep_tests::{atomic, compatibility, invariants, switches};
+use crate::lockstep_tests::{atomic, compatibility, invariants, logging, switches};
 
 fn main() {
     match env::var("NODE_UNDER_TEST").as_deref() {
@@ -46,7 +46,8 @@ fn main() {
         Ok(_) => return maelstrom::run::<Gossip>().unwrap(),
         Err(_) => {}
     }
-    test_support::run(test_support::trials![
+
+    let trials = test_support::trials![
         a_program_in_lock_step_makes_the_same_run_as_its_node_in_process,
         messages_of_handlers_that_waited_have_their_cause_in_lock_step_too,
         roles_and_changes_of_programs_make_the_same_run_as_in_process,
@@ -67,9 +68,14 @@ fn main() {
         compatibility::a_message_that_a_program_cannot_read_is_named_in_real_time,
         compatibility::errors_between_programs_in_another_language_count_by_their_codes,
         invariants::a_program_runs_no_invariant_and_its_test_says_so,
+        logging::simulated_events_have_their_node_and_virtual_time_and_are_in_the_report,
+        logging::wrong_clocks_do_not_move_log_lines,
+        logging::events_of_a_program_in_lock_step_reach_the_run,
+        logging::reruns_print_nothing,
         switches::idle_steps_wait_for_the_next_command_if_the_program_agrees,
         switches::a_program_has_all_cores_until_init_and_the_caller_after_the_run,
-    ]);
+    ];
+    test_support::logging::run(logging::play, trials);
 }
 
 /// Gossips to a random half of its neighbours, and stores the values of clients, so that the run depends on the seed,

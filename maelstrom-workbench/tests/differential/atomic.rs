@@ -8,7 +8,7 @@ use maelstrom::{
     index::Indexed,
 };
 
-use crate::{
+use crate::differential::{
     coverage::Feature,
     interpreter::{self, Config, Interpreter, Locals, State, without_waiting},
     protocol::{Clock, Grains, HandlerId, Instruction, NodeType, Place, VALUES, Visibility, duration},

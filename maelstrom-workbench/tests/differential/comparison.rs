@@ -11,7 +11,7 @@ use maelstrom_workbench::{
     random::{Stream, Streams},
 };
 
-use crate::{
+use crate::differential::{
     coverage::{Feature, Features},
     enumeration::{Reach, enumerate},
     generator::Outline,

@@ -1,4 +1,4 @@
-//! The durable fields in which some node types keep [`Place::Storage`](crate::protocol::Place::Storage).
+//! The durable fields in which some node types keep [`Place::Storage`](crate::differential::protocol::Place::Storage).
 
 use std::cell::RefCell;
 

@@ -7,7 +7,7 @@ use std::{
     sync::Arc,
 };
 
-use crate::{
+use crate::differential::{
     coverage::{Feature, Features},
     histories::{Histories, HistoryId},
     message::Message,

@@ -4,7 +4,7 @@
 
 use maelstrom_workbench::random::Stream;
 
-use crate::{
+use crate::differential::{
     atomic,
     coverage::Feature,
     nodes::SUBJECTS,

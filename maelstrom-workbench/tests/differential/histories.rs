@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use crate::{
+use crate::differential::{
     interpreter::Config,
     protocol::Protocol,
     replica::{Input, Outcome, Replica},

@@ -16,7 +16,7 @@ use maelstrom::{
     reply::Field,
 };
 
-use crate::{
+use crate::differential::{
     coverage::Feature,
     durable::DurableFields,
     nodes::{AnyNode, Misspelling},

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use serde::Deserialize;
 
-use crate::{
+use crate::differential::{
     protocol::{ClientCall, NODE_NAMES, REFUSED, Request},
     services::{Service, ServiceRequest},
 };

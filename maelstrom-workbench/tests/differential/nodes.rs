@@ -4,7 +4,7 @@ use std::{cell::Cell, fmt, marker::PhantomData, time::Duration};
 
 use maelstrom::{Context, Later, lock::Mutex};
 
-use crate::{
+use crate::differential::{
     atomic,
     durable::{DurableFields, HighBits, LowBit},
     interpreter::{self, Config, Interpreter, Locals, Register, Spread, State, without_waiting},

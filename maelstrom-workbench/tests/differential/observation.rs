@@ -1,6 +1,6 @@
 //! What properties and scenarios can see of a trace.
 
-use crate::protocol::Grains;
+use crate::differential::protocol::Grains;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Observation {

@@ -8,7 +8,7 @@ use maelstrom::{
     storage::Snapshot,
 };
 
-use crate::{
+use crate::differential::{
     atomic,
     coverage::Feature,
     interpreter::{Config, EPOCH, Interpreter},

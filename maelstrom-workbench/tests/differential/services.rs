@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::{
+use crate::differential::{
     message::{Body, Message},
     protocol::{KEYS, NODE_NAMES},
 };

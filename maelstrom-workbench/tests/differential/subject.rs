@@ -8,7 +8,7 @@ use maelstrom::{
 };
 use maelstrom_workbench::{ClusterView, Exploration, ScenarioError, Simulation, TestCluster};
 
-use crate::{
+use crate::differential::{
     atomic::new::Generated as Upgraded,
     interpreter::{Config, Interpreter},
     nodes::{AnyNode, Misspelling},

@@ -13,7 +13,7 @@ use std::{
 use maelstrom::Node;
 use maelstrom_workbench::{ScenarioError, TestCluster, network::Distribution, random::Stream};
 
-use crate::{
+use crate::differential::{
     coverage::{Feature, Features},
     nodes,
     observation::Observation,

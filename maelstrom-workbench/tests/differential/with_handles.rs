@@ -4,7 +4,7 @@ use std::{marker::PhantomData, rc::Rc, time::Duration};
 
 use maelstrom::{Context, Handle, Later, Task};
 
-use crate::{
+use crate::differential::{
     interpreter::{self, Config, Interpreter, Locals, State},
     nodes::Omitted,
     protocol::{Grains, HandlerId, NodeType, Visibility},

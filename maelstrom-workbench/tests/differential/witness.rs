@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use crate::{
+use crate::differential::{
     coverage::{Feature, Features},
     protocol::{Grains, grains},
 };

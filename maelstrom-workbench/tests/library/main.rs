@@ -10,6 +10,7 @@ mod modes;
 mod modules;
 mod reports;
 mod searches;
+mod sharing;
 mod support;
 mod timed;
 mod workloads;

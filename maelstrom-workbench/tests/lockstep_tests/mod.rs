@@ -4,4 +4,5 @@ pub(crate) mod atomic;
 pub(crate) mod budgets;
 pub(crate) mod compatibility;
 pub(crate) mod invariants;
+pub(crate) mod logging;
 pub(crate) mod switches;

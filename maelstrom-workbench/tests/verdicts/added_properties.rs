@@ -3,7 +3,7 @@
 use maelstrom::Node;
 use maelstrom_workbench::{Run, Simulation, checker::Verdict, search::RUNS_PER_ROUND};
 
-use crate::{
+use crate::verdicts::{
     draw::Draw,
     evidence::failures,
     limits::Limits,

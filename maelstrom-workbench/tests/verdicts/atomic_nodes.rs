@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Node, Result};
 use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis};
 
-use crate::protocols::{
+use crate::verdicts::protocols::{
     depot::{self, Depot, Mistake},
     till::{self, Euros},
 };

@@ -14,7 +14,7 @@ use maelstrom_workbench::{
     shrink::Shrunk,
 };
 
-use crate::{
+use crate::verdicts::{
     added_properties,
     coverage::{self, note},
     declared::Allowance,

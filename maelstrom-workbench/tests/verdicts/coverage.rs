@@ -14,7 +14,7 @@ use std::{
 use maelstrom::Node;
 use maelstrom_workbench::{Bounds, Simulation, nemesis::FaultKind};
 
-use crate::protocols;
+use crate::verdicts::protocols;
 
 /// What no case has, with the reason.
 const NOT_GENERATED: &[(&str, &str)] = &[
@@ -69,11 +69,11 @@ pub(crate) trait Covered {
 macro_rules! using {
     (Simulation::<$node:ty>::$create:ident $(::<$model:ty>)? ($($argument:expr)?) $($chain:tt)*) => {{
         let simulation = Simulation::<$node>::$create $(::<$model>)? ($($argument)?);
-        $crate::coverage::note_call(&simulation, stringify!($create));
+        $crate::verdicts::coverage::note_call(&simulation, stringify!($create));
         using!(simulation $($chain)*)
     }};
     ($receiver:ident $(.$method:ident $(::<$($generic:ty),*>)? ($($argument:expr),* $(,)?))*) => {{
-        $($crate::coverage::note_call(&$receiver, stringify!($method));)*
+        $($crate::verdicts::coverage::note_call(&$receiver, stringify!($method));)*
         $receiver $(.$method $(::<$($generic),*>)? ($($argument),*))*
     }};
 }

@@ -9,7 +9,7 @@ use maelstrom_workbench::{
     network::Distribution,
 };
 
-use crate::{
+use crate::verdicts::{
     protocol::Role,
     test::{Declared, Test},
 };

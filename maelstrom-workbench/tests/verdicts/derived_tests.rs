@@ -10,7 +10,7 @@ use maelstrom_workbench::{Simulation, checker::Verdict, nemesis::Nemesis};
 use serde::{Deserialize, Serialize};
 use test_support::soak::{check_on_all_cores, variable};
 
-use crate::draw::Draw;
+use crate::verdicts::draw::Draw;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mistake {

@@ -17,7 +17,7 @@ use test_support::{
     time::{ms, secs},
 };
 
-use crate::{
+use crate::verdicts::{
     draw::Draw,
     limits::Limits,
     protocol::{Clients, Protocol},

@@ -7,7 +7,7 @@ use maelstrom_workbench::{
     nemesis::{Fate, Fault, FaultKind},
 };
 
-use crate::{coverage::using, draw::Draw, protocol::Facts};
+use crate::verdicts::{coverage::using, draw::Draw, protocol::Facts};
 
 /// A larger search is left incomplete, which claims nothing. That of a wrong protocol ends at its mistake, and that of a
 /// right one takes all its states.

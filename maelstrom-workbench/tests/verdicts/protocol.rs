@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::Node;
 use maelstrom_workbench::{Simulation, history::History, nemesis::Targets};
 
-use crate::{draw::Draw, limits::Limits, subject::Subject};
+use crate::verdicts::{draw::Draw, limits::Limits, subject::Subject};
 
 /// The faults of links that keep every message, and make no copy.
 pub(crate) const DELAYS: &[&str] = &["hold", "reorder", "slow"];

@@ -8,7 +8,7 @@ use maelstrom_workbench::{
     TestCluster, checker::RequiredAvailability, nemesis::Nemesis, shrink::Shrunk,
 };
 
-use crate::{
+use crate::verdicts::{
     added_properties::Added,
     coverage::using,
     limits::Limits,
@@ -52,7 +52,7 @@ impl<N: Node> Subject for Simulation<N> {
     }
 
     fn with_option(&self, method: &str) -> Box<dyn Subject> {
-        Box::new(crate::ignored_options::set(self.clone(), method))
+        Box::new(crate::verdicts::ignored_options::set(self.clone(), method))
     }
 
     fn simulate(&self, seed: u64) -> Run {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maelstrom_workbench::{nemesis::Targets, network::Distribution, topology::Topology};
 
-use crate::{
+use crate::verdicts::{
     draw::Draw,
     protocol::{Clients, Facts, Role, Tolerated},
 };

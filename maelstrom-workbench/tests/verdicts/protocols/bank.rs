@@ -3,7 +3,7 @@
 use maelstrom::{Context, Error, ErrorCode, Result};
 use maelstrom_workbench::{ScenarioError, Simulation, TestCluster};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, time::Duration};
 use maelstrom::{Context, rand::RngExt};
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

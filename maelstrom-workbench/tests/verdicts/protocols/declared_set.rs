@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, time::Duration};
 use maelstrom::{Context, Gossip, NodeId, gossip::Peers};
 use maelstrom_workbench::{Simulation, workload::GSet};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     evidence,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result};
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     limits::Limits,
     protocol::{Clients, Facts, Planted, Protocol, Role, Tolerated},

@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::Context;
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

@@ -11,7 +11,7 @@ use maelstrom_workbench::{
     workload::{Broadcast, GSet},
 };
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     evidence,

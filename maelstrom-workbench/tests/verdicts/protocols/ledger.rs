@@ -5,7 +5,7 @@ use std::{cell::Cell, collections::BTreeMap};
 use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{ClusterView, NodeView, Simulation};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

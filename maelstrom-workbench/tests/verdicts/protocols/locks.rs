@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use maelstrom::{Context, Handle, Later, Reply, Result};
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

@@ -6,7 +6,7 @@ use std::{cell::RefCell, collections::BTreeSet, time::Duration};
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{Simulation, nemesis::Targets, workload::GSet};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     evidence,

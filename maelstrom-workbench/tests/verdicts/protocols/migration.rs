@@ -3,7 +3,7 @@
 use maelstrom::{Context, Result};
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     protocol::{Clients, Facts, Planted, Protocol, Role, Tolerated},

@@ -23,7 +23,7 @@ mod versions;
 mod weighted;
 mod worker;
 
-use crate::protocol::Planted;
+use crate::verdicts::protocol::Planted;
 
 pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
     let of_each_protocol = [

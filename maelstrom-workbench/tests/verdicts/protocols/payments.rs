@@ -3,7 +3,7 @@
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{ClusterView, Simulation};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

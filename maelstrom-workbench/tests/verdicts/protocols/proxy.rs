@@ -7,7 +7,7 @@ use maelstrom_workbench::{Simulation, workload::LinKv};
 use serde_json::{Value, json};
 
 use super::store::Store;
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     evidence,

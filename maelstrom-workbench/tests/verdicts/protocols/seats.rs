@@ -5,7 +5,7 @@ use std::{cell::RefCell, collections::BTreeSet, time::Duration};
 use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{ScenarioError, Simulation, TestCluster};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

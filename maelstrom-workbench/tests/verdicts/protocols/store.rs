@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{Simulation, workload::LinKv};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     evidence,
     limits::Limits,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::{Context, Handle};
 use maelstrom_workbench::{Simulation, with_values};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

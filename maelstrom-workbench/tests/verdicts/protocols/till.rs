@@ -3,7 +3,7 @@
 use maelstrom::{Context, Durable};
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

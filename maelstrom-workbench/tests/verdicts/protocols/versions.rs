@@ -6,7 +6,7 @@ use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{Simulation, workload::TxnListAppend};
 use serde_json::{Value, json};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

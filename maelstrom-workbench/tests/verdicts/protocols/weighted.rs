@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use maelstrom_workbench::{Simulation, random::Stream};
 use serde::{Deserialize, Serialize};
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

@@ -2,7 +2,7 @@
 
 use maelstrom_workbench::Simulation;
 
-use crate::{
+use crate::verdicts::{
     coverage::using,
     draw::Draw,
     limits::Limits,

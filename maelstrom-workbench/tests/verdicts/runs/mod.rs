@@ -15,7 +15,7 @@ use maelstrom::Node;
 use maelstrom_workbench::{Bounds, Report, Simulation, checker::Verdict};
 use test_support::soak::{check_on_all_cores, variable};
 
-use crate::{DEFAULT_CASES, draw::Draw};
+use crate::verdicts::{DEFAULT_CASES, draw::Draw};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {

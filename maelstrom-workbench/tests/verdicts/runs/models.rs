@@ -7,7 +7,7 @@ use maelstrom_workbench::{Simulation, checker::Verdict};
 use serde::{Deserialize, Serialize};
 
 use super::{Mode, Outcome, holds};
-use crate::draw::Draw;
+use crate::verdicts::draw::Draw;
 
 /// Where the value of a reply comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,7 +1,5 @@
 //! Events of `log` and `tracing` in simulations. Loggers are global, so some tests run in a child process.
 
-#![allow(clippy::unwrap_used)]
-
 use std::{collections::BTreeSet, env, process::Stdio, time::Duration};
 
 use maelstrom::Context;
@@ -14,19 +12,7 @@ use maelstrom_workbench::{
     run_report::{ReportData, RunInfo},
     workload::Broadcast,
 };
-use test_support::logging::{self, stderr_of};
-
-fn main() {
-    logging::run(
-        play,
-        test_support::trials![
-            simulated_events_have_their_node_and_virtual_time_and_are_in_the_report,
-            wrong_clocks_do_not_move_log_lines,
-            events_of_a_program_in_lock_step_reach_the_run,
-            reruns_print_nothing,
-        ],
-    );
-}
+use test_support::logging::stderr_of;
 
 /// Logs as a dependency does, without a context.
 fn library(text: &str) {
@@ -67,7 +53,7 @@ fn simulation() -> Simulation<Talker> {
 }
 
 /// The `main` of a child process.
-fn play(role: &str) {
+pub(crate) fn play(role: &str) {
     let own_subscriber = || tracing_subscriber::fmt().without_time().with_writer(std::io::stderr).init();
     let panicking = Simulation::<Talker>::without_model()
         .scenario(async |cluster| Ok(cluster.client("n0").fail().await?));
@@ -107,7 +93,7 @@ fn assert_attributed(run: &Run) {
     }
 }
 
-fn simulated_events_have_their_node_and_virtual_time_and_are_in_the_report() {
+pub(crate) fn simulated_events_have_their_node_and_virtual_time_and_are_in_the_report() {
     for run in simulation().journal().seeds(0..8).run().runs() {
         assert_attributed(run);
         assert_eq!(run.logs, simulation().run_seed(run.seed).logs);
@@ -117,7 +103,7 @@ fn simulated_events_have_their_node_and_virtual_time_and_are_in_the_report() {
     }
 }
 
-fn wrong_clocks_do_not_move_log_lines() {
+pub(crate) fn wrong_clocks_do_not_move_log_lines() {
     let faults =
         [Nemesis::kills(), Nemesis::wrong_clocks()].map(|fault| fault.interval(Duration::from_secs(1)));
     for run in simulation().time_limit(Duration::from_secs(30)).nemeses(faults).seeds(0..4).run().runs() {
@@ -126,7 +112,7 @@ fn wrong_clocks_do_not_move_log_lines() {
     }
 }
 
-fn events_of_a_program_in_lock_step_reach_the_run() {
+pub(crate) fn events_of_a_program_in_lock_step_reach_the_run() {
     let program = env::current_exe().unwrap();
     let arguments = ["--role=node".to_owned()];
     let options = ClusterOptions::new(["n0", "n1"]);
@@ -136,7 +122,7 @@ fn events_of_a_program_in_lock_step_reach_the_run() {
     assert_attributed(&run.unwrap());
 }
 
-fn reruns_print_nothing() {
+pub(crate) fn reruns_print_nothing() {
     let of_first_runs = stderr_of("runs", "", "");
     assert!(of_first_runs[0].starts_with("INFO new: "));
     assert!(of_first_runs.contains(&"as asked".to_owned()));

@@ -39,7 +39,7 @@ use std::{collections::BTreeMap, sync::Mutex};
 
 use test_support::soak::{check_on_all_cores, variable};
 
-use crate::{
+use self::{
     case::Case,
     coverage::Coverage,
     rule::{Disagreement, Rule},

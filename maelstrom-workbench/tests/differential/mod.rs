@@ -39,7 +39,7 @@ use std::{
 
 use test_support::soak::{check_on_all_cores, variable};
 
-use crate::{comparison::Case, coverage::Coverage};
+use self::{comparison::Case, coverage::Coverage};
 
 /// Fewer protocols than these need not cover every feature.
 const DEFAULT_PROTOCOLS: u64 = 375;

@@ -157,9 +157,9 @@ fn a_name_that_two_schemas_want_goes_to_neither() {
     let names = names(&document);
 
     let expected = [
-        "SharingOpenapiNamesItem",
-        "SharingOpenapiNamesOtherItem",
-        "SharingOpenapiNamesOtherNamesReply",
+        "LibrarySharingOpenapiNamesItem",
+        "LibrarySharingOpenapiNamesOtherItem",
+        "LibrarySharingOpenapiNamesOtherNamesReply",
         "NamesReply2",
     ];
     assert!(names.is_superset(&expected.into()), "{names:?}");

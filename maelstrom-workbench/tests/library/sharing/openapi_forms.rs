@@ -192,3 +192,47 @@ fn all_that_a_reply_contains_may_gain_fields() {
 
     assert_eq!(schemas["AllRequest"]["additionalProperties"], false);
 }
+
+/// Declares an enum of eight variants, which all contain the same type.
+macro_rules! level {
+    ($name:ident, $tag:literal, $inner:ty) => {
+        #[derive(Debug, Serialize, Deserialize, JsonSchema)]
+        #[serde(tag = $tag)]
+        enum $name {
+            A($inner),
+            B($inner),
+            C($inner),
+            D($inner),
+            E($inner),
+            F($inner),
+            G($inner),
+            H($inner),
+        }
+    };
+}
+
+level!(Fourth, "fourth", Point);
+level!(Third, "third", Fourth);
+level!(Second, "second", Third);
+level!(First, "first", Second);
+
+#[derive(Default)]
+struct Nested;
+
+#[maelstrom::node]
+impl Nested {
+    #[rpc(reply(value))]
+    fn get(&self) -> Option<First> {
+        None
+    }
+}
+
+#[test]
+fn enums_within_enums_do_not_get_a_schema_for_each_combination() {
+    let document = describe::<Nested>().openapi();
+    let schemas = document["components"]["schemas"].as_object().unwrap();
+
+    // The values of `First` alone have 4,096 forms.
+    assert!(schemas.len() < 1_000, "{} schemas", schemas.len());
+    assert_eq!(schemas["First"]["discriminator"]["mapping"].as_object().unwrap().len(), 8);
+}

@@ -108,7 +108,9 @@ fn a_handler_has_the_same_types_whichever_others_exist() {
         get(u8) -> Item,
         flags(u8) -> Event<bool>,
         texts(u8) -> Event<String>,
-        count(u8) -> CountReply
+        count(u8) -> CountReply,
+        try_ages(u8) -> Result<Page<u8>, String>,
+        try_names(u8) -> Result<Page<String>, String>
     );
 
     for document in &alone {

@@ -93,7 +93,9 @@ pub mod restart {
 pub mod tables {
     pub use crate::{
         drivers::program::import_check::{CHECK, DESCRIBE, REPORT_PREFIX, VARIABLE},
-        node::durable::offline::{StoredField, declare_fields, is_of_catalog, stored_fields},
+        node::durable::offline::{
+            StoredField, declare_fields, is_of_catalog, needs_conversion, stored_fields,
+        },
     };
 }
 

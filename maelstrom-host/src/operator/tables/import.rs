@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fs, io, path::Path};
 use maelstrom::{
     __private::{
         stored_versions,
-        tables::{declare_fields, stored_fields},
+        tables::{declare_fields, needs_conversion, stored_fields},
     },
     Error, Result,
     storage::{Record, Snapshot},
@@ -138,10 +138,6 @@ fn check_owners(tables: &[Table], exported: &Snapshot, description: &Description
     let mut unchecked = Vec::new();
     for table in tables {
         let reason = match (description.fields.contains(&table.field), table.len()) {
-            // The conversion could overwrite the new data.
-            _ if table.state == State::New && would_convert(&table.field.part) => {
-                "is new, but the program would first convert the exported data: upgrade the service, and export again"
-            }
             (true, 0) if table.shape == Shape::Value => "is empty: write the value of the field into it",
             (true, _) | (false, 0) => continue,
             _ if table.state != State::Unchanged => {
@@ -165,6 +161,16 @@ fn add_tables(data: &mut Snapshot, tables: &[Table], description: &Description) 
         tables.iter().partition(|table| table.state == State::New);
     for table in exported {
         data.apply(&table.records());
+    }
+
+    // A conversion may write to any field, also in another part, and so could overwrite the new data.
+    if let Some(table) = new.first()
+        && needs_conversion(data, &description.versions)
+    {
+        return Err(Error::precondition_failed(format_args!(
+            "{} is new, but the program would first convert the exported data: upgrade the service, and export again",
+            table.path.display()
+        )));
     }
 
     // This comes before the new files, since it depends on which parts have data without them.

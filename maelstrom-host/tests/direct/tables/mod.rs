@@ -31,6 +31,7 @@ trials![
     a_first_load_is_served_and_a_removed_entry_stays_away,
     an_edit_changes_only_its_own_records,
     data_of_an_earlier_version_returns_unconverted,
+    a_new_file_is_refused_before_any_conversion,
     a_backup_whose_order_matters_is_refused,
     a_wrong_row_is_named_by_file_and_line,
     a_file_that_cannot_be_checked_is_refused,
@@ -191,13 +192,29 @@ async fn data_of_an_earlier_version_returns_unconverted() {
 
     assert_says(&succeed(import(&shell, ARCHIVE).await), "unchanged and unchecked: euros.json");
     assert_eq!(read(&shell, "new.backup"), read(&shell, "first.backup"));
+}
 
-    fs::remove_file(shell.path().join("new.backup")).unwrap();
-    write(&shell, "tables/total.json", "7");
-    assert_says(
-        &fail(import(&shell, ARCHIVE).await),
-        "total.json is new, but the program would first convert",
-    );
+async fn a_new_file_is_refused_before_any_conversion() {
+    let old_data = [
+        &[r#"["put","euros",5]"#, r#"["part","$durable",["put","",["euros"]]]"#][..],
+        // These were stored through `ctx.storage()`, so no catalog lists them.
+        &[r#"["put","euros",5]"#],
+        &[r#"["put","$map/\"raw\"/1",5]"#],
+        &[r#"["part","ledger",["put","euros",5]]"#],
+    ];
+
+    for records in old_data {
+        for name in ["total.json", "ledger.entries.json"] {
+            let shell = Shell::new();
+            let records: Vec<String> = records.iter().map(|record| (*record).to_owned()).collect();
+            write(&shell, "first.backup", &backup_with(&records));
+            shell.run("export first.backup tables").await;
+
+            write(&shell, &format!("tables/{name}"), "7");
+            let output = fail(import(&shell, ARCHIVE).await);
+            assert_says(&output, &format!("{name} is new, but the program would first convert"));
+        }
+    }
 }
 
 async fn a_backup_whose_order_matters_is_refused() {

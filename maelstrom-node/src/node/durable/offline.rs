@@ -4,7 +4,7 @@
 
 use super::{
     catalog::{CATALOGS, Catalog, OWNERLESS, Shape},
-    version::{Versions, has_data, write_versions},
+    version::{Versions, has_data, stored_versions, write_versions},
 };
 use crate::{
     base::error::Result,
@@ -44,6 +44,14 @@ pub fn stored_fields(data: &Snapshot) -> Vec<StoredField> {
         }
     }
     fields
+}
+
+/// Returns whether a program with these versions converts any part of the data at its start.
+pub fn needs_conversion(data: &Snapshot, program: &Versions) -> bool {
+    let store = Store::new(data.clone(), None);
+    let stored = stored_versions(data);
+
+    program.iter().any(|(part, version)| version > stored.get(part).unwrap_or(&0) && has_data(&store, part))
 }
 
 /// Returns the records that prepare `data` for the contents of these fields, which are pairs of a part and a name.

@@ -102,7 +102,7 @@ impl FolderCommand {
         let directory = self.directory().to_owned();
         let former: Vec<Certificate> = match self {
             Self::Setup { .. } => Vec::new(),
-            _ => Setup::open(&directory)?.certificates().cloned().collect(),
+            _ => Setup::open_during_drop(&directory)?.certificates().cloned().collect(),
         };
 
         print(self.change_folders()?);
@@ -173,7 +173,7 @@ impl FolderCommand {
                 Ok(format!("Added `{name}`. All earlier keys still work.\n{COPY} Then run `renew`."))
             }
             Self::DropOldAuthorities { directory } => {
-                let mut setup = Setup::open(&directory)?;
+                let mut setup = Setup::open_during_drop(&directory)?;
                 let names = setup.drop_old_authorities()?.join("`, `");
 
                 warn_of_unlisted(&setup);

@@ -96,7 +96,23 @@ impl Setup {
         })
     }
 
+    /// Fails if the directory still trusts a dropped authority, since the hosts would refuse all credentials from it.
     pub(super) fn open(path: &Path) -> Result<Self> {
+        let setup = Self::open_during_drop(path)?;
+        let file = path.join(AUTHORITY).join(AUTHORITIES);
+        let trusted = read_authorities(&file, &setup.trusted)?;
+
+        match trusted.iter().find(|name| setup.dropped.contains(*name)) {
+            Some(name) => Err(wrong(&file)(format!(
+                "it trusts the dropped `{name}`, and nothing was changed. If `drop-old-authorities` was interrupted, run it again. \
+                 Otherwise this is an old copy of the keys: put back the latest copy, or run `setup` again if it is lost"
+            ))),
+            None => Ok(setup),
+        }
+    }
+
+    /// Also opens a directory in which `drop-old-authorities` has not finished.
+    pub(super) fn open_during_drop(path: &Path) -> Result<Self> {
         let own = |name| path.join(AUTHORITY).join(name);
         let authority = Authority::read(&own(IDENTITY))?;
         let trusted = read_text(&own(AUTHORITIES))?;

@@ -195,8 +195,8 @@ async fn an_old_copy_over_the_directory_is_refused() {
     let mut copies = Vec::new();
 
     for _ in 0..2 {
-        copies.push(tree(shell.path()));
         for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
+            copies.push(tree(shell.path()));
             shell.run(command).await;
         }
     }
@@ -215,7 +215,9 @@ async fn an_old_copy_over_the_directory_is_refused() {
         }
     }
 
-    put_back(&latest);
+    // The last copy is also what a drop leaves that was interrupted after its record.
+    shell.run("drop-old-authorities shop").await;
+    assert_eq!(tree(shell.path()), latest);
     shell.run("renew shop").await;
 }
 

@@ -21,6 +21,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         a_node_serves_while_its_schema_hangs,
         main_runs_again_only_for_the_first_request_for_the_document,
         a_host_gets_the_document_at_the_start_without_a_second_process,
+        a_problem_of_the_start_is_repeated_without_a_second_process,
     ]
 }
 
@@ -29,7 +30,7 @@ pub(crate) fn run_node() {
     let is_first = env::var_os("MAELSTROM_PRINT_OPENAPI").is_none();
 
     match &*mistake() {
-        "main" if !is_first => return,
+        "main" | "panic-once" if !is_first => return,
         "count" => std::fs::create_dir_all(starts().join(std::process::id().to_string())).unwrap(),
         "large" => std::mem::forget(black_box(Vec::<u8>::with_capacity(1 << 30))),
         "print" if !is_first => print!("an unfinished line"),
@@ -66,7 +67,7 @@ impl JsonSchema for Dish {
         match &*mistake() {
             "transparent" => generator.subschema_for::<Transparent>(),
             "inline" => generator.subschema_for::<Inline>(),
-            "panic" => panic!("no schema"),
+            "panic" | "panic-once" => panic!("no schema"),
             "exit" => std::process::exit(0),
             "memory" => json_schema!({"maximum": black_box(Vec::<u8>::with_capacity(1 << 30)).len()}),
             "long" => json_schema!({"description": "long ".repeat(1 << 20)}),
@@ -154,11 +155,16 @@ fn main_runs_again_only_for_the_first_request_for_the_document() {
     assert_eq!(starts(), 2);
 }
 
-fn a_host_gets_the_document_at_the_start_without_a_second_process() {
+fn init_of_host() -> String {
     let deployment = json!({"is_copy": false, "wants_openapi": true});
     let init =
         json!({"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"], "$deployment": deployment});
-    let line = format!("{}\n", json!({"src": "host", "dest": "n1", "body": init}));
+
+    format!("{}\n", json!({"src": "host", "dest": "n1", "body": init}))
+}
+
+fn a_host_gets_the_document_at_the_start_without_a_second_process() {
+    let line = init_of_host();
 
     for (mistake, has_document) in [("main", true), ("panic", false), ("long", false)] {
         let mut node = Command::new(env::current_exe().unwrap());
@@ -169,4 +175,16 @@ fn a_host_gets_the_document_at_the_start_without_a_second_process() {
         assert_eq!(reply["$openapi"].as_str().is_some_and(|text| text.contains("/put")), has_document);
         assert_eq!(outcome.stderr.contains("the OpenAPI document can't be built"), !has_document);
     }
+}
+
+fn a_problem_of_the_start_is_repeated_without_a_second_process() {
+    let request = json!({"src": "host", "dest": "n1", "body": {"type": "$openapi", "msg_id": 2}});
+    let mut node = Command::new(env::current_exe().unwrap());
+    let outcome =
+        sandbox::run(node.args(["--kitchen", "panic-once"]), &format!("{}{request}\n", init_of_host()));
+
+    // A second process would have ended in `main`.
+    let reply: Value = outcome.stdout.lines().last().unwrap().parse().unwrap();
+    assert_eq!(reply["body"]["in_reply_to"], 2);
+    assert_has(reply["body"]["text"].as_str().unwrap(), &format!("{MAKING}the code has panicked: no schema"));
 }

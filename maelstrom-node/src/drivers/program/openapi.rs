@@ -8,7 +8,7 @@
 //! way, because `main` may not be safe to run beside the node.
 
 use std::{
-    cell::RefCell,
+    cell::{Cell, OnceCell, RefCell},
     env,
     io::{self, BufRead, BufReader, Read},
     panic::{AssertUnwindSafe, catch_unwind},
@@ -20,7 +20,10 @@ use std::{
 };
 
 use futures_channel::oneshot;
-use futures_util::{FutureExt, future::Shared};
+use futures_util::{
+    FutureExt,
+    future::{self, Shared},
+};
 use serde_json::json;
 
 use crate::{
@@ -49,17 +52,23 @@ const STACK_BYTES: usize = 16 << 20;
 /// Runs one second process at a time, and no more once it has the document.
 pub(super) struct Builder {
     messages: &'static Messages,
+    /// Why this process could not build the document. A second process would fail in the same way.
+    own_problem: OnceCell<Error>,
     latest: RefCell<Option<Shared<oneshot::Receiver<Result<String>>>>>,
 }
 
 impl Builder {
     pub(super) fn new(messages: &'static Messages) -> Self {
-        Self { messages, latest: RefCell::default() }
+        Self { messages, own_problem: OnceCell::new(), latest: RefCell::default() }
     }
 }
 
 impl OpenApiSource for Builder {
     fn request(&self) -> BoxFuture<Result<String>> {
+        if let Some(problem) = self.own_problem.get() {
+            return future::err(problem.clone()).boxed_local();
+        }
+
         let mut latest = self.latest.borrow_mut();
 
         // The cause may pass, as on a busy machine.
@@ -78,13 +87,15 @@ impl OpenApiSource for Builder {
     fn build_here(&self) -> Result<String> {
         let (sender, document) = mpsc::channel();
         let messages = self.messages;
-        schema_thread().spawn(move || sender.send(build(messages, &|_| {})))?;
+        schema_thread().spawn(move || sender.send(build_naming_step(messages)))?;
 
-        document.recv_timeout(TIME_LIMIT).unwrap_or_else(|_| {
+        let document = document.recv_timeout(TIME_LIMIT).unwrap_or_else(|_| {
             // Only the end of the process can stop that thread.
             eprintln!("building the OpenAPI document has not ended within {TIME_LIMIT:?}");
             process::exit(1)
-        })
+        });
+
+        document.map_err(|problem| self.own_problem.get_or_init(|| problem).clone())
     }
 }
 
@@ -102,6 +113,16 @@ fn build(messages: &'static Messages, note_step: &dyn Fn(&str)) -> Result<String
         return Err(Error::crash(format_args!("it has {} bytes, but the limit is {limit} MiB", text.len())));
     }
     Ok(text)
+}
+
+fn build_naming_step(messages: &'static Messages) -> Result<String> {
+    let last_step = Cell::new(None);
+    let document = build(messages, &|step| last_step.set(Some(step.to_owned())));
+
+    document.map_err(|problem| match last_step.take() {
+        Some(step) => problem.context(step),
+        None => problem,
+    })
 }
 
 /// In the second process, prints the document and exits.

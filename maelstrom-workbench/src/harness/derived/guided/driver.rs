@@ -38,6 +38,8 @@ const MAX_TURNS_PER_STEP: usize = 100;
 const MAX_START_TIME: Duration = Duration::from_secs(10);
 /// A timer that catches up may write a hundred entries in one step.
 const WRITES_PER_COST: usize = 10;
+/// A step with any number of writes still has to fit into a series of a record.
+const MAX_COST_OF_WRITES: usize = 20;
 /// Each so many bytes of a request cost as much as a step with writes.
 const BYTES_PER_COST: usize = 200;
 
@@ -120,7 +122,8 @@ pub(crate) enum Stop {
 
 impl Effects {
     pub(super) fn cost(&self) -> usize {
-        self.writes.len().div_ceil(WRITES_PER_COST) + self.request_bytes / BYTES_PER_COST
+        let of_writes = self.writes.len().div_ceil(WRITES_PER_COST).min(MAX_COST_OF_WRITES);
+        of_writes + self.request_bytes / BYTES_PER_COST
     }
 }
 

@@ -178,7 +178,10 @@ impl<'s> GuidedSearch<'s> {
             None => {}
         }
 
-        here.cost += effects.cost();
+        // Every series begins with the same start, however much data the node creates in it.
+        let is_first = here.series.len() == 1;
+        here.cost += if is_first { effects.cost().min(1) } else { effects.cost() };
+
         for reply in &effects.replies {
             here.calls.ended(&reply.call, reply.result.as_ref().ok());
         }

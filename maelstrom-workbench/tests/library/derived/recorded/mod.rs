@@ -226,3 +226,38 @@ fn a_random_number_is_recorded_although_some_draws_are_small() {
     assert!(has_passed);
     assert!(text.as_ref().unwrap().contains("issue → {pin: <1/pin>}"), "{text:?}");
 }
+
+struct Theatre {
+    is_sold: maelstrom::DurableMap<u16, bool>,
+}
+
+#[maelstrom::node(durable(is_sold))]
+impl Theatre {
+    #[init]
+    fn new() -> Self {
+        let mut is_sold = maelstrom::DurableMap::default();
+        for seat in 0..300 {
+            is_sold.insert(seat, false);
+        }
+        Self { is_sold }
+    }
+
+    #[rpc]
+    fn sell(&mut self, seat: u8) {
+        self.is_sold.insert(seat.into(), true);
+    }
+
+    #[rpc]
+    fn sell_all(&mut self) {
+        self.is_sold.values_mut().for_each(|is_sold| *is_sold = true);
+    }
+}
+
+#[test]
+fn a_node_is_recorded_although_its_start_and_a_handler_write_much() {
+    let Some((text, has_passed)) = recorded::<Theatre>(None) else { return };
+    assert!(has_passed);
+
+    let text = text.unwrap();
+    assert!(text.contains(" sell {seat: ") && text.contains("is_sold[299] = true"), "{text}");
+}

@@ -21,6 +21,8 @@ enum Habit {
     RelaysEqualMessages,
     /// Two nodes pass one message back and forth during a burst of other messages.
     RalliesDuringBurst,
+    /// The relay of equal messages, while n2 and n3 pass another message back and forth.
+    RalliesDuringRelay,
 }
 
 #[derive(Debug)]
@@ -48,6 +50,10 @@ impl Gossiper {
                 (0..BURST).for_each(|value| ctx.peer("n2").rumor(value));
                 (0..200).for_each(|_| ctx.peer("n1").ball());
             }
+            Habit::RalliesDuringRelay => {
+                (0..BURST).for_each(|_| ctx.peer("n1").rumor(0));
+                (0..200).for_each(|_| ctx.peer("n3").ball());
+            }
             _ => self.rumor(ctx, 0),
         }
     }
@@ -62,8 +68,12 @@ impl Gossiper {
             Habit::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
             Habit::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
             Habit::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
-            Habit::RelaysEqualMessages if ctx.id() == "n1" => ctx.peer("n2").rumor(value),
-            Habit::RelaysEqualMessages if ctx.id() == "n2" => ctx.peers(["n3", "n4"]).rumor(value),
+            Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n1" => {
+                ctx.peer("n2").rumor(value)
+            }
+            Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n2" => {
+                ctx.peers(["n3", "n4"]).rumor(value)
+            }
             _ => {}
         }
     }
@@ -72,7 +82,14 @@ impl Gossiper {
     fn ball(&mut self, ctx: &Context<Self>) {
         if self.seen.len() < 2_000 {
             self.seen.insert(self.seen.len() as u64);
-            ctx.peer(if ctx.id() == "n0" { "n1" } else { "n0" }).ball();
+
+            let partner = match ctx.id().as_str() {
+                "n0" => "n1",
+                "n1" => "n0",
+                "n2" => "n3",
+                _ => "n2",
+            };
+            ctx.peer(partner).ball();
         }
     }
 
@@ -134,6 +151,7 @@ fn deep_much_traffic_that_ends_is_no_storm() {
         Habit::RepeatsOneMessage,
         Habit::RelaysEqualMessages,
         Habit::RalliesDuringBurst,
+        Habit::RalliesDuringRelay,
     ] {
         assert_eq!(explanations(habit), (Verdict::Valid, String::new()), "{habit:?}");
     }

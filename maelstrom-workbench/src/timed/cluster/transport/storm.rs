@@ -4,11 +4,11 @@
 //! bursts, forward copies along a chain, and send copies to all their followers. A storm differs in having all of these at once:
 //!
 //! - Very many messages are in flight, and messages with more than one copy account for much of that number.
-//! - One link gets the same copy again and again.
-//! - Copies also lead from that link's receiver back to its sender, so nothing ends them.
+//! - One link gets the same copy again and again, and that payload is among the messages with more than one copy.
+//! - Copies of that payload also lead from that link's receiver back to its sender, so nothing ends them.
 
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeSet, HashMap, HashSet},
     hash::BuildHasher,
     mem,
 };
@@ -43,8 +43,10 @@ pub(crate) struct StormWatch {
     copies: HashMap<(PayloadHash, Link), u32, FixedState>,
     /// The number of copies that were not the first copy of their original.
     further_copies: u64,
-    /// The links on the way from any original to its copy.
-    links: BTreeSet<Link>,
+    /// The payloads of those copies.
+    branching: HashSet<PayloadHash, FixedState>,
+    /// The links on the way from an original to its copy.
+    links: BTreeSet<(PayloadHash, Link)>,
 }
 
 #[derive(Clone, Copy)]
@@ -72,7 +74,7 @@ impl StormWatch {
             return None;
         }
 
-        let copies = self.count_copy(message)?;
+        let (payload, copies) = self.count_copy(message)?;
 
         // A test that has lowered its limit expects to end there.
         let crowd = message_limit / MESSAGES_PER_STORM_MESSAGE;
@@ -81,7 +83,8 @@ impl StormWatch {
         let is_storm = is_crowded
             && self.further_copies >= crowd / 2
             && copies.is_multiple_of(MIN_COPIES_PER_LINK)
-            && self.leads_back(message.link.map(|end| end.0));
+            && self.branching.contains(&payload)
+            && self.leads_back(payload, message.link.map(|end| end.0));
 
         is_storm.then(|| {
             let [kind, ..] = summary(&message.line);
@@ -89,9 +92,9 @@ impl StormWatch {
         })
     }
 
-    /// If the message is a copy, returns how often its link has got that copy.
+    /// If the message is a copy, returns its payload, and how often its link has got that copy.
     #[cold]
-    fn count_copy(&mut self, message: &Outgoing) -> Option<u32> {
+    fn count_copy(&mut self, message: &Outgoing) -> Option<(PayloadHash, u32)> {
         let Cause::Message(cause) = message.trigger?.cause else { return None };
         if self.sent.len() == MAX_WATCHED {
             *self = Self::default();
@@ -110,24 +113,29 @@ impl StormWatch {
         let original = if parent.payload == payload { cause } else { parent.cause };
         let original = self.sent.get_mut(&original).filter(|original| original.payload == payload)?;
 
-        self.further_copies += u64::from(mem::replace(&mut original.has_copy, true));
-        self.links.insert(link);
+        if mem::replace(&mut original.has_copy, true) {
+            self.further_copies += 1;
+            self.branching.insert(payload);
+        }
+
+        self.links.insert((payload, link));
         if parent.payload != payload {
-            self.links.insert(parent.link);
+            self.links.insert((payload, parent.link));
         }
 
         let copies = self.copies.entry((payload, link)).or_default();
         *copies += 1;
-        Some(*copies)
+        Some((payload, *copies))
     }
 
-    /// Returns whether copies lead from a link's receiver to its sender.
-    fn leads_back(&self, [sender, receiver]: Link) -> bool {
+    /// Returns whether copies of a payload lead from a link's receiver to its sender.
+    fn leads_back(&self, payload: PayloadHash, [sender, receiver]: Link) -> bool {
         let mut reached = BTreeSet::from([receiver]);
         let mut unvisited = vec![receiver];
 
         while let Some(node) = unvisited.pop() {
-            let next = self.links.range([node, 0]..=[node, usize::MAX]).map(|[_, to]| *to);
+            let links = self.links.range((payload, [node, 0])..=(payload, [node, usize::MAX]));
+            let next = links.map(|(_, [_, to])| *to);
             unvisited.extend(next.filter(|to| reached.insert(*to)));
         }
         reached.contains(&sender)

@@ -64,8 +64,12 @@ jobs:
     runs-on: ubuntu-24.04
     # Enough for two cores and an empty cache.
     timeout-minutes: 90
+    env:
+      # A new lint must not block a release.
+      RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
       - uses: Swatinem/rust-cache@v2
         with: { workspaces: examples/libraries }
       - run: cargo fmt --check && cargo clippy --all-targets --locked -- -D warnings

@@ -50,8 +50,9 @@
 //! The inner engine stores a request's idempotency key in the same batch as the handler's first write or message. So by rule 1, a later
 //! instance that sees that effect also finds the key. A read stores no key.
 //!
-//! - **Assumes** that each copy of a call arrives before its key expires. A key holds for two minutes of the leaders' running time, a
-//!   client retries for one minute, and so no attempt may be in flight for more than another minute. The client, the hosts and the members
+//! - **Assumes** that each copy of a call arrives before its key expires. A key is kept for two minutes of the leaders'
+//!   running time, and a client sends its last retry at most one minute after its first attempt. So the rule holds as long
+//!   as no attempt takes more than the remaining minute to arrive. The client, the hosts and the members
 //!   drop a request that they have held for too long, but nothing measures the time that it spends in the network.
 //! - **Assumes** that a handler which the macro classifies as a read really writes nothing. The macro can't see a write through a cell, a
 //!   part or a callback in `&self`.
@@ -109,8 +110,9 @@
 //! - **Assumes** that the other disks are sound, and that each voter answers once within the startup wait of each start. If the only voter
 //!   that knows of a forgotten promise stays silent, an old disk looks like an ordinary restart. Two things can still prove that a disk is
 //!   old: its log ends before the member's mark, or another voter has a vote or an entry that this member has created and no longer has.
-//!   The member stores that finding. From then on, the startup wait lets it go on without silent voters only if they and the member
-//!   together are not a majority. Any decision needed a majority, so one of the voters that have answered then knows of it.
+//!   The member stores the fact that its disk is old. From then on, it stops waiting for silent voters only if those voters
+//!   and the member itself are together fewer than a majority. Each election and each commit needed a majority, so at least
+//!   one voter that took part in it is then among those that have answered.
 //! - **Code:** `disk_check`, `member/catching_up.rs` and `Connection::append`.
 //! - **Mistakes:** `RestartTrustsDisk`, `RecoveryFollowsAnyLeader`, `MarksAreForgotten`, `ForgottenAcknowledgementCounts`,
 //!   `RestartedLeaderDisownsEntries`.

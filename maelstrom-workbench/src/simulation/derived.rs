@@ -67,8 +67,9 @@ impl<N: Node> Simulation<N> {
 
     /// Lists the values that a [derived load](Self::derived_load) gives to a parameter, or to a field within one.
     ///
-    /// `"path"` names each such field, and `"rename.to"` the field of one handler, which takes precedence. The handler of a
-    /// part has the part's prefix. A second call with the same name replaces the list.
+    /// A bare name, such as `"path"`, applies to each parameter or field of that name, in all handlers. `"HANDLER.FIELD"`,
+    /// such as `"hand_in.coat"`, applies to one handler, and takes precedence over the bare name. For a handler of a part,
+    /// put the part's prefix before the handler's name. A second call with the same name replaces the list.
     ///
     /// # Panics
     /// If the list is empty. The test panics when it begins if there is no such field, or if the field can't read a value.

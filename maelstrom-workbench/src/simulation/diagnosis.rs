@@ -44,8 +44,10 @@ assert!(failing.run.schedule.steps.len() <= 4);
         self.test.diagnose_seed(seed, shrink).map(Into::into)
     }
 
-    /// Searches for the event at which failure became inevitable: see [`turning_point`](crate::turning_point). Returns `None` if
-    /// the run of this seed is valid, if most runs fail in the same way, or, with a warning, if it does not repeat.
+    /// Searches for the event at which failure became inevitable: see [`turning_point`](crate::turning_point). Returns
+    /// `None` if the run of this seed is valid. It also returns `None` if most other seeds lead to the same failure from the
+    /// very beginning, since no single event is then to blame. If the run differs when it is repeated, it warns and returns
+    /// `None`.
     ///
     /// This search takes many reruns, so by default a failing test does it only for short runs: up to about 5,000 steps in
     /// [`run`](Self::run), 60,000 in [`find`](Self::find), 800 in `test --simulate` and 13,000 in `test --find`. For a longer run, call

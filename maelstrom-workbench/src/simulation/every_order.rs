@@ -41,12 +41,14 @@ use crate::{
 impl<N: Node> Simulation<N> {
     /// Model checks the cluster: runs it through every interleaving of deliveries, timers, lost and
     /// duplicated messages, kills and changes of nodes within `bounds`, breadth first, and returns the first counterexample. It
-    /// finds bugs that no number of seeds is likely to find. If there are too many states, random walks go
-    /// deeper, which the first [seed](Self::seeds) determines.
+    /// finds bugs that no number of seeds is likely to find. If there are too many states to visit them all, the model
+    /// checker also makes *random walks*: single traces whose steps are chosen at random, and which go deeper than the
+    /// breadth-first search has come. The test's first [seed](Self::seeds) determines those choices.
     ///
-    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. A call
-    /// times out if its node is killed, or if no reply can come. If `?` passes on a timeout or error 11, the scenario
-    /// stops without a failure, but in some trace it has to reach its end. From a [`load`](Self::load) or
+    /// In a model check, a scenario is a client that may only call nodes. It must not sleep or inject faults, because the
+    /// search decides when timers fire and faults happen. A call times out if its node is killed, or if no reply can come.
+    /// If the scenario returns a timeout or `temporarily-unavailable (11)` through `?`, it stops without failing the test.
+    /// But it has to run to its end in at least one trace. From a [`load`](Self::load) or
     /// a workload, all scripts over a small domain of operations are enumerated, and others are sampled. Keep
     /// the cluster and the scripts small, since the number of states grows quickly with both.
     ///
@@ -112,9 +114,11 @@ Simulation::<Register>::model::<Model>()
     /// compared by `Hash`. Without `Hash`, two events are equal only if they were created by the same input in the same state.
     ///
     /// # The audit of `Debug`
-    /// When states are merged by `Debug`, the order within sets and maps does not count. To find hidden state, the
-    /// model checker repeats the search without merging. If that takes more than 30,000 steps, or 1,500 for a program,
-    /// it instead reruns every merge on a real node and makes random walks. The result then lists `Debug` as sampled.
+    /// When states are merged by `Debug`, the order within sets and maps does not count. To find state that `Debug` does not
+    /// show, the model checker repeats the search without merging. It gives that up after 30,000 steps, or after 1,500 if
+    /// the node runs as a separate program. It then tests each merge instead: it takes a real node through the step that was
+    /// merged, and checks that the node goes on to behave like the state that it was merged with. It also makes random
+    /// walks. That can miss hidden state, so the result lists `Debug` as sampled.
     ///
     /// If two merged states behave differently, the search starts again without merging. The verdict is unknown if that
     /// search is too large.

@@ -18,8 +18,10 @@ impl<N: Node> Simulation<N> {
     /// entries that one has and the other lacks, which it reads from `Debug`.
     ///
     /// `replica` returns a copy, such as `node.seen.clone()` or `node.seen.borrow().clone()`, or anything computed from the node.
-    /// It is called until replicas differ for the first time, and then only at the end. If they never differ, or fewer than two
-    /// are left, the result has a warning. Each call of this method adds a property of its own.
+    /// The test calls `replica` during the run until the replicas differ for the first time, which shows that there was a
+    /// change to spread. After that, it calls `replica` only at the end. If the replicas never differ, or fewer than two
+    /// nodes are left at the end, the property has tested nothing, and the result has a warning. Each call of this method
+    /// adds a property of its own.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 Simulation::<Replica>::new(Broadcast).converges(|node| node.seen.clone()).run().assert_valid();

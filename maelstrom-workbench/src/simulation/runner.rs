@@ -84,20 +84,22 @@ assert!(report.first_failure().is_some());
     ///
     /// # Control runs
     ///
-    /// A failure is attributed to a lack of load only if it also occurs in an idle cluster, and a second condition
-    /// holds:
+    /// A search varies the load, and a property such as "a seat is sold" can fail for correct nodes if they get too few
+    /// operations. So when a property or a scenario fails, the search makes *control runs*. The first has no operations and
+    /// no faults. If the failure does not occur there, it is not due to a lack of load. Otherwise further runs decide:
     ///
-    /// - A liveness property must hold if the test's own load comes before the run, and also if it comes after. The
-    ///   search then skips the run.
-    /// - In a test with a scenario, a liveness property or the scenario must instead also fail without the run's
-    ///   faults. The search then skips the run.
-    /// - An invariant must also fail without the run's faults. The search is then unknown, unless another run is
-    ///   invalid.
+    /// - For a liveness property, the search repeats the failing run twice: once with the test's own load before it, and
+    ///   once with that load after it. If the property holds both times, it only lacked load, and the search skips the run.
+    /// - In a test with a scenario, the search instead repeats the run without its faults. If the liveness property or the
+    ///   scenario still fails, the search skips the run.
+    /// - For an invariant, the search also repeats the run without its faults. If the invariant still fails, the cause may
+    ///   be a lack of load or a bug. The search goes on, and its verdict is unknown unless another run is invalid.
     ///
-    /// A run is *overloaded* if it has more operations than `rate` × `time_limit`, or if in any period it has over five
-    /// more than `rate` gives. If a property fails in such a run, the search removes operations until the run is no
-    /// longer overloaded. The failure counts if it remains. Otherwise the search skips a liveness property that only
-    /// needs more time, and is unknown for any other property.
+    /// A run is *overloaded* if it has more operations than `rate` × `time_limit`, or if some period of it has more than
+    /// `rate` × that period's length + 5. If a property fails in such a run, the search removes operations until the run is
+    /// no longer overloaded. If the property still fails, the failure counts. If not, and it is a liveness property that
+    /// holds once the nodes get time to work off the overload, the search skips this run. In any other case the search goes
+    /// on, and its verdict is unknown unless another run is invalid.
     ///
     /// A run that exceeds a limit on messages or memory is skipped if it had more operations than `rate` ×
     /// `time_limit`.

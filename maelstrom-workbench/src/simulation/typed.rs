@@ -28,9 +28,11 @@ impl<N: Node> Simulation<N> {
     /// [guide](crate::guide::own_protocol).
     ///
     /// Only the fields of a reply are compared with the model's reply, not its `type`. The errors `key-does-not-exist (20)`,
-    /// `key-already-exists (21)` and `precondition-failed (22)` describe the state, so the model has to give them too. Any other error is
-    /// accepted if it has no data. If it has data, there has to be a moment during the operation at which the model succeeds, gives the
-    /// same error, or gives an unrelated error. `checker::check_model` has the exact rule. A model that reads a static or the system's
+    /// `key-already-exists (21)` and `precondition-failed (22)` describe the state, so the model has to give them too. Any
+    /// other error is accepted if it has no *data*: no further fields, such as the `detail` of a typed error, and no code of
+    /// the node's own. An error with data is refused only if the model gives a related but different error at every moment
+    /// at which the operation could take effect. Two errors are related if they have the same code or the same data, or if
+    /// both have codes of their own. `checker::check_model` has the exact rule. A model that reads a static or the system's
     /// clock is not detected.
     pub fn model<M: Model>() -> Self {
         let mut simulation = Self::typed(Some(check_model::<M>));

@@ -69,10 +69,10 @@ impl Gossiper {
             Habit::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
             Habit::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
             Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n1" => {
-                ctx.peer("n2").rumor(value)
+                ctx.peer("n2").rumor(value);
             }
             Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n2" => {
-                ctx.peers(["n3", "n4"]).rumor(value)
+                ctx.peers(["n3", "n4"]).rumor(value);
             }
             _ => {}
         }

@@ -121,6 +121,10 @@ pub(crate) enum Stop {
 }
 
 impl Effects {
+    pub(in crate::harness::derived) fn has_error(&self) -> bool {
+        self.replies.iter().any(|reply| reply.result.is_err())
+    }
+
     pub(super) fn cost(&self) -> usize {
         let of_writes = self.writes.len().div_ceil(WRITES_PER_COST).min(MAX_COST_OF_WRITES);
         of_writes + self.request_bytes / BYTES_PER_COST

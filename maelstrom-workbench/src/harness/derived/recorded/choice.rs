@@ -2,6 +2,8 @@
 //!
 //! The deepest features come first, since their series show many others. A refusal or a read then joins a series that already has
 //! the state for it. A series is kept only if all seeds give the same lines, so that one more random draw can't change it.
+//!
+//! A price or an age that grows with time keeps its form, and so is no feature. Each handler is therefore also tried after a wait.
 
 use std::{
     cmp::Reverse,
@@ -41,6 +43,8 @@ const SEEDS_OF_LINKS: Range<u64> = 0..8;
 /// Nobody would review a longer series.
 const MAX_COST: usize = 25;
 const MAX_JOINED_STEPS: usize = 14;
+/// The first shows a rate by the minute or the hour, and the second a rate by the day or the month.
+const WAITS_BEFORE_CALL_S: [u64; 2] = [3 * 3_600, 40 * 86_400];
 
 struct Chosen {
     series: Series,
@@ -90,8 +94,55 @@ pub(super) fn choose(
     }
 
     let mut all: Vec<Series> = chosen.into_iter().map(|chosen| chosen.series).collect();
+    if subject.has_jumps {
+        let successes: Vec<&[Step]> =
+            handlers.iter().filter_map(|kind| shortest_success(subject, &all, kind)).collect();
+        let timed: Vec<Series> = successes.iter().flat_map(|steps| after_waits(subject, steps)).collect();
+
+        all.extend(timed);
+    }
+
     all.sort_by(|one, other| (one.blocks.len(), &one.blocks).cmp(&(other.blocks.len(), &other.blocks)));
     all
+}
+
+/// Returns the shortest beginning of a series that ends with a handler's success, if possible with one that writes.
+fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [Series], kind: &str) -> Option<&'s [Step]> {
+    let mut successes = Vec::new();
+
+    for series in all {
+        for (index, effects) in replay(subject, SEED, &series.steps).iter().enumerate() {
+            let is_of_handler = matches!(&series.steps[index], Step::Call(call) if call.kind == kind);
+
+            if is_of_handler && !effects.has_error() {
+                successes.push((effects.writes.is_empty(), &series.steps[..=index]));
+            }
+        }
+    }
+
+    let shortest = successes.into_iter().min_by_key(|(only_reads, steps)| (*only_reads, steps.len()));
+    shortest.map(|(_, steps)| steps)
+}
+
+/// Returns these steps with a wait before their last call, for each wait that changes the call's reply or its writes.
+fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<Series> {
+    let Some(without_wait) = Chosen::new(subject, steps) else { return Vec::new() };
+    let mut shown = vec![without_wait.series];
+
+    for seconds in WAITS_BEFORE_CALL_S {
+        let mut steps = steps.to_vec();
+        steps.insert(steps.len() - 1, Step::Wait(Duration::from_secs(seconds)));
+
+        let Some(Chosen { series, .. }) = Chosen::new(subject, &steps) else { continue };
+        let [.., wait, call] = &series.blocks[..] else { continue };
+
+        // What a timer changes is a feature, and so has its series already.
+        let has_timer_fired = !wait.details.is_empty();
+        if !has_timer_fired && shown.iter().all(|other| other.blocks.last() != Some(call)) {
+            shown.push(series);
+        }
+    }
+    shown.split_off(1)
 }
 
 impl Chosen {

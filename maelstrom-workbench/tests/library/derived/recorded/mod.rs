@@ -261,3 +261,42 @@ fn a_node_is_recorded_although_its_start_and_a_handler_write_much() {
     let text = text.unwrap();
     assert!(text.contains(" sell {seat: ") && text.contains("is_sold[299] = true"), "{text}");
 }
+
+#[derive(Default)]
+struct Garage {
+    parked_at: maelstrom::DurableMap<u8, u64>,
+    days_of_rent: maelstrom::Durable<u64>,
+}
+
+#[maelstrom::node(atomic, durable(parked_at, days_of_rent))]
+impl Garage {
+    #[rpc]
+    fn park(&mut self, ctx: &maelstrom::Context<Self>, spot: u8) {
+        self.parked_at.insert(spot, ctx.unix_time().as_secs());
+    }
+
+    #[rpc(reply(cents))]
+    fn leave(&mut self, ctx: &maelstrom::Context<Self>, spot: u8) -> maelstrom::Result<u64> {
+        let since =
+            self.parked_at.remove(&spot).ok_or_else(|| maelstrom::Error::key_does_not_exist("free"))?;
+        let hours = (ctx.unix_time().as_secs() - since) / 3_600;
+
+        *self.days_of_rent += hours / 24;
+        Ok(200 + 150 * hours.min(10))
+    }
+
+    #[rpc(reply(cars))]
+    fn count(&self) -> usize {
+        self.parked_at.len()
+    }
+}
+
+#[test]
+fn a_reply_or_a_write_that_depends_on_time_is_recorded_after_a_wait() {
+    let Some((text, has_passed)) = recorded::<Garage>(None) else { return };
+    assert!(has_passed);
+
+    let text = text.unwrap();
+    assert!(text.contains("→ {cents: 650}") && text.contains("days_of_rent = 40"), "{text}");
+    assert!(!text.contains("wait 3h\n1 count"), "{text}");
+}

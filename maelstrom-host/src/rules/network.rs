@@ -42,11 +42,17 @@ pub(super) fn problems(
     }
 
     problems.extend(
-        unreachable
-            .into_iter()
-            .map(|(failure, hosts)| Problem::Unreachable { who: hosts.join(", "), failure }),
+        unreachable.into_iter().map(|(failure, hosts)| Problem::Unreachable { who: joined(&hosts), failure }),
     );
     problems
+}
+
+/// Returns a list such as "n1, n2 and n3".
+fn joined(names: &[&str]) -> String {
+    match names {
+        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => names.concat(),
+    }
 }
 
 /// Fails unless the operator and all members that answer reach a node. With a vote, it would otherwise weaken the majority.

@@ -196,7 +196,7 @@ async fn whatever_is_wrong_at_an_address_is_named_and_gets_no_frame() {
 
     let named = async |cause: &str| {
         let text = format!("can't reach n2 at 127.0.0.1:{port}: {cause}");
-        let problem = format!("n1, this command {text}");
+        let problem = format!("n1 and this command {text}");
         join!(host.until_logged(&text), service.until_status(1, &problem));
     };
     named("Connection refused").await;

@@ -65,7 +65,7 @@ impl Files<'_> {
 
         fs::create_dir_all(directory.join("src"))?;
         fs::write(directory.join("Cargo.toml"), package(name, template, origin, Libraries::Minimal))?;
-        fs::write(directory.join(".gitignore"), "/target\n/store\n/data\n/hosts\n")?;
+        fs::write(directory.join(".gitignore"), "/target\n/store\n/data\n/hosts\n/tables\n*.backup\n")?;
         match template {
             Template::Workload(workload) => {
                 fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;

@@ -134,11 +134,7 @@ fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<Series> {
         steps.insert(steps.len() - 1, Step::Wait(Duration::from_secs(seconds)));
 
         let Some(Chosen { series, .. }) = Chosen::new(subject, &steps) else { continue };
-        let [.., wait, call] = &series.blocks[..] else { continue };
-
-        // What a timer changes is a feature, and so has its series already.
-        let has_timer_fired = !wait.details.is_empty();
-        if !has_timer_fired && shown.iter().all(|other| other.blocks.last() != Some(call)) {
+        if shown.iter().all(|other| other.blocks.last() != series.blocks.last()) {
             shown.push(series);
         }
     }

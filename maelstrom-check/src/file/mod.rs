@@ -249,6 +249,8 @@ impl History {
 }
 
 /// The error for a file or a folder whose history can't be read.
+///
+/// It needs the feature `edn`.
 #[derive(Debug)]
 pub struct FileError {
     path: PathBuf,

@@ -11,6 +11,8 @@ use crate::{
 
 /// The typed client of a service whose nodes are `P`, or have the protocol `P`: `Client<Shop>`, or `Client<dyn Kv>`.
 ///
+/// It needs the feature `client`, which is on by default.
+///
 /// It is `Send`, `Sync` and cheap to clone. It has a thread of its own, so it works on any async runtime.
 pub struct Client<P: ?Sized> {
     inner: AnyClient<P>,

@@ -1,5 +1,7 @@
 //! Simulating programs: their processes are driven in lock step, in virtual time.
 //!
+//! It needs the feature `programs`, which is on by default.
+//!
 //! It works with every program that is built on [`maelstrom::run`]. The program finds `MAELSTROM_LOCKSTEP` in its
 //! environment, and then takes commands instead of messages; `maelstrom`'s module `lockstep` describes them.
 //!

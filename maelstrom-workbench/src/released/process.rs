@@ -1,4 +1,6 @@
 //! Runs nodes as processes: programs in any language, connected by their standard streams, in real time.
+//!
+//! It needs the feature `programs`, which is on by default.
 
 use std::{
     ffi::OsString,

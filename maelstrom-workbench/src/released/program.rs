@@ -15,6 +15,8 @@ use crate::{
 };
 
 /// A program that is built on [`maelstrom::run`], or [several](Self::of), and their test.
+///
+/// It needs the feature `programs`, which is on by default.
 #[derive(Debug)]
 pub struct Program(inner::Program);
 

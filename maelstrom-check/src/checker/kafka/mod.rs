@@ -23,6 +23,8 @@ use crate::{checker::compact::CompactSort, history::History};
 /// processes see. Every process polls messages in order and without gaps, and by the end every acknowledged message is
 /// polled.
 ///
+/// It needs the feature `kafka`, which is on by default.
+///
 /// The result has an entry for each type of error that was found, with their `count` and some of them as `errs`:
 ///
 /// | type | |

@@ -17,6 +17,8 @@ use crate::{
 
 /// The checker of `lin-kv`: each key is a register that is null at first, and its operations have to be linearizable.
 ///
+/// It needs the feature `lin-kv`, which is on by default.
+///
 /// Failed operations did not happen. Indeterminate ones may have, at any time after their invocation. A read of null is
 /// legal where the value is null; to Maelstrom's checker it always is (`Quirk::NullReads`).
 ///

@@ -32,6 +32,8 @@ use crate::history::{History, Kind};
 /// The checker of `txn-list-append`: transactions read lists, and append elements to them. Each element is appended once, so
 /// that reads show the order.
 ///
+/// It needs the feature `txn`, which is on by default.
+///
 /// The result has Elle's `anomaly-types`, the `counts` of each, the `cases` of those that are not cycles, and the weakest
 /// models that are violated, `not`, with the stronger ones, `also-not`. Operations are given by their indices. `cycles` has
 /// the transactions of each cycle and, for each edge, its reason.
@@ -48,6 +50,8 @@ pub fn check_txn_list_append(history: &History, options: &Options) -> CheckResul
 }
 
 /// The checker of `txn-rw-register`: like [`check_txn_list_append`], but transactions read and write registers.
+///
+/// It needs the feature `txn`, which is on by default.
 ///
 /// Registers are null at first, and each other value is to be written once: if two transactions wrote the same value, and it
 /// was read, the verdict is unknown. The order of writes is searched for: a history is valid if one explains all reads. A

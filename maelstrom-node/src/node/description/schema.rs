@@ -36,6 +36,8 @@ struct Neighbours<'n> {
 impl Description {
     /// Returns a JSON Schema (draft 2020-12) of the `body` of every message that the node receives, and of every reply.
     ///
+    /// It needs the feature `schemars`.
+    ///
     /// A field allows any value, and says so in its `$comment`, if its type does not implement `schemars::JsonSchema` or it has an
     /// encoding of its own. The schema of a message that clients may not send has `"peers_only": true`.
     ///

@@ -13,6 +13,8 @@ use crate::{
 
 /// Clients read, write, and compare-and-set the values of a few keys.
 ///
+/// It needs the feature `lin-kv`, which is on by default.
+///
 /// Clients work in groups, with two clients per node in each group, and each group on one key at a time. Half of the
 /// operations are reads; of the others, one third are writes. An operation with an indeterminate outcome may take
 /// effect at any later time, which makes checking expensive, so a group takes a new key once it has had too many of

@@ -29,6 +29,8 @@ impl Default for TxnOptions {
 
 /// Clients read lists and append to them, several in a transaction.
 ///
+/// It needs the feature `txn`, which is on by default.
+///
 /// A request's `txn` has operations such as `["r", 5, null]` and `["append", 5, 1]`. The reply repeats them with the
 /// values read: `["r", 5, [3, 1]]`, or null for a list that does not exist. The elements appended to a key are 1, 2, 3,
 /// …, so that they are unique.
@@ -39,6 +41,8 @@ impl Default for TxnOptions {
 pub struct TxnListAppend(pub TxnOptions);
 
 /// Like [`TxnListAppend`] with registers: `["w", 5, 1]` writes a value, and a read returns one value, or null.
+///
+/// It needs the feature `txn`, which is on by default.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TxnRwRegister(pub TxnOptions);
 

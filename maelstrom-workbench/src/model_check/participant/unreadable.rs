@@ -1,4 +1,4 @@
-//! What a node can't read of another role or version, by the rules of [`compatibility`](crate::harness::compatibility).
+//! What a node can't read of another role or version, by the rules of [`unreadable`](crate::harness::unreadable).
 
 use std::cell::RefCell;
 

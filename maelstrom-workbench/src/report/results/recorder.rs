@@ -24,6 +24,8 @@ const MAX_DELAY: Duration = Duration::from_millis(10);
 
 /// An [observer](crate::cluster::ClusterOptions::observer) that writes the history and the journal of a run.
 ///
+/// It needs the feature `programs`, which is on by default.
+///
 /// The run only formats the lines. A thread writes them, in large pieces, and at least five times a second. Its buffer is
 /// bounded: if the disk can't keep up, the run waits, and no line is lost. An operation is written before the messages
 /// that it caused. So a reader that takes the length of the journal first, then reads the history, and then the journal up to

@@ -73,6 +73,8 @@ pub fn is_running(folder: &Path) -> bool {
 impl Store {
     /// Creates the folder of a run that begins now, below `root`, which is usually called `store`.
     ///
+    /// It needs the feature `programs`, which is on by default.
+    ///
     /// # Errors
     /// If a folder can't be created. A link that can't be made only causes a warning.
     #[cfg(all(unix, feature = "programs"))]

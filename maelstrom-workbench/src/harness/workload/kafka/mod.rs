@@ -13,6 +13,8 @@ use crate::{Value, base::history::History};
 
 /// Clients send messages to logs, and poll the logs that they are assigned to.
 ///
+/// It needs the feature `kafka`, which is on by default.
+///
 /// | operation | value | value when completed |
 /// | --- | --- | --- |
 /// | `send` | `[["send", key, message]]` | `[["send", key, [offset, message]]]` |

@@ -1,5 +1,7 @@
 //! Checks that a node program conforms to Maelstrom's protocol.
 //!
+//! It needs the feature `programs`, which is on by default.
+//!
 //! A node may pass one test and fail the next, since it expects JSON keys in a certain order, or crashes upon an unknown
 //! request. Each such behaviour is checked separately, with a single node, and reported in one [`Finding`]. This helps
 //! authors of node libraries, in any language.

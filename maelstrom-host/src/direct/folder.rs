@@ -40,6 +40,9 @@ pub(crate) const MEMBERS: &str = "members";
 ///
 /// It has no file of its own, since a copy by root would create one that the host can't read.
 pub(crate) const DROPPED_PREFIX: &str = "# dropped: ";
+/// The only advice to repeat `setup`, so that no message leaves out its danger.
+pub(crate) const AFTER_LOST_KEYS: &str = "If the latest keys are lost, run `setup` again, but not `init`. \
+     Under Compose, the members keep their volumes only if the new `.env` gets the former project's name";
 
 pub(super) const READ_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_FILE_BYTES: u64 = 1 << 20;
@@ -212,7 +215,7 @@ impl Contents {
     fn check_authorities(&self, path: &Path, dropped: &mut DroppedAuthorities) -> Result<()> {
         dropped.admit(&self.authorities, &read_dropped(&self.files.authorities)).map_err(|name| {
             wrong(&path.join(AUTHORITIES))(format!(
-                "it trusts the dropped `{name}`, so it is from an old copy of the keys: copy the latest credentials, or run `setup` again if they are lost"
+                "it trusts the dropped `{name}`, so it is from an old copy of the keys: copy the latest credentials. {AFTER_LOST_KEYS}"
             ))
         })?;
 

@@ -9,7 +9,11 @@ use clap::{Args, Subcommand, ValueEnum};
 use humantime::{format_duration, format_rfc3339_seconds};
 use maelstrom::Result;
 
-use super::{authority, compose, setup::Setup};
+use super::{
+    authority,
+    compose::{self, Edit},
+    setup::Setup,
+};
 use crate::{
     cli::console::{print, warn},
     direct::{
@@ -133,19 +137,24 @@ impl FolderCommand {
                 warn_of_ids(&members);
 
                 Ok(format!(
-                    "Created {0}. Copy each member's credentials to its machine, and `run` the member there.\nKeep {0} itself safe, and off those machines: it has all keys.",
-                    directory.display()
+                    "Created {0}. Copy each member's credentials to its machine, and `run` the member there.\nKeep {0} itself safe, and off those machines: it has all keys.\n\
+                     Under Compose, the members get new, empty volumes. If {0} replaces the directory of a service that has data, don't run `init`:\n\
+                     find its volumes PROJECT_ID-data with `docker volume ls`, set COMPOSE_PROJECT_NAME in {1} to that PROJECT, and run `set-addresses`.",
+                    directory.display(),
+                    directory.join(compose::ENVIRONMENT_FILE).display()
                 ))
             }
             Self::SetAddresses { directory, members, validity } => {
                 let mut setup = Setup::open(&directory)?;
                 let former = setup.members.clone();
+                let former_project = setup.project().map(str::to_owned);
 
                 setup.set_members(members.parse()?, validity.valid_for)?;
                 warn_of_ids(&setup.members);
                 warn_of_changes(&former, &setup.members);
                 warn_of_units(&setup);
                 warn_of_compose_files(&setup, &directory);
+                describe_project(&setup, former_project.as_deref(), &directory);
 
                 let list = setup.members.to_string().trim_end().replace('\n', " ");
                 Ok(format!(
@@ -208,6 +217,16 @@ fn describe_certificates(setup: &Setup, former: &[Certificate]) {
     }
 }
 
+fn describe_project(setup: &Setup, former: Option<&str>, directory: &Path) {
+    if let Some((project, former)) = setup.project().zip(former).filter(|(project, former)| project != former)
+    {
+        print(format_args!(
+            "Compose uses the volumes of `{project}`, and not those of `{former}`, because {} names that project.",
+            directory.join(compose::ENVIRONMENT_FILE).display()
+        ));
+    }
+}
+
 /// A former member's host keeps the data, and takes up no folder that leaves it out.
 fn warn_of_unlisted(setup: &Setup) {
     for Certificate { holder, .. } in setup.certificates() {
@@ -255,15 +274,22 @@ fn warn_of_units(setup: &Setup) {
 }
 
 fn warn_of_compose_files(setup: &Setup, directory: &Path) {
-    let Some(file) = &setup.compose_file else { return };
+    let Some(stored) = &setup.compose else { return };
     let path = directory.join(compose::FILE);
 
-    if file.is_edited {
-        warn(format_args!(
+    match stored.edit {
+        None => {}
+        Some(Edit::OfText) => warn(format_args!(
             "{} was not rewritten, because it has been edited: if you use it, change its containers to match the new list",
             path.display()
-        ));
+        )),
+        Some(Edit::OfBothFiles) => warn(format_args!(
+            "{} was not rewritten, because both it and {1} have been changed: move {1} away, run this again, and repeat your edits in the new {1}",
+            path.display(),
+            compose::DATA_FILE
+        )),
     }
+
     for other in compose::other_files(directory) {
         warn(format_args!(
             "Compose may read {} instead of {}, with other volumes: remove the file that you don't use",

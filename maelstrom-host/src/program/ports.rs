@@ -1,7 +1,7 @@
 //! The ports for HTTP and for metrics that `setup` and `set-addresses` give to members.
 //!
 //! The rule: a member keeps its port unless another member needs it on the same machine. Callers, installed units and running
-//! containers rely on that port.
+//! containers rely on that port. A new member gets no port below those of the present members, where another deployment may be.
 
 use std::collections::BTreeMap;
 
@@ -48,9 +48,11 @@ pub(super) fn for_metrics(
         }
     }
 
+    let first = former.ids().filter_map(|id| known.get(id).copied()).min().unwrap_or(FIRST_METRICS_PORT);
+
     entries.retain(|(id, _)| !ports.contains_key(id));
     for (id, address) in entries {
-        let port = lowest(FIRST_METRICS_PORT, |port| {
+        let port = next_free(first, |port| {
             is_free(&ports, address, port) && was_free(address, port) && !may_be_taken(&ports, address, port)
         });
         ports.insert(id.clone(), port);
@@ -59,13 +61,21 @@ pub(super) fn for_metrics(
 }
 
 /// Adds a port for each new member. Containers publish them on one machine. Former members keep theirs, since they may still run or come back.
-pub(super) fn add_for_http(ports: &mut Ports, members: &Members, has_own_network: bool) {
+///
+/// `highest` is the highest port of the members that were listed so far. A new port is none of `avoided`.
+pub(super) fn add_for_http(
+    ports: &mut Ports,
+    members: &Members,
+    has_own_network: bool,
+    highest: Option<u16>,
+    avoided: &[u16],
+) {
     let is_listed = |port: u16| !has_own_network && members.addresses().any(|address| address.port == port);
 
     for id in members.ids() {
         if ports.get(id).is_none_or(|port| is_listed(*port)) {
-            let port = lowest(FIRST_HTTP_PORT, |port| {
-                !is_listed(port) && ports.values().all(|taken| *taken != port)
+            let port = next_free(highest.unwrap_or(FIRST_HTTP_PORT), |port| {
+                !is_listed(port) && !avoided.contains(&port) && ports.values().all(|taken| *taken != port)
             });
             ports.insert(id.clone(), port);
         }
@@ -83,6 +93,10 @@ fn on_machine_of<'m>(
     members.entries().iter().filter(move |(_, other)| is_there(other))
 }
 
-fn lowest(first: u16, is_free: impl Fn(u16) -> bool) -> u16 {
-    (first..=u16::MAX).find(|port| is_free(*port)).expect("there are fewer members than ports")
+/// Searches upwards, and downwards only if the ports run out.
+fn next_free(first: u16, is_free: impl Fn(u16) -> bool) -> u16 {
+    (first..=u16::MAX)
+        .chain((1..first).rev())
+        .find(|port| is_free(*port))
+        .expect("there are fewer members than ports")
 }

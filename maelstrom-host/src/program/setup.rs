@@ -16,7 +16,7 @@ use tempfile::NamedTempFile;
 
 use super::{
     authority::Authority,
-    compose::{self, ComposeFile},
+    compose::{self, ComposeFile, Stored},
     ports::{self, Ports},
     templates,
 };
@@ -24,8 +24,8 @@ use crate::{
     direct::{
         certificate::{Certificate, Holder, Role},
         folder::{
-            AUTHORITIES, DROPPED_PREFIX, IDENTITY, MEMBERS, read_authorities, read_certificate, read_dropped,
-            read_text, wrong,
+            AFTER_LOST_KEYS, AUTHORITIES, DROPPED_PREFIX, IDENTITY, MEMBERS, read_authorities,
+            read_certificate, read_dropped, read_text, wrong,
         },
         members::{Members, check_name},
     },
@@ -47,7 +47,7 @@ pub(super) struct Setup {
     dropped: BTreeSet<String>,
     pub(super) members: Members,
     /// `None` if the directory has none, or the file is the operator's own.
-    pub(super) compose_file: Option<ComposeFile>,
+    pub(super) compose: Option<Stored>,
     /// Each listed member has one.
     pub(super) metrics_ports: Ports,
     folders: Vec<(PathBuf, Certificate)>,
@@ -75,8 +75,8 @@ impl Setup {
                 write(&folder.join(IDENTITY), &authority.to_pem())
             })?;
 
-            let compose_file = ComposeFile::new(service);
-            write(&draft.join(compose::ENVIRONMENT_FILE), &compose_file.environment())?;
+            let file = ComposeFile::new(service);
+            write(&draft.join(compose::ENVIRONMENT_FILE), &file.environment())?;
 
             let mut setup = Self {
                 path: draft.to_owned(),
@@ -84,7 +84,7 @@ impl Setup {
                 trusted,
                 dropped: BTreeSet::new(),
                 members: members.clone(),
-                compose_file: Some(compose_file),
+                compose: Some(Stored { file, edit: None }),
                 metrics_ports: Ports::new(),
                 folders: Vec::new(),
             };
@@ -105,7 +105,7 @@ impl Setup {
         match trusted.iter().find(|name| setup.dropped.contains(*name)) {
             Some(name) => Err(wrong(&file)(format!(
                 "it trusts the dropped `{name}`, and nothing was changed. If `drop-old-authorities` was interrupted, run it again. \
-                 Otherwise this is an old copy of the keys: put back the latest copy, or run `setup` again if it is lost"
+                 Otherwise this is an old copy of the keys: put back the latest copy. {AFTER_LOST_KEYS}"
             ))),
             None => Ok(setup),
         }
@@ -130,7 +130,7 @@ impl Setup {
 
         if dropped.contains(&authority.name) {
             return Err(wrong(&own(IDENTITY))(format!(
-                "`{}` was dropped, so this is from an old copy of the keys, and nothing was changed: put back the latest copy, or run `setup` again if it is lost",
+                "`{}` was dropped, so this is from an old copy of the keys, and nothing was changed: put back the latest copy. {AFTER_LOST_KEYS}",
                 authority.name
             )));
         }
@@ -163,7 +163,7 @@ impl Setup {
             trusted,
             dropped,
             members,
-            compose_file: ComposeFile::read(path),
+            compose: Stored::read(path)?,
             metrics_ports: Ports::new(),
             folders,
         };
@@ -178,6 +178,11 @@ impl Setup {
 
     pub(super) fn first_expiry(&self) -> Option<SystemTime> {
         self.certificates().map(|certificate| certificate.expiry).min()
+    }
+
+    /// Returns the name of the Compose project, as the Compose file has it.
+    pub(super) fn project(&self) -> Option<&str> {
+        self.compose.as_ref()?.file.project()
     }
 
     /// Returns the ports for metrics in the members' units.
@@ -283,16 +288,21 @@ impl Setup {
     /// If a member's unit and its container differ, the container counts, since the targets have followed it so far.
     fn metrics_ports_for(&self, members: &Members) -> Ports {
         let mut known = self.ports_of_units();
-        known.extend(self.compose_file.iter().flat_map(ComposeFile::metrics_ports));
+        known.extend(self.compose.iter().flat_map(|stored| stored.file.metrics_ports()));
 
         ports::for_metrics(members, &self.members, &known, compose::can_have_own_network(members))
     }
 
     fn write_compose_file(&mut self) -> Result<()> {
-        let Some(file) = self.compose_file.as_mut().filter(|file| !file.is_edited) else { return Ok(()) };
+        let Some(stored) = &mut self.compose else { return Ok(()) };
 
-        file.set_members(&self.members, &self.metrics_ports);
-        write(&self.path.join(compose::FILE), &file.to_string())
+        stored.file.follow_environment(&self.path);
+        if stored.edit.is_some() {
+            return Ok(());
+        }
+
+        stored.file.set_members(&self.members, &self.metrics_ports);
+        stored.texts()?.iter().try_for_each(|(name, text)| write(&self.path.join(name), text))
     }
 
     fn write_all_lists(&self) -> Result<()> {

@@ -5,7 +5,7 @@ use std::{
     fs,
 };
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support::{Shell, assert_says};
 
@@ -19,11 +19,23 @@ trials![
     no_edit_is_lost,
     an_own_file_is_neither_shadowed_nor_overwritten,
     without_containers_the_targets_follow_the_units,
+    a_new_setup_leads_back_to_the_former_volumes,
+    a_second_deployment_stays_within_its_ports,
+    a_new_port_avoids_prometheus_and_the_end_of_the_range,
+    the_data_counts_whatever_text_was_written_with_it,
+    a_file_that_an_earlier_release_has_rewritten_counts,
+    changes_of_both_files_are_kept,
+    wrong_data_is_named_and_changes_nothing,
 ];
 
 /// What release 79932753 wrote for `EARLIER_MEMBERS`.
 const EARLIER_FILE: &str = include_str!("earlier-compose.yaml");
 const EARLIER_MEMBERS: &str = "n1=m1:7400 n2=m2:7400";
+
+/// What release d564fcce wrote after n4 had replaced n1.
+const FILE_OF_D564FCCE: &str = include_str!("d564fcce-compose.yaml");
+const MEMBERS_OF_D564FCCE: &str = "n2=m2:7400 n3=m3:7400 n4=m4:7400";
+const ENVIRONMENT_OF_D564FCCE: &str = "COMPOSE_PROJECT_NAME=kv-f495f0b6\nDOT_ENV_FILE=present\n";
 
 async fn each_deployment_has_its_own_name_and_volumes() {
     let mut projects = BTreeSet::new();
@@ -243,17 +255,193 @@ async fn without_containers_the_targets_follow_the_units() {
     assert_eq!(targets(&shell), ["m2:9401", "m2:9400"]);
 }
 
+async fn a_new_setup_leads_back_to_the_former_volumes() {
+    for (line, project) in [
+        ("COMPOSE_PROJECT_NAME=shop-3fa85f64", "shop-3fa85f64"),
+        ("COMPOSE_PROJECT_NAME=shop-keys\r", "shop-keys"),
+        ("export COMPOSE_PROJECT_NAME=\"shop_keys\" # as before\n# COMPOSE_PROJECT_NAME=other", "shop_keys"),
+    ] {
+        let shell = Shell::new();
+        let output = shell.run("setup shop n1=m1:7400").await;
+
+        assert_says(&output, "new, empty volumes");
+        assert_says(&output, "COMPOSE_PROJECT_NAME in shop/.env");
+
+        let environment = format!("{}{line}\n", read(&shell, ".env"));
+        write(&shell, ".env", &environment);
+
+        let output = shell.run("set-addresses shop n1=m1:7400").await;
+        assert_says(&output, &format!("uses the volumes of `{project}`"));
+        assert_eq!(read(&shell, ".env"), environment);
+
+        // The comment is all that is left after a loss of `.env`.
+        fs::remove_file(shell.path().join("shop/.env")).unwrap();
+        assert!(!shell.run("set-addresses shop n1=m1:7400").await.contains("volumes"));
+        assert_says(&read(&shell, "compose.yaml"), &format!("#   COMPOSE_PROJECT_NAME={project}\n"));
+    }
+}
+
+async fn a_second_deployment_stays_within_its_ports() {
+    for (seed, host) in (0..).zip(["m{}", "127.0.0.1", "10.0.0.{}"]) {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let shell = Shell::new();
+
+        let list = |numbers: &[u16]| {
+            let member = |n: &u16| format!("n{n}={}:{}", host.replace("{}", &n.to_string()), 7500 + n);
+            numbers.iter().map(member).collect::<Vec<_>>().join(" ")
+        };
+        shell.run(&format!("setup shop {}", list(&[1, 2, 3]))).await;
+
+        edit_settings(&shell, |settings| {
+            for container in settings["containers"].as_array_mut().unwrap() {
+                for port in ["http_port", "metrics_port"] {
+                    container[port] = json!(container[port].as_u64().unwrap() + 100);
+                }
+            }
+        });
+
+        let mut numbers = [1, 2, 3, 4, 5, 6];
+        for _ in 0..8 {
+            rng.shuffle(&mut numbers);
+            let members = &numbers[..rng.usize(1..=4)];
+            shell.run(&format!("set-addresses shop {}", list(members))).await;
+
+            let file = read(&shell, "compose.yaml");
+            for (number, target) in members.iter().zip(targets(&shell)) {
+                let (http, metrics) = ports(&file, &format!("n{number}"));
+
+                assert!((8181..=8186).contains(&http) && (9500..9600).contains(&metrics), "{file}");
+                assert!(target.ends_with(&format!(":{metrics}")), "{target}");
+            }
+        }
+    }
+}
+
+async fn a_new_port_avoids_prometheus_and_the_end_of_the_range() {
+    for (edited, expected) in [(8091, 8092), (9089, 9091), (9090, 9091), (65535, 65534)] {
+        let shell = Shell::new();
+        shell.run("setup shop n1=m1:7400").await;
+
+        write(
+            &shell,
+            "compose.yaml",
+            &read(&shell, "compose.yaml").replace(":8081:", &format!(":{edited}:")),
+        );
+        shell.run("set-addresses shop n1=m1:7400 n2=m2:7400").await;
+
+        let file = read(&shell, "compose.yaml");
+        assert_eq!(["n1", "n2"].map(|id| ports(&file, id).0), [edited, expected]);
+    }
+}
+
+async fn the_data_counts_whatever_text_was_written_with_it() {
+    let shell = Shell::new();
+    shell.run("setup shop n1=m1:7400").await;
+
+    let file = read(&shell, "compose.yaml");
+    let header = file.lines().next().unwrap();
+    let mut data: Value = read(&shell, "deployment.json").parse().unwrap();
+    data["checksum"] = json!(crc32fast::hash(header.as_bytes()));
+
+    write(&shell, "compose.yaml", header);
+    write(&shell, "deployment.json", &data.to_string());
+
+    shell.run("set-addresses shop n1=m1:7400").await;
+    assert_eq!(read(&shell, "compose.yaml"), file);
+}
+
+async fn a_file_that_an_earlier_release_has_rewritten_counts() {
+    for has_outdated_data in [false, true] {
+        let shell = Shell::new();
+        shell.run("setup shop n3=m3:7400 n2=m2:7400").await;
+
+        write(&shell, "compose.yaml", FILE_OF_D564FCCE);
+        write(&shell, ".env", ENVIRONMENT_OF_D564FCCE);
+        if !has_outdated_data {
+            fs::remove_file(shell.path().join("shop/deployment.json")).unwrap();
+        }
+
+        // The second command reads the data of the first.
+        for _ in 0..2 {
+            assert!(
+                !shell.run(&format!("set-addresses shop {MEMBERS_OF_D564FCCE}")).await.contains("warning")
+            );
+            assert_eq!(read(&shell, "compose.yaml"), FILE_OF_D564FCCE);
+        }
+
+        shell.run("set-addresses shop n5=m5:7400 n1=m1:7400").await;
+        let file = read(&shell, "compose.yaml");
+        assert_eq!(["n1", "n5"].map(|id| ports(&file, id).0), [8081, 8085]);
+    }
+}
+
+async fn changes_of_both_files_are_kept() {
+    let shell = Shell::new();
+    shell.run("setup shop n1=m1:7400").await;
+
+    edit_settings(&shell, |settings| settings["image"] = json!("shop:2"));
+    write(&shell, "compose.yaml", &read(&shell, "compose.yaml").replace(":8081:", ":8091:"));
+
+    let files = || ["compose.yaml", "deployment.json"].map(|name| read(&shell, name));
+    let before = files();
+
+    assert_says(&shell.run("set-addresses shop n1=m1:7400 n2=m2:7400").await, "both it and deployment.json");
+    assert_eq!(files(), before);
+
+    fs::remove_file(shell.path().join("shop/deployment.json")).unwrap();
+    shell.run("set-addresses shop n1=m1:7400 n2=m2:7400").await;
+    assert_eq!(ports(&read(&shell, "compose.yaml"), "n2").0, 8092);
+}
+
+async fn wrong_data_is_named_and_changes_nothing() {
+    let shell = Shell::new();
+    shell.run("setup shop n1=m1:7400 n2=m2:7400").await;
+
+    let data = read(&shell, "deployment.json");
+    let files = || ["compose.yaml", "n1/members"].map(|name| read(&shell, name));
+    let before = files();
+
+    for (old, new, cause) in [
+        ("\"image\"", "\"imgae\"", "unknown field `imgae`"),
+        (": 8082,", ": 80820,", "80820"),
+        (": 8082,", ": 8081,", "the port 8081 is given twice"),
+        (": 9400", ": 0", "can't be 0"),
+        ("\"shop\"", "\"\"", "can't be an image"),
+        (data.as_str(), "", "EOF"),
+    ] {
+        write(&shell, "deployment.json", &data.replace(old, new));
+        let (status, output) = shell.attempt("set-addresses shop n1=m1:7400").await;
+
+        assert_eq!(status, 1, "{output}");
+        assert_says(&output, "shop/deployment.json");
+        assert_says(&output, cause);
+        assert_eq!(files(), before);
+    }
+}
+
 async fn earlier_deployment(file: &str) -> Shell {
     let shell = Shell::new();
     shell.run(&format!("setup shop {EARLIER_MEMBERS}")).await;
 
     fs::remove_file(shell.path().join("shop/.env")).unwrap();
+    fs::remove_file(shell.path().join("shop/deployment.json")).unwrap();
     fs::write(shell.path().join("shop/compose.yaml"), file).unwrap();
     shell
 }
 
 fn read(shell: &Shell, file: &str) -> String {
     fs::read_to_string(shell.path().join("shop").join(file)).unwrap()
+}
+
+fn write(shell: &Shell, file: &str, text: &str) {
+    fs::write(shell.path().join("shop").join(file), text).unwrap();
+}
+
+fn edit_settings(shell: &Shell, edit: impl FnOnce(&mut Value)) {
+    let mut data: Value = read(shell, "deployment.json").parse().unwrap();
+
+    edit(&mut data["compose"]);
+    write(shell, "deployment.json", &data.to_string());
 }
 
 fn targets(shell: &Shell) -> Vec<String> {

@@ -211,6 +211,7 @@ async fn an_old_copy_over_the_directory_is_refused() {
 
             assert_eq!(status, 1, "{command}: {output}");
             assert_says(&output, "an old copy of the keys");
+            assert_says(&output, "keep their volumes only if");
             assert_eq!(tree(shell.path()), before, "{command}");
         }
     }

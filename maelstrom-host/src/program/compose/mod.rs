@@ -1,8 +1,10 @@
 //! The Compose file in the directory of `setup`, with containers for the members, for an operator's commands and for Prometheus.
 //!
 //! No command may change which volume a member has, since the member would start without its data. So only `setup` creates the file
-//! and names its project. `set-addresses` rewrites the file only if it can reproduce the present text, and so loses no edit.
+//! and names its project, and only an operator changes that name. `set-addresses` rewrites the file unless that would lose an edit.
 
+mod earlier;
+mod stored;
 mod text;
 
 use std::{
@@ -12,14 +14,15 @@ use std::{
 
 use maelstrom::NodeId;
 use rustix::process::{getegid, geteuid};
+use serde::{Deserialize, Serialize};
 
+pub(super) use self::stored::{Edit, Stored};
 use super::ports::{self, Ports};
-use crate::direct::{
-    folder::read_text,
-    members::{Address, Members},
-};
+use crate::direct::members::{Address, Members};
 
 pub(super) const FILE: &str = "compose.yaml";
+/// It has the settings from which [`FILE`] is written.
+pub(super) const DATA_FILE: &str = "deployment.json";
 /// It names the project, since Compose 1 refuses a `name` in the file itself.
 pub(super) const ENVIRONMENT_FILE: &str = ".env";
 /// Only [`ENVIRONMENT_FILE`] sets it, so the Compose file requires it. Compose 2 gives `COMPOSE_PROJECT_NAME` a value even without that file.
@@ -28,19 +31,23 @@ const PROMETHEUS_PORT: u16 = 9090;
 /// Compose reads only one file of these names and [`FILE`].
 const OTHER_FILES: [&str; 3] = ["compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
+/// The settings of the file. Operators edit these fields in [`DATA_FILE`].
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct ComposeFile {
-    /// It begins the names of the volumes. A file of an earlier release has none, and Compose takes the directory's name.
+    /// It begins the names of the volumes. A file of release 79932753 has none, and Compose takes the directory's name.
     project: Option<String>,
     image: String,
     user: String,
     prometheus_port: u16,
     containers: Vec<Container>,
-    /// The ports for HTTP of the members that are no longer listed.
-    former_ports: Ports,
-    /// Whether writing these fields would lose an operator's edit.
-    pub(super) is_edited: bool,
+    /// The ports of the members that are no longer listed.
+    former_http_ports: Ports,
+    former_metrics_ports: Ports,
 }
 
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 struct Container {
     id: NodeId,
     /// The name of the Compose service.
@@ -63,14 +70,23 @@ impl ComposeFile {
             user: format!("{}:{}", geteuid().as_raw(), getegid().as_raw()),
             prometheus_port: PROMETHEUS_PORT,
             containers: Vec::new(),
-            former_ports: Ports::new(),
-            is_edited: false,
+            former_http_ports: Ports::new(),
+            former_metrics_ports: Ports::new(),
         }
     }
 
-    /// Returns `None` if the directory has no such file, or the file is the operator's own.
-    pub(super) fn read(directory: &Path) -> Option<Self> {
-        Self::parse(&read_text(&directory.join(FILE)).ok()?)
+    pub(super) fn project(&self) -> Option<&str> {
+        self.project.as_deref()
+    }
+
+    /// Takes the project from [`ENVIRONMENT_FILE`], so that the copy in a comment leads to the volumes that are in use.
+    pub(super) fn follow_environment(&mut self, directory: &Path) {
+        // A file without a project works without that file, and has no such comment.
+        if let Some(project) = &mut self.project
+            && let Some(in_use) = stored::project_in_use(directory)
+        {
+            *project = in_use;
+        }
     }
 
     /// Returns the text of [`ENVIRONMENT_FILE`].
@@ -79,17 +95,26 @@ impl ComposeFile {
         self.project.as_ref().map(lines).unwrap_or_default()
     }
 
+    /// Includes the former members.
     pub(super) fn metrics_ports(&self) -> Ports {
-        self.containers.iter().map(|container| (container.id.clone(), container.metrics_port)).collect()
+        let present = self.containers.iter().map(|container| (container.id.clone(), container.metrics_port));
+        self.former_metrics_ports.clone().into_iter().chain(present).collect()
     }
 
     pub(super) fn set_members(&mut self, members: &Members, metrics_ports: &Ports) {
         let has_own_network = can_have_own_network(members);
 
-        let mut http_ports = self.former_ports.clone();
-        http_ports
-            .extend(self.containers.iter().map(|container| (container.id.clone(), container.http_port)));
-        ports::add_for_http(&mut http_ports, members, has_own_network);
+        let mut avoided = vec![self.prometheus_port];
+        if !has_own_network {
+            avoided.extend(metrics_ports.values());
+        }
+
+        let mut http_ports = self.http_ports();
+        let highest = self.containers.iter().map(|container| container.http_port).max();
+        ports::add_for_http(&mut http_ports, members, has_own_network, highest, &avoided);
+
+        self.former_metrics_ports = self.metrics_ports();
+        self.former_metrics_ports.retain(|id, _| members.address_of(id).is_none());
 
         let container = |(id, address): &(NodeId, Address)| {
             let former = self.containers.iter().find(|container| container.id == *id);
@@ -105,7 +130,13 @@ impl ComposeFile {
         self.containers = members.entries().iter().map(container).collect();
 
         http_ports.retain(|id, _| members.address_of(id).is_none());
-        self.former_ports = http_ports;
+        self.former_http_ports = http_ports;
+    }
+
+    /// Includes the former members.
+    fn http_ports(&self) -> Ports {
+        let present = self.containers.iter().map(|container| (container.id.clone(), container.http_port));
+        self.former_http_ports.clone().into_iter().chain(present).collect()
     }
 }
 

@@ -1,42 +1,20 @@
-//! Writes the Compose file, and reads it back.
+//! The text of the Compose file.
 //!
-//! A file counts as edited unless it equals what is written here. So after a change of this text, the former text must still be recognized.
+//! It is still the text of release d564fcce, by which [`earlier`](super::earlier) recognizes that release's files. So give that
+//! module a copy before the first change.
 
 use std::fmt;
 
 use maelstrom::NodeId;
 
-use super::{ComposeFile, Container, PROMETHEUS_PORT, REQUIRED_VARIABLE};
+use super::{ComposeFile, Container, REQUIRED_VARIABLE};
 
 /// A file without this first line is the operator's own.
-const HEADER: &str =
+pub(super) const HEADER: &str =
     "# `maelstrom-host set-addresses` rewrites this file. Put your changes into compose.override.yaml.";
-const FORMER_PORT: &str = "# Reserved for a former member: ";
+pub(super) const FORMER_PORT: &str = "# Reserved for a former member: ";
 
 impl ComposeFile {
-    /// Returns `None` for an operator's own file. Of an edited one, it returns what it can find.
-    pub(super) fn parse(text: &str) -> Option<Self> {
-        let body = text.strip_prefix(HEADER)?;
-        let setting = |start| between(body, start, "\"").unwrap_or_default().to_owned();
-
-        let mut file = Self {
-            project: between(body, "#   COMPOSE_PROJECT_NAME=", "\n").map(str::to_owned),
-            image: setting("\n  image: \""),
-            user: setting("\n  user: \""),
-            prometheus_port: parse_prometheus_port(body).unwrap_or(PROMETHEUS_PORT),
-            containers: body.split("\n  \"").filter_map(Container::parse).collect(),
-            former_ports: body.lines().filter_map(parse_former_port).collect(),
-            is_edited: false,
-        };
-
-        // An earlier release wrote no container for Prometheus.
-        let written = file.to_string();
-        let is_of_earlier_release = file.project.is_none() && text == written.replace(&file.prometheus(), "");
-
-        file.is_edited = text != written && !is_of_earlier_release;
-        Some(file)
-    }
-
     fn has_own_network(&self) -> bool {
         self.containers.iter().all(|container| container.alias.is_some())
     }
@@ -57,7 +35,7 @@ impl ComposeFile {
     }
 
     /// It gets only the files that it needs, and not the operator's key. Its name leaves `prometheus` to an operator's own service.
-    fn prometheus(&self) -> String {
+    pub(super) fn prometheus(&self) -> String {
         let published = format!("127.0.0.1:{}", self.prometheus_port);
         let (address, ports) = if self.has_own_network() {
             (":9090", format!("    ports: [\"{published}:9090\"]\n"))
@@ -116,28 +94,10 @@ volumes:
             network = if self.has_own_network() { "" } else { "  network_mode: host\n" },
             members = containers.iter().map(Container::to_string).collect::<String>(),
             prometheus = self.prometheus(),
-            former_ports = self.former_ports.iter().map(former_port).collect::<String>(),
+            former_ports = self.former_http_ports.iter().map(former_port).collect::<String>(),
         )?;
 
         containers.iter().try_for_each(|Container { name, .. }| writeln!(f, r#"  "{name}-data":"#))
-    }
-}
-
-impl Container {
-    /// The text begins after the opening quote of its name.
-    fn parse(text: &str) -> Option<Self> {
-        let (name, _) = text.split_once('"')?;
-        let (_, metrics_port) = between(text, "MAELSTROM_METRICS: \"", "\"")?.rsplit_once(':')?;
-        let http_port = between(text, "MAELSTROM_HTTP: \"127.0.0.1:", "\"")
-            .or_else(|| between(text, "ports: [\"127.0.0.1:", ":8080"))?;
-
-        Some(Self {
-            id: between(text, "volumes: [\"./", ":/folder")?.into(),
-            name: name.to_owned(),
-            alias: between(text, "aliases: [\"", "\"").map(str::to_owned),
-            http_port: http_port.parse().ok()?,
-            metrics_port: metrics_port.parse().ok()?,
-        })
     }
 }
 
@@ -173,21 +133,6 @@ impl fmt::Display for Container {
     }
 }
 
-fn parse_prometheus_port(text: &str) -> Option<u16> {
-    let container = between(text, "\n  maelstrom-prometheus:\n", "\n\n")?;
-    between(container, "127.0.0.1:", "\"")?.split(':').next()?.parse().ok()
-}
-
 fn former_port((id, port): (&NodeId, &u16)) -> String {
     format!("{FORMER_PORT}{id}={port}\n\n")
-}
-
-fn parse_former_port(line: &str) -> Option<(NodeId, u16)> {
-    let (id, port) = line.strip_prefix(FORMER_PORT)?.split_once('=')?;
-    Some((id.into(), port.parse().ok()?))
-}
-
-/// Returns the text from the first `start` to the next `end`.
-fn between<'t>(text: &'t str, start: &str, end: &str) -> Option<&'t str> {
-    Some(text.split_once(start)?.1.split_once(end)?.0)
 }

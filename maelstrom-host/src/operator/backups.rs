@@ -11,12 +11,13 @@ use std::time::Duration;
 use maelstrom::{Error, ErrorCode, NodeId, Result};
 use maelstrom_admin::{BeginBackup, BeginLocalBackup, BegunBackup, ReadBackup};
 use serde_json::value::RawValue;
+use tokio::time::sleep;
 
 #[cfg(feature = "cli")]
 pub(super) use self::destination::directory_of;
 pub(super) use self::{checked::CheckedBackup, destination::Destination, directory::back_up_directory};
 use super::{
-    Operator, RETRY_TIMEOUT,
+    MAX_WAIT, Operator, RETRY_TIMEOUT,
     backup_file::{Header, Source, Summary},
 };
 use crate::{
@@ -26,16 +27,25 @@ use crate::{
 
 /// How long a named member may take to appear. The name may be misspelt, so this is short.
 const START_TIME: Duration = Duration::from_secs(3);
+/// The least wait before a backup that its member has dropped begins again.
+const FIRST_BACKOFF: Duration = Duration::from_secs(1);
+
+/// How an attempt at a backup has ended.
+enum Attempt {
+    Written(Summary),
+    /// The member no longer has the backup, for this reason.
+    Dropped(Error),
+}
 
 impl<T: OperatorTransport> Operator<T> {
     /// The backup has all writes that were acknowledged before the call.
     pub(super) async fn back_up_service(&self, destination: &Destination) -> Result<Summary> {
         // A failover costs the chunks so far, since another member has no copy of that moment.
-        self.retry(RETRY_TIMEOUT, async || {
+        let attempt = async || {
             let (leader, begun) = self.with_majority(self.begin_at_leader()).await?;
             self.fetch_backup(&leader, &begun, destination).await
-        })
-        .await
+        };
+        self.until_written(async || self.retry(RETRY_TIMEOUT, &attempt).await).await
     }
 
     /// The backup has all writes that have reached this member.
@@ -59,12 +69,43 @@ impl<T: OperatorTransport> Operator<T> {
             warn(format_args!("the most advanced member that answers is {best}, not {member}."));
         }
 
-        let begun = self.retry(RETRY_TIMEOUT, async || self.call(member, &BeginLocalBackup {}).await).await;
-        let begun = begun.map_err(|error| match error.code() {
-            ErrorCode::PreconditionFailed => error.context(member),
-            _ => error.context(format_args!("{member} can't copy its data while it runs, so {OTHERWISE}")),
-        })?;
-        self.fetch_backup(member, &begun, destination).await
+        self.until_written(async || {
+            let begun =
+                self.retry(RETRY_TIMEOUT, async || self.call(member, &BeginLocalBackup {}).await).await;
+            let begun = begun.map_err(|error| match error.code() {
+                ErrorCode::PreconditionFailed => error.context(member),
+                _ => {
+                    error.context(format_args!("{member} can't copy its data while it runs, so {OTHERWISE}"))
+                }
+            })?;
+            self.fetch_backup(member, &begun, destination).await
+        })
+        .await
+    }
+
+    /// Begins again whenever the member has dropped the backup.
+    ///
+    /// A member of an earlier release keeps only one, so each attempt ends that of another operator. The waits double and are random,
+    /// so that one of them soon has enough time.
+    async fn until_written(&self, attempt: impl AsyncFn() -> Result<Attempt>) -> Result<Summary> {
+        let mut backoff = FIRST_BACKOFF;
+
+        loop {
+            let cause = match attempt().await? {
+                Attempt::Written(summary) => return Ok(summary),
+                Attempt::Dropped(cause) if backoff > MAX_WAIT => return Err(cause),
+                Attempt::Dropped(cause) => cause,
+            };
+
+            let wait = backoff.mul_f64(rand::random_range(1.0..2.0));
+            self.progress.say(format_args!(
+                "{}. The backup begins again in {:.0} s",
+                cause.text(),
+                wait.as_secs_f64()
+            ));
+            sleep(wait).await;
+            backoff *= 2;
+        }
     }
 
     async fn begin_at_leader(&self) -> Result<(NodeId, BegunBackup)> {
@@ -89,14 +130,19 @@ impl<T: OperatorTransport> Operator<T> {
         member: &NodeId,
         begun: &BegunBackup,
         destination: &Destination,
-    ) -> Result<Summary> {
+    ) -> Result<Attempt> {
         let source = begun.extent.map_or(Source::Majority, Source::Member);
         let header = Header::new(&self.service, source, begun.generation, begun.origin);
         let mut draft = destination.draft()?;
         let mut file = draft.writer(&header)?;
 
         for number in 0..begun.chunks {
-            let chunk = self.call(member, &ReadBackup { backup: begun.backup, number }).await?;
+            let chunk = match self.call(member, &ReadBackup { backup: begun.backup, number }).await {
+                Err(error) if error.code() == ErrorCode::Abort => {
+                    return Ok(Attempt::Dropped(error.context(member)));
+                }
+                chunk => chunk?,
+            };
             let records: Vec<&RawValue> = serde_json::from_str(chunk.records.get())?;
 
             records.into_iter().try_for_each(|record| file.add(record.get()))?;
@@ -108,6 +154,6 @@ impl<T: OperatorTransport> Operator<T> {
         if begun.extent.is_some() {
             note(header);
         }
-        Ok(summary)
+        Ok(Attempt::Written(summary))
     }
 }

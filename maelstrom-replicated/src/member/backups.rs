@@ -21,10 +21,15 @@ use crate::{
     timing::BACKUP_TIMEOUT,
 };
 
+/// Each backup keeps the data that has changed since it began, so their number is bounded.
+const MAX_BACKUPS: usize = 4;
+
 pub(super) struct Backup {
     id: u64,
     chunks: Chunks,
     last_use: Duration,
+    /// Whether its operator has asked for the last chunk.
+    is_fetched: bool,
 }
 
 impl Member {
@@ -48,7 +53,6 @@ impl Member {
         Ok(self.offer_backup(copy.data, Some(copy.extent)).await)
     }
 
-    /// Replaces an earlier backup, so that the memory is bounded.
     async fn offer_backup(&self, data: Snapshot, extent: Option<Extent>) -> BegunBackup {
         let mut chunks = Chunks::new(data, self.replica.limits.message_bytes);
         while chunks.find_next() {
@@ -63,15 +67,32 @@ impl Member {
             extent,
         };
 
-        let earlier =
-            self.backup.replace(Some(Backup { id: begun.backup, chunks, last_use: self.node.now() }));
-        self.free_in_steps(earlier);
+        self.make_room_for_backup();
+        let backup =
+            Backup { id: begun.backup, chunks, last_use: self.node.now(), is_fetched: begun.chunks == 0 };
+        self.backups.borrow_mut().push(backup);
         begun
     }
 
+    /// If too many are under way, the latest gives way, and its operator begins again. So the earlier ones always end.
+    fn make_room_for_backup(&self) {
+        self.drop_backups(|backup| backup.is_fetched);
+
+        let latest = self.backups.borrow().get(MAX_BACKUPS - 1).map(|backup| backup.id);
+        self.drop_backups(|backup| Some(backup.id) == latest);
+    }
+
+    fn drop_backups(&self, is_dropped: impl Fn(&Backup) -> bool) {
+        let dropped: Vec<Backup> =
+            self.backups.borrow_mut().extract_if(.., |backup| is_dropped(backup)).collect();
+
+        for backup in dropped {
+            self.free_in_steps(backup);
+        }
+    }
+
     /// A backup alone holds all data that has changed since it began. Freeing that at once could pause the member for long.
-    fn free_in_steps(&self, backup: Option<Backup>) {
-        let Some(backup) = backup else { return };
+    fn free_in_steps(&self, backup: Backup) {
         let node = Rc::clone(&self.node);
 
         let work = async move {
@@ -84,10 +105,10 @@ impl Member {
     }
 
     pub(super) fn read_backup(&self, ReadBackup { backup: id, number }: ReadBackup) -> Result<Records> {
-        let mut backup = self.backup.borrow_mut();
-        let backup = backup.as_mut().filter(|backup| backup.id == id).ok_or_else(|| {
+        let mut backups = self.backups.borrow_mut();
+        let backup = backups.iter_mut().find(|backup| backup.id == id).ok_or_else(|| {
             Error::abort(
-                "this member no longer has that backup: it has restarted, or another backup has begun",
+                "this member no longer has that backup: it has restarted, the backup was idle, or too many others have begun",
             )
         })?;
 
@@ -96,14 +117,13 @@ impl Member {
             .chunks
             .get(usize::try_from(number).unwrap_or(usize::MAX))
             .ok_or_else(|| Error::malformed_request("the backup has no such chunk"))?;
+
+        backup.is_fetched |= number + 1 == backup.chunks.count() as u64;
         Ok(Records { records: to_raw(&chunk) })
     }
 
-    pub(super) fn drop_abandoned_backup(&self) {
-        let is_abandoned = |backup: &mut Backup| !self.clock.is_recent(Some(backup.last_use), BACKUP_TIMEOUT);
-        let abandoned = self.backup.borrow_mut().take_if(is_abandoned);
-
-        self.free_in_steps(abandoned);
+    pub(super) fn drop_abandoned_backups(&self) {
+        self.drop_backups(|backup| !self.clock.is_recent(Some(backup.last_use), BACKUP_TIMEOUT));
     }
 
     /// Returns once the chunk is committed. A repeated chunk has no effect.

@@ -81,8 +81,8 @@ pub(crate) struct Member {
     pending: RefCell<PendingRequests>,
     request_arrived: Signal,
     contacts: RefCell<Contacts>,
-    /// The one that an operator is fetching.
-    backup: RefCell<Option<Backup>>,
+    /// The backups that operators are fetching, the earliest first.
+    backups: RefCell<Vec<Backup>>,
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
     /// When its vote has last changed.
@@ -130,7 +130,7 @@ impl Member {
             pending: RefCell::default(),
             request_arrived: Signal::default(),
             contacts: RefCell::new(contacts),
-            backup: RefCell::default(),
+            backups: RefCell::default(),
             known_commit: Cell::default(),
             voted_at: Cell::default(),
             fitness: Fitness::default(),

@@ -47,7 +47,7 @@ impl Member {
             self.replica.refuse_if_diverged()?;
             self.store()?;
             self.replica.remove_garbage()?;
-            self.drop_abandoned_backup();
+            self.drop_abandoned_backups();
 
             self.shorten_log().await?;
             self.node.sleep(self.clock.stretch(UPKEEP_INTERVAL)).await;

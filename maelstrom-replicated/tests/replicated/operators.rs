@@ -212,3 +212,30 @@ fn an_abandoned_backup_is_dropped() {
     rig.run(31_000);
     assert_eq!(operate(&mut rig, leader, "read_backup", json!({"backup": backup, "number": 0}))["code"], 14);
 }
+
+#[test]
+fn later_backups_end_no_earlier_one() {
+    let mut rig = founded(0, None);
+    let [leader, _, _] = rig.roles();
+    let read = |rig: &mut Rig, begun: &Value, number: u64| {
+        operate(rig, leader, "read_backup", json!({"backup": begun["backup"], "number": number}))
+    };
+    let begin = |rig: &mut Rig| {
+        rig.pay(leader, 1);
+        operate(rig, leader, "begin_backup", json!({}))
+    };
+
+    let begun: Vec<Value> = (0..6).map(|_| begin(&mut rig)).collect();
+    let is_kept = |rig: &mut Rig, index: usize| {
+        let last = begun[index]["chunks"].as_u64().unwrap() - 1;
+        read(rig, &begun[index], last)["code"] != 14
+    };
+
+    // Only the latest gives way. A backup that is read to its end is dropped when the next one begins.
+    let kept = [0, 1, 3, 4].map(|index| is_kept(&mut rig, index));
+    assert_eq!(kept, [true, true, false, false]);
+
+    begin(&mut rig);
+    let kept = [0, 1, 2, 5].map(|index| is_kept(&mut rig, index));
+    assert_eq!(kept, [false, false, true, true]);
+}

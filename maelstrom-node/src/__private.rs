@@ -94,8 +94,9 @@ pub mod tables {
     pub use crate::{
         drivers::program::import_check::{CHECK, DESCRIBE, REPORT_PREFIX, VARIABLE},
         node::durable::offline::{
-            StoredField, declare_fields, is_of_catalog, needs_conversion, stored_fields,
+            StoredField, declare_fields, is_of_catalog, needs_conversion, running_time, stored_fields,
         },
+        storage::members::{KEY_ROOT, Member, VALUE_ROOT, for_each_member},
     };
 }
 

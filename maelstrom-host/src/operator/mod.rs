@@ -3,6 +3,7 @@
 mod backup_file;
 mod backups;
 mod commands;
+mod drafts;
 mod members;
 mod progress;
 #[cfg(feature = "cli")]

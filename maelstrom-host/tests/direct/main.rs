@@ -56,6 +56,7 @@ fn main() -> maelstrom::Result<()> {
         setup::trials(),
         single::trials(),
         tables::trials(),
+        tables::losses::trials(),
     ];
     libtest_mimic::run(&arguments, trials.into_iter().flatten().collect()).exit()
 }

@@ -7,7 +7,7 @@ use maelstrom_replicated::Replicated;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::tables::Archive;
+use crate::tables::{Archive, Hotel};
 
 pub(crate) const VARIABLE: &str = "TEST_NODE";
 /// More than fits into the buffers of two sockets.
@@ -94,6 +94,7 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "replicated-rows" => maelstrom::run::<Replicated<Rows>>(),
         "values" => maelstrom::run::<Values>(),
         "replicated-archive" => maelstrom::run::<Replicated<Archive>>(),
+        "replicated-hotel" => maelstrom::run::<Replicated<Hotel>>(),
         "durable" => maelstrom::run::<Counter>(),
         _ => run_by_hand(name == "talker"),
     }

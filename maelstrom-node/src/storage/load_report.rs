@@ -1,8 +1,12 @@
 //! What a start finds out about the records of its durable fields. Only the check of an import asks for it.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
+use super::unread_members::UnreadMember;
 use crate::base::error::Error;
+
+/// The keys of a map within a value are part of a path, so there may be any number of paths.
+const MAX_UNREAD_PATHS: usize = 1024;
 
 #[derive(Default)]
 pub(crate) struct LoadReport {
@@ -20,17 +24,46 @@ pub(crate) struct LoadedField {
     pub(crate) is_map: bool,
     /// The place of each key that this program spells differently, and its own place. That is empty if it can't write the key.
     pub(crate) spellings: Vec<(Arc<str>, Arc<str>)>,
+    /// The members of its records that this program does not read, by their paths.
+    pub(crate) unread: BTreeMap<String, UnreadPath>,
+}
+
+pub(crate) struct UnreadPath {
+    /// The number of records with such a member.
+    pub(crate) records: usize,
+    /// The place of one of them.
+    pub(crate) place: Arc<str>,
+    /// The [member](UnreadMember::meant) that this record lacks.
+    pub(crate) meant: Option<String>,
 }
 
 impl LoadReport {
     pub(crate) fn begin_field(&mut self, part: &str, name: &'static str, is_map: bool) {
-        self.fields.push(LoadedField { part: part.to_owned(), name, is_map, spellings: Vec::new() });
+        self.fields.push(LoadedField {
+            part: part.to_owned(),
+            name,
+            is_map,
+            spellings: Vec::new(),
+            unread: BTreeMap::new(),
+        });
     }
 
     /// An undo also decodes entries, but those are not of the last field.
     pub(super) fn note_spelling(&mut self, own_place: &Arc<str>) {
         if let (Some(field), Some(place)) = (self.fields.last_mut(), &self.place) {
             field.spellings.push((Arc::clone(place), Arc::clone(own_place)));
+        }
+    }
+
+    pub(super) fn note_unread(&mut self, find: &dyn Fn() -> Vec<UnreadMember>) {
+        let (Some(field), Some(place)) = (self.fields.last_mut(), &self.place) else { return };
+
+        for UnreadMember { path, meant } in find() {
+            if let Some(known) = field.unread.get_mut(&path) {
+                known.records += 1;
+            } else if field.unread.len() < MAX_UNREAD_PATHS {
+                field.unread.insert(path, UnreadPath { records: 1, place: Arc::clone(place), meant });
+            }
         }
     }
 

@@ -12,7 +12,10 @@ use tempfile::{NamedTempFile, SpooledTempFile};
 
 use crate::{
     cli::console,
-    operator::backup_file::{Header, Summary, Writer, failure},
+    operator::{
+        backup_file::{Header, Summary, Writer, failure},
+        drafts::Unfinished,
+    },
 };
 
 /// A temporary copy stays in memory up to this size.
@@ -27,7 +30,7 @@ pub(in crate::operator) enum Destination {
 /// A backup that vanishes unless it is published.
 pub(in crate::operator) enum Draft<'d> {
     Stdout(SpooledTempFile),
-    File(NamedTempFile, &'d Path),
+    File(Unfinished<NamedTempFile>, &'d Path),
 }
 
 impl Destination {
@@ -67,8 +70,8 @@ impl Destination {
     pub(in crate::operator) fn draft(&self) -> Result<Draft<'_>> {
         let Self::File(path) = self else { return Ok(Draft::Stdout(SpooledTempFile::new(SPOOL_BYTES))) };
 
-        let file =
-            NamedTempFile::new_in(directory_of(path)).map_err(|error| failure("writing", self, error))?;
+        let file = Unfinished::create(|| NamedTempFile::new_in(directory_of(path)))
+            .map_err(|error| failure("writing", self, error))?;
         Ok(Draft::File(file, path))
     }
 }
@@ -89,7 +92,7 @@ impl Draft<'_> {
     ) -> Result<Writer<BufWriter<&mut dyn Write>>> {
         let (name, file): (_, &mut dyn Write) = match self {
             Self::Stdout(file) => (SPOOL_NAME.into(), file),
-            Self::File(file, path) => (path.to_string_lossy(), file),
+            Self::File(file, path) => (path.to_string_lossy(), &mut file.draft),
         };
         Writer::new(name, BufWriter::new(file), header)
     }
@@ -110,9 +113,9 @@ fn print(mut file: SpooledTempFile) -> io::Result<()> {
     io::stdout().flush()
 }
 
-fn persist(file: NamedTempFile, path: &Path) -> io::Result<()> {
-    file.as_file().sync_all()?;
-    file.persist_noclobber(path)?;
+fn persist(file: Unfinished<NamedTempFile>, path: &Path) -> io::Result<()> {
+    file.draft.as_file().sync_all()?;
+    file.publish(|file| Ok(file.persist_noclobber(path).map(drop)?))?;
     File::open(directory_of(path))?.sync_all()
 }
 

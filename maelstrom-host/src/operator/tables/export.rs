@@ -26,8 +26,12 @@ use crate::{
     operator::{
         backup_file::{Format, Header, Reader, Writer, failure, open_input},
         backups::directory_of,
+        drafts::Unfinished,
     },
 };
+
+/// A killed export can't remove its draft, so the name says what it is, and is not hidden.
+const DRAFT_PREFIX: &str = "incomplete-export-";
 
 struct Exporter<'d> {
     directory: &'d Path,
@@ -45,8 +49,20 @@ struct OpenMap {
     file: BufWriter<File>,
 }
 
-/// Nothing appears at `directory` before the whole backup has been read and found sound.
 pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
+    let (name, mut input) = open_input(backup)?;
+    let (header, reader) = Reader::open(&name, &mut input)?;
+    let outcome = write_directory(header, reader, directory);
+
+    // Otherwise the `backup` before the pipe would fail too, with an error that hides the cause.
+    if outcome.is_err() && backup.as_os_str() == "-" {
+        io::copy(&mut input, &mut io::sink()).ok();
+    }
+    outcome
+}
+
+/// Nothing appears at `directory` before the whole backup has been read and found sound.
+fn write_directory(header: Header, reader: Reader<impl BufRead>, directory: &Path) -> Result<()> {
     if directory.symlink_metadata().is_ok() {
         return Err(Error::precondition_failed(format_args!(
             "{} exists, and an export replaces nothing: name a new directory",
@@ -54,15 +70,13 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
         )));
     }
 
-    let (name, input) = open_input(backup)?;
-    let (header, reader) = Reader::open(&name, input)?;
-
     let writing = |error| failure("writing", directory.display(), error);
     let parent = directory_of(directory);
     let private = Permissions::from_mode(0o700);
-    let draft = tempfile::Builder::new().permissions(private).tempdir_in(parent).map_err(writing)?;
+    let create = || tempfile::Builder::new().prefix(DRAFT_PREFIX).permissions(private).tempdir_in(parent);
+    let unfinished = Unfinished::create(create).map_err(writing)?;
 
-    let mut exporter = Exporter::new(draft.path()).map_err(writing)?;
+    let mut exporter = Exporter::new(unfinished.draft.path()).map_err(writing)?;
     let summary = reader.read(|text, record| {
         if matches!(split(record), (MANIFEST_PART, _) | (_, Record::Remove { .. })) {
             return Err(foreign(record));
@@ -71,10 +85,12 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
     })?;
     let files = exporter.finish(header).map_err(|error| error.context(directory.display()))?;
 
+    File::open(unfinished.draft.path()).and_then(|draft| draft.sync_all()).map_err(writing)?;
+
     // A rename replaces no directory that has got files meanwhile.
-    File::open(draft.path()).and_then(|draft| draft.sync_all()).map_err(writing)?;
-    fs::rename(draft.path(), directory).map_err(writing)?;
-    _ = draft.keep();
+    unfinished
+        .publish(|draft| fs::rename(draft.path(), directory).map(|()| _ = draft.keep()))
+        .map_err(writing)?;
     File::open(parent).and_then(|parent| parent.sync_all()).map_err(writing)?;
 
     print(format_args!("Wrote {} records to {files} files in {}.", summary.records, directory.display()));

@@ -13,9 +13,10 @@ use maelstrom::{
 use maelstrom_admin::stored::MAX_BATCH_BYTES;
 
 use super::{
+    losses,
     manifest::{Manifest, RUNTIME_FILE, RuntimeFile, split},
     names::{Field, Shape},
-    program::{Check, Description, Failure, Program, Started},
+    program::{Check, Description, Failure, Program, Started, Unread},
     rows::without_position,
     table::{State, Table},
 };
@@ -54,10 +55,14 @@ pub(super) async fn import(
 
     add_tables(&mut data, &tables, &description)?;
     let check = program.check(&data).await?;
-    accept(check, &mut tables, &mut data, program)?;
+    let unread = accept(check, &mut tables, &mut data, program)?;
+    let losses = losses::find(&tables, &manifest, &description, &unread, &data)?;
+
+    describe_files(&tables, &manifest, &unchecked, has_export);
+    describe_program(program, &description, &tables);
+    losses.iter().for_each(warn);
 
     let summary = write_backup(destination, &header, &data, &tables)?;
-    describe(&tables, &unchecked, has_export);
     destination.announce(&summary);
     Ok(())
 }
@@ -101,7 +106,7 @@ fn read_table(directory: &Path, name: &str, manifest: &Manifest, description: &D
         return Table::read(path, exported.field.clone(), exported.shape, Some(exported.crc32));
     }
 
-    for field in &description.fields {
+    for field in description.fields() {
         if let Some(shape) =
             [Shape::Map, Shape::Value].into_iter().find(|shape| field.file_name(*shape) == name)
         {
@@ -109,7 +114,7 @@ fn read_table(directory: &Path, name: &str, manifest: &Manifest, description: &D
         }
     }
 
-    let stems: Vec<String> = description.fields.iter().map(Field::stem).collect();
+    let stems: Vec<String> = description.fields().map(Field::stem).collect();
     Err(Error::precondition_failed(format_args!(
         "{} is no field of the program: rename it, or move it out. A map is in NAME.jsonl, and any other field in NAME.json. \
          The names are: {}",
@@ -131,13 +136,13 @@ fn check_owners(tables: &[Table], exported: &Snapshot, description: &Description
     // A later version may convert the field, and a node without durable fields may read it through `ctx.storage()`.
     let is_abandoned = |Field { part, name }: &Field| {
         stored.iter().any(|field| (&field.part, &field.name) == (part, name) && !field.is_former)
-            && description.fields.iter().any(|field| field.part == *part)
+            && description.fields().any(|field| field.part == *part)
             && !would_convert(part)
     };
 
     let mut unchecked = Vec::new();
     for table in tables {
-        let reason = match (description.fields.contains(&table.field), table.len()) {
+        let reason = match (description.has(&table.field), table.len()) {
             (true, 0) if table.shape == Shape::Value => "is empty: write the value of the field into it",
             (true, _) | (false, 0) => continue,
             _ if table.state != State::Unchanged => {
@@ -175,10 +180,8 @@ fn add_tables(data: &mut Snapshot, tables: &[Table], description: &Description) 
 
     // This comes before the new files, since it depends on which parts have data without them.
     let edited = tables.iter().filter(|table| table.state != State::Unchanged).map(|table| &table.field);
-    let fields: Vec<(&str, &str)> = edited
-        .filter(|field| description.fields.contains(field))
-        .map(|field| (&*field.part, &*field.name))
-        .collect();
+    let fields: Vec<(&str, &str)> =
+        edited.filter(|field| description.has(field)).map(|field| (&*field.part, &*field.name)).collect();
     if !fields.is_empty() {
         let records = declare_fields(data, &description.versions, &fields)?;
         data.apply(&records);
@@ -191,8 +194,8 @@ fn add_tables(data: &mut Snapshot, tables: &[Table], description: &Description) 
 }
 
 /// Fails unless the program has started. Gives the keys of new and changed files the program's spelling.
-fn accept(check: Check, tables: &mut [Table], data: &mut Snapshot, program: &Program) -> Result<()> {
-    let Check { shapes, own_places, outcome } = check;
+fn accept(check: Check, tables: &mut [Table], data: &mut Snapshot, program: &Program) -> Result<Unread> {
+    let Check { shapes, own_places, unread, outcome } = check;
 
     for table in tables.iter().filter(|table| table.state == State::New) {
         if let Some(shape) = shapes.get(&table.field).filter(|shape| **shape != table.shape) {
@@ -227,7 +230,7 @@ fn accept(check: Check, tables: &mut [Table], data: &mut Snapshot, program: &Pro
              convert the data in portions"
         )));
     }
-    Ok(())
+    Ok(unread)
 }
 
 /// Returns an error with the file and the line of a record, unless that is in `runtime.records`.
@@ -261,16 +264,40 @@ fn write_backup(
     Ok(summary)
 }
 
-/// A failed command in a script may have emptied a file, so each changed one is shown with its size.
-fn describe(tables: &[Table], unchecked: &[String], has_export: bool) {
+fn describe_program(program: &Program, description: &Description, tables: &[Table]) {
+    let path = program.path.display();
+
+    match description.is_replicated {
+        // The members may run another build of the same node.
+        Some(false) => warn(format_args!(
+            "{path} is not replicated, and `restore` refuses hosts that run such a program: let them run `Replicated<YourNode>`"
+        )),
+        None if tables.iter().any(|table| table.state != State::Unchanged) => note(format_args!(
+            "{path} was built with an earlier release. Rebuild it to have the names of members checked."
+        )),
+        _ => {}
+    }
+}
+
+/// Shows each new or changed file with its size.
+fn describe_files(tables: &[Table], manifest: &Manifest, unchecked: &[String], has_export: bool) {
     if !has_export {
         note(format_args!("There is no {RUNTIME_FILE}, so this is the backup of a new service."));
     }
 
     for table in tables.iter().filter(|table| table.state != State::Unchanged) {
         let state = if table.state == State::New { "new" } else { "changed" };
-        let rows =
-            if table.shape == Shape::Map { format!(" (rows: {})", table.len()) } else { String::new() };
+        let exported = manifest.get(&table.field.file_name(table.shape));
+        let rows = match table.shape {
+            Shape::Value => String::new(),
+            Shape::Map if exported.is_some_and(|exported| exported.rows.is_none()) => {
+                format!(
+                    " (rows: {}). Its export is of an earlier release, and has no count to compare with",
+                    table.len()
+                )
+            }
+            Shape::Map => format!(" (rows: {})", table.len()),
+        };
 
         note(format_args!("{} is {state}{rows}.", table.path.display()));
     }

@@ -3,7 +3,7 @@
 //! It is stored in `runtime.records`, which has the lines of a backup under another format's name, so that `restore` refuses it:
 //!
 //! ```text
-//! ["part","$export",["put","stock.jsonl",{"field":{"part":"","name":"stock"},"shape":"map","crc32":2383191887}]]
+//! ["part","$export",["put","stock.jsonl",{"field":{"part":"","name":"stock"},"shape":"map","crc32":2383191887,"rows":1,"members":{…}}]]
 //! ```
 
 use std::{collections::BTreeMap, fs::File, io::BufReader, path::Path};
@@ -15,7 +15,10 @@ use maelstrom::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::names::{Field, Shape};
+use super::{
+    member_checksums::MemberChecksums,
+    names::{Field, Shape},
+};
 use crate::operator::backup_file::{Format, Header, Reader, failure};
 
 pub(super) const RUNTIME_FILE: &str = "runtime.records";
@@ -29,8 +32,11 @@ pub(super) type Manifest = BTreeMap<String, ExportedFile>;
 pub(super) struct ExportedFile {
     pub(super) field: Field,
     pub(super) shape: Shape,
-    /// The checksum of its keys and values, on which line ends and byte-order marks have no effect.
+    /// The [checksum](with_row) of its rows.
     pub(super) crc32: u32,
+    /// An export of an earlier release has neither this nor `members`.
+    pub(super) rows: Option<usize>,
+    pub(super) members: Option<MemberChecksums>,
 }
 
 pub(super) struct RuntimeFile {
@@ -42,17 +48,14 @@ pub(super) struct RuntimeFile {
 
 impl ExportedFile {
     pub(super) fn new(field: Field, shape: Shape) -> Self {
-        Self { field, shape, crc32: 0 }
+        Self { field, shape, crc32: 0, rows: Some(0), members: Some(MemberChecksums::default()) }
     }
 
     /// A plain value has an empty key.
     pub(super) fn add_row(&mut self, key: &str, value: &str) {
-        let mut hasher = Hasher::new_with_initial(self.crc32);
-
-        for text in [key, "\n", value, "\n"] {
-            hasher.update(text.as_bytes());
-        }
-        self.crc32 = hasher.finalize();
+        self.crc32 = with_row(self.crc32, key, value);
+        *self.rows.get_or_insert_default() += 1;
+        self.members.get_or_insert_default().add_row(key, value);
     }
 
     pub(super) fn record(&self, file_name: &str) -> Result<Record> {
@@ -82,6 +85,16 @@ impl RuntimeFile {
         data.apply(&records);
         Ok(Self { header: header.with_format(Format::Backup), manifest, data })
     }
+}
+
+/// Adds a row to the checksum of a file, which begins at 0. Line ends and byte-order marks have no effect on it.
+pub(super) fn with_row(crc32: u32, key: &str, value: &str) -> u32 {
+    let mut hasher = Hasher::new_with_initial(crc32);
+
+    for text in [key, "\n", value, "\n"] {
+        hasher.update(text.as_bytes());
+    }
+    hasher.finalize()
 }
 
 /// Returns the name of a record's part, and the write within that.

@@ -8,10 +8,13 @@
 //!
 //! Keys and values are copied as text, so no number changes. An import follows one rule: **a file either is as `export` wrote it, or
 //! is checked with the types of its field.** A file of the first kind goes back byte for byte, whichever program wrote its data.
+//! For a file of the second kind, the import also reports its [losses] before it writes the backup.
 
 mod export;
 mod import;
+mod losses;
 mod manifest;
+mod member_checksums;
 mod names;
 mod program;
 mod rows;

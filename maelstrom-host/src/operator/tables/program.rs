@@ -33,8 +33,33 @@ pub(super) struct Program {
 /// What the annotations of the node and its parts declare.
 #[derive(Deserialize)]
 pub(super) struct Description {
-    pub(super) fields: Vec<Field>,
+    fields: Vec<DeclaredField>,
     pub(super) versions: Versions,
+    /// `None` for a program of an earlier release, which reports no unread members either.
+    pub(super) is_replicated: Option<bool>,
+}
+
+#[derive(Deserialize)]
+struct DeclaredField {
+    #[serde(flatten)]
+    field: Field,
+    /// `None` for a program of an earlier release.
+    has_timers: Option<bool>,
+}
+
+/// The members that the program does not read, by their fields.
+pub(super) type Unread = BTreeMap<Field, Vec<UnreadMember>>;
+
+#[derive(Deserialize)]
+pub(super) struct UnreadMember {
+    /// Such as `value.address.City`.
+    pub(super) path: String,
+    /// The number of rows that have it.
+    pub(super) rows: usize,
+    /// The place of one of them.
+    pub(super) place: String,
+    /// A member of the program that this row lacks, and whose name differs only in case or punctuation.
+    pub(super) meant: Option<String>,
 }
 
 /// What a start on the data has shown.
@@ -43,6 +68,7 @@ pub(super) struct Check {
     pub(super) shapes: BTreeMap<Field, Shape>,
     /// For each part, the program's own place for each key that it spells differently.
     pub(super) own_places: BTreeMap<String, BTreeMap<String, String>>,
+    pub(super) unread: Unread,
     pub(super) outcome: std::result::Result<Started, Failure>,
 }
 
@@ -64,8 +90,23 @@ enum Report {
     Program(Description),
     Field { part: String, name: String, is_map: bool },
     Spellings { part: String, places: Vec<(String, String)> },
+    Unread { part: String, name: String, member: UnreadMember },
     Started(Started),
     Failed(Failure),
+}
+
+impl Description {
+    pub(super) fn fields(&self) -> impl Iterator<Item = &Field> {
+        self.fields.iter().map(|declared| &declared.field)
+    }
+
+    pub(super) fn has(&self, field: &Field) -> bool {
+        self.fields().any(|own| own == field)
+    }
+
+    pub(super) fn may_have_timers(&self, field: &Field) -> bool {
+        self.fields.iter().any(|own| own.field == *field && own.has_timers != Some(false))
+    }
 }
 
 impl Program {
@@ -140,6 +181,7 @@ async fn send(data: &Snapshot, mut input: ChildStdin) -> std::io::Result<()> {
 async fn read_check(mut output: BufReader<ChildStdout>) -> Option<Check> {
     let mut shapes = BTreeMap::new();
     let mut own_places = BTreeMap::<_, BTreeMap<_, _>>::new();
+    let mut unread = Unread::new();
 
     let outcome = loop {
         match next_report(&mut output).await? {
@@ -147,12 +189,15 @@ async fn read_check(mut output: BufReader<ChildStdout>) -> Option<Check> {
                 shapes.insert(Field { part, name }, if is_map { Shape::Map } else { Shape::Value });
             }
             Report::Spellings { part, places } => own_places.entry(part).or_default().extend(places),
+            Report::Unread { part, name, member } => {
+                unread.entry(Field { part, name }).or_default().push(member)
+            }
             Report::Started(started) => break Ok(started),
             Report::Failed(failure) => break Err(failure),
             Report::Program(_) => {}
         }
     };
-    Some(Check { shapes, own_places, outcome })
+    Some(Check { shapes, own_places, unread, outcome })
 }
 
 /// Skips what `main` prints, and the reports of later releases.

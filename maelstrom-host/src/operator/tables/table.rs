@@ -15,7 +15,8 @@ use maelstrom::{
 use serde_json::value::RawValue;
 
 use super::{
-    manifest::ExportedFile,
+    manifest::with_row,
+    member_checksums::MemberChecksums,
     names::{Field, Shape},
     rows::{self, BadLine, Row},
 };
@@ -41,6 +42,8 @@ pub(super) enum State {
 struct Entry {
     /// Its key in the storage.
     place: Arc<str>,
+    /// That key as the file spells it.
+    given_place: Arc<str>,
     line: usize,
     value: Json,
 }
@@ -58,22 +61,20 @@ impl Table {
         let text = rows::decode(bytes).map_err(refuse)?;
         let rows = rows::parse(&text, shape).map_err(refuse)?;
 
-        let mut found = ExportedFile::new(field, shape);
-        for row in &rows {
-            found.add_row(row.key.map_or("", RawValue::get), row.value.get());
-        }
+        let add = |crc32, row: &Row<'_>| with_row(crc32, row.key.map_or("", RawValue::get), row.value.get());
         let state = match exported_crc32 {
-            Some(crc32) if crc32 == found.crc32 => State::Unchanged,
+            Some(crc32) if crc32 == rows.iter().fold(0, add) => State::Unchanged,
             Some(_) => State::Changed,
             None => State::New,
         };
 
-        let ExportedFile { field, .. } = found;
         let prefix = field.prefix();
         let stored = |json| if state == State::Unchanged { Cow::Borrowed(json) } else { rows::compact(json) };
         let entry = |Row { line, key, value }| {
             let place = key.map_or_else(|| field.name.clone(), |key| [&prefix, stored(key).get()].concat());
-            Ok(Entry { place: place.into(), line, value: Json::of(&*stored(value))? })
+            let place = Arc::from(place);
+
+            Ok(Entry { given_place: Arc::clone(&place), place, line, value: Json::of(&*stored(value))? })
         };
         let entries = rows.into_iter().map(entry).collect::<Result<_>>()?;
 
@@ -84,6 +85,22 @@ impl Table {
 
     pub(super) fn len(&self) -> usize {
         self.entries.len()
+    }
+
+    /// Returns each value after its line.
+    pub(super) fn values(&self) -> impl Iterator<Item = (usize, &Json)> {
+        self.entries.iter().map(|entry| (entry.line, &entry.value))
+    }
+
+    /// Returns the checksums to compare with the exported ones.
+    pub(super) fn member_checksums(&self, exported: &MemberChecksums) -> MemberChecksums {
+        let prefix = self.field.prefix();
+        let mut checksums = exported.emptied();
+
+        for Entry { given_place, value, .. } in &self.entries {
+            checksums.add_row(given_place.strip_prefix(&prefix).unwrap_or_default(), value.as_str());
+        }
+        checksums
     }
 
     pub(super) fn records(&self) -> Batch {
@@ -100,7 +117,7 @@ impl Table {
         let (mut removals, mut puts) = (Batch::default(), Batch::default());
 
         for index in 0..self.entries.len() {
-            let Entry { place, line, value } = &self.entries[index];
+            let Entry { place, line, value, .. } = &self.entries[index];
             let Some(own_place) = own_places.get(&**place) else { continue };
             if own_place.is_empty() {
                 return Err(self.refusal(*line, "the program can read this key, but could not store it"));
@@ -120,6 +137,11 @@ impl Table {
     pub(super) fn line_of(&self, part: &str, place: &str) -> Option<usize> {
         let index = self.entries.binary_search_by(|entry| (*entry.place).cmp(place)).ok()?;
         (part == self.field.part).then_some(self.entries[index].line)
+    }
+
+    /// Returns the line of the record that the program has found at this place, or else the first line.
+    pub(super) fn line_before_respelling(&self, place: &str) -> usize {
+        self.entries.iter().find(|entry| *entry.given_place == *place).map_or(1, |entry| entry.line)
     }
 
     pub(super) fn refusal(&self, line: usize, cause: impl fmt::Display) -> Error {

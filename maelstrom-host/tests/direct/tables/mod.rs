@@ -1,6 +1,8 @@
 //! The commands `export` and `import`.
 
 mod archive;
+mod hotel;
+pub(crate) mod losses;
 
 use std::{
     collections::BTreeSet,
@@ -16,7 +18,7 @@ use maelstrom::{
 };
 use serde_json::{Value, json};
 
-pub(crate) use self::archive::Archive;
+pub(crate) use self::{archive::Archive, hotel::Hotel};
 use crate::{
     nodes,
     service::Service,
@@ -329,7 +331,11 @@ fn backup_of(writes: &Batch) -> String {
 }
 
 fn backup_with(records: &[String]) -> String {
-    let text = format!("{HEADER}\n{}\n", records.join("\n"));
+    file_with(HEADER, records)
+}
+
+fn file_with(header: &str, records: &[String]) -> String {
+    let text = format!("{header}\n{}\n", records.join("\n"));
     format!(
         "{text}{{\"records\":{},\"crc32\":\"{:08x}\"}}\n",
         records.len(),

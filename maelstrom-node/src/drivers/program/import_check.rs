@@ -24,7 +24,7 @@ use crate::{
         durable::version::program_versions,
         part::{Location, Messages},
     },
-    storage::{LoadReport, LoadedField, Snapshot},
+    storage::{LoadReport, LoadedField, Snapshot, UnreadPath, hide_panics_of_trials},
 };
 
 /// The environment variable with the request.
@@ -46,10 +46,12 @@ pub(super) fn request() -> Option<OsString> {
     env::var_os(VARIABLE).filter(|request| !request.is_empty())
 }
 
-pub(super) fn answer(request: OsString, node: UnstartedNode) -> ! {
+pub(super) fn answer(request: OsString, node: UnstartedNode, is_replicated: bool) -> ! {
     let last = if request == DESCRIBE {
         let fields = fields_of(node.messages, &Location::of_node(node.messages));
-        Ok(json!({"program": {"fields": fields, "versions": program_versions(node.messages)}}))
+        let versions = program_versions(node.messages);
+
+        Ok(json!({"program": {"fields": fields, "versions": versions, "is_replicated": is_replicated}}))
     } else if request == CHECK {
         check(node)
     } else {
@@ -61,7 +63,9 @@ pub(super) fn answer(request: OsString, node: UnstartedNode) -> ! {
 }
 
 fn fields_of(node: &Messages, location: &Location) -> Vec<Value> {
-    let own = node.durable.iter().map(|field| json!({"part": location.storage, "name": field.name}));
+    let own = node.durable.iter().map(
+        |field| json!({"part": location.storage, "name": field.name, "has_timers": field.on_due.is_some()}),
+    );
     let parts = node.parts.iter().filter(|part| part.kind.is_node());
 
     own.chain(parts.flat_map(|part| fields_of(part.messages, &location.of_part(part)))).collect()
@@ -77,6 +81,7 @@ fn check(node: UnstartedNode) -> Result<Value> {
     let options = production_options()?.stored(data).unix_epoch(unix_time()).log(print_log);
     let mut engine = AnyEngine::new(node, options);
     engine.runtime().store.load_report.replace(Some(Box::default()));
+    hide_panics_of_trials();
 
     let outcome = start(&mut engine);
     let LoadReport { fields, place, cause } = *engine.runtime().store.load_report.take().unwrap_or_default();
@@ -115,12 +120,17 @@ fn start(engine: &mut AnyEngine) -> Result<Output> {
     Ok(output)
 }
 
-fn report_field(LoadedField { part, name, is_map, spellings }: &LoadedField) {
+fn report_field(LoadedField { part, name, is_map, spellings, unread }: &LoadedField) {
     report(&json!({"field": {"part": part, "name": name, "is_map": is_map}}));
 
     for some in spellings.chunks(1024) {
         let places: Vec<Value> = some.iter().map(|(given, own)| json!([**given, **own])).collect();
         report(&json!({"spellings": {"part": part, "places": places}}));
+    }
+
+    for (path, UnreadPath { records, place, meant }) in unread {
+        let member = json!({"path": path, "rows": records, "place": **place, "meant": meant});
+        report(&json!({"unread": {"part": part, "name": name, "member": member}}));
     }
 }
 

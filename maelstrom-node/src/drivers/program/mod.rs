@@ -143,7 +143,7 @@ pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interce
             Some(make) => make(Box::new(config)),
             None => UnstartedNode::new::<N>(config),
         };
-        import_check::answer(request, service);
+        import_check::answer(request, service, N::MESSAGES.make_wrapped.is_some());
     }
     run_any(UnstartedNode::new::<N>(config), interception)
 }

@@ -226,7 +226,7 @@ impl<K: Key, V: Storable> MapField for DurableMap<K, V> {
 
         // A key that can't be written may still be read or removed.
         let own_place = records.place_of(&key).unwrap_or_default();
-        records.note_own_place(&own_place);
+        records.note_own_place(&key, place, &own_place);
         self.changes.old_places.insert(key.clone(), Arc::clone(place));
         self.add_loaded(key, records.decode(place, &own_place, value)?)
     }

@@ -2,8 +2,11 @@
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 
+use std::time::Duration;
+
 use super::{
     catalog::{CATALOGS, Catalog, OWNERLESS, Shape},
+    timers::read_running_time,
     version::{Versions, has_data, stored_versions, write_versions},
 };
 use crate::{
@@ -52,6 +55,11 @@ pub fn needs_conversion(data: &Snapshot, program: &Versions) -> bool {
     let stored = stored_versions(data);
 
     program.iter().any(|(part, version)| version > stored.get(part).unwrap_or(&0) && has_data(&store, part))
+}
+
+/// Returns the time for which the service of this data has run. A `running` timer up to that time is due.
+pub fn running_time(data: &Snapshot) -> Duration {
+    read_running_time(&Store::new(data.clone(), None))
 }
 
 /// Returns the records that prepare `data` for the contents of these fields, which are pairs of a part and a name.

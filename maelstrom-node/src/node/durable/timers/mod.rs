@@ -20,7 +20,11 @@ use self::{
     deadline::{Clock, Deadline},
     field::Queues,
 };
-pub(super) use self::{field::TimerField, running_time::CLOCK, schedule::Schedule};
+pub(super) use self::{
+    field::TimerField,
+    running_time::{CLOCK, read_running_time},
+    schedule::Schedule,
+};
 pub(crate) use self::{
     schedule::{DueTimer, FieldId, UPKEEP_INTERVAL},
     text::without_running_times,

@@ -97,10 +97,15 @@ impl RunningTime {
     }
 
     fn origin(&self, runtime: &Runtime) -> Origin {
-        *self.origin.get_or_init(|| {
-            // An unreadable time is logged. Timers are late then, which is safe.
-            let nanos = runtime.storage().part(CLOCK).get(NANOS).ok().flatten().unwrap_or_default();
-            Origin { running: Duration::from_nanos(nanos), engine: runtime.now() }
-        })
+        *self
+            .origin
+            .get_or_init(|| Origin { running: read_running_time(&runtime.store), engine: runtime.now() })
     }
+}
+
+/// Returns the running time from which a start on this data goes on.
+pub(in crate::node::durable) fn read_running_time(store: &Store) -> Duration {
+    // An unreadable time is logged. Timers are late then, which is safe.
+    let nanos = Storage::new(store).part(CLOCK).get(NANOS).ok().flatten();
+    Duration::from_nanos(nanos.unwrap_or_default())
 }

@@ -407,6 +407,10 @@ async fn wrong_data_is_named_and_changes_nothing() {
         (": 8082,", ": 8081,", "the port 8081 is given twice"),
         (": 9400", ": 0", "can't be 0"),
         ("\"shop\"", "\"\"", "can't be an image"),
+        (r#""name": "n1""#, r#""name": "web""#, "choose the volumes"),
+        (r#""name": "n1""#, r#""name": "n2""#, "choose the volumes"),
+        (r#""id": "n1""#, r#""id": "n3""#, "choose the volumes"),
+        ("\"shop-", "\"other-", "choose the volumes"),
         (data.as_str(), "", "EOF"),
     ] {
         write(&shell, "deployment.json", &data.replace(old, new));

@@ -33,6 +33,8 @@ struct Data {
     compose: ComposeFile,
     /// The CRC-32 of the Compose file that was written with it.
     checksum: u32,
+    /// It reveals an edit that would give a member another volume.
+    volumes_checksum: u32,
 }
 
 impl Stored {
@@ -51,7 +53,11 @@ impl Stored {
     /// Returns the names and texts of the files. In this order, an interruption between them loses nothing.
     pub(in crate::program) fn texts(&self) -> Result<[(&'static str, String); 2]> {
         let text = self.file.to_string();
-        let data = Data { compose: self.file.clone(), checksum: checksum(&text) };
+        let data = Data {
+            compose: self.file.clone(),
+            checksum: checksum(&text),
+            volumes_checksum: volumes_checksum(&self.file),
+        };
 
         Ok([(FILE, text), (DATA_FILE, serde_json::to_string_pretty(&data)? + "\n")])
     }
@@ -87,6 +93,13 @@ impl Data {
 
         let data: Self =
             serde_json::from_str(&read_text(path)?).map_err(|error| refuse(error.to_string()))?;
+
+        if volumes_checksum(&data.compose) != data.volumes_checksum {
+            return Err(refuse(
+                "`project` and each container's `id` and `name` must stay as they were, since they choose the volumes".to_owned(),
+            ));
+        }
+
         if data.is_edited() {
             check(&data.compose).map_err(refuse)?;
         }
@@ -112,14 +125,11 @@ pub(super) fn project_in_use(directory: &Path) -> Option<String> {
 /// Returns what is wrong with an operator's settings.
 fn check(file: &ComposeFile) -> Result<(), String> {
     let is_unfit = |letter: char| letter.is_control() || matches!(letter, '"' | '\\');
-    let names = file.containers.iter().map(|container| &container.name);
 
-    if let Some(text) = [&file.image, &file.user]
-        .into_iter()
-        .chain(names)
-        .find(|text| text.is_empty() || text.contains(is_unfit))
+    if let Some(text) =
+        [&file.image, &file.user].into_iter().find(|text| text.is_empty() || text.contains(is_unfit))
     {
-        return Err(format!("{text:?} can't be an image, a user or a name"));
+        return Err(format!("{text:?} can't be an image or a user"));
     }
 
     let published: Vec<u16> = file.http_ports().into_values().chain([file.prometheus_port]).collect();
@@ -132,6 +142,15 @@ fn check(file: &ComposeFile) -> Result<(), String> {
         Some(port) => Err(format!("the port {port} is given twice")),
         None => Ok(()),
     }
+}
+
+fn volumes_checksum(file: &ComposeFile) -> u32 {
+    let mut lines: Vec<String> =
+        file.containers.iter().map(|container| format!("{}={}", container.id, container.name)).collect();
+
+    lines.sort();
+    lines.extend(file.project.clone());
+    checksum(&lines.join("\n"))
 }
 
 fn checksum(text: &str) -> u32 {

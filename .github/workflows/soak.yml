@@ -52,3 +52,14 @@ jobs:
       - run: cargo add tokio@1 && cargo add --dev tokio@1
       - run: cargo update tokio && cargo pkgid tokio
       - run: cargo test --no-fail-fast
+
+  # The names of types in the OpenAPI document depend on the `Debug` output of schemars, which a user's `cargo update` can change.
+  newest-schemars:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      CARGO_RESOLVER_INCOMPATIBLE_RUST_VERSIONS: allow
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo update schemars && cargo pkgid schemars
+      - run: PROFILE=dev .ci/soak schemas

@@ -1,7 +1,4 @@
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonSetter;
-import com.fasterxml.jackson.annotation.Nulls;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
@@ -20,10 +17,7 @@ import org.openapitools.client.model.RefusalReply;
 
 /** Sends each sample on stdin through the generated client to the URL in its argument, and prints what the client has made of the reply. */
 public class RoundTrip {
-    /** It has the guide's settings. */
-    static final ObjectMapper MAPPER = ApiClient.createDefaultObjectMapper()
-            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .setDefaultSetterInfo(JsonSetter.Value.forValueNulls(Nulls.SKIP));
+    static final ObjectMapper MAPPER = Guide.MAPPER;
 
     public static void main(String[] arguments) throws Exception {
         var client = new ApiClient().setObjectMapper(MAPPER);

@@ -1,5 +1,6 @@
 //! A service that returns what it gets, for the types with which generated clients have the most trouble.
 
+#![allow(clippy::option_option, reason = "it tells `null` from a missing field")]
 #![allow(
     clippy::unnecessary_box_returns,
     reason = "without the box, a `Result` is the outcome of its handler"
@@ -12,7 +13,7 @@ use std::{
 
 use maelstrom::{Bytes, Error, Pairs, Result};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 macro_rules! types {
@@ -112,6 +113,40 @@ types! {
     #[serde(tag = "kind")]
     enum Refusal { SoldOut, Closed, TooMany { left: u64 } }
 
+    /// A missing field stays as it is, and `null` clears it.
+    #[derive(Default)]
+    #[serde(default)]
+    struct Patch {
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] owner: Option<Option<String>>,
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] point: Option<Option<Point>>,
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] colour: Option<Option<Colour>>,
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] shape: Option<Option<Shape>>,
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] list: Option<Option<Vec<u64>>>,
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] map: Option<Option<BTreeMap<String, u64>>>,
+        #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")] anything: Option<Value>,
+    }
+
+    #[serde(default, deny_unknown_fields)]
+    struct Defaults { limit: Option<u32>, count: u32, list: Vec<u64>, set: BTreeSet<u64>, map: BTreeMap<String, u64> }
+
+    struct Lists { list: Vec<u64>, set: BTreeSet<u64>, map: BTreeMap<String, u64>, maybe: Option<Vec<u64>> }
+    struct Row { cells: Vec<u64> }
+    enum Rows { Many(Vec<Row>), One(Row) }
+    struct Table { row: Row, maybe: Option<Row>, list: Vec<Row>, map: BTreeMap<String, Row>, variant: Rows }
+
+    struct Gaps {
+        map: BTreeMap<String, Option<u64>>,
+        maps: Vec<BTreeMap<String, Option<u64>>>,
+        lists: Vec<Option<Vec<u64>>>,
+        points: Vec<Option<Point>>,
+        anything: Value,
+    }
+
+    // The generators have their own uses for these names.
+    struct Date { year: i32 }
+    struct Timestamp { millis: u64 }
+    struct Configuration { date: Date, timestamp: Timestamp }
+
     /// The document lacks the fields `extra`, as if a client had been generated before an upgrade added them.
     struct Upgraded { inner: Grown, strict: GrownStrict, variant: GrownVariant, #[schemars(skip)] #[serde(default)] extra: u8 }
     struct Grown { id: u64, #[schemars(skip)] #[serde(default)] extra: u8 }
@@ -121,6 +156,16 @@ types! {
 
     #[serde(tag = "kind")]
     enum GrownVariant { Old, New { id: u64, #[schemars(skip)] #[serde(default)] extra: u8 } }
+}
+
+impl Default for Defaults {
+    fn default() -> Self {
+        Self { limit: Some(10), count: 1, list: vec![1], set: [1].into(), map: [("a".to_owned(), 1)].into() }
+    }
+}
+
+fn present<'d, T: Deserialize<'d>, D: Deserializer<'d>>(input: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(input).map(Some)
 }
 
 impl From<Refusal> for Error {
@@ -133,7 +178,11 @@ impl From<Refusal> for Error {
 struct Awkward;
 
 macro_rules! handlers {
-    (in_a_field { $($name:ident: $type:ty,)* } flattened { $($flat_name:ident: $flat_type:ty,)* }) => {
+    (
+        in_a_field { $($name:ident: $type:ty,)* }
+        flattened { $($flat_name:ident: $flat_type:ty,)* }
+        as_text { $($text_name:ident: $text_type:ty,)* }
+    ) => {
         #[maelstrom::node]
         impl Awkward {
             $(
@@ -147,6 +196,14 @@ macro_rules! handlers {
                 #[rpc]
                 fn $flat_name(&self, #[field(flatten)] value: $flat_type) -> $flat_type {
                     value
+                }
+            )*
+
+            // A client can't change a text, so its reading of the reply can't hide what it has sent.
+            $(
+                #[rpc(reply(received))]
+                fn $text_name(&self, value: $text_type) -> String {
+                    serde_json::json!(value).to_string()
                 }
             )*
 
@@ -214,6 +271,7 @@ handlers! {
         sale: Sale,
         placed: Placed,
         labelled: Labelled,
+        names: Configuration,
     }
     flattened {
         flat_struct: Point,
@@ -221,6 +279,14 @@ handlers! {
         flat_figure: Figure,
         flat_documented: State,
         upgraded: Upgraded,
+    }
+    as_text {
+        patch: Patch,
+        defaults: Defaults,
+        lists: Lists,
+        list_of_lists: Vec<Vec<u64>>,
+        table: Table,
+        gaps: Gaps,
     }
 }
 

@@ -1,5 +1,6 @@
 """Compares the samples with what a client has made of their replies, which is on stdin: `compare.py LANGUAGE`.
 
+A sample's `reply`, or `received`, is what is expected if that differs from its request. `null` for a list stands for a list that was never set.
 A sample's `lost_in` names the languages in which it does not survive. The guide lists these, so they have to fail.
 """
 
@@ -22,6 +23,10 @@ def is_kept(sample: dict[str, Any], reply: Any) -> bool:
     # A client that has failed prints its error as a string.
     if not isinstance(reply, dict):
         return False
+
+    # Such a handler tells what it has received, and here `null` differs from a missing field.
+    if "received" in reply:
+        return bool(json.loads(reply["received"]) == sample.get("received", sample["request"]["value"]))
 
     fields = {name: field for name, field in reply.items() if name not in ("type", "code", "text")}
     return bool(without_nulls(fields) == without_nulls(sample.get("reply", sample["request"])))

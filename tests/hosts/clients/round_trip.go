@@ -53,6 +53,9 @@ func roundTrip(api reflect.Value, next sample) ([]byte, error) {
 		return nil, err
 	}
 
+	// `run` takes this function from the guide.
+	fillEmpty(request)
+
 	results := withBody.Call([]reflect.Value{request.Elem()})[0].MethodByName("Execute").Call(nil)
 	reply := results[0].Interface()
 

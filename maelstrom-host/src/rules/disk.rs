@@ -1,7 +1,9 @@
 //! Whether a node's disk has room for its storage.
 //!
 //! The file grows to four times the stored size, and by that size again during a compaction, whose copy takes up to twice that size. So
-//! a node needs seven times its stored size, and room for its largest batches.
+//! a node needs seven times its stored size, and room for its largest batches. A member's stored size can double while a member catches up.
+//!
+//! `status`, the log and the alerts take their figures from this file, and a test compares the manual with it.
 
 use std::fmt;
 
@@ -9,10 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{Reports, findings::Note, report::Report};
 
-/// With less room, a disk is running out.
+/// With less room, a disk is running out. It is the same for a member, whose stored size may have doubled already.
 const LEAST_ROOM: Room = Room { times_stored: 8, further_bytes: 10_000_000 };
-/// What the manual asks for. It also covers the usual growth of a member's log. The manual tells operators to add for a catch-up.
-const ADVISED_ROOM: Room = Room { times_stored: 10, further_bytes: 20_000_000 };
+/// The advice for a node that is not replicated.
+const NODE_ROOM: Room = Room { times_stored: 10, further_bytes: 20_000_000 };
+/// The advice for a member, which counts as a node with twice the stored size.
+const MEMBER_ROOM: Room = Room { times_stored: 2 * NODE_ROOM.times_stored, ..NODE_ROOM };
 /// A file is usually no longer than this many times the stored size.
 const FILE_TIMES_STORED: u64 = 4;
 
@@ -37,6 +41,7 @@ pub(crate) struct StorageState {
 pub(crate) struct DiskUse {
     room_bytes: u64,
     stored_bytes: u64,
+    is_member: bool,
 }
 
 /// A number of bytes, as people read it.
@@ -50,15 +55,13 @@ struct Room {
 impl DiskUse {
     /// Returns `None` for a node that has stored nothing, and for a host of an earlier release.
     pub(crate) fn of(report: &Report) -> Option<Self> {
-        Self::new(report.space?, report.storage.as_ref())
-    }
+        let (space, storage) = (report.space?, report.storage.as_ref());
 
-    fn new(space: Space, storage: Option<&StorageState>) -> Option<Self> {
         // A node that is down, or of an earlier release, does not tell.
         let stored_bytes = storage.map_or(space.file_bytes / FILE_TIMES_STORED, |state| state.stored_bytes);
         let room_bytes = space.free_bytes.saturating_add(space.file_bytes);
 
-        (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes })
+        (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes, is_member: report.is_replicated() })
     }
 
     /// It is negative if the disk is running out. It does not change while the file grows and is compacted.
@@ -96,7 +99,8 @@ pub(super) fn notes(reports: &Reports) -> Vec<Note> {
 /// A sentence without its subject.
 impl fmt::Display for DiskUse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (room, advised) = (Size(self.room_bytes), Size(ADVISED_ROOM.bytes(self.stored_bytes)));
+        let advice = if self.is_member { MEMBER_ROOM } else { NODE_ROOM };
+        let (room, advised) = (Size(self.room_bytes), Size(advice.bytes(self.stored_bytes)));
 
         write!(
             f,
@@ -120,13 +124,28 @@ impl fmt::Display for Size {
 
 #[cfg(test)]
 mod tests {
+    use std::{fs, path::Path};
+
+    use serde_json::json;
+
     use super::*;
 
     const MB: u64 = 1_000_000;
 
     fn disk(free_bytes: u64, file_bytes: u64, stored_bytes: Option<u64>) -> Option<DiskUse> {
+        disk_of(false, Space { free_bytes, file_bytes }, stored_bytes)
+    }
+
+    fn disk_of(is_member: bool, space: Space, stored_bytes: Option<u64>) -> Option<DiskUse> {
+        let cluster = is_member.then(|| json!({"id": 1, "generation": 1, "is_restored": false}));
         let storage = stored_bytes.map(|stored_bytes| StorageState { stored_bytes, compaction_error: None });
-        DiskUse::new(Space { free_bytes, file_bytes }, storage.as_ref())
+
+        let report = json!({
+            "node": "n1", "node_ids": ["n1"], "host": "1", "started": 0, "state": "running", "restarts": 0,
+            "disk_bytes": space.file_bytes, "takes_requests": true, "space": space, "storage": storage,
+            "claim": {"cluster": cluster, "is_verified": true, "has_served": true},
+        });
+        DiskUse::of(&serde_json::from_str(&report.to_string()).unwrap())
     }
 
     #[test]
@@ -140,10 +159,42 @@ mod tests {
     }
 
     #[test]
-    fn the_warning_names_the_size_that_the_manual_asks_for() {
-        let text = disk(50 * MB, 150 * MB, Some(100 * MB)).unwrap().to_string();
+    fn the_warning_names_the_size_for_a_node_or_for_a_member() {
+        let space = Space { free_bytes: 50 * MB, file_bytes: 150 * MB };
 
-        assert!(text.contains("has room for 200.0 MB, and should have 1020.0 MB"), "{text}");
+        for (is_member, size) in [(false, "1020.0 MB"), (true, "2020.0 MB")] {
+            let text = disk_of(is_member, space, Some(100 * MB)).unwrap().to_string();
+            assert!(text.contains(&format!("has room for 200.0 MB, and should have {size}")), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_member_with_the_advised_disk_gets_no_warning_during_a_catch_up() {
+        for stored in [1, MB, 100 * MB, 10_000 * MB] {
+            let space = Space { free_bytes: MEMBER_ROOM.bytes(stored) - stored, file_bytes: stored };
+            assert!(!disk_of(true, space, Some(2 * stored)).unwrap().is_running_out(), "{stored}");
+        }
+    }
+
+    #[test]
+    fn the_manual_has_the_same_figures() {
+        let [node, member, least] = [NODE_ROOM, MEMBER_ROOM, LEAST_ROOM].map(|room| {
+            format!("{} times its stored size, plus {} MB", room.times_stored, room.further_bytes / MB)
+        });
+
+        for (page, phrase) in [
+            ("docs/guide/storage.md", format!("a node disk space for {node}")),
+            ("docs/guide/storage.md", format!("member disk space for {member}")),
+            ("docs/guide/storage.md", format!("less than {least}")),
+            ("docs/limits.md", format!("for {node}. A replicated member needs {member}")),
+            ("maelstrom-node/docs/storage.md", format!("a node disk space for {node}")),
+        ] {
+            let text =
+                fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(page)).unwrap();
+            let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+
+            assert!(text.contains(&phrase), "{page} lacks `{phrase}`");
+        }
     }
 
     #[test]

@@ -101,6 +101,7 @@ fn tours_and_traces_are_replayed_to_their_end() {
         ("084aa5e1", "20270101T030846.232Z"),
         ("cd1ec5b1", "20270102T064712.002Z"),
         ("79932753", "20270102T210943.055Z"),
+        ("d564fcce", "20270103T110128.129Z"),
     ] {
         let trace = format!("{release}/store/broadcast/{run}/steps.txt");
         assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
@@ -158,7 +159,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 fn maelstrom_data_names_the_storage_of_any_release() {
     for release in [
         "bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1",
-        "79932753",
+        "79932753", "d564fcce",
     ] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();

@@ -27,9 +27,11 @@ const FOURTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T064710.686Z";
 const SEVENTH_TRACE_RUN: &str = "store/broadcast/20270102T064712.002Z";
 const FIFTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T210942.678Z";
 const EIGHTH_TRACE_RUN: &str = "store/broadcast/20270102T210943.055Z";
+const SIXTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270103T110127.227Z";
+const NINTH_TRACE_RUN: &str = "store/broadcast/20270103T110128.129Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 17] = [
+const RUNS: [(&str, &str, &str); 19] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
@@ -47,6 +49,8 @@ const RUNS: [(&str, &str, &str); 17] = [
     ("cd1ec5b1", SEVENTH_TRACE_RUN, "invalid"),
     ("79932753", FIFTH_RUN_WITH_KILLS, "valid"),
     ("79932753", EIGHTH_TRACE_RUN, "invalid"),
+    ("d564fcce", SIXTH_RUN_WITH_KILLS, "valid"),
+    ("d564fcce", NINTH_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -239,6 +243,7 @@ fn aborted_runs_have_a_report_and_their_command() {
         ("084aa5e1", THIRD_RUN_WITH_KILLS, "1"),
         ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "1"),
         ("79932753", FIFTH_RUN_WITH_KILLS, "1"),
+        ("d564fcce", SIXTH_RUN_WITH_KILLS, "1"),
     ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
@@ -278,9 +283,14 @@ fn sweeps_give_their_table() {
 
 #[test]
 fn a_sweep_with_bytes_gives_its_table() {
-    for (release, bytes) in
-        [("a4f57fb6", 510), ("4a5c8abb", 546), ("084aa5e1", 546), ("cd1ec5b1", 546), ("79932753", 546)]
-    {
+    for (release, bytes) in [
+        ("a4f57fb6", 510),
+        ("4a5c8abb", 546),
+        ("084aa5e1", 546),
+        ("cd1ec5b1", 546),
+        ("79932753", 546),
+        ("d564fcce", 546),
+    ] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
 

@@ -61,7 +61,8 @@ async fn generated_data_returns_byte_for_byte() {
 async fn the_backups_of_all_releases_return_whole() {
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data");
     let entries = |path: PathBuf| fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());
-    let files = entries(releases).flat_map(entries).flat_map(entries);
+    let files =
+        entries(releases).flat_map(|release| ["nats", "host"].map(|it| release.join(it))).flat_map(entries);
     let backups: Vec<PathBuf> = files.filter(|path| path.extension() == Some("backup".as_ref())).collect();
     assert!(backups.len() >= 7, "{backups:?}");
 

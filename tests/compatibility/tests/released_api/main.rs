@@ -12,3 +12,4 @@ mod ra4f57fb6;
 mod ra8dd321f;
 mod rbb78a97;
 mod rcd1ec5b1;
+mod rd564fcce;

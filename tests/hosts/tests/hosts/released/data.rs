@@ -16,7 +16,7 @@ use crate::{
     support::until_logged,
 };
 
-const RELEASES: [&str; 4] = ["4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753"];
+const RELEASES: [&str; 5] = ["4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce"];
 
 trials![
     directories_are_served_in_place: both,

@@ -15,6 +15,7 @@ mod data;
 mod r084aa5e1;
 mod r79932753;
 mod rcd1ec5b1;
+mod rd564fcce;
 mod subjects;
 
 use std::{
@@ -44,9 +45,10 @@ pub(crate) fn trials() -> Vec<Trial> {
     if let Ok(release) = env::var(NODE_VARIABLE) {
         match release.as_str() {
             RELEASE => maelstrom::run::<Replicated<store::Store>>().unwrap(),
-            r084aa5e1::RELEASE | rcd1ec5b1::RELEASE | r79932753::RELEASE => {
+            r084aa5e1::RELEASE | rcd1ec5b1::RELEASE | r79932753::RELEASE | rd564fcce::RELEASE => {
                 maelstrom::run::<Replicated<r084aa5e1::store::Store>>().unwrap();
             }
+            rd564fcce::DEPOT => maelstrom::run::<Replicated<rd564fcce::depot::Depot>>().unwrap(),
             _ => panic!("{release} has no node"),
         }
         process::exit(0);
@@ -59,6 +61,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         r084aa5e1::trials(),
         rcd1ec5b1::trials(),
         r79932753::trials(),
+        rd564fcce::trials(),
     ]
     .into_iter()
     .flatten()
@@ -75,7 +78,7 @@ fn released_file(release: &str, name: &str) -> PathBuf {
 
 /// Whether `maelstrom-host` wrote the data of this release.
 fn is_of_direct_host(release: &str) -> bool {
-    [rcd1ec5b1::RELEASE, r79932753::RELEASE].contains(&release)
+    [rcd1ec5b1::RELEASE, r79932753::RELEASE, rd564fcce::RELEASE].contains(&release)
 }
 
 fn deployment(test: &str) -> (Server, Service) {

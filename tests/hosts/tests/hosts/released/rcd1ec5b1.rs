@@ -37,7 +37,7 @@ trait Values {
 }
 
 /// The working directory of a test's commands.
-struct Shell(PathBuf);
+pub(super) struct Shell(pub(super) PathBuf);
 
 async fn folders_are_served_and_renewed() {
     let shell = Shell(empty_directory("released-folders"));
@@ -165,34 +165,38 @@ async fn assert_metrics(port: u16) {
 }
 
 impl Shell {
-    fn command(&self, line: &str) -> Command {
+    pub(super) fn command(&self, line: &str) -> Command {
         let mut command = command(HOST_PROGRAM);
 
         command.args(line.split(' ')).current_dir(&self.0);
         command
     }
 
-    fn run(&self, line: &str) {
+    pub(super) fn run(&self, line: &str) {
         let output = self.command(line).output().unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
     }
 
-    fn start(&self, line: &str) -> Program {
+    pub(super) fn start(&self, line: &str) -> Program {
         let mut host = self.command(line);
 
         host.arg(env::current_exe().unwrap()).args(["--", "--quiet"]).env(NODE_VARIABLE, RELEASE);
         Program::start(host.stderr(append_to(&self.0.join("log"))))
     }
 
-    /// Each field of the released output is there, with its type.
     async fn assert_status(&self) {
+        self.assert_status_of(RELEASE).await;
+    }
+
+    /// Each field of the released output is there, with its type.
+    pub(super) async fn assert_status_of(&self, release: &str) {
         let output = until("the service is healthy", async || {
             let output = self.command("status --json").env("MAELSTROM_OPERATOR", "keys/operator").output();
             output.ok().filter(|output| output.status.success())
         });
         let status: Value = serde_json::from_slice(&output.await.stdout).unwrap();
         let released: Value =
-            fs::read_to_string(released_file(RELEASE, "status.json")).unwrap().parse().unwrap();
+            fs::read_to_string(released_file(release, "status.json")).unwrap().parse().unwrap();
 
         for (now, then) in [(&status, &released), (&status["nodes"][0], &released["nodes"][0])] {
             for (name, value) in then.as_object().unwrap() {
@@ -201,11 +205,15 @@ impl Shell {
         }
     }
 
+    pub(super) fn write_folders(&self, members: &str) {
+        self.write_folders_of("authority 0123456789abcdef", members);
+    }
+
     /// Writes what the release's `setup` wrote, with new keys.
-    fn write_folders(&self, members: &str) {
+    pub(super) fn write_folders_of(&self, authority: &str, members: &str) {
         let new_key = || KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
         let key = new_key();
-        let authority = parameters("authority", "authority 0123456789abcdef");
+        let authority = parameters("authority", authority);
         let trusted = authority.self_signed(&key).unwrap().pem();
 
         let mut identities = vec![("authority", trusted.clone() + &key.serialize_pem())];

@@ -108,6 +108,10 @@ impl Noted {
         }
     }
 
+    pub(crate) fn exists(&self) -> bool {
+        self.0.strong_count() > 0
+    }
+
     pub(crate) fn is_unchanged_clone(&self) -> bool {
         self.0.upgrade().is_some_and(|label| label.status.get() == Status::Unseen)
     }

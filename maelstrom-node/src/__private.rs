@@ -125,7 +125,7 @@ pub mod http {
         Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_key_of, field, idempotency_key,
         percent_decoded, request_members, split_target,
     };
-    pub use crate::drivers::program::OPENAPI_MARK;
+    pub use crate::drivers::program::{OPENAPI_MARK, UNFINISHED_OPENAPI};
 }
 
 pub mod wrapper {

@@ -17,7 +17,7 @@ use maelstrom_workbench::__private::{
 
 use super::requests::Requests;
 
-/// A node gives up building its OpenAPI document after 10 s, which may be longer than the timeout of a call.
+/// A node of d564fcce builds its OpenAPI document on request, for up to 10 s. That may be longer than the timeout of a call.
 const OPENAPI_TIME: Duration = Duration::from_secs(15);
 
 /// A running cluster.

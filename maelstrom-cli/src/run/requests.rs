@@ -78,7 +78,7 @@ impl Requests {
         LiveRun::openapi_in(&self.folder, node).with_extension(OPENAPI_MARK).exists()
     }
 
-    /// Returns the document that a node of an earlier release has written at its start.
+    /// Returns the document that a node has written at its start.
     pub(super) fn openapi(&self, node: &str) -> Option<String> {
         read_regular(&LiveRun::openapi_in(&self.folder, node), MAX_OPENAPI_MIB).ok()
     }

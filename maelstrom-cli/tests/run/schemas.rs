@@ -1,6 +1,12 @@
 //! A node serves whatever its schema does, and the request for its document names the problem.
 
-use std::{borrow::Cow, collections::BTreeMap, env, hint::black_box, process::Command};
+use std::{
+    borrow::Cow,
+    collections::BTreeMap,
+    env, fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -18,33 +24,23 @@ const MAKING: &str = "the OpenAPI document can't be built: making the schema of 
 pub(crate) fn trials() -> Vec<Trial> {
     test_support::trials![
         a_node_serves_whatever_its_schema_does,
-        a_node_serves_while_its_schema_hangs,
-        main_runs_again_only_for_the_first_request_for_the_document,
-        a_host_gets_the_document_at_the_start_without_a_second_process,
-        a_problem_of_the_start_is_repeated_without_a_second_process,
+        main_runs_only_once,
+        a_host_gets_the_document_at_the_start,
+        a_failed_start_costs_the_document_only_if_a_schema_has_ended_it,
+        a_program_prints_its_document_if_a_variable_asks_for_it,
     ]
 }
 
 /// The program's second argument is its mistake.
 pub(crate) fn run_node() {
-    let is_first = env::var_os("MAELSTROM_PRINT_OPENAPI").is_none();
-
-    match &*mistake() {
-        "main" | "panic-once" if !is_first => return,
-        "count" => std::fs::create_dir_all(starts().join(std::process::id().to_string())).unwrap(),
-        "large" => std::mem::forget(black_box(Vec::<u8>::with_capacity(1 << 30))),
-        "print" if !is_first => print!("an unfinished line"),
-        _ => {}
+    if let Some(starts) = env::args_os().nth(3).map(PathBuf::from) {
+        fs::create_dir_all(starts.join(std::process::id().to_string())).unwrap();
     }
     maelstrom::run::<Kitchen>().unwrap();
 }
 
 fn mistake() -> String {
     env::args().nth(2).unwrap()
-}
-
-fn starts() -> std::path::PathBuf {
-    env::args_os().nth(3).unwrap().into()
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -67,9 +63,8 @@ impl JsonSchema for Dish {
         match &*mistake() {
             "transparent" => generator.subschema_for::<Transparent>(),
             "inline" => generator.subschema_for::<Inline>(),
-            "panic" | "panic-once" => panic!("no schema"),
+            "panic" => panic!("no schema"),
             "exit" => std::process::exit(0),
-            "memory" => json_schema!({"maximum": black_box(Vec::<u8>::with_capacity(1 << 30)).len()}),
             "long" => json_schema!({"description": "long ".repeat(1 << 20)}),
             "hang" => loop {
                 std::thread::park();
@@ -103,88 +98,100 @@ fn assert_serves(live: &Live) {
     assert_eq!(live.post("/put", r#"{"dish":7}"#), (200, r#"{"type":"put_ok","dish":7}"#.to_owned()));
 }
 
+fn count_starts(sandbox: &Sandbox) -> usize {
+    sandbox.path().join("starts").read_dir().unwrap().count()
+}
+
 fn a_node_serves_whatever_its_schema_does() {
-    let crash = format!("{MAKING}the process has crashed");
+    let crash = format!("{MAKING}the last start has crashed or hung there");
     let panic = format!("{MAKING}the code has panicked: no schema");
 
-    for (mistake, status, part) in [
-        ("print", 200, r#""Dish":{"format":"int64","type":"integer"}"#),
-        ("large", 200, r#""Dish":{"format":"int64","type":"integer"}"#),
-        ("transparent", 500, &*crash),
-        ("inline", 500, &crash),
-        ("exit", 500, &crash),
-        #[cfg(target_os = "linux")]
-        ("memory", 500, &crash),
-        ("panic", 500, &panic),
-        ("long", 500, "bytes, but the limit is 4 MiB"),
-        ("main", 500, "a second time: the process has ended before `maelstrom::run`"),
+    for (mistake, starts, part) in [
+        ("transparent", 2, &*crash),
+        ("inline", 2, &crash),
+        ("exit", 2, &crash),
+        ("hang", 2, &crash),
+        ("panic", 1, &panic),
+        ("long", 1, "bytes, but the limit is 4 MiB"),
     ] {
         let sandbox = sandbox_of(mistake);
-        let live = start(&sandbox, "--node-count 1");
+        let live = start(&sandbox, "--node-count 2");
 
         for _ in 0..2 {
             let answer = document(&live);
             assert_has(&answer.1, part);
-            assert_eq!(answer.0, status, "{mistake}");
+            assert_eq!(answer.0, 500, "{mistake}");
             assert_serves(&live);
         }
+        assert_eq!(count_starts(&sandbox), 2 * starts, "{mistake}");
     }
 }
 
-fn a_node_serves_while_its_schema_hangs() {
-    let sandbox = sandbox_of("hang");
+fn main_runs_only_once() {
+    let sandbox = sandbox_of("none");
     let live = start(&sandbox, "--node-count 1");
 
-    let mut waiting = live.connect();
-    let waiting = waiting.send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    assert_serves(&live);
-
-    assert_has(&waiting.response().1, &format!("{MAKING}it has not ended within 10s"));
-    assert_serves(&live);
+    for _ in 0..2 {
+        let (status, text) = document(&live);
+        assert_has(&text, r#""Dish":{"format":"int64","type":"integer"}"#);
+        assert_eq!(status, 200);
+        assert_serves(&live);
+    }
+    assert_eq!(count_starts(&sandbox), 1);
 }
 
-fn main_runs_again_only_for_the_first_request_for_the_document() {
-    let sandbox = sandbox_of("count");
-    let live = start(&sandbox, "--node-count 1");
-    let starts = || sandbox.path().join("starts").read_dir().unwrap().count();
-
-    assert_serves(&live);
-    assert_eq!(starts(), 1);
-
-    assert_eq!([document(&live).0, document(&live).0], [200; 2]);
-    assert_eq!(starts(), 2);
-}
-
-fn init_of_host() -> String {
-    let deployment = json!({"is_copy": false, "wants_openapi": true});
+/// Starts the node as a host does, and asks it for its document. Returns the document, the problem, or nothing after a failed start.
+fn start_as_host(mistake: &str, data: Option<&Path>, has_failed: bool) -> Option<Result<String, String>> {
+    let deployment = json!({"is_copy": false, "wants_openapi": true, "wants_openapi_on_request": has_failed});
     let init =
         json!({"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"], "$deployment": deployment});
+    let lines = [init, json!({"type": "$openapi", "msg_id": 2})]
+        .map(|body| format!("{}\n", json!({"src": "host", "dest": "n1", "body": body})));
 
-    format!("{}\n", json!({"src": "host", "dest": "n1", "body": init}))
-}
-
-fn a_host_gets_the_document_at_the_start_without_a_second_process() {
-    let line = init_of_host();
-
-    for (mistake, has_document) in [("main", true), ("panic", false), ("long", false)] {
-        let mut node = Command::new(env::current_exe().unwrap());
-        let outcome = sandbox::run(node.args(["--kitchen", mistake]), &line);
-        let reply = &outcome.stdout.parse::<Value>().unwrap()["body"];
-
-        assert_eq!(reply["type"], "init_ok");
-        assert_eq!(reply["$openapi"].as_str().is_some_and(|text| text.contains("/put")), has_document);
-        assert_eq!(outcome.stderr.contains("the OpenAPI document can't be built"), !has_document);
-    }
-}
-
-fn a_problem_of_the_start_is_repeated_without_a_second_process() {
-    let request = json!({"src": "host", "dest": "n1", "body": {"type": "$openapi", "msg_id": 2}});
     let mut node = Command::new(env::current_exe().unwrap());
-    let outcome =
-        sandbox::run(node.args(["--kitchen", "panic-once"]), &format!("{}{request}\n", init_of_host()));
+    node.args(["--kitchen", mistake]).envs(data.map(|data| ("MAELSTROM_DATA", data)));
+    let outcome = sandbox::run(&mut node, &lines.concat());
 
-    // A second process would have ended in `main`.
-    let reply: Value = outcome.stdout.lines().last().unwrap().parse().unwrap();
-    assert_eq!(reply["body"]["in_reply_to"], 2);
-    assert_has(reply["body"]["text"].as_str().unwrap(), &format!("{MAKING}the code has panicked: no schema"));
+    let mut replies = outcome.stdout.lines().map(|line| line.parse::<Value>().unwrap()["body"].take());
+    let (init_ok, answer) = (replies.next()?, replies.next().unwrap());
+    assert_eq!(outcome.stderr.contains("the OpenAPI document can't be built"), init_ok["$openapi"] == true);
+
+    Some(match init_ok["$openapi"].as_str() {
+        Some(text) => Ok(text.to_owned()),
+        None => Err(answer["text"].as_str().unwrap().to_owned()),
+    })
+}
+
+fn a_host_gets_the_document_at_the_start() {
+    assert_has(&start_as_host("none", None, false).unwrap().unwrap(), "/put");
+    assert_has(
+        &start_as_host("panic", None, false).unwrap().unwrap_err(),
+        "the code has panicked: no schema",
+    );
+    assert_has(&start_as_host("long", None, false).unwrap().unwrap_err(), "the limit is 4 MiB");
+}
+
+fn a_failed_start_costs_the_document_only_if_a_schema_has_ended_it() {
+    let sandbox = sandbox_of("none");
+    let data = sandbox.path().join("data");
+
+    // The host of 79932753 does not say that a start has failed.
+    for is_told in [true, false] {
+        assert_eq!(start_as_host("exit", Some(&data), false), None);
+        assert_has(&start_as_host("exit", Some(&data), is_told).unwrap().unwrap_err(), MAKING);
+
+        assert_has(&start_as_host("none", Some(&data), is_told).unwrap().unwrap(), "/put");
+        assert!(!data.join("openapi.unfinished").exists());
+    }
+
+    assert_has(&start_as_host("exit", None, true).unwrap().unwrap_err(), "a schema may have been the cause");
+}
+
+fn a_program_prints_its_document_if_a_variable_asks_for_it() {
+    let mut node = Command::new(env::current_exe().unwrap());
+    let outcome = sandbox::run(node.args(["--kitchen", "none"]).env("MAELSTROM_PRINT_OPENAPI", "1"), "");
+
+    let report: Value = outcome.stdout.trim().strip_prefix("$openapi ").unwrap().parse().unwrap();
+    assert_eq!(report[0], "document");
+    assert_has(report[1].as_str().unwrap(), "/put");
 }

@@ -40,7 +40,7 @@ use crate::transport::{
 };
 
 const PROBE_TIME: Duration = Duration::from_secs(3);
-/// A node gives up building its OpenAPI document after 10 s.
+/// A node of d564fcce may build its OpenAPI document on request, for up to 10 s.
 const OPENAPI_TIME: Duration = Duration::from_secs(15);
 /// The field that [`Verbatim`] adds.
 const VERBATIM: &str = "$verbatim";

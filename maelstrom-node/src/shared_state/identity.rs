@@ -42,7 +42,7 @@ pub(crate) struct Wants {
     pub(crate) types: bool,
     /// See [`OPENAPI`](crate::engine::wrapper::OPENAPI).
     pub(crate) openapi: bool,
-    /// Whether it wants that document only later, because building it may have ended the last start.
+    /// Whether the last start has failed, perhaps while it built that document.
     pub(crate) openapi_on_request: bool,
     /// See [`METRICS`](crate::engine::wrapper::METRICS).
     pub(crate) sync_times: bool,

@@ -3,17 +3,16 @@
 use std::{
     env, fs,
     io::{self, IsTerminal, Write},
-    path::Path,
 };
 
 use crate::node::{description::Description, part::Messages};
 
 /// The environment variable with a file for the messages that clients can send.
 const REQUESTS_VARIABLE: &str = "MAELSTROM_REQUESTS";
-/// The same for the file to which earlier releases write their OpenAPI document.
-const OPENAPI_VARIABLE: &str = "MAELSTROM_OPENAPI";
-/// An empty file with this extension in its place says that the node gives the document on request.
+/// An empty file with this extension in place of the OpenAPI document says that the node answers a request for it.
 pub const OPENAPI_MARK: &str = "on-request";
+/// The file in a node's directory which says that the node is building its OpenAPI document, or has ended while it did.
+pub const UNFINISHED_OPENAPI: &str = "openapi.unfinished";
 
 const INIT: &str =
     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}"#;
@@ -22,10 +21,6 @@ const INIT: &str =
 pub(super) fn introduce(messages: &'static Messages) {
     if let Some(file) = env::var_os(REQUESTS_VARIABLE) {
         let _ = fs::write(file, Description::of(messages).for_clients());
-    }
-
-    if let Some(file) = env::var_os(OPENAPI_VARIABLE).filter(|_| cfg!(feature = "schemars")) {
-        let _ = fs::write(Path::new(&file).with_extension(OPENAPI_MARK), "");
     }
 
     if io::stdin().is_terminal() {

@@ -35,7 +35,10 @@ use self::status_file::StatusFile;
 use self::unix as system;
 #[cfg(windows)]
 use self::windows as system;
-pub use self::{introduction::OPENAPI_MARK, slow_disk::SLOW_DISK_WORDS};
+pub use self::{
+    introduction::{OPENAPI_MARK, UNFINISHED_OPENAPI},
+    slow_disk::SLOW_DISK_WORDS,
+};
 use crate::{
     base::{
         error::{Error, Result},
@@ -61,9 +64,6 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::storage::Storage) is kept in that directory, which is
 /// created if it does not exist.
-///
-/// With the feature `schemars`, a request for the OpenAPI document may start the program a second time, without `MAELSTROM_DATA`. In that
-/// process, this function builds the document and exits. This happens under `cargo workbench run`, and under a host after a failed start.
 ///
 /// ```no_run
 /// # #[derive(Default)] struct Echo;
@@ -166,7 +166,8 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     }
 
     let data = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty());
-    let directory = data.map(|path| SystemDirectory::lock(Path::new(&path), DATA_VARIABLE)).transpose()?;
+    let data = data.as_deref().map(Path::new);
+    let directory = data.map(|path| SystemDirectory::lock(path, DATA_VARIABLE)).transpose()?;
 
     introduction::introduce(node.messages.declared());
 
@@ -175,7 +176,12 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     #[cfg(unix)]
     let options = options.supervisor(unix::supervisor());
     #[cfg(feature = "schemars")]
-    let options = options.openapi(openapi::Builder::new(node.messages.declared()));
+    let options = {
+        let builder = openapi::Builder::new(node.messages.declared(), data);
+
+        builder.write_if_requested();
+        options.openapi(builder)
+    };
     let send = move |output: &Output| {
         if let Err(error) = system::write_all(&stdout, &output.bytes) {
             exit_without_stdout(&error);

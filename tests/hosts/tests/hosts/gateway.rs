@@ -35,7 +35,7 @@ trials![
     only_types_and_own_pages_pass: both,
     the_openapi_document_describes_the_service: both,
     the_openapi_document_follows_the_running_program: both,
-    a_start_that_its_schema_ends_is_repeated_without_the_document: both,
+    a_start_that_has_failed_for_another_reason_does_not_cost_the_document: both,
     it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
     it_names_a_missing_init_and_serves_afterwards,
     polls_leave_room_for_their_write_and_free_it_when_they_disconnect: both,
@@ -306,7 +306,7 @@ async fn the_openapi_document_follows_the_running_program(transport: Transport) 
     assert!(text.await.contains("the running program has no OpenAPI document"));
 }
 
-async fn a_start_that_its_schema_ends_is_repeated_without_the_document(transport: Transport) {
+async fn a_start_that_has_failed_for_another_reason_does_not_cost_the_document(transport: Transport) {
     let network = Network::start(transport, "gateway-crashing-schema");
     let mut service = service_of(&network, "bare");
 

@@ -52,7 +52,7 @@ impl Description {
     /// An integer has the format `int32` or `int64`, beside its range. A struct in a reply allows other fields, so that an upgrade
     /// can add one. That includes a struct with `deny_unknown_fields`, although the node refuses them in a request.
     ///
-    /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. A running node survives that.
+    /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. That costs a node one failed start.
     pub fn openapi(&self) -> Value {
         if let Some(service) = self.messages.wrapped {
             return Self::of(service).openapi();

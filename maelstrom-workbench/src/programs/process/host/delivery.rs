@@ -25,10 +25,15 @@ impl ProcessHost<'_, '_> {
     fn deliver_to_starting_node(&mut self, node: usize, line: Arc<str>) {
         let [kind, src, _] = summary(&line);
         let network = self.cluster.network();
-        let sender = network.find(&src).filter(|sender| network.service(*sender).is_none());
-        let Some(sender) = sender.filter(|sender| network.is_node(*sender) || kind != "init") else {
+        let Some(sender) = network.find(&src).filter(|sender| network.service(*sender).is_none()) else {
             return self.enqueue(node, &line);
         };
+
+        if kind == "init" && !network.is_node(sender) {
+            self.enqueue(node, &line);
+            self.nodes[node].init = Some(line);
+            return;
+        }
 
         // After a restart, other nodes can't know that this one is not ready.
         if network.is_node(sender) && !self.cluster.has_begun() {
@@ -59,7 +64,7 @@ impl ProcessHost<'_, '_> {
         }
     }
 
-    fn enqueue(&mut self, node: usize, line: &str) {
+    pub(super) fn enqueue(&mut self, node: usize, line: &str) {
         let hosted = &mut self.nodes[node];
         // Messages to a dead node are discarded, as in Maelstrom.
         if hosted.process.stdin.is_none() || hosted.process.input.push(line) {

@@ -89,6 +89,6 @@ impl ProcessHost<'_, '_> {
         }
 
         let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
-        self.nodes[node] = HostedNode { dropped: old.dropped, ..HostedNode::new(process, waiting) };
+        self.nodes[node] = HostedNode { dropped: old.dropped, version, ..HostedNode::new(process, waiting) };
     }
 }

@@ -1,11 +1,15 @@
 //! What the event loop does besides for a live cluster.
 
-use std::{collections::BTreeSet, io};
+use std::{collections::BTreeSet, io, path::PathBuf};
 
-use super::{HostedNode, ProcessHost, State};
+use maelstrom::__private::http::UNFINISHED_OPENAPI;
+
+use super::{HostedNode, Launch, ProcessHost, State};
 use crate::{
     programs::process::{
+        data::directory_of,
         live::{Command, DataFolder, Inbox, News, NodeState, Remote},
+        startup::Waiting,
         unresponsive,
     },
     timed::cluster::{HostAction, live::Intervention},
@@ -17,6 +21,8 @@ pub(in crate::programs::process) struct Live {
     /// It is handed out when all nodes are ready.
     remote: Option<Remote>,
     data: Option<DataFolder>,
+    /// The folder with the nodes' directories.
+    directories: Option<PathBuf>,
     tell: Box<dyn FnMut(News)>,
     told_problems: usize,
     told_warnings: BTreeSet<String>,
@@ -26,9 +32,18 @@ impl Live {
     pub(in crate::programs::process) fn new(
         (remote, inbox): (Remote, Inbox),
         data: Option<DataFolder>,
+        directories: Option<PathBuf>,
         tell: Box<dyn FnMut(News)>,
     ) -> Self {
-        Self { inbox, remote: Some(remote), data, tell, told_problems: 0, told_warnings: BTreeSet::new() }
+        Self {
+            inbox,
+            remote: Some(remote),
+            data,
+            directories,
+            tell,
+            told_problems: 0,
+            told_warnings: BTreeSet::new(),
+        }
     }
 }
 
@@ -76,6 +91,31 @@ impl ProcessHost<'_, '_> {
                 (live.tell)(News::Trouble(warning));
             }
         }
+    }
+
+    /// Starts a node again if it has ended while it built its OpenAPI document, which it then leaves out. Returns whether it runs.
+    pub(super) fn repeat_start_without_openapi(&mut self, node: usize) -> bool {
+        let Some(Live { directories: Some(directories), tell, .. }) = self.live.as_deref_mut() else {
+            return false;
+        };
+        let HostedNode { process, version, init, .. } = &mut self.nodes[node];
+        let (name, version) = (&process.name, *version);
+
+        let is_unfinished = directory_of(directories, name).join(UNFINISHED_OPENAPI).exists();
+        let Some(init) = init.take().filter(|_| is_unfinished && !self.cluster.is_done()) else {
+            return false;
+        };
+
+        let launch = Launch { node, version, is_restart: true, has_lost_disk: false };
+        let Ok(process) = (self.start_node)(launch) else { return false };
+        tell(News::Trouble(format!(
+            "{name} has ended while it built its OpenAPI document, and starts without it; `GET /openapi.json` names the type"
+        )));
+
+        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
+        self.nodes[node] = HostedNode { version, ..HostedNode::new(process, waiting) };
+        self.enqueue(node, &init);
+        true
     }
 
     /// Treats a node that has crashed like one that was killed.

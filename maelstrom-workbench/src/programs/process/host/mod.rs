@@ -7,7 +7,10 @@ mod output;
 
 use std::{
     io,
-    sync::atomic::{AtomicBool, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -82,11 +85,22 @@ struct HostedNode {
     waiting: Option<Waiting>,
     /// Whether its last line ended within an object, so that the next lines are the rest of it.
     is_within_object: bool,
+    /// The version of its program and its `init`, with which its start can be repeated once.
+    version: usize,
+    init: Option<Arc<str>>,
 }
 
 impl HostedNode {
     fn new(process: NodeProcess, waiting: Option<Waiting>) -> Self {
-        Self { process, state: State::Alive, dropped: 0, waiting, is_within_object: false }
+        Self {
+            process,
+            state: State::Alive,
+            dropped: 0,
+            waiting,
+            is_within_object: false,
+            version: 0,
+            init: None,
+        }
     }
 
     fn spare(name: &str) -> Self {
@@ -321,6 +335,10 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
         // Its last messages are delivered.
         self.read_remaining_output(node);
         self.nodes[node].process.close();
+        if self.repeat_start_without_openapi(node) {
+            return;
+        }
+
         self.advance();
         let process = &self.nodes[node].process;
         let crash = process.crash(exit);

@@ -120,7 +120,8 @@ impl LiveRun {
         let entries = self.data.as_ref().map(DataFolder::entries).transpose()?.unwrap_or_default();
         let first_msg_id = self.data.as_ref().map_or(1, DataFolder::unused_msg_id);
         cluster.make_live(entries, first_msg_id, self.client_timeout);
-        let mut live = Live::new(remote::connect(Arc::clone(&processes.stop))?, self.data, tell);
+        let connection = remote::connect(Arc::clone(&processes.stop))?;
+        let mut live = Live::new(connection, self.data, processes.data.clone(), tell);
 
         // It lasts until the report is written, so that a second Ctrl-C does not lose that.
         let interrupt = Interrupt::new()?;

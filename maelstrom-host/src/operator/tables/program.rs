@@ -190,7 +190,7 @@ async fn read_check(mut output: BufReader<ChildStdout>) -> Option<Check> {
             }
             Report::Spellings { part, places } => own_places.entry(part).or_default().extend(places),
             Report::Unread { part, name, member } => {
-                unread.entry(Field { part, name }).or_default().push(member)
+                unread.entry(Field { part, name }).or_default().push(member);
             }
             Report::Started(started) => break Ok(started),
             Report::Failed(failure) => break Err(failure),

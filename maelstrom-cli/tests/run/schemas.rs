@@ -115,7 +115,7 @@ fn a_node_serves_whatever_its_schema_does() {
         ("long", 1, "bytes, but the limit is 4 MiB"),
     ] {
         let sandbox = sandbox_of(mistake);
-        let live = start(&sandbox, "--node-count 2");
+        let live = start(&sandbox, "--node-count 3");
 
         for _ in 0..2 {
             let answer = document(&live);
@@ -123,7 +123,7 @@ fn a_node_serves_whatever_its_schema_does() {
             assert_eq!(answer.0, 500, "{mistake}");
             assert_serves(&live);
         }
-        assert_eq!(count_starts(&sandbox), 2 * starts, "{mistake}");
+        assert_eq!(count_starts(&sandbox), 3 * starts, "{mistake}");
     }
 }
 

@@ -69,11 +69,11 @@ macro_rules! version {
         }
 
         #[maelstrom::node(
-                    version = $version,
-                    durable(articles(index(residue)), drafts),
-                    volatile(spare),
-                    parts(first: $part, second: Archive)
-                )]
+                            version = $version,
+                            durable(articles(index(residue)), drafts),
+                            volatile(spare),
+                            parts(first: $part, second: Archive)
+                        )]
         impl $node {
             #[loaded]
             fn convert(&mut self, ctx: &Context<Self>) {

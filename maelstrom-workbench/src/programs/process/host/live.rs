@@ -9,7 +9,6 @@ use crate::{
     programs::process::{
         data::directory_of,
         live::{Command, DataFolder, Inbox, News, NodeState, Remote},
-        startup::Waiting,
         unresponsive,
     },
     timed::cluster::{HostAction, live::Intervention},
@@ -98,13 +97,13 @@ impl ProcessHost<'_, '_> {
         let Some(Live { directories: Some(directories), tell, .. }) = self.live.as_deref_mut() else {
             return false;
         };
-        let HostedNode { process, version, init, .. } = &mut self.nodes[node];
+        let HostedNode { process, version, init, waiting, is_second_start, .. } = &mut self.nodes[node];
         let (name, version) = (&process.name, *version);
 
         let is_unfinished = directory_of(directories, name).join(UNFINISHED_OPENAPI).exists();
-        let Some(init) = init.take().filter(|_| is_unfinished && !self.cluster.is_done()) else {
+        if !is_unfinished || *is_second_start || self.cluster.is_done() {
             return false;
-        };
+        }
 
         let launch = Launch { node, version, is_restart: true, has_lost_disk: false };
         let Ok(process) = (self.start_node)(launch) else { return false };
@@ -112,9 +111,12 @@ impl ProcessHost<'_, '_> {
             "{name} has ended while it built its OpenAPI document, and starts without it; `GET /openapi.json` names the type"
         )));
 
-        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
-        self.nodes[node] = HostedNode { version, ..HostedNode::new(process, waiting) };
-        self.enqueue(node, &init);
+        // Nodes get their `init` at different times, so it may be yet to come.
+        let (init, waiting) = (init.take(), waiting.take());
+        self.nodes[node] = HostedNode { version, is_second_start: true, ..HostedNode::new(process, waiting) };
+        if let Some(init) = init {
+            self.enqueue(node, &init);
+        }
         true
     }
 

@@ -88,6 +88,7 @@ struct HostedNode {
     /// The version of its program and its `init`, with which its start can be repeated once.
     version: usize,
     init: Option<Arc<str>>,
+    is_second_start: bool,
 }
 
 impl HostedNode {
@@ -100,6 +101,7 @@ impl HostedNode {
             is_within_object: false,
             version: 0,
             init: None,
+            is_second_start: false,
         }
     }
 

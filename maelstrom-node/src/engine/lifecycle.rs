@@ -91,6 +91,10 @@ impl AnyEngine {
                 ctx.send_reply(&|text| write_json(text, &reply));
                 self.phase = Phase::Running;
                 self.state = Some(state);
+                if !self.end_conversion() {
+                    return;
+                }
+
                 self.check_after(&"`init`");
                 self.handle_immediate_events();
 

@@ -19,6 +19,7 @@ enum Way {
     PartPassesItToTheNode,
     NodeDropsIt,
     TaskReadsAClone,
+    TaskTakesItLater,
 }
 
 thread_local! {
@@ -68,12 +69,7 @@ macro_rules! version {
             second: Part<Archive>,
         }
 
-        #[maelstrom::node(
-                            version = $version,
-                            durable(articles(index(residue)), drafts),
-                            volatile(spare),
-                            parts(first: $part, second: Archive)
-                        )]
+        #[maelstrom::node(version = $version, durable(articles(index(residue)), drafts), volatile(spare), parts(first: $part, second: Archive))]
         impl $node {
             #[loaded]
             fn convert(&mut self, ctx: &Context<Self>) {
@@ -91,6 +87,11 @@ macro_rules! version {
                     }
                     Some(Way::NodeDropsIt) => self.drafts = Map::default(),
                     Some(Way::TaskReadsAClone) => spawn(Some(self.drafts.clone())),
+                    Some(Way::TaskTakesItLater) => {
+                        ctx.spawn(async |node, _| {
+                            hold(Some(node.with(|it| mem::take(&mut it.drafts)))).await
+                        });
+                    }
                     Some(Way::PartKeepsIt) | None => {}
                 }
             }
@@ -181,7 +182,7 @@ fn a_conversion_that_leaves_a_value_unstored_is_refused() {
 
 #[test]
 fn a_conversion_that_stores_or_drops_all_values_is_accepted() {
-    let ways = [Way::PartPassesItToTheNode, Way::NodeDropsIt, Way::TaskReadsAClone];
+    let ways = [Way::PartPassesItToTheNode, Way::NodeDropsIt, Way::TaskReadsAClone, Way::TaskTakesItLater];
 
     each_start(&ways, |before, reply, after, case| {
         assert_eq!(reply["type"], "init_ok", "{case}: {reply}");

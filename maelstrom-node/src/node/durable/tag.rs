@@ -142,11 +142,14 @@ impl Watch {
     /// Removes and returns what it has collected so far.
     #[cold]
     pub(crate) fn take(&self) -> Vec<Noted> {
-        if self.is_empty() {
-            return Vec::new();
-        }
+        if self.is_empty() { Vec::new() } else { Self::take_innermost() }
+    }
 
-        let count = COUNT.replace(Some(0)).unwrap_or_default();
+    /// Like [`take`](Self::take), for code that runs within a watch of its caller.
+    pub(crate) fn take_innermost() -> Vec<Noted> {
+        let Some(count) = COUNT.get() else { return Vec::new() };
+
+        COUNT.set(Some(0));
         NOTED.with_borrow_mut(|noted| noted.split_off(noted.len() - count))
     }
 }

@@ -44,7 +44,7 @@ impl AnyEngine {
 
         match source.built() {
             Some(Ok(text)) => {
-                runtime.reply(id, sender, msg_id, &json!({"type": "$openapi_ok", OPENAPI: text}))
+                runtime.reply(id, sender, msg_id, &json!({"type": "$openapi_ok", OPENAPI: text}));
             }
             Some(Err(problem)) => runtime.reply(id, sender, msg_id, &explain(runtime, problem)),
             None => {

@@ -16,7 +16,7 @@ pub(crate) use maelstrom_check::__private::version::{KEY, without_bom};
 use serde::Serialize;
 
 /// The version of the file of [`Simulation::assert_recorded`](crate::Simulation::assert_recorded).
-pub(crate) const RECORD: Version = Version { format: "record format", number: 1 };
+pub(crate) const RECORD: Version = Version { format: "record format", number: 2 };
 
 /// A format that has a version of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

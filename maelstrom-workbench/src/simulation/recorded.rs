@@ -59,10 +59,11 @@ impl TestDefinition {
         let before = file.to_string();
         let (name, shown) = (self.workload().name(), path.display());
 
+        let mut warnings = Vec::new();
         let evidence = self.new_evidence();
         let (outcome, lack) = self.with_subject(evidence.as_ref(), &NodeHandlers::default(), |subject| {
             let outcome = if records {
-                self.record(&mut file, subject).map(|()| None)
+                self.record(&mut file, subject, &mut warnings).map(|()| None)
             } else {
                 Ok(file.difference(subject))
             };
@@ -90,26 +91,37 @@ impl TestDefinition {
         }
         if let Some(lack) = lack {
             let remedy = if records {
-                "its outcome depends on chance, so test it otherwise, and add `.allow_untested(…)`".to_owned()
+                "if it can't read any argument, add `.values(…)`; if chance decides its outcome, test it otherwise, and add `.allow_untested(…)`".to_owned()
             } else {
                 format!("run the test with `{VARIABLE}=1` to add some")
             };
-            warn_visibly(&format!("in the {name} record"), &format!("{shown} {lack}: {remedy}"));
+            warnings.push(format!("{lack}: {remedy}"));
+        }
+        for warning in warnings {
+            warn_visibly(&format!("in the {name} record"), &format!("{shown} {}", harmless(&warning)));
         }
     }
 
-    /// Accepts what the node does in the file's series, and searches for series of the handlers that have no success there.
-    fn record(&self, file: &mut RecordFile, subject: &Subject<'_>) -> Result<(), Refusal> {
+    /// Accepts what the node does in the file's series, and searches for series of the handlers that have no success there, or have lost calls.
+    fn record(
+        &self,
+        file: &mut RecordFile,
+        subject: &Subject<'_>,
+        warnings: &mut Vec<String>,
+    ) -> Result<(), Refusal> {
+        let dropped = file.drop_unreadable(subject).map_err(Refusal::Text)?;
+        warnings.extend(dropped.warning());
         file.accept(subject).map_err(Refusal::Text)?;
 
-        let handlers = file.handlers_without_success(subject);
+        let mut handlers = file.handlers_without_success(subject);
+        handlers.extend(dropped.handlers);
         if handlers.is_empty() {
             return Ok(());
         }
 
         let mut search = GuidedSearch::new(subject, self.seeds.start);
         match search.run(self.guided_steps(RUNS), &|| false, &mut Outcomes::default()) {
-            Ok(()) => file.add_series(subject, &search, &handlers),
+            Ok(()) => warnings.extend(file.add_series(subject, &search, &handlers)),
             Err(Interruption::Message(receiver)) => {
                 return Err(Refusal::Text(format!(
                     "the node sends a message to {receiver}, and a record is of a single node"

@@ -16,6 +16,7 @@ use std::{
 use super::{
     file::{RecordFile, Series},
     notation::placeholder,
+    omissions::{Omission, Omissions},
     rendering::Renderings,
 };
 use crate::{
@@ -36,7 +37,7 @@ use crate::{
 };
 
 /// It is not the search's seed, with which a link that has lost its reply would still have the right value.
-const SEED: u64 = 1 << 62;
+pub(super) const SEED: u64 = 1 << 62;
 /// The second group has to confirm which values are random.
 const SEEDS_OF_LINES: [Range<u64>; 2] = [0..12, 12..24];
 const SEEDS_OF_LINKS: Range<u64> = 0..8;
@@ -45,6 +46,13 @@ const MAX_COST: usize = 25;
 const MAX_JOINED_STEPS: usize = 14;
 /// The first shows a rate by the minute or the hour, and the second a rate by the day or the month.
 const WAITS_BEFORE_CALL_S: [u64; 2] = [3 * 3_600, 40 * 86_400];
+
+#[derive(Clone, Copy)]
+pub(super) enum Numbers {
+    /// The calls are numbered from 1.
+    New,
+    Kept,
+}
 
 struct Chosen {
     series: Series,
@@ -57,6 +65,7 @@ pub(super) fn choose(
     search: &GuidedSearch<'_>,
     known: &[Series],
     handlers: &BTreeSet<String>,
+    omissions: &mut Omissions,
 ) -> Vec<Series> {
     let is_wanted = |steps: &[Step]| {
         steps.iter().any(|it| matches!(it, Step::Call(call) if handlers.contains(&call.kind)))
@@ -69,6 +78,7 @@ pub(super) fn choose(
     entries.sort_by_key(|entry| (!entry.has_written, Reverse(entry.cheapest.cost)));
 
     let mut chosen: Vec<Chosen> = Vec::new();
+    let mut left_out = Vec::new();
     for entry in entries {
         let (feature, way) = (entry.feature, &entry.cheapest.series);
         let is_shown = of_known.contains(&feature) || chosen.iter().any(|it| it.features.contains(&feature));
@@ -78,9 +88,15 @@ pub(super) fn choose(
 
         let Some(steps) = shortest(subject, way, feature).filter(|steps| is_wanted(steps)) else { continue };
         if entry.has_written || !join(subject, &mut chosen, &steps, feature) {
-            chosen.extend(Chosen::new(subject, &steps).filter(|it| it.features.contains(&feature)));
+            match Chosen::new(subject, &steps) {
+                Ok(series) => chosen.extend(series.features.contains(&feature).then_some(series)),
+                Err(omission) => left_out.push((feature, omission)),
+            }
         }
     }
+
+    left_out.retain(|(feature, _)| !chosen.iter().any(|it| it.features.contains(feature)));
+    omissions.extend(left_out.into_iter().map(|(_, omission)| omission));
 
     // A later series may show all that an earlier one does.
     for index in (0..chosen.len()).rev() {
@@ -101,8 +117,6 @@ pub(super) fn choose(
 
         all.extend(timed);
     }
-
-    all.sort_by(|one, other| (one.blocks.len(), &one.blocks).cmp(&(other.blocks.len(), &other.blocks)));
     all
 }
 
@@ -126,14 +140,14 @@ fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [Series], kind: &str) ->
 
 /// Returns these steps with a wait before their last call, for each wait that changes the call's reply or its writes.
 fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<Series> {
-    let Some(without_wait) = Chosen::new(subject, steps) else { return Vec::new() };
+    let Ok(without_wait) = Chosen::new(subject, steps) else { return Vec::new() };
     let mut shown = vec![without_wait.series];
 
     for seconds in WAITS_BEFORE_CALL_S {
         let mut steps = steps.to_vec();
         steps.insert(steps.len() - 1, Step::Wait(Duration::from_secs(seconds)));
 
-        let Some(Chosen { series, .. }) = Chosen::new(subject, &steps) else { continue };
+        let Ok(Chosen { series, .. }) = Chosen::new(subject, &steps) else { continue };
         if shown.iter().all(|other| other.blocks.last() != series.blocks.last()) {
             shown.push(series);
         }
@@ -142,18 +156,32 @@ fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<Series> {
 }
 
 impl Chosen {
-    /// Returns `None` if the lines of these steps depend on the seed, or if a file can't have them.
-    fn new(subject: &Subject<'_>, steps: &[Step]) -> Option<Self> {
-        let steps = tidied(subject, steps)?;
-        let [first, second] = SEEDS_OF_LINES.map(|seeds| Renderings::of(subject, &steps, seeds).into_only());
-        let blocks = first.filter(|first| Some(first) == second.as_ref())?;
-
-        let mut file = RecordFile::default();
-        file.series.push(Series::new(steps, blocks));
-        let series = RecordFile::parse(&file.to_string()).ok()?.series.pop()?;
-
+    fn new(subject: &Subject<'_>, steps: &[Step]) -> Result<Self, Omission> {
+        let series = Series::of(subject, tidied(subject, steps, Numbers::New).ok_or(Omission::Unfit)?)?;
         let features = features(subject, SEED, &series.steps).into_iter().flatten().collect();
-        series.changed(subject).is_none().then_some(Self { series, features })
+
+        Ok(Self { series, features })
+    }
+}
+
+impl Series {
+    /// Records what the node does in these steps.
+    ///
+    /// # Errors
+    /// If their lines depend on the seed, or if a file can't have them.
+    pub(super) fn of(subject: &Subject<'_>, steps: Vec<Step>) -> Result<Self, Omission> {
+        let renderings = SEEDS_OF_LINES.map(|seeds| Renderings::of(subject, &steps, seeds));
+        if let Some(omission) = Omission::of_chance(&steps, &renderings) {
+            return Err(omission);
+        }
+
+        let [first, _] = renderings;
+        let mut file = RecordFile::default();
+        file.series.push(Series::new(steps, first.into_only().ok_or(Omission::Unfit)?));
+
+        let read = RecordFile::parse(&file.to_string()).ok().and_then(|mut file| file.series.pop());
+        read.filter(|it| it.changed(subject).is_none() && it.unreadable_call(subject).is_none())
+            .ok_or(Omission::Unfit)
     }
 }
 
@@ -191,7 +219,8 @@ fn shortest(subject: &Subject<'_>, steps: &[Step], feature: Feature) -> Option<V
 
 /// Tries to show a feature by inserting the last of these steps, which writes nothing, into a chosen series.
 fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: Feature) -> bool {
-    let Some(Step::Call(call)) = tidied(subject, steps).and_then(|mut steps| steps.pop()) else {
+    let Some(Step::Call(call)) = tidied(subject, steps, Numbers::New).and_then(|mut steps| steps.pop())
+    else {
         return false;
     };
     let probe =
@@ -213,7 +242,7 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
         let shows_all =
             |it: &Chosen| it.features.contains(&feature) && it.features.is_superset(&host.features);
 
-        if let Some(joined) = Chosen::new(subject, &steps).filter(shows_all) {
+        if let Some(joined) = Chosen::new(subject, &steps).ok().filter(shows_all) {
             *host = joined;
             return true;
         }
@@ -221,8 +250,8 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
     false
 }
 
-/// Numbers the calls from 1, and replaces each link by its value, unless that is random. Returns `None` if the series stops.
-fn tidied(subject: &Subject<'_>, steps: &[Step]) -> Option<Vec<Step>> {
+/// Numbers the calls, and replaces each link by its value, unless that is random. Returns `None` if the series stops.
+pub(super) fn tidied(subject: &Subject<'_>, steps: &[Step], numbering: Numbers) -> Option<Vec<Step>> {
     let mut of_seeds: Vec<(Replies, Vec<_>)> = Vec::new();
     for seed in SEEDS_OF_LINKS {
         let effects = replay(subject, seed, steps);
@@ -244,7 +273,10 @@ fn tidied(subject: &Subject<'_>, steps: &[Step]) -> Option<Vec<Step>> {
                 }
             });
 
-            let number = numbers.len() as u64 + 1;
+            let number = match numbering {
+                Numbers::New => numbers.len() as u64 + 1,
+                Numbers::Kept => call.number,
+            };
             numbers.insert(call.number, number);
             Step::Call(Rc::new(Call { number, kind: call.kind.clone(), fields }))
         } else {

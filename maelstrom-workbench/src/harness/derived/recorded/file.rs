@@ -1,8 +1,16 @@
 //! The text of a record. `docs/formats.md` specifies it.
 
-use std::{collections::BTreeSet, fmt, rc::Rc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    rc::Rc,
+    time::Duration,
+};
 
-use super::{notation::read_fields, rendering::Block};
+use super::{
+    notation::read_fields,
+    rendering::{Block, ELLIPSIS},
+};
 use crate::{
     base::{
         format_version::{self, version_in_comment, without_bom},
@@ -16,20 +24,28 @@ use crate::{
 
 const INTRODUCTION: &str = "\
 # A recorded behaviour. Each paragraph begins with an empty disk, and has calls with their replies and writes.
-# A random value is shown by its origin, as in <1/token>. To accept a change, run the test with MAELSTROM_RECORD=1.";
+# A random value is shown by its origin, as in <1/token>. To accept a change, run the test with MAELSTROM_RECORD=1.
+# … stands for writes that an earlier paragraph shows.";
+
+/// The last line from version 2 on. A file without it is cut off.
+const END: &str = "# end of the record";
+const CONFLICT_MARKERS: [&str; 4] = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"];
 
 #[derive(Debug)]
 pub(crate) struct RecordFile {
     /// The comments above the first series, without the version.
     comments: Vec<String>,
     pub(super) series: Vec<Series>,
+    /// A file of version 1 keeps that version, so that its diff shows only what the node has changed.
+    pub(super) is_of_version_1: bool,
 }
 
 #[derive(Debug)]
 pub(super) struct Series {
     /// Where it begins in the file, from 1.
     pub(super) line: usize,
-    comments: Vec<String>,
+    /// The first is its title.
+    pub(super) comments: Vec<String>,
     /// The first is the start of the node, which has no block.
     pub(super) steps: Vec<Step>,
     pub(super) blocks: Vec<Block>,
@@ -37,7 +53,8 @@ pub(super) struct Series {
 
 impl Default for RecordFile {
     fn default() -> Self {
-        Self { comments: INTRODUCTION.lines().map(str::to_owned).collect(), series: Vec::new() }
+        let comments = INTRODUCTION.lines().map(str::to_owned).collect();
+        Self { comments, series: Vec::new(), is_of_version_1: false }
     }
 }
 
@@ -47,25 +64,42 @@ impl RecordFile {
     }
 
     /// # Errors
-    /// If a line is malformed, or the version is newer.
+    /// If a line is malformed, the version is newer, or the file has a merge conflict or is cut off.
     pub(crate) fn parse(text: &str) -> Result<Self, InputError> {
         let text = without_bom(text).replace("\r\n", "\n").replace('\r', "\n");
         let lines = || (1..).zip(text.lines().map(str::trim_end));
 
-        for (line, version) in lines().filter_map(|(line, text)| Some((line, version_in_comment(text)?))) {
-            format_version::RECORD
-                .check(version)
-                .map_err(|error| InputError { line, cause: error.to_string() })?;
+        let is_marker = |text: &str| CONFLICT_MARKERS.iter().any(|marker| text.starts_with(marker));
+        if let Some((line, _)) = lines().find(|(_, text)| is_marker(text)) {
+            let cause = "it has a merge conflict: keep one side or both, remove the markers, and run the test with `MAELSTROM_RECORD=1`";
+            return Err(InputError { line, cause: cause.to_owned() });
         }
 
-        let mut file = Self { comments: Vec::new(), series: Vec::new() };
+        let mut version = None;
+        for (line, text) in lines().filter_map(|(line, text)| Some((line, version_in_comment(text)?))) {
+            format_version::RECORD
+                .check(text)
+                .map_err(|error| InputError { line, cause: error.to_string() })?;
+            version = text.parse::<u64>().ok();
+        }
+
+        // A person may have added a series below that line.
+        let is_end = |text: &str| text.trim_start().eq_ignore_ascii_case(END);
+        if version > Some(1) && !lines().any(|(_, text)| is_end(text)) {
+            let cause = format!(
+                "the file is cut off, since it lacks the line `{END}`: restore the file, or delete it and record anew"
+            );
+            return Err(InputError { line: lines().count(), cause });
+        }
+
+        let mut file = Self { comments: Vec::new(), series: Vec::new(), is_of_version_1: version == Some(1) };
         let mut comments = Vec::new();
         let mut is_within_series = false;
 
         for (line, text) in lines().filter(|(_, text)| version_in_comment(text).is_none()) {
-            if text.trim_start().starts_with('#') {
+            if text.trim_start().starts_with('#') && !is_end(text) {
                 comments.push(text.trim_start().to_owned());
-            } else if text.is_empty() {
+            } else if text.is_empty() || is_end(text) {
                 is_within_series = false;
                 if file.series.is_empty() {
                     file.comments.append(&mut comments);
@@ -98,6 +132,14 @@ impl Series {
             .filter_map(|step| if let Step::Call(call) = step { Some(&*call.kind) } else { None })
     }
 
+    /// Returns a text such as `line 12 ("pay after hand_in")`.
+    pub(super) fn place(&self) -> String {
+        match self.comments.first() {
+            Some(title) => format!("line {} (\"{}\")", self.line, title.trim_start_matches(['#', ' '])),
+            None => format!("line {}", self.line),
+        }
+    }
+
     fn add_line(&mut self, text: &str) -> Result<(), String> {
         if text.starts_with(char::is_whitespace) {
             let block = self.blocks.last_mut().ok_or("an indented line needs a step right above it")?;
@@ -105,8 +147,9 @@ impl Series {
             return Ok(());
         }
 
-        let (step, reply) = read_step(text)?;
-        self.blocks.push(Block { reply: reply.map(str::to_owned), ..Block::new(&step) });
+        let (step, reply) = read_step(text.strip_suffix(ELLIPSIS).unwrap_or(text))?;
+        let is_abridged = text.ends_with(ELLIPSIS);
+        self.blocks.push(Block { reply: reply.map(str::to_owned), is_abridged, ..Block::new(&step) });
         self.steps.push(step);
 
         let mut numbers = BTreeSet::new();
@@ -152,17 +195,55 @@ fn read_step(text: &str) -> Result<(Step, Option<&str>), String> {
     }
 }
 
+/// Returns the blocks of each series, without the writes that an earlier series has after the same beginning.
+pub(super) fn abridged(all: &[Series]) -> Vec<Vec<Block>> {
+    let mut shown: BTreeMap<Vec<String>, &[String]> = BTreeMap::new();
+    let mut abridged = Vec::new();
+
+    for series in all {
+        let mut beginning = Vec::new();
+        let mut blocks = series.blocks.clone();
+
+        for (index, (step, block)) in series.steps[1..].iter().zip(&series.blocks).enumerate() {
+            // Reads and refusals leave the data as it is, and only shift the numbers of later calls.
+            match step {
+                Step::Call(_) if !block.has_details() => continue,
+                Step::Call(call) => beginning.push(format!("{} {}", call.kind, call.fields)),
+                _ => beginning.push(block.step.clone()),
+            }
+
+            // The last step stays whole, since no later one would show that the node has failed in it.
+            let may_abridge = block.has_details() && index + 1 < blocks.len();
+            match shown.get(&beginning) {
+                Some(details) if may_abridge && **details == block.details => {
+                    blocks[index] = block.abridged()
+                }
+                Some(_) => {}
+                None => _ = shown.insert(beginning.clone(), &block.details),
+            }
+        }
+        abridged.push(blocks);
+    }
+    abridged
+}
+
 impl fmt::Display for RecordFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&format_version::comment(format_version::RECORD.number))?;
+        let (version, blocks) = if self.is_of_version_1 {
+            (1, self.series.iter().map(|series| series.blocks.clone()).collect())
+        } else {
+            (format_version::RECORD.number, abridged(&self.series))
+        };
+
+        f.write_str(&format_version::comment(version))?;
         self.comments.iter().try_for_each(|comment| writeln!(f, "{comment}"))?;
 
-        for series in &self.series {
+        for (series, blocks) in self.series.iter().zip(&blocks) {
             writeln!(f)?;
-            let mut lines =
-                series.comments.iter().cloned().chain(series.blocks.iter().flat_map(Block::lines));
+            let mut lines = series.comments.iter().cloned().chain(blocks.iter().flat_map(Block::lines));
             lines.try_for_each(|line| writeln!(f, "{line}"))?;
         }
-        Ok(())
+
+        if self.is_of_version_1 { Ok(()) } else { writeln!(f, "\n{END}") }
     }
 }

@@ -5,14 +5,25 @@
 //! | module | job |
 //! | --- | --- |
 //! | [`choice`] | the series that show what a guided search has found |
+//! | [`reads`], [`checks`] | the reads that end a series, and what each shows |
+//! | [`probes`], [`twins`] | their arguments, and other data that they must not show |
+//! | [`omissions`], [`unreadable`] | the series that can't be recorded, and the calls that the node no longer reads |
+//! | [`titles`] | the comment above a series |
 //! | [`rendering`], [`random_values`] | the lines of a series, whatever random numbers the node draws |
 //! | [`file`](mod@file), [`notation`] | the text of a record, and of a value in it |
 
+mod checks;
 mod choice;
 mod file;
 mod notation;
+mod omissions;
+mod probes;
 mod random_values;
+mod reads;
 mod rendering;
+mod titles;
+mod twins;
+mod unreadable;
 
 use std::collections::BTreeSet;
 
@@ -21,13 +32,12 @@ use maelstrom_check::__private::format;
 pub(crate) use self::file::RecordFile;
 use self::{
     file::Series,
+    omissions::Omissions,
+    reads::Scope,
     rendering::{Block, Renderings},
 };
 use super::{
-    guided::{
-        GuidedSearch, Stop, Subject,
-        series::{Step, replay},
-    },
+    guided::{GuidedSearch, Stop, Subject, series::replay},
     hints::Allowance,
 };
 
@@ -49,33 +59,30 @@ impl RecordFile {
             .min_by_key(|(_, diff)| diff.len())?;
 
         Some(format!(
-            "{} of {} series. The shortest difference is in the series at line {}:\n\n{}",
+            "{} of {} series. The shortest difference is in the series at {}:\n\n{}",
             changed.len(),
             self.series.len(),
-            series.line,
+            series.place(),
             diff.concat().join("\n")
         ))
     }
 
-    /// Replaces the replies and the writes by the node's, and drops the calls of handlers that it no longer has.
+    /// Replaces the replies and the writes by the node's.
     ///
     /// # Errors
     /// If a series can't be recorded, as when the node panics in it.
     pub(crate) fn accept(&mut self, subject: &Subject<'_>) -> Result<(), String> {
-        let load = &subject.load;
-        let exists =
-            |kind: &String| load.handlers().any(|it| it.kind == *kind) || load.skipped.contains(kind);
-
         for series in &mut self.series {
-            series.steps.retain(|step| !matches!(step, Step::Call(call) if !exists(&call.kind)));
-            let Some(blocks) = series.changed(subject) else { continue };
+            let Some(blocks) = series.changed(subject).or_else(|| series.unabridged(subject)) else {
+                continue;
+            };
 
             if let Some(stop) = replay(subject, 0, &series.steps).pop().and_then(|effects| effects.stop) {
                 let lines: Vec<String> = blocks.iter().flat_map(Block::lines).collect();
                 let cause = if matches!(stop, Stop::Failure { .. }) { "fails" } else { "calls a service" };
                 return Err(format!(
-                    "the node {cause} in the series at line {}:\n\n{}",
-                    series.line,
+                    "the node {cause} in the series at {}:\n\n{}",
+                    series.place(),
                     lines.join("\n")
                 ));
             }
@@ -83,14 +90,17 @@ impl RecordFile {
             // Otherwise the file would have one of several orders, and later tests would fail by chance.
             if Renderings::of(subject, &series.steps, 0..SEEDS_OF_CHANGE).into_only().is_none() {
                 return Err(format!(
-                    "chance decides the series at line {}: sort the node's lists, or remove that series",
-                    series.line
+                    "chance decides the series at {}: sort the node's lists, or remove that series",
+                    series.place()
                 ));
             }
             series.blocks = blocks;
         }
 
         self.series.retain(|series| series.calls().next().is_some());
+        if !self.is_of_version_1 {
+            titles::add(subject, &mut self.series, 0);
+        }
         Ok(())
     }
 
@@ -111,15 +121,35 @@ impl RecordFile {
         kinds
     }
 
-    /// Adds series that call these handlers, and show something that the record lacks.
+    /// Adds series that call these handlers, and show something that the record lacks. Returns warnings of what it has left out.
     pub(crate) fn add_series(
         &mut self,
         subject: &Subject<'_>,
         search: &GuidedSearch<'_>,
         handlers: &BTreeSet<String>,
-    ) {
-        let added = choice::choose(subject, search, &self.series, handlers);
+    ) -> Vec<String> {
+        let mut omissions = Omissions::default();
+        let unread = self.handlers_without_success(subject);
+
+        let mut added = choice::choose(subject, search, &self.series, handlers, &mut omissions);
+        added
+            .sort_by_cached_key(|series| (titles::topic(series), series.blocks.len(), series.blocks.clone()));
+
+        let known = self.series.len();
         self.series.extend(added);
+
+        // The titles come before the reads, which are not what a series is about. Series with twins get theirs afterwards.
+        titles::add(subject, &mut self.series, known);
+        reads::add(
+            subject,
+            search,
+            &mut self.series,
+            Scope { known, unread: &unread, handlers },
+            &mut omissions,
+        );
+        titles::add(subject, &mut self.series, known);
+
+        omissions.warnings(&subject.load)
     }
 
     /// Describes the handlers that no series calls, unless the test accepts that.
@@ -144,12 +174,21 @@ impl Series {
 
         for seeds in SEEDS_OF_CHECK {
             let renderings = Renderings::of(subject, &self.steps, 0..seeds);
-            if renderings.contain(&self.blocks) {
+            if renderings.matching(&self.blocks).is_some() {
                 return None;
             }
             commonest = renderings.into_commonest();
         }
         commonest
+    }
+
+    /// Returns the blocks with the writes that the file leaves out, if it leaves any out. Their earlier series may be gone.
+    fn unabridged(&self, subject: &Subject<'_>) -> Option<Vec<Block>> {
+        self.blocks.iter().any(|block| block.is_abridged).then_some(())?;
+
+        // A single seed would not tell which of their values are random.
+        let renderings = Renderings::of(subject, &self.steps, 0..SEEDS_OF_CHANGE);
+        renderings.matching(&self.blocks).map(<[Block]>::to_vec)
     }
 }
 
@@ -157,7 +196,9 @@ impl Series {
 fn diff(recorded: &[Block], actual: &[Block]) -> Vec<Vec<String>> {
     let mut steps = Vec::new();
 
-    for (old, new) in recorded.iter().zip(actual) {
+    for (index, (old, new)) in recorded.iter().zip(actual).enumerate() {
+        // The node may have failed in its last block, which only the details say.
+        let old = if old.matches(new) && index + 1 < actual.len() { new } else { old };
         let (old, new): (Vec<String>, Vec<String>) = (old.lines().collect(), new.lines().collect());
         let mut added = new.iter().filter(|line| !old.contains(line)).map(|line| format!("+ {line}"));
         let last_removed = old.iter().rposition(|line| !new.contains(line));

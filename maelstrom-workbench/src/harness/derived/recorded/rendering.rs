@@ -32,7 +32,12 @@ pub(super) struct Block {
     /// The reply that has come within the step.
     pub(super) reply: Option<String>,
     pub(super) details: Vec<String>,
+    /// Whether the file leaves the details out, since an earlier series begins in the same way.
+    pub(super) is_abridged: bool,
 }
+
+/// Ends the line of an abridged block.
+pub(super) const ELLIPSIS: &str = " …";
 
 /// The blocks of a series, with the number of seeds that give them.
 pub(super) struct Renderings(BTreeMap<Vec<Block>, usize>);
@@ -70,12 +75,28 @@ impl Block {
                 fields => format!("{} {} {fields}", call.number, call.kind),
             },
         };
-        Self { step, reply: None, details: Vec::new() }
+        Self { step, reply: None, details: Vec::new(), is_abridged: false }
+    }
+
+    pub(super) fn abridged(&self) -> Self {
+        Self { details: Vec::new(), is_abridged: true, ..self.clone() }
+    }
+
+    pub(super) fn has_details(&self) -> bool {
+        self.is_abridged || !self.details.is_empty()
+    }
+
+    /// Whether the node's block has all that this recorded one has.
+    pub(super) fn matches(&self, actual: &Self) -> bool {
+        if self.is_abridged { *self == actual.abridged() } else { self == actual }
     }
 
     pub(super) fn lines(&self) -> impl Iterator<Item = String> {
-        let first =
+        let mut first =
             self.reply.as_ref().map_or_else(|| self.step.clone(), |it| format!("{} → {it}", self.step));
+        if self.is_abridged {
+            first.push_str(ELLIPSIS);
+        }
         [first].into_iter().chain(self.details.iter().map(|detail| format!("    {detail}")))
     }
 }
@@ -108,8 +129,15 @@ impl Renderings {
         Self(counts)
     }
 
-    pub(super) fn contain(&self, blocks: &[Block]) -> bool {
-        self.0.contains_key(blocks)
+    /// Returns the whole blocks of a seed with which the node does what is recorded.
+    pub(super) fn matching(&self, recorded: &[Block]) -> Option<&[Block]> {
+        self.all().find(|actual| {
+            actual.len() == recorded.len() && recorded.iter().zip(*actual).all(|(old, new)| old.matches(new))
+        })
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &[Block]> {
+        self.0.keys().map(Vec::as_slice)
     }
 
     pub(super) fn into_commonest(self) -> Option<Vec<Block>> {

@@ -1,5 +1,7 @@
 //! A record notices a changed reply or write, and no harmless edit.
 
+mod reads;
+mod upkeep;
 mod versions;
 
 use std::{env, fs, path::PathBuf, process::Command, thread, time::Duration};
@@ -40,8 +42,16 @@ impl File {
     }
 }
 
-/// Runs the calling test again with `MAELSTROM_RECORD=1`, and returns the file and whether that passed. In the child, it returns `None`.
-fn recorded<N: Node>(before: Option<&str>) -> Option<(Option<String>, bool)> {
+/// The outcome of a test with `MAELSTROM_RECORD=1`.
+struct Recording {
+    text: Option<String>,
+    has_passed: bool,
+    /// The warnings and the panic.
+    said: String,
+}
+
+/// Runs the calling test again with `MAELSTROM_RECORD=1`. In the child, it returns `None`.
+fn recording<N: Node>(before: Option<&str>) -> Option<Recording> {
     if let Some(path) = env::var_os("RECORD_OF_CHILD") {
         Simulation::<N>::derived().time_limit(Duration::from_secs(1)).assert_recorded(path);
         return None;
@@ -54,7 +64,14 @@ fn recorded<N: Node>(before: Option<&str>) -> Option<(Option<String>, bool)> {
         .env("MAELSTROM_RECORD", "1")
         .output()
         .unwrap();
-    Some((fs::read_to_string(&file.path).ok(), child.status.success()))
+
+    let said = String::from_utf8([child.stdout, child.stderr].concat()).unwrap();
+    Some(Recording { text: fs::read_to_string(&file.path).ok(), has_passed: child.status.success(), said })
+}
+
+/// Returns the file of a [`recording`], and whether that passed.
+fn recorded<N: Node>(before: Option<&str>) -> Option<(Option<String>, bool)> {
+    recording::<N>(before).map(|it| (it.text, it.has_passed))
 }
 
 #[test]
@@ -64,7 +81,7 @@ fn a_new_record_is_short_and_shows_each_handler() {
     let text = text.unwrap();
 
     for part in
-        ["# format-version: 1\n", "pay {ticket: <1/ticket>} → {coat", "] due in 7d\n", "wait 7d\n", "→ error"]
+        ["# format-version: 2\n", "pay {ticket: <1/ticket>} → {coat", "] due in 7d\n", "wait 7d\n", "→ error"]
     {
         assert!(text.contains(part), "{text}");
     }
@@ -161,7 +178,10 @@ fn accepting_adds_series_for_a_new_handler() {
     let Some((text, has_passed)) = recorded::<extended::Cloakroom>(Some(RECORD)) else { return };
 
     assert!(has_passed);
-    assert!(text.unwrap().strip_prefix(RECORD).unwrap().contains("count_yellow → {count: 0}"));
+    let text = text.unwrap();
+    let mut lines = text.lines();
+    assert!(RECORD.lines().all(|old| lines.any(|new| new == old)), "{text}");
+    assert!(text.contains("count_yellow → {count: 0}"), "{text}");
 }
 
 #[test]
@@ -185,8 +205,10 @@ fn mistakes_are_named() {
     let texts = [
         None,
         Some("# only a comment"),
-        Some("# format-version: 2\n?"),
+        Some("# format-version: 3\n?"),
         Some("1 pay {ticket: \"a\"}\n<<<<<<< HEAD"),
+        Some("1 pay\npay"),
+        Some("# format-version: 2\n\n1 pay {tick"),
         Some("1 pay {ticket: \"a}"),
         Some("1 pay\n1 pay"),
         Some("wait 200years"),
@@ -197,8 +219,10 @@ fn mistakes_are_named() {
     expect![[r#"
         there is no record FILE: run the test with `MAELSTROM_RECORD=1` to record it, and then review and commit the file
         the record FILE has no calls: run the test with `MAELSTROM_RECORD=1` to record it, and then review and commit the file
-        the record FILE can't be read: line 1: version 2 of the record format is newer than this release supports (up to 1); upgrade maelstrom-workbench
+        the record FILE can't be read: line 1: version 3 of the record format is newer than this release supports (up to 2); upgrade maelstrom-workbench
+        the record FILE can't be read: line 2: it has a merge conflict: keep one side or both, remove the markers, and run the test with `MAELSTROM_RECORD=1`
         the record FILE can't be read: line 2: expected a call such as `1 restock {item: "tea"}`, or `wait 7d`, or `restart`
+        the record FILE can't be read: line 3: the file is cut off, since it lacks the line `# end of the record`: restore the file, or delete it and record anew
         the record FILE can't be read: line 1: a text is malformed, or has no end
         the record FILE can't be read: line 2: the series already has a call 1; an empty line begins a new one
         the record FILE can't be read: line 1: the waits of a series may last 100 years together

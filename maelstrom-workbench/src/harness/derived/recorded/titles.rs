@@ -1,0 +1,99 @@
+//! The title of a series, such as `pay after hand_in`. It is a comment, so a person may reword it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{choice::SEED, file::Series, random_values::is_field_name};
+use crate::{
+    Value,
+    harness::derived::guided::{
+        Subject,
+        series::{Step, replay},
+        writes::Write,
+    },
+};
+
+/// A title names no more handlers or changes than this.
+const MAX_NAMES: usize = 3;
+
+/// Gives a title of its own to each series without a comment, from this index on.
+pub(super) fn add(subject: &Subject<'_>, all: &mut [Series], first: usize) {
+    let mut taken: BTreeSet<String> = all.iter().filter_map(|it| it.comments.first().cloned()).collect();
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for series in &*all {
+        *counts.entry(topic(series)).or_default() += 1;
+    }
+
+    for series in all[first..].iter_mut().filter(|series| series.comments.is_empty()) {
+        let topic = topic(series);
+        let plain = match (counts[&topic] > 1).then(|| outcome(subject, series)).flatten() {
+            Some(outcome) => format!("# {topic}: {outcome}"),
+            None => format!("# {topic}"),
+        };
+
+        let mut title = plain.clone();
+        for number in 2.. {
+            if taken.insert(title.clone()) {
+                break;
+            }
+            title = format!("{plain} ({number})");
+        }
+        series.comments.push(title);
+    }
+}
+
+/// Names the step that a series leads up to, and the last write, wait or restart before it.
+pub(super) fn topic(series: &Series) -> String {
+    let name = |index: usize| match &series.steps[index + 1] {
+        Step::Call(call) => call.kind.as_str(),
+        _ => series.blocks[index].step.as_str(),
+    };
+    let Some(main) = main_block(series) else {
+        let kinds: BTreeSet<&str> = series.calls().collect();
+        return first_names(kinds.into_iter().map(str::to_owned).collect());
+    };
+
+    match (0..main).rfind(|index| is_change(series, *index)) {
+        Some(before) => format!("{} after {}", name(main), name(before)),
+        None => name(main).to_owned(),
+    }
+}
+
+/// Returns the index of the block that a series leads up to, unless nothing changes in it.
+fn main_block(series: &Series) -> Option<usize> {
+    let last = (0..series.blocks.len()).rfind(|index| is_change(series, *index))?;
+
+    // A wait without writes is there for the call after it.
+    Some(if series.blocks[last].has_details() { last } else { series.blocks.len() - 1 })
+}
+
+fn is_change(series: &Series, block: usize) -> bool {
+    !matches!(series.steps[block + 1], Step::Call(_)) || series.blocks[block].has_details()
+}
+
+/// Tells series with the same topic apart, by what their main step writes.
+fn outcome(subject: &Subject<'_>, series: &Series) -> Option<String> {
+    let effects = replay(subject, SEED, &series.steps);
+    let writes = &effects.get(main_block(series)? + 1)?.writes;
+
+    let changes: BTreeSet<String> = writes.iter().flat_map(changes_of).collect();
+    (!changes.is_empty()).then(|| first_names(changes.into_iter().collect()))
+}
+
+fn changes_of(Write { field, key, old, new, .. }: &Write) -> Vec<String> {
+    match (old, new) {
+        (Some(Value::Object(old)), Some(Value::Object(new)))
+            if old.keys().eq(new.keys()) && new.keys().all(|it| is_field_name(it)) =>
+        {
+            let changed = new.iter().filter(|(name, value)| old.get(*name) != Some(*value));
+            changed.map(|(name, _)| format!("sets {name}")).collect()
+        }
+        (None, _) if key.is_some() => vec![format!("adds to {field}")],
+        (_, None) => vec![format!("removes from {field}")],
+        _ => vec![format!("sets {field}")],
+    }
+}
+
+fn first_names(mut names: Vec<String>) -> String {
+    names.truncate(MAX_NAMES);
+    names.join(", ")
+}

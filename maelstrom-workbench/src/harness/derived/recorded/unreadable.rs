@@ -1,0 +1,140 @@
+//! The calls of a record that the node can no longer read, as after a parameter was renamed. Accepted as errors, they would test nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maelstrom::ErrorCode;
+
+use super::file::{RecordFile, Series};
+use crate::{
+    Value,
+    harness::derived::{
+        guided::{
+            Subject,
+            driver::Reply,
+            series::{Step, replay},
+        },
+        misfits::misfit,
+    },
+};
+
+/// What a record has lost.
+#[derive(Default)]
+pub(crate) struct Dropped {
+    /// The node's handlers that the lost calls have tested.
+    pub(crate) handlers: BTreeSet<String>,
+    /// The first cause for each type of call.
+    causes: BTreeMap<String, String>,
+    series: usize,
+}
+
+pub(super) struct UnreadableCall {
+    /// The index of its block.
+    index: usize,
+    kind: String,
+    cause: String,
+    /// Whether it has changed nothing, so that the series can go on without it.
+    is_read: bool,
+}
+
+impl Dropped {
+    pub(crate) fn warning(&self) -> Option<String> {
+        let causes: Vec<String> =
+            self.causes.iter().map(|(kind, cause)| format!("`{kind}` {cause}")).collect();
+        let lost = match self.series {
+            0 => "some calls".to_owned(),
+            count => format!("{count} series"),
+        };
+
+        (!causes.is_empty()).then(|| {
+            format!(
+                "has lost {lost} that the node can no longer read: {}. If any were your own, take them from the file's diff, and correct them",
+                causes.join("; ")
+            )
+        })
+    }
+}
+
+impl RecordFile {
+    /// Drops each unreadable read, and each series with another unreadable call.
+    ///
+    /// # Errors
+    /// If that series has no replies yet. A person has just written it, and it may be nowhere else.
+    pub(crate) fn drop_unreadable(&mut self, subject: &Subject<'_>) -> Result<Dropped, String> {
+        let mut dropped = Dropped::default();
+
+        'series: for mut series in std::mem::take(&mut self.series) {
+            while let Some(UnreadableCall { index, kind, cause, is_read }) = series.unreadable_call(subject) {
+                if series.is_draft() {
+                    return Err(format!("the call `{kind}` in the series at {} {cause}", series.place()));
+                }
+                dropped.handlers.insert(kind.clone());
+                dropped.causes.entry(kind).or_insert(cause);
+
+                if !is_read {
+                    dropped.handlers.extend(series.calls().map(str::to_owned));
+                    dropped.series += 1;
+                    continue 'series;
+                }
+                series.steps.remove(index + 1);
+                series.blocks.remove(index);
+            }
+            self.series.push(series);
+        }
+
+        dropped.handlers.retain(|kind| subject.load.handlers().any(|handler| handler.kind == *kind));
+        Ok(dropped)
+    }
+}
+
+impl Series {
+    /// Returns the first call that does not fit its handler. A value that its type refuses, as recorded, is a test of that type.
+    pub(super) fn unreadable_call(&self, subject: &Subject<'_>) -> Option<UnreadableCall> {
+        let load = &subject.load;
+        let effects = replay(subject, 0, &self.steps);
+
+        self.steps.iter().zip(&effects).skip(1).enumerate().find_map(|(index, (step, effects))| {
+            let Step::Call(call) = step else { return None };
+            let (kind, block) = (call.kind.clone(), &self.blocks[index]);
+
+            let Some(handler) = load.handlers().find(|handler| handler.kind == kind) else {
+                let (cause, is_read) = ("has no handler".to_owned(), !block.has_details());
+                return (!load.skipped.contains(&kind)).then_some(UnreadableCall {
+                    index,
+                    kind,
+                    cause,
+                    is_read,
+                });
+            };
+
+            let misfit = misfit(handler, &effects.request)?;
+            let is_refused = !misfit.is_of_value
+                && if load.is_one_way(&kind) {
+                    effects.writes.is_empty()
+                } else {
+                    effects.replies.iter().any(is_malformed)
+                };
+            let has_changed = || {
+                let actual = self.changed(subject);
+                !self.is_draft()
+                    && actual.is_some_and(|it| it.get(index).is_some_and(|new| !block.matches(new)))
+            };
+
+            let is_read = handler.is_read() && !block.has_details();
+            (is_refused || has_changed()).then_some(UnreadableCall {
+                index,
+                kind,
+                cause: misfit.text,
+                is_read,
+            })
+        })
+    }
+
+    fn is_draft(&self) -> bool {
+        self.blocks.iter().all(|block| block.reply.is_none() && !block.has_details())
+    }
+}
+
+fn is_malformed(reply: &Reply) -> bool {
+    let code = reply.result.as_ref().err().and_then(|error| error.get("code")).and_then(Value::as_i64);
+    code.map(ErrorCode::from) == Some(ErrorCode::MalformedRequest)
+}

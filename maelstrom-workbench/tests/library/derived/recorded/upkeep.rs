@@ -1,0 +1,118 @@
+//! What happens to a record over time: titles, cuts, removed series, and calls that the node no longer reads.
+
+use std::collections::BTreeSet;
+
+use super::{Cloakroom, EDIT, Edit, File, RECORD, extended, recorded, recording};
+
+const END: &str = "\n# end of the record\n";
+const HEAD: &str = "# format-version: 2\n";
+
+const WHOLE: &str = r#"
+# pay after hand_in
+1 hand_in {colour: "a"} → {ticket: <1/ticket>}
+    coats[<1/ticket>] = {colour: "a", is_paid: false}
+    deadlines[<1/ticket>] due in 7d
+2 pay {ticket: <1/ticket>} → {coat: {colour: "a", is_paid: true}}
+    coats[<1/ticket>].is_paid = true
+    takings = 2
+"#;
+
+const ABRIDGED: &str = r#"
+# wait 7d after hand_in
+1 hand_in {colour: "a"} → {ticket: <1/ticket>} …
+wait 7d
+    coats[<1/ticket>] removed
+    deadlines[<1/ticket>] removed
+"#;
+
+#[test]
+fn each_series_has_a_title_of_its_own_and_accepting_again_changes_nothing() {
+    let Some((text, _)) = recorded::<Cloakroom>(None) else { return };
+    let text = text.unwrap();
+
+    let all: Vec<&str> = text.strip_suffix(END).unwrap().split("\n\n").skip(1).collect();
+    let titles: BTreeSet<&str> = all.iter().filter_map(|it| it.lines().next()?.strip_prefix("# ")).collect();
+    assert_eq!(titles.len(), all.len(), "{text}");
+
+    assert_eq!(recorded::<Cloakroom>(Some(&text)), Some((Some(text), true)));
+}
+
+#[test]
+fn a_failure_names_the_title() {
+    EDIT.set(Some(Edit::Price));
+    let failure = File::with(Some(&[HEAD, WHOLE, ABRIDGED, END].concat())).failure();
+
+    assert!(
+        failure.contains(
+            r#"1 of 2 series. The shortest difference is in the series at line 4 ("pay after hand_in")"#
+        ),
+        "{failure}"
+    );
+}
+
+#[test]
+fn each_cut_is_named() {
+    let text = [HEAD, WHOLE, ABRIDGED, END].concat();
+    File::with(Some(&text)).check::<Cloakroom>();
+
+    for (length, _) in text.trim_end().char_indices().skip(HEAD.len()) {
+        let failure = File::with(Some(&text[..length])).failure();
+        assert!(failure.contains("the file is cut off"), "{failure}");
+    }
+}
+
+#[test]
+fn a_series_below_the_last_line_gets_its_title_and_its_replies() {
+    let draft = "1 hand_in {colour: \"a\"}\nwait 7d\n";
+    let Some(result) = recorded::<Cloakroom>(Some(&[HEAD, WHOLE, END, draft].concat())) else { return };
+
+    assert_eq!(result, (Some([HEAD, WHOLE, ABRIDGED, END].concat()), true));
+}
+
+#[test]
+fn accepting_restores_the_writes_that_only_a_removed_series_showed() {
+    let Some((text, _)) = recorded::<Cloakroom>(Some(&[HEAD, ABRIDGED, END].concat())) else { return };
+    let text = text.unwrap();
+
+    assert!(text.contains(&ABRIDGED.replace(" …\nwait", "\n    coats[<1/ticket>] = {colour: \"a\", is_paid: false}\n    deadlines[<1/ticket>] due in 7d\nwait")), "{text}");
+}
+
+#[test]
+fn accepting_replaces_the_series_of_a_renamed_parameter() {
+    let Some(recording) = recording::<Cloakroom>(Some(&RECORD.replace("hand_in {colour", "hand_in {hue")))
+    else {
+        return;
+    };
+    let text = recording.text.unwrap();
+
+    assert!(!text.contains("hue") && !text.contains("malformed-request"), "{text}");
+    assert!(text.contains("takings = 2") && text.contains("due in 7d"), "{text}");
+    assert!(
+        recording.said.contains(
+            "has lost 2 series that the node can no longer read: `hand_in` lacks the field `colour`"
+        ),
+        "{}",
+        recording.said
+    );
+}
+
+#[test]
+fn accepting_drops_a_read_that_is_gone_and_keeps_its_series() {
+    let before = format!("{RECORD}3 count_blue → {{count: 0}}\n");
+    let Some(result) = recorded::<Cloakroom>(Some(&before)) else { return };
+
+    assert_eq!(result, (Some(RECORD.to_owned()), true));
+}
+
+#[test]
+fn a_mistake_in_a_new_series_is_named_and_the_series_is_kept() {
+    let before = format!("{RECORD}\n1 hand_in {{color: \"a\"}}\n");
+    let Some(recording) = recording::<extended::Cloakroom>(Some(&before)) else { return };
+
+    assert_eq!((recording.text, recording.has_passed), (Some(before), false));
+    assert!(
+        recording.said.contains("`hand_in` in the series at line 26 lacks the field `colour`"),
+        "{}",
+        recording.said
+    );
+}

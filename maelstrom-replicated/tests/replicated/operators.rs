@@ -220,12 +220,12 @@ fn later_backups_end_no_earlier_one() {
     let read = |rig: &mut Rig, begun: &Value, number: u64| {
         operate(rig, leader, "read_backup", json!({"backup": begun["backup"], "number": number}))
     };
-    let begin = |rig: &mut Rig| {
+    let start_backup = |rig: &mut Rig| {
         rig.pay(leader, 1);
         operate(rig, leader, "begin_backup", json!({}))
     };
 
-    let begun: Vec<Value> = (0..6).map(|_| begin(&mut rig)).collect();
+    let begun: Vec<Value> = (0..6).map(|_| start_backup(&mut rig)).collect();
     let is_kept = |rig: &mut Rig, index: usize| {
         let last = begun[index]["chunks"].as_u64().unwrap() - 1;
         read(rig, &begun[index], last)["code"] != 14
@@ -235,7 +235,7 @@ fn later_backups_end_no_earlier_one() {
     let kept = [0, 1, 3, 4].map(|index| is_kept(&mut rig, index));
     assert_eq!(kept, [true, true, false, false]);
 
-    begin(&mut rig);
+    start_backup(&mut rig);
     let kept = [0, 1, 2, 5].map(|index| is_kept(&mut rig, index));
     assert_eq!(kept, [false, false, true, true]);
 }

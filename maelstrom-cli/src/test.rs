@@ -20,13 +20,15 @@ use std::{path::Path, time::Duration};
 use clap::{ArgGroup, Args};
 use maelstrom_workbench::{__private::Effort, checker::Verdict, workload};
 
-pub(crate) use self::execute::{Outcome, execute};
 use self::{
     every_order::{OrderOptions, Traces},
     execute::{Diagnosing, execute_with, run_info},
     find::SearchOptions,
-    reruns::Transcribed,
     sweep::Sweep,
+};
+pub(crate) use self::{
+    execute::{Outcome, execute, execute_found},
+    reruns::Transcribed,
 };
 use crate::{
     Failure, Status,
@@ -37,6 +39,9 @@ use crate::{
 
 /// The default effort for a diagnosis. Each step of a node is a message to its process and one back.
 pub(crate) const BRIEF: Effort = Effort { runs: 150, steps: 50_000 };
+
+/// The effort for the failure that many runs have found. It is higher, since those runs have taken long anyway.
+const AFTER_SEARCH: Effort = Effort { runs: 1_000, steps: 1_000_000 };
 
 /// Arguments of `test`.
 #[derive(Debug, Args)]
@@ -120,7 +125,11 @@ pub(crate) fn run_and_shrink(
         real_time::announce(&plan);
     }
 
-    run_tests(plan, Diagnosing { effort: Effort::THOROUGH, is_requested: true, time_limit, jobs }, None)
+    run_tests(
+        plan,
+        Diagnosing { is_requested: true, time_limit, jobs, ..Diagnosing::with(Effort::THOROUGH) },
+        None,
+    )
 }
 
 /// Runs a test as often as requested, up to the first that is not valid. The first repeats the run that a search has

@@ -9,7 +9,7 @@ use maelstrom_workbench::{
 use serde_json::Value;
 
 use super::{
-    Flags, Plan,
+    Flags, Plan, Test,
     faults::{self, NEVER},
     plan::Source,
 };
@@ -42,6 +42,25 @@ pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
     }
     options.extend(["--seed".to_owned(), seed.to_string()]);
     command(workbench(), plan, options)
+}
+
+/// Returns the command that makes the test with a range of seeds.
+pub(crate) fn for_seeds(plan: &Plan, seeds: &str) -> String {
+    let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
+
+    options.extend(["--seeds", seeds].map(str::to_owned));
+    command(workbench(), plan, options)
+}
+
+/// Returns the command that simulates a challenge with the test's program and store.
+pub(crate) fn for_simulated_challenge(plan: &Plan, name: &str) -> String {
+    let mut flags = Flags::new(&plan.test);
+    flags.reset("--workload");
+
+    let mut options =
+        words(&flags, |option| option.flags.contains(&"--bin") || option.flags.contains(&"--store"));
+    options.push("--simulate".to_owned());
+    format!("{} challenge {name} {}", workbench(), with_node_args(&plan.test, options))
 }
 
 /// Returns the command that replays the trace in a file.
@@ -133,14 +152,18 @@ fn words(flags: &Flags, select: fn(&TestOption) -> bool) -> Vec<String> {
     words
 }
 
-fn command(program: &str, Plan { test, .. }: &Plan, mut words: Vec<String>) -> String {
+fn command(program: &str, Plan { test, .. }: &Plan, words: Vec<String>) -> String {
+    format!("{program} test -w {} {}", quoted(&test.options.checks.workload), with_node_args(test, words))
+}
+
+fn with_node_args(test: &Test, mut words: Vec<String>) -> String {
     if !test.node_args.is_empty() {
         words.push("--".to_owned());
         words.extend_from_slice(&test.node_args);
     }
 
     let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
-    format!("{program} test -w {} {}", quoted(&test.options.checks.workload), words.join(" "))
+    words.join(" ")
 }
 
 /// Quotes a word for a shell if necessary.

@@ -2,7 +2,7 @@
 //!
 //! Source: fly.io's Gossip Glomers, the page of each challenge.
 
-use super::evaluation::Criterion;
+use super::{evaluation::Criterion, extra_checks::ExtraCheck};
 
 pub(super) struct Challenge {
     /// Its number: `3d`.
@@ -13,10 +13,21 @@ pub(super) struct Challenge {
     pub(super) criteria: &'static [Criterion],
     /// Arguments of another test, which only has to be correct, and the label for that.
     pub(super) also: Option<(&'static str, &'static str)>,
+    pub(super) extra_checks: &'static [ExtraCheck],
+    /// How often a simulation repeats the last test. With our solutions, these runs take up to about 10 s of CPU time.
+    pub(super) further_runs: u64,
 }
 
 /// What most challenges have in common.
-const CORRECT: Challenge = Challenge { name: "", title: "", options: "", criteria: &[], also: None };
+const CORRECT: Challenge = Challenge {
+    name: "",
+    title: "",
+    options: "",
+    criteria: &[],
+    also: None,
+    extra_checks: &[],
+    further_runs: 100,
+};
 
 /// All challenges, in fly.io's order.
 pub(super) const ALL: [Challenge; 14] = [
@@ -25,6 +36,7 @@ pub(super) const ALL: [Challenge; 14] = [
         name: "2",
         title: "unique ids",
         options: "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",
+        further_runs: 8,
         ..CORRECT
     },
     Challenge {
@@ -41,7 +53,13 @@ pub(super) const ALL: [Challenge; 14] = [
         criteria: &[Criterion::MaximumLatency { below_ms: 5_000.0 }],
         ..CORRECT
     },
-    Challenge { name: "3c", title: "fault-tolerant broadcast", options: PARTITIONED, ..CORRECT },
+    Challenge {
+        name: "3c",
+        title: "fault-tolerant broadcast",
+        options: PARTITIONED,
+        further_runs: 60,
+        ..CORRECT
+    },
     Challenge {
         name: "3d",
         title: "efficient broadcast, part I",
@@ -52,6 +70,7 @@ pub(super) const ALL: [Challenge; 14] = [
             Criterion::MaximumLatency { below_ms: 600.0 },
         ],
         also: STILL_FAULT_TOLERANT,
+        ..CORRECT
     },
     Challenge {
         name: "3e",
@@ -63,18 +82,21 @@ pub(super) const ALL: [Challenge; 14] = [
             Criterion::MaximumLatency { below_ms: 2_000.0 },
         ],
         also: STILL_FAULT_TOLERANT,
+        ..CORRECT
     },
     Challenge {
         name: "4",
         title: "grow-only counter",
         options: "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
         criteria: &[Criterion::Uses { service: "seq-kv" }],
+        further_runs: 40,
         ..CORRECT
     },
     Challenge {
         name: "5a",
         title: "single-node Kafka-style log",
         options: "-w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000",
+        further_runs: 6,
         ..CORRECT
     },
     Challenge {
@@ -87,6 +109,8 @@ pub(super) const ALL: [Challenge; 14] = [
             Criterion::ReportMessages,
             Criterion::ReportLatency,
         ],
+        extra_checks: &[ExtraCheck::SharedCommits],
+        further_runs: 20,
         ..CORRECT
     },
     Challenge {
@@ -97,6 +121,8 @@ pub(super) const ALL: [Challenge; 14] = [
             Criterion::FewerMessagesThan { challenge: "5b" },
             Criterion::LowerLatencyThan { challenge: "5b" },
         ],
+        extra_checks: &[ExtraCheck::SharedCommits],
+        further_runs: 8,
         ..CORRECT
     },
     Challenge {
@@ -104,6 +130,8 @@ pub(super) const ALL: [Challenge; 14] = [
         title: "single-node, totally-available transactions",
         options: "-w txn-rw-register --node-count 1 --time-limit 20 --rate 1000 --concurrency 2n \
                   --consistency-models read-uncommitted --availability total",
+        extra_checks: &[ExtraCheck::OwnWrites],
+        further_runs: 6,
         ..CORRECT
     },
     Challenge {
@@ -116,6 +144,8 @@ pub(super) const ALL: [Challenge; 14] = [
              --consistency-models read-uncommitted --availability total --nemesis partition",
             "correct and available under partitions",
         )),
+        extra_checks: &[ExtraCheck::OwnWrites, ExtraCheck::Replication],
+        further_runs: 5,
         ..CORRECT
     },
     Challenge {
@@ -123,6 +153,8 @@ pub(super) const ALL: [Challenge; 14] = [
         title: "totally-available, read committed transactions",
         options: "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 20 --rate 1000 \
                   --consistency-models read-committed --availability total --nemesis partition",
+        extra_checks: &[ExtraCheck::OwnWrites, ExtraCheck::Replication],
+        further_runs: 5,
         ..CORRECT
     },
 ];

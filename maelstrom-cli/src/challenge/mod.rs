@@ -1,24 +1,30 @@
 //! `challenge`: fly.io's challenges, each with its tests and criteria.
+//!
+//! A solution that passes those tests also gets the `extra_checks`, and then the `further_runs`, of which `confidence.rs` reports.
 
+mod confidence;
 mod definitions;
 mod evaluation;
+mod extra_checks;
 mod figures;
+mod further_runs;
 
 use std::{io, mem, path::PathBuf};
 
 use clap::Args;
-use maelstrom_workbench::checker::Verdict;
+use maelstrom_workbench::{__private::RunRecord, checker::Verdict};
 
 use self::{
     definitions::{ALL, Challenge},
     evaluation::{Assessment, Criterion},
+    extra_checks::{Findings, Warning},
     figures::{Figures, Record},
 };
 use crate::{
     Failure, Status,
     arguments::{Options, Plan, Test},
     style::Style,
-    summary::{self, Suggestions},
+    summary::{self, Lines, Suggestions},
     test::{self, BRIEF, Outcome},
 };
 
@@ -33,9 +39,9 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE")]
     bin: Option<PathBuf>,
 
-    /// Simulate the run in virtual time.
+    /// Simulate the test in virtual time, and repeat it many times.
     ///
-    /// The program has to be built on `maelstrom::run`.
+    /// The further runs have other seeds and a little latency. The program has to be built on `maelstrom::run`.
     #[arg(long)]
     simulate: bool,
 
@@ -49,13 +55,22 @@ pub(super) struct Arguments {
 
     /// Random seed, which reproduces a simulated run.
     ///
-    /// By default, a new one is drawn.
+    /// With it, there are no further runs. By default, a new one is drawn.
     #[arg(long, value_name = "N")]
     seed: Option<String>,
 
     /// Arguments for the node program
     #[arg(value_name = "NODE-ARGS", last = true)]
     node_args: Vec<String>,
+}
+
+/// What a solution has achieved so far.
+#[derive(Default)]
+struct Attempt {
+    assessments: Vec<Assessment>,
+    warnings: Vec<Warning>,
+    /// How a run has ended that has no verdict.
+    stopped: Option<Status>,
 }
 
 pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
@@ -70,8 +85,10 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     plans[0].defers_report &= !challenge.criteria.iter().any(|it| matches!(it, Criterion::Uses { .. }));
 
     println!("challenge {}: {}\n", challenge.name, challenge.title);
-    let (assessments, stopped) = attempt(challenge, &plans)?;
+    let Attempt { assessments, warnings, stopped } = attempt(challenge, &plans)?;
+    print_warnings(&warnings);
     print_criteria(&assessments);
+
     let verdict = Verdict::all(assessments.iter().filter_map(|assessment| assessment.verdict));
     let status = stopped.unwrap_or(Status::Judged(verdict));
     let result = match status {
@@ -82,15 +99,43 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
         Status::Interrupted(_) => "interrupted",
     };
     let settings = settings(&plans[0].test.options).join(", ");
-    let in_short: Vec<String> = assessments.iter().map(Assessment::in_short).collect();
+    let mut in_short: Vec<String> = assessments.iter().map(Assessment::in_short).collect();
+    in_short.extend((!warnings.is_empty()).then(|| summary::count(warnings.len(), "warning")));
+
     println!("\n{}: {result} · {settings} · {}", challenge.name, in_short.join(" · "));
     Ok(status)
 }
 
-/// Runs the tests of a challenge, prints a summary of each, and assesses them. Also returns how a test ended that has no
-/// verdict.
-fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Vec<Assessment>, Option<Status>)> {
+/// Runs fly.io's tests, and goes further while the solution passes.
+fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<Attempt> {
+    let (mut attempt, outcomes) = run_tests(challenge, plans)?;
+    if outcomes.iter().any(|outcome| outcome.status != Status::Judged(Verdict::Valid)) {
+        return Ok(attempt);
+    }
+
+    let last = plans.last().expect("a challenge has a test");
+    let histories: Vec<_> = outcomes.iter().map(|outcome| &outcome.run.history).collect();
+    let Findings { criteria, warnings, signal } = Findings::of(challenge.extra_checks, last, &histories)?;
+
+    attempt.assessments.extend(criteria);
+    attempt.warnings = warnings;
+    attempt.stopped = signal.map(Status::Interrupted);
+
+    let has_missed =
+        attempt.assessments.iter().any(|assessment| assessment.verdict == Some(Verdict::Invalid));
+    if !has_missed && attempt.stopped.is_none() {
+        let (assessment, signal) = confidence::assess(challenge, last)?;
+
+        attempt.assessments.push(assessment);
+        attempt.stopped = signal.map(Status::Interrupted);
+    }
+    Ok(attempt)
+}
+
+/// Runs fly.io's tests, prints a summary of each, and assesses them.
+fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<Outcome>)> {
     let (mut assessments, mut stopped, mut criteria) = (Vec::new(), None, challenge.criteria);
+    let mut outcomes = Vec::new();
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
         let outcome = test::execute(plan, BRIEF)?;
@@ -107,17 +152,31 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Vec<Assessment>
         }
         assessments.push(assess_correctness(label, &outcome));
         stopped = Some(outcome.status).filter(|status| !matches!(status, Status::Judged(_)));
+        if stopped.is_none() {
+            let assess = |criterion: &Criterion| criterion.assess(&plan.test, &figures, &outcome);
+            // They are for the first test only.
+            assessments.extend(mem::take(&mut criteria).iter().map(assess));
+        }
+
+        outcomes.push(outcome);
         if stopped.is_some() {
             break;
         }
-        let assess = |criterion: &Criterion| criterion.assess(&plan.test, &figures, &outcome);
-        // They are for the first test only.
-        assessments.extend(mem::take(&mut criteria).iter().map(assess));
     }
     assessments.extend(tests.map(|((_, label), _)| {
         Assessment::of_correctness(label, Verdict::Unknown, "its test was not run".to_owned())
     }));
-    Ok((assessments, stopped))
+    Ok((Attempt { assessments, warnings: Vec::new(), stopped }, outcomes))
+}
+
+fn print_warnings(warnings: &[Warning]) {
+    for Warning { text, operations } in warnings {
+        let mut lines = Lines::default();
+
+        lines.row("warning", text);
+        lines.verbatim("", &operations.join("\n"));
+        println!("{}", lines.0);
+    }
 }
 
 fn print_criteria(assessments: &[Assessment]) {
@@ -147,15 +206,20 @@ fn test_with(options: &str, arguments: &Arguments) -> Test {
 }
 
 fn assess_correctness(label: &str, outcome: &Outcome) -> Assessment {
-    let explanation = outcome.run.explanations().into_iter().next().unwrap_or_default();
-    let explanation = summary::printable(explanation.lines().next().unwrap_or_default());
-    let explanation = Style::of_stdout().prose(&explanation);
+    let explanation = first_reason(&outcome.run);
     let (verdict, remark) = match outcome.status {
         Status::Interrupted(_) => (Verdict::Unknown, "its test was interrupted".to_owned()),
         Status::Judged(verdict) => (verdict, explanation),
         Status::Failed => (Verdict::Invalid, explanation),
     };
     Assessment::of_correctness(label, verdict, remark)
+}
+
+/// Returns the first line of the explanations of a run.
+fn first_reason(run: &RunRecord) -> String {
+    let explanation = run.explanations().into_iter().next().unwrap_or_default();
+    let explanation = summary::printable(explanation.lines().next().unwrap_or_default());
+    Style::of_stdout().prose(&explanation)
 }
 
 /// Describes options in short: `25 nodes`, `20 s at rate 100`, `latency 100 ms`.
@@ -199,6 +263,7 @@ fn list() {
         let mut phrases = settings(&Test::parse(challenge.options).options);
         phrases[0] = format!("{:<3} {}: {}", challenge.name, challenge.title, phrases[0]);
         phrases.extend(challenge.criteria.iter().filter_map(|criterion| criterion.describe()));
+        phrases.extend(challenge.extra_checks.iter().filter_map(|check| check.describe()));
         phrases.extend(challenge.also.map(|(_, label)| label.to_owned()));
         println!("{}", wrap(&phrases));
     }
@@ -229,6 +294,7 @@ mod tests {
     fn the_options_of_all_challenges_are_valid() {
         for (options, _) in ALL.iter().flat_map(Challenge::tests) {
             assert_eq!(Plan::new(&Test::parse(options)).err(), None);
+            assert_eq!(Plan::new(&further_runs::with_latency(&Test::parse(options))).err(), None);
         }
     }
 }

@@ -15,7 +15,9 @@ use maelstrom_workbench::{
     run_report::RunInfo,
 };
 
-use super::{lock_step, progress::Progress, reruns::Transcribed, store, watcher::Watcher};
+use super::{
+    AFTER_SEARCH, BRIEF, lock_step, progress::Progress, reruns::Transcribed, store, watcher::Watcher,
+};
 use crate::{
     Status,
     arguments::{Plan, command_line, faults},
@@ -51,6 +53,8 @@ impl Outcome {
 pub(super) struct Diagnosing {
     /// The effort for a simulation.
     pub(super) effort: Effort,
+    /// A greater effort for shrinking it.
+    pub(super) shrinking: Option<Effort>,
     /// Whether the user has asked for it, and so accepts reruns that take real time.
     pub(super) is_requested: bool,
     pub(super) time_limit: Option<Duration>,
@@ -60,7 +64,7 @@ pub(super) struct Diagnosing {
 
 impl Diagnosing {
     pub(super) fn with(effort: Effort) -> Self {
-        Self { effort, is_requested: false, time_limit: None, jobs: None }
+        Self { effort, shrinking: None, is_requested: false, time_limit: None, jobs: None }
     }
 
     /// Returns the limits of a diagnosis that begins now.
@@ -71,7 +75,7 @@ impl Diagnosing {
 
         Budget {
             turning_point: effort,
-            shrinking: shrinks.then_some(effort),
+            shrinking: shrinks.then_some(self.shrinking.unwrap_or(effort)),
             deadline: limit.map(Deadline::set_by_user).or_else(by_default),
         }
     }
@@ -80,6 +84,11 @@ impl Diagnosing {
 /// Runs one test, and stores its results. Fails if it could not be run. The effort is for its diagnosis.
 pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
     execute_with(plan, Diagnosing::with(effort), None)
+}
+
+/// Repeats, stores and diagnoses the one of many simulated runs that has failed.
+pub(crate) fn execute_found(plan: &Plan, found: Transcribed) -> io::Result<Outcome> {
+    execute_with(plan, Diagnosing { shrinking: Some(AFTER_SEARCH), ..Diagnosing::with(BRIEF) }, Some(found))
 }
 
 /// `found` is the run of a search that this one repeats.

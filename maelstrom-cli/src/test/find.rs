@@ -4,12 +4,12 @@ use std::{io, process::Stdio, time::Duration};
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{Effort, Found, Search, Transcriber, find, interrupt_of_simulation},
+    __private::{Found, Search, Transcriber, find, interrupt_of_simulation},
     checker::Verdict,
 };
 
 use super::{
-    Diagnosing, lock_step, plan_with_any_faults,
+    AFTER_SEARCH, Diagnosing, lock_step, plan_with_any_faults,
     reruns::{self, Transcribed},
     run_tests, store,
 };
@@ -50,9 +50,6 @@ pub(super) struct SearchOptions {
     #[arg(value_parser = crate::arguments::search_seconds)]
     pub(super) search_time: Option<u64>,
 }
-
-/// The effort for the diagnosis. It is higher than usual, since the search may have taken many runs anyway.
-const EFFORT: Effort = Effort { runs: 1_000, steps: 1_000_000 };
 
 /// Searches, and tests once more with the options of the run that it has found.
 pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Status, Failure> {
@@ -118,5 +115,5 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     } else {
         println!("run {runs} of the search fails:\n");
     }
-    run_tests(plan_of_found, Diagnosing::with(EFFORT), Some(transcribed))
+    run_tests(plan_of_found, Diagnosing::with(AFTER_SEARCH), Some(transcribed))
 }

@@ -66,7 +66,7 @@ pub(super) fn of_simulation(test: &Test) -> Feature {
 
 /// Returns the test with `--simulate`, unless a program needs real time. Fails if one does and the option
 /// was given.
-pub(super) fn simulated_if_possible(test: &Test) -> io::Result<Test> {
+pub(crate) fn simulated_if_possible(test: &Test) -> io::Result<Test> {
     if test.simulate {
         require_for(test, of_simulation(test))?;
         return Ok(test.clone());

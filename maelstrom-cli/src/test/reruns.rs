@@ -21,8 +21,8 @@ const MAX_JOURNAL_BYTES: usize = 32 << 20;
 
 /// A run that has ended, with what it takes to repeat it.
 #[derive(Clone)]
-pub(super) struct Transcribed {
-    pub(super) run: RunRecord,
+pub(crate) struct Transcribed {
+    pub(crate) run: RunRecord,
     /// Empty unless it was simulated.
     pub(super) transcript: Transcript,
     pub(super) config: RunConfig,
@@ -35,7 +35,7 @@ struct SpareJournal(Mutex<(Vec<Event>, usize)>);
 
 impl Transcribed {
     /// Simulates one of many runs. It has its journal, unless that is long.
-    pub(super) fn simulate(
+    pub(crate) fn simulate(
         plan: &Plan,
         stderr: fn() -> Stdio,
         config: RunConfig,

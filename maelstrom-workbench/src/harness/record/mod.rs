@@ -193,6 +193,12 @@ impl RunRecord {
         self.problems.iter().any(|problem| problem.kind == *kind)
     }
 
+    /// Whether it has ended because it took too much work or space.
+    pub fn has_hit_size_limit(&self) -> bool {
+        let has_hit = |limit| self.has_problem(&ProblemKind::Limit(limit));
+        has_hit(Limit::Messages) || has_hit(Limit::Memory) || self.has_hit_slow_limit()
+    }
+
     /// Whether it has ended at the limit of a step or of a disk. Each rerun would take as long to reach that again.
     pub fn has_hit_slow_limit(&self) -> bool {
         [Limit::Step, Limit::Disk].into_iter().any(|limit| self.has_problem(&ProblemKind::Limit(limit)))

@@ -1,8 +1,10 @@
 //! `challenge`: the criteria, the summary line, and the exit status.
 //!
-//! This program runs itself as the node: a broadcast whose arguments select a defect, or a lazy node.
+//! This program runs itself as the node: a broadcast whose arguments select a defect, a lazy node, or one of `challenge_nodes`.
 
 #![allow(clippy::unwrap_used)]
+
+mod challenge_nodes;
 
 use std::{collections::BTreeSet, env, fs, time::Duration};
 
@@ -21,7 +23,10 @@ fn main() {
                 let laziness = Laziness::ALL[number.parse::<usize>().unwrap()];
                 maelstrom::run_with::<Lazy>((laziness, workload.clone())).unwrap();
             }
-            _ => maelstrom::run::<Gossip>().unwrap(),
+            words => {
+                let named = words.first().and_then(|name| challenge_nodes::run(name));
+                named.unwrap_or_else(maelstrom::run::<Gossip>).unwrap();
+            }
         };
     }
     let mut trials = test_support::trials![
@@ -37,8 +42,17 @@ fn main() {
         requests_to_a_service_are_counted,
         a_failed_handshake_ends_the_challenge,
         processes_are_the_default,
+        a_pass_says_how_many_runs_it_rests_on,
+        a_failure_that_needs_latency_is_shrunk_and_can_be_repeated,
+        writes_have_to_reach_another_node,
     ];
-    let deep = test_support::trials![deep_no_challenge_passes_a_lazy_node_without_a_word];
+    let deep = test_support::trials![
+        deep_no_challenge_passes_a_lazy_node_without_a_word,
+        deep_a_slow_and_correct_solution_passes_the_further_runs,
+        deep_availability_is_not_demanded_with_latency,
+        deep_late_replication_passes_unless_the_copies_stay_different,
+        deep_commits_that_another_node_never_lists_get_a_warning,
+    ];
 
     trials.extend(deep.into_iter().map(|trial| trial.with_ignored_flag(true)));
     test_support::run_waiting(trials);
@@ -197,7 +211,7 @@ fn a_challenge_can_have_two_tests() {
     );
     assert!(
         line.contains(" messages/op (below 30) · median ")
-            && line.ends_with(" · correct under partitions (3c)")
+            && line.ends_with(" · correct under partitions (3c) · one run with seed 1")
     );
 }
 
@@ -265,7 +279,103 @@ fn processes_are_the_default() {
     assert!(began.elapsed() >= Duration::from_secs(9), "{:?}", began.elapsed());
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
     assert!(outcome.stdout.contains("valid (1 node, processes, seed "), "{}", outcome.stdout);
-    assert_eq!(last_line(&outcome), "1: passed · 1 node, 10 s at rate 5 · correct");
+    assert_eq!(last_line(&outcome), "1: passed · 1 node, 10 s at rate 5 · correct · one run in real time");
+
+    let command =
+        format!("maelstrom-workbench challenge 1 --bin {} --simulate", env::current_exe().unwrap().display());
+    assert!(criteria(&outcome)[1].ends_with(&format!("for more, run {command}")), "{}", outcome.stdout);
+}
+
+fn stored_runs(sandbox: &Sandbox) -> usize {
+    let entries = sandbox.path().join("store/broadcast").read_dir().unwrap();
+    entries.filter(|entry| entry.as_ref().unwrap().file_type().unwrap().is_dir()).count()
+}
+
+fn a_pass_says_how_many_runs_it_rests_on() {
+    let sandbox = sandbox!();
+    let outcome = challenge_in(&sandbox, "3a --bin NODE --simulate -- relay");
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert_eq!(criteria(&outcome)[1], "met     further runs      100 of 100 are correct, with latency");
+    assert!(last_line(&outcome).ends_with(" · correct · correct in 100 further runs"), "{}", outcome.stdout);
+    assert_eq!(stored_runs(&sandbox), 1);
+}
+
+fn a_failure_that_needs_latency_is_shrunk_and_can_be_repeated() {
+    let sandbox = sandbox!();
+    let outcome = challenge_in(&sandbox, "3b --bin NODE --simulate -- relay impatient");
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    let end = " · MISSED: passes fly.io's test, but fails in run 1 of 100, with latency";
+    assert!(last_line(&outcome).ends_with(end), "{}", outcome.stdout);
+    assert!(criteria(&outcome)[2].contains(" was missing from the final read"), "{}", outcome.stdout);
+    assert!(outcome.stdout.contains("\nshrunk           the same failure with "), "{}", outcome.stdout);
+    assert_eq!(stored_runs(&sandbox), 2);
+
+    let command =
+        outcome.stdout.lines().find_map(|line| line.strip_prefix("reproduce        maelstrom-workbench "));
+    let mut again = sandbox.command(command.unwrap().split(' '));
+    assert_eq!(sandbox::run(again.env("NODE_UNDER_TEST", ""), "").status, 1);
+
+    let once = challenge("3b --bin NODE --simulate --seed 1 -- relay impatient");
+    assert_eq!(once.status, 0, "{}", once.stdout);
+    assert!(criteria(&once)[2].ends_with("may be luck: leave out --seed for 100 more"), "{}", once.stdout);
+}
+
+fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
+    let outcome = challenge("3b --bin NODE --simulate -- relay cautious");
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert!(last_line(&outcome).ends_with(" · correct in 100 further runs"), "{}", outcome.stdout);
+}
+
+fn deep_availability_is_not_demanded_with_latency() {
+    let outcome = challenge("2 --bin NODE --simulate -- ids");
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert!(last_line(&outcome).ends_with(" · correct in 8 further runs"), "{}", outcome.stdout);
+}
+
+/// Returns the first line of each warning of the challenge's own checks, and the number of operations that it shows.
+fn warnings(outcome: &Outcome) -> Vec<(&str, usize)> {
+    let paragraphs = outcome.stdout.split("\n\n").filter_map(|text| text.strip_prefix("warning          "));
+    paragraphs.map(|text| (text.lines().next().unwrap(), text.matches(" → ok").count())).collect()
+}
+
+fn writes_have_to_reach_another_node() {
+    let outcome = challenge("6c --bin NODE --simulate --seed 1 -- registers alone blind");
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    assert_eq!(
+        criteria(&outcome),
+        ["met     correct", "MISSED  replicated        no node ever read what was written at another node"]
+    );
+
+    let [(own_writes, 1), (copies, 3..=4)] = warnings(&outcome)[..] else { panic!("{}", outcome.stdout) };
+    assert!(own_writes.starts_with("a transaction does not read its own writes: it wrote "), "{own_writes}");
+    assert!(copies.contains(" still differ 120 s after the last write"), "{copies}");
+}
+
+fn deep_late_replication_passes_unless_the_copies_stay_different() {
+    for (mistake, count) in [("none", 0), ("overwriting", 1)] {
+        let outcome = challenge(&format!("6c --bin NODE --simulate --seed 1 -- registers {mistake}"));
+
+        assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+        assert_eq!(criteria(&outcome)[1], "met     replicated");
+        assert_eq!(warnings(&outcome).len(), count, "{}", outcome.stdout);
+        assert_eq!(outcome.stdout.matches(" still differ ").count(), count);
+    }
+}
+
+fn deep_commits_that_another_node_never_lists_get_a_warning() {
+    let shared = challenge("5b --bin NODE --simulate --seed 1 -- logs");
+    assert_eq!((shared.status, warnings(&shared)), (0, Vec::new()), "{}", shared.stdout);
+
+    let private = challenge("5b --bin NODE --simulate --seed 1 -- logs private");
+    let [(text, 2)] = warnings(&private)[..] else { panic!("{}", private.stdout) };
+    assert!(text.starts_with("committed offsets are not shared: "), "{text}");
+    assert_eq!(private.status, 0);
+    assert!(last_line(&private).ends_with(" · 1 warning"), "{}", private.stdout);
 }
 
 /// All challenges take minutes, so they need `ALL_CHALLENGES`.

@@ -5,7 +5,7 @@ use quote::{quote, quote_spanned};
 use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
 use super::{Names, allow_lints, parts, relocated};
-use crate::model::{Block, Handler, Model, PartKind, RelaxedLints};
+use crate::model::{Block, Handler, Model, PartKind};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
@@ -37,8 +37,8 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
     };
     let request = &model.handlers.iter().find(has_it_as_reply)?.callee.method;
 
-    let RelaxedLints { of_block, of_handlers } = &model.relaxed_lints;
-    if of_block.iter().chain(of_handlers).any(|lint| lint.is_ident("dead_code") || lint.is_ident("unused")) {
+    let mut relaxed = model.relaxed_lints.of_block.iter().chain(&handler.callee.relaxed_lints);
+    if relaxed.any(|lint| lint.is_ident("dead_code") || lint.is_ident("unused")) {
         return None;
     }
 
@@ -53,12 +53,19 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
     let constant = quote_spanned!(span=> const #name: () = (););
     let cfg = &handler.callee.cfg;
 
-    // With the first attribute, a crate that denies warnings still compiles.
+    // With the first attribute, a crate that denies warnings still compiles. The function has the lint level of its module, and
+    // where that allows dead code, the function and its constant count as used.
     Some(quote! {
         #cfg
         #[warn(warnings)]
-        #[warn(dead_code, reason = #reason)]
-        const _: () = { #constant };
+        const _: () = {
+            #[warn(dead_code, reason = #reason)]
+            #constant
+
+            fn used_if_allowed() {
+                #name
+            }
+        };
     })
 }
 

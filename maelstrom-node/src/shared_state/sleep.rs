@@ -26,6 +26,16 @@ impl Sleepers {
         self.wakers.borrow().first_key_value().map(|((deadline, _), _)| *deadline)
     }
 
+    /// Returns how many sleeps have begun so far.
+    pub(crate) fn begun(&self) -> u64 {
+        self.next_id.get()
+    }
+
+    /// Like [`deadline`](Self::deadline), without the first `skipped` sleeps that have begun.
+    pub(crate) fn deadline_after(&self, skipped: u64) -> Option<Duration> {
+        self.wakers.borrow().keys().find(|(_, id)| *id >= skipped).map(|(deadline, _)| *deadline)
+    }
+
     /// Wakes the tasks whose deadline has passed, earliest first.
     pub(crate) fn wake(&self, now: Duration) {
         loop {

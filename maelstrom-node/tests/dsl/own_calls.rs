@@ -1,9 +1,9 @@
-//! Under `TestNode`, a node gets its own requests while a client waits.
+//! Under `TestNode`, a node gets its own requests unless the test answers them.
 
 use std::time::Duration;
 
 use maelstrom::{
-    Context, Handle, Result, oneshot,
+    Context, ErrorCode, Handle, Result, oneshot,
     testing::{TestNode, json},
 };
 
@@ -74,6 +74,109 @@ fn a_test_can_still_answer_such_a_request_itself() {
     let call = node.sent().remove(0);
     node.answer(&call, json!({"type": "count_down_ok", "count": 41}));
     assert_eq!(node.reply(request).unwrap().unwrap()["count"], 42);
+}
+
+#[test]
+fn a_test_can_wait_before_it_answers() {
+    let mut node = start();
+    let request = node.start_request("c1", json!({"type": "count_down", "from": 1, "pause_ms": 0}));
+    assert!(node.reply(request).is_none());
+
+    node.advance(Duration::from_millis(500));
+    let call = node.sent().remove(0);
+    assert!(node.reply(request).is_none());
+
+    node.answer(&call, json!({"type": "count_down_ok", "count": 41}));
+    assert_eq!(node.reply(request).unwrap().unwrap()["count"], 42);
+}
+
+#[test]
+fn a_call_that_the_test_has_taken_can_time_out() {
+    let mut node = start();
+    let request = node.start_request("c1", json!({"type": "count_down", "from": 1, "pause_ms": 0}));
+
+    node.sent();
+    node.advance(Duration::from_secs(1));
+    assert_eq!(node.reply(request).unwrap().unwrap_err().code(), ErrorCode::Timeout);
+}
+
+#[test]
+fn a_started_request_is_served_once_time_has_passed() {
+    for from in 0..5 {
+        for (pause_ms, waited_ms) in [(0, 1), (0, 5_000), (10, 5_000)] {
+            let mut node = start();
+            let payload = json!({"type": "count_down", "from": from, "pause_ms": pause_ms});
+            let request = node.start_request("c1", payload);
+
+            node.advance(Duration::from_millis(waited_ms));
+            assert_eq!(node.reply(request).unwrap().unwrap()["count"], from);
+        }
+    }
+}
+
+#[derive(Default)]
+struct Candidate {
+    timeout_ms: u64,
+    votes: u64,
+    results: Vec<Option<u64>>,
+}
+
+#[maelstrom::node]
+impl Candidate {
+    #[rpc(reply(votes))]
+    fn vote(&mut self) -> u64 {
+        self.votes += 1;
+        self.votes
+    }
+
+    #[rpc]
+    fn ping() {}
+
+    #[every(100ms)]
+    async fn elect(node: &Handle<Self>, ctx: &Context<Self>) {
+        let timeout = Duration::from_millis(node.with(|node| node.timeout_ms));
+        let result = ctx.peer(ctx.id()).vote().timeout(timeout).await;
+
+        node.with(|node| node.results.push(result.ok()));
+    }
+}
+
+fn candidate(timeout_ms: u64) -> TestNode<Candidate> {
+    let mut node = TestNode::<Candidate>::new("n1", ["n1"]);
+
+    node.state_mut().timeout_ms = timeout_ms;
+    node
+}
+
+#[test]
+fn the_call_of_a_timer_never_times_out() {
+    for timeout_ms in [1, 30, 100, 1_000] {
+        for step_ms in [7, 100, 3_000] {
+            let mut node = candidate(timeout_ms);
+            while node.now() < Duration::from_secs(3) {
+                node.advance(Duration::from_millis(step_ms));
+                node.request(json!({"type": "ping"})).unwrap();
+            }
+
+            let results = &node.state().results;
+            assert!(!results.is_empty(), "{timeout_ms}, {step_ms}");
+            assert!(results.iter().copied().eq((1..).map(Some).take(results.len())), "{results:?}");
+        }
+    }
+}
+
+#[test]
+fn a_test_can_still_answer_the_call_of_a_timer() {
+    for waited_ms in [100, 150] {
+        let mut node = candidate(1_000);
+        node.advance(Duration::from_millis(waited_ms));
+
+        let [call] = &node.sent()[..] else { panic!("the timer makes one call") };
+        node.answer(call, json!({"type": "vote_ok", "votes": 41}));
+
+        assert_eq!(node.state().results, [Some(41)]);
+        assert_eq!(node.state().votes, 0);
+    }
 }
 
 #[derive(Default)]

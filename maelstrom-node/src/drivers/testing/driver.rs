@@ -1,11 +1,14 @@
 //! What a [`TestNode`](super::TestNode) does, without the type of its node, so that it is compiled once.
 
-use std::{collections::BTreeSet, mem, panic::resume_unwind, task::Poll, time::Duration};
+use std::{mem, panic::resume_unwind, task::Poll, time::Duration};
 
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Participant, RequestId};
+use super::{
+    Participant, RequestId,
+    own_calls::{OwnCall, OwnCalls},
+};
 use crate::{
     base::{
         error::Result,
@@ -38,6 +41,8 @@ pub(super) struct TestDriver {
     sent: Vec<Message<Value>>,
     replies: Vec<Message<Value>>,
     own_calls: OwnCalls,
+    /// The number of sleeps that had begun when the output was last taken.
+    earlier_sleeps: u64,
     logs: Vec<LogLine>,
     /// `None` if a failure makes the test panic.
     pub(super) failures: Option<Vec<Failure>>,
@@ -49,15 +54,6 @@ struct Caller {
     id: NodeId,
     /// The messages to it, as text: a [`Value`] would round large integers.
     inbox: Vec<String>,
-}
-
-/// The requests that the node has sent to itself. They are also among the sent messages, like its requests to other nodes.
-#[derive(Default)]
-struct OwnCalls {
-    /// Those of the present `request` or `run`, each with its text.
-    undelivered: Vec<(u64, String)>,
-    unanswered: BTreeSet<u64>,
-    replies: Vec<String>,
 }
 
 impl TestDriver {
@@ -77,6 +73,7 @@ impl TestDriver {
             sent: Vec::new(),
             replies: Vec::new(),
             own_calls: OwnCalls::default(),
+            earlier_sleeps: 0,
             logs: Vec::new(),
             failures: None,
             caller: None,
@@ -92,6 +89,7 @@ impl TestDriver {
         let options = options(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
         self.engine = engine(node, options);
         self.own_calls = OwnCalls::default();
+        self.earlier_sleeps = 0;
         if let Some((id, node_ids)) = identity {
             self.init(&id, node_ids);
         }
@@ -118,7 +116,7 @@ impl TestDriver {
     /// Passes messages between that client and the node, and advances the time, until `poll` is ready.
     pub(super) fn run_caller(&mut self, mut engine: Engine<Participant>, poll: &mut dyn FnMut() -> Poll<()>) {
         let mut output = Output::default();
-        self.own_calls.undelivered.clear();
+        self.own_calls.begin_client();
 
         loop {
             let is_done = poll().is_ready();
@@ -131,8 +129,8 @@ impl TestDriver {
             if is_done {
                 return;
             }
-            self.serve_own_calls(|driver| {
-                driver.caller.as_ref().is_some_and(|caller| caller.inbox.is_empty())
+            self.serve_own_calls(|driver, call| {
+                !call.is_earlier && driver.caller.as_ref().is_some_and(|caller| caller.inbox.is_empty())
             });
 
             let replies = self.caller.as_mut().map(|caller| mem::take(&mut caller.inbox)).unwrap_or_default();
@@ -149,11 +147,11 @@ impl TestDriver {
     }
 
     pub(super) fn request(&mut self, payload: impl Serialize) -> Result<Value> {
-        self.own_calls.undelivered.clear();
+        self.own_calls.begin_client();
         let request = self.start_request(CLIENT.into(), payload);
 
-        self.serve_own_calls(|driver| driver.position_of_reply(request).is_none());
-        let reply = self.reply(request);
+        self.serve_own_calls(|driver, call| !call.is_earlier && driver.position_of_reply(request).is_none());
+        let reply = self.take_reply(request);
 
         if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
             panic!("the node has stopped, so `restart` it: {error}");
@@ -169,6 +167,15 @@ impl TestDriver {
     }
 
     pub(super) fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
+        // Until time has passed, the test may only check that the handler waits, and then answer the call.
+        if self.own_calls.undelivered.iter().any(|call| call.sent_at < self.now()) {
+            self.serve_own_calls(|driver, _| driver.position_of_reply(request).is_none());
+        }
+
+        self.take_reply(request)
+    }
+
+    fn take_reply(&mut self, request: RequestId) -> Option<Result<Value>> {
         let at = self.position_of_reply(request)?;
         let payload = self.replies.remove(at).body.payload;
         Some(if payload["type"] == "error" {
@@ -235,16 +242,18 @@ impl TestDriver {
         self.replies.iter().position(|reply| reply.body.in_reply_to == Some(request.0))
     }
 
-    /// Delivers the node's requests to itself, for as long as a client waits.
-    fn serve_own_calls(&mut self, is_waiting: impl Fn(&Self) -> bool) {
+    /// Delivers the node's requests to itself, for as long as some are due.
+    fn serve_own_calls(&mut self, is_due: impl Fn(&Self, &OwnCall) -> bool) {
         for _ in 0..MAX_STEPS_AT_ONE_TIME {
-            if !is_waiting(self) || self.own_calls.undelivered.is_empty() {
+            let mut own_calls = mem::take(&mut self.own_calls);
+            let due = own_calls.take(|call| is_due(self, call));
+            self.own_calls = own_calls;
+
+            if due.is_empty() {
                 return;
             }
-
-            for (msg_id, line) in mem::take(&mut self.own_calls.undelivered) {
-                self.own_calls.unanswered.insert(msg_id);
-                self.receive_line(line.as_bytes());
+            for call in due {
+                self.receive_line(call.line.as_bytes());
             }
         }
         panic!("livelock at {:?}: the node keeps calling itself", self.now());
@@ -265,9 +274,14 @@ impl TestDriver {
     /// Advances the engine from deadline to deadline, up to a time or until it has stopped.
     fn run_until(&mut self, end: Option<Duration>) {
         let mut steps = 0;
-        while let Some(deadline) = self.next_step(end)
-            && end.is_none_or(|end| deadline <= end)
-        {
+        loop {
+            if let Some(end) = end {
+                self.serve_own_calls(|_, call| call.deadline.is_some_and(|deadline| deadline <= end));
+            }
+            let Some(deadline) = self.next_step(end).filter(|next| end.is_none_or(|end| *next <= end)) else {
+                return;
+            };
+
             steps = if deadline > self.now() { 0 } else { steps + 1 };
             assert!(
                 steps < MAX_STEPS_AT_ONE_TIME,
@@ -298,6 +312,9 @@ impl TestDriver {
 
     fn sort_output(&mut self) {
         self.engine.take_output(&mut self.output);
+        let (now, sleepers) = (self.now(), &self.engine.runtime().sleepers);
+        let earlier_sleeps = mem::replace(&mut self.earlier_sleeps, sleepers.begun());
+
         for (dest, line) in self.output.messages() {
             if let Some(caller) = self.caller.as_mut().filter(|caller| caller.id == *dest) {
                 caller.inbox.push(line.to_owned());
@@ -311,7 +328,13 @@ impl TestDriver {
                         self.own_calls.replies.push(line.to_owned());
                         continue;
                     }
-                    (Some(call), None) => self.own_calls.undelivered.push((call, line.to_owned())),
+                    (Some(msg_id), None) => self.own_calls.undelivered.push(OwnCall {
+                        msg_id,
+                        line: line.to_owned(),
+                        sent_at: now,
+                        deadline: sleepers.deadline_after(earlier_sleeps),
+                        is_earlier: false,
+                    }),
                     _ => {}
                 }
             }

@@ -34,8 +34,18 @@
 //!
 //! [`TestNode::run`] does the same in the node's own types, without JSON. Handlers are ordinary methods, so a test can
 //! also call them directly. [`TestNode::context`] returns a context for them.
+//!
+//! # Calls to the node itself
+//!
+//! [`TestNode::sent`] lists such a call like any other, and a test that takes it from there has to [answer](TestNode::answer) it.
+//! Otherwise the node gets the call:
+//!
+//! - at once, while [`request`](TestNode::request) or [`run`](TestNode::run) waits;
+//! - during an [`advance`](TestNode::advance) that reaches the call's timeout, so that it does not time out;
+//! - when [`reply`](TestNode::reply) finds no reply, although time has passed since the call.
 
 mod driver;
+mod own_calls;
 
 use std::{fmt, marker::PhantomData, pin::pin, time::Duration};
 
@@ -207,7 +217,7 @@ impl<N: Node> TestNode<N> {
     }
 
     /// Removes and returns the payload of the reply to a request, or an error reply as an `Err`. Returns `None` if
-    /// there is no reply yet.
+    /// there is no reply yet. If time has passed, the node first gets its [calls to itself](self#calls-to-the-node-itself).
     pub fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
         self.driver.reply(request)
     }
@@ -243,7 +253,8 @@ impl<N: Node> TestNode<N> {
         self.driver.inject(Box::new(event));
     }
 
-    /// Advances the time. Timers that become due run in order, each at its own time.
+    /// Advances the time. Timers that become due run in order, each at its own time. The node gets those of its
+    /// [calls to itself](self#calls-to-the-node-itself) that would otherwise time out.
     ///
     /// # Panics
     /// In a livelock: the node keeps setting timers without delay, or has a task that never waits.

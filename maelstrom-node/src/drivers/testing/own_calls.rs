@@ -1,0 +1,41 @@
+//! The requests that a node under test has sent to itself.
+//!
+//! They are also among its sent messages, and the test may take one and answer it. So a call is delivered only when the test
+//! waits for its result, or could no longer answer it in time.
+
+use std::{collections::BTreeSet, time::Duration};
+
+#[derive(Default)]
+pub(super) struct OwnCalls {
+    /// Those that the test has not taken either.
+    pub(super) undelivered: Vec<OwnCall>,
+    pub(super) unanswered: BTreeSet<u64>,
+    pub(super) replies: Vec<String>,
+}
+
+pub(super) struct OwnCall {
+    pub(super) msg_id: u64,
+    pub(super) line: String,
+    pub(super) sent_at: Duration,
+    /// The first end of a sleep that began in the call's step. That covers its timeout, and one that the caller has put around it.
+    pub(super) deadline: Option<Duration>,
+    /// Whether it was sent before the present `request` or `run`.
+    pub(super) is_earlier: bool,
+}
+
+impl OwnCalls {
+    /// Notes that a `request` or a `run` begins.
+    pub(super) fn begin_client(&mut self) {
+        for call in &mut self.undelivered {
+            call.is_earlier = true;
+        }
+    }
+
+    /// Returns the calls that are due, which count as delivered.
+    pub(super) fn take(&mut self, is_due: impl Fn(&OwnCall) -> bool) -> Vec<OwnCall> {
+        let due: Vec<OwnCall> = self.undelivered.extract_if(.., |call| is_due(call)).collect();
+
+        self.unanswered.extend(due.iter().map(|call| call.msg_id));
+        due
+    }
+}

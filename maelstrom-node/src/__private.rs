@@ -104,6 +104,10 @@ pub mod first_panic {
     pub use crate::base::first_panic::{NotedPanic, note, take};
 }
 
+pub mod dropped {
+    pub use crate::shared_state::dropped::{BEGINNINGS, LOST_ACKNOWLEDGEMENT};
+}
+
 pub mod notice {
     pub use crate::{
         node::durable::unversioned::unversioned_conversion,

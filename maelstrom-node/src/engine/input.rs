@@ -11,6 +11,7 @@ use crate::{
     node::part::Messages,
     shared_state::{
         Runtime,
+        dropped::Dropped,
         identity::{Deployment, Identity},
     },
 };
@@ -68,7 +69,7 @@ impl Runtime {
 
         match message.body.msg_id {
             Some(id) => self.reply(&message.dest, &message.src, id, &error),
-            None => self.warn(format_args!("refused `init` from {}: {error}", message.src)),
+            None => self.report_refused("init", &message.src, error),
         }
         None
     }
@@ -81,7 +82,7 @@ impl Runtime {
         }
 
         let error = self.input.backlog.refusal("for `init`");
-        self.warn(format_args!("refused `{}` from {}: {}", message.kind(), message.src, error.text()));
+        self.report_refused(message.kind(), &message.src, error.text());
         if let Some(id) = message.body.msg_id {
             self.reply(&message.dest, &message.src, id, &error);
         }
@@ -114,7 +115,7 @@ impl Runtime {
 
     #[cold]
     fn ignore(&self, line: &[u8], fault: fmt::Arguments<'_>) {
-        self.warn(format_args!("ignored a line that {fault}: {}", excerpt(line)));
+        self.report_dropped(Dropped::UnreadableLine { fault: fault.to_string(), excerpt: excerpt(line) });
     }
 }
 

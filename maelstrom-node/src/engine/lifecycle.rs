@@ -26,7 +26,10 @@ use crate::{
         durable::{FoundFields, complete_indexes, version::Conversion},
         part::{self, FoundData, KeptParts, Started},
     },
-    shared_state::tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
+    shared_state::{
+        dropped::Dropped,
+        tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
+    },
 };
 
 /// How long pending tasks may go on after the end of input.
@@ -164,10 +167,8 @@ impl AnyEngine {
                 self.run_tasks();
             }
             Phase::AwaitingInit(_) => {
-                let dropped = self.queue.len();
-                if dropped > 0 {
-                    self.runtime()
-                        .log(format_args!("the input ended without `init`; messages dropped: {dropped}"));
+                if !self.queue.is_empty() {
+                    self.runtime().report_dropped(Dropped::WithoutInit { messages: self.queue.len() });
                 }
                 self.stop(Ok(()));
             }

@@ -37,7 +37,7 @@ impl Runtime {
             Error::not_supported(format_args!("`{kind}` is only for peers: a client may not send it"));
 
         let Some(id) = message.body.msg_id else {
-            return self.warn(format_args!("refused `{kind}` from {client}: {error}"));
+            return self.report_refused(kind, client, error);
         };
         self.reply(&self.identity().id, client, id, &Refusal(error));
     }

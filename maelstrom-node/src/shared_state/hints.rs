@@ -8,9 +8,7 @@ use std::{
     fmt,
 };
 
-use smol_str::SmolStr;
-
-use super::Runtime;
+use super::{Runtime, dropped::Dropped};
 
 /// The type of an untyped call may come from the node's input, so there may be any number of hints.
 const MAX_HINTS: usize = 100;
@@ -18,7 +16,7 @@ const MAX_HINTS: usize = 100;
 #[derive(Default)]
 pub(crate) struct Hints {
     given: RefCell<BTreeSet<Hint>>,
-    /// Whether they go to stderr in place of the log, which a unit test may compare.
+    /// Whether they go to stderr in place of the log, which a unit test may compare. A certain mistake goes to both.
     pub(crate) go_to_stderr: Cell<bool>,
     /// Set when the node stops, which drops the calls that it has prepared.
     pub(crate) are_off: Cell<bool>,
@@ -26,10 +24,7 @@ pub(crate) struct Hints {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Hint {
-    UnsentCall { kind: SmolStr },
-    RequestToMessage { kind: &'static str },
-    ReplyWithoutRequest,
-    HandlerOfReply { kind: SmolStr },
+    Dropped(Dropped),
     UnlistedGossip { owner: &'static str, state: &'static str },
     BrokenByLoaded { invariant: String },
 }
@@ -41,9 +36,11 @@ impl Runtime {
             return;
         }
 
+        let is_certain = matches!(hint, Hint::Dropped(Dropped::Acknowledgement { .. }));
         if self.hints.go_to_stderr.get() {
             eprintln!("{hint}");
-        } else {
+        }
+        if is_certain || !self.hints.go_to_stderr.get() {
             self.log(hint);
         }
     }
@@ -60,24 +57,7 @@ impl Hints {
 impl fmt::Display for Hint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::UnsentCall { kind } => write!(
-                f,
-                "a call was never sent: `{kind}` was dropped before it was awaited. If you meant to send it, await it, in `ctx.spawn` \
-                 if the handler is not `async`, or pass a request to `maelstrom::send_detached`"
-            ),
-            Self::RequestToMessage { kind } => write!(
-                f,
-                "a request gets no reply: `{kind}` has a `msg_id`, but its handler is a one-way `#[message]`. To reply, use `#[rpc]`"
-            ),
-            Self::ReplyWithoutRequest => f.write_str(
-                "a reply was dropped: `ctx.reply` has no request in a task, a timer or an event. In the handler, pass the `Later` of \
-                 `ctx.later()` to `ctx.reply_later`, and complete its `Reply` in the task",
-            ),
-            Self::HandlerOfReply { kind } => write!(
-                f,
-                "a reply does not reach a handler: `{kind}` has a handler, but a reply goes only to its call. Await that call, and remove \
-                 the handler"
-            ),
+            Self::Dropped(dropped) => dropped.fmt(f),
             Self::UnlistedGossip { owner, state } => write!(
                 f,
                 "a field never gossips: list it in `#[maelstrom::node(gossip(field))]`. It is a `Gossip<{state}>` of `{owner}`"

@@ -244,7 +244,7 @@ impl Runtime {
                 let request = Request { digest, is_retained: ledger.retains(key) };
 
                 ledger.make_room(self.storage(), request).inspect_err(|error| {
-                    self.warn(format_args!("refused `{KEYED}` from {}: {}", attempt.sender, error.text()));
+                    self.report_refused(KEYED, &attempt.sender, error.text());
                 })?;
                 return Ok(Admission::First(Claim::new(self, name, request, earlier)));
             }

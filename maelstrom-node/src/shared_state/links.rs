@@ -20,6 +20,7 @@ use serde_json::value::RawValue;
 
 use super::{
     Runtime,
+    dropped::Dropped,
     output::{Ids, complete_body},
 };
 use crate::{
@@ -217,7 +218,10 @@ impl Runtime {
         for body in admission.messages {
             match unpack(message, body) {
                 Ok(mut inner) => handle(&mut inner, body.get().len()),
-                Err(error) => self.warn(format_args!("refused a reliable message from {sender}: {error}")),
+                Err(error) => self.report_dropped(Dropped::UnreadableReliable {
+                    sender: sender.clone(),
+                    cause: error.to_string(),
+                }),
             }
         }
 

@@ -7,6 +7,7 @@ pub(crate) mod backlog;
 mod backoff;
 pub(crate) mod clients;
 pub(crate) mod cluster_startup;
+pub(crate) mod dropped;
 pub(crate) mod embedded;
 pub(crate) mod hints;
 pub(crate) mod identity;

@@ -12,7 +12,7 @@ use std::{
 use futures_channel::oneshot;
 use rand::{Rng as _, SeedableRng, rngs::ChaCha8Rng};
 
-use super::{Backoff, Runtime};
+use super::{Backoff, Runtime, dropped::Dropped};
 use crate::base::{
     error::{Error, Result},
     wire::{NodeId, RawMessage},
@@ -57,14 +57,14 @@ impl PendingCalls {
         Self { next_id: Cell::new(u64::from(start) << 20), timeout: Cell::new(timeout), ..Self::default() }
     }
 
-    /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored, as are those of
-    /// another node than the one that was called.
-    pub(crate) fn complete(&self, in_reply_to: u64, message: &RawMessage<'_>, line: &str) {
-        let is_expected = |call: &PendingCall| call.to == message.src;
-        if !self.calls.borrow().get(&in_reply_to).is_some_and(is_expected) {
-            return;
+    /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored. So is the reply of
+    /// another node than the one that was called, for which the reason is returned.
+    pub(crate) fn complete(&self, in_reply_to: u64, message: &RawMessage<'_>, line: &str) -> Option<Dropped> {
+        if let Some(call) = self.calls.borrow().get(&in_reply_to).filter(|call| call.to != message.src) {
+            return Some(Dropped::ReplyOfOtherNode { called: call.to.clone(), sender: message.src.clone() });
         }
-        let Some(call) = self.calls.borrow_mut().remove(&in_reply_to) else { return };
+
+        let call = self.calls.borrow_mut().remove(&in_reply_to)?;
         let reply = if message.kind() == "error" {
             Err(message.body.payload.parse().unwrap_or_else(unreadable_error))
         } else {
@@ -72,6 +72,7 @@ impl PendingCalls {
         };
         // The receiver may have been dropped.
         let _ = call.reply.send(reply);
+        None
     }
 
     /// Fails all calls, because no reply can arrive any more. Later calls stay pending until the node is dropped: if

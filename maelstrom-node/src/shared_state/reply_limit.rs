@@ -3,7 +3,7 @@
 //! That happens before the reply is stored under a key or leaves the engine. So each retry gets the same error, and no member copies
 //! or forwards a huge text while its peers wait for a heartbeat.
 
-use super::{Runtime, sending::WritePayload};
+use super::{Runtime, dropped::Dropped, sending::WritePayload};
 use crate::base::{
     error::Error,
     limits::MAX_REPLY_BYTES,
@@ -43,7 +43,7 @@ impl Runtime {
             format!("{limit} bytes")
         };
         let cause = format!("it is too long, and the limit is {limit}");
-        self.warn(format_args!("a reply to {to} was not sent: {cause}"));
+        self.report_dropped(Dropped::LongReply { to: to.clone(), cause: cause.clone() });
 
         text.clear();
         write_json(

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::{
     Runtime,
+    dropped::Dropped,
     output::{Failure, Ids, MAX_KEPT_BYTES, Output, complete_body},
     payload_check::PayloadCheck,
 };
@@ -185,10 +186,7 @@ impl Runtime {
         }
 
         output.split_off(0);
-        self.log(
-            "dropped a message, because the start has begun to convert its data and then waits: \
-             use `stored_version` only after the last call of the start",
-        );
+        self.report_dropped(Dropped::DuringConversion);
     }
 
     /// Drops all messages but the first `kept`. The replies among them become `error`.

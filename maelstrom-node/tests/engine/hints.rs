@@ -90,6 +90,33 @@ impl Learner {
     fn answer(ctx: &Context<Self>) {
         ctx.reply(&json!({"type": "answer_ok"}));
     }
+
+    #[message]
+    fn answer_with(ctx: &Context<Self>, kind: &str) {
+        ctx.reply(&json!({"type": kind}));
+    }
+
+    #[message]
+    async fn answer_after_sleep(ctx: &Context<Self>, kind: String) {
+        ctx.sleep(Duration::ZERO).await;
+        ctx.reply(&json!({"type": kind}));
+    }
+
+    #[message]
+    fn answer_and_defer(ctx: &Context<Self>) {
+        ctx.reply(&json!({"type": "answer_ok"}));
+        ctx.reply_later(ctx.later::<Value>().1, |payload| payload);
+    }
+
+    #[rpc]
+    async fn ask(ctx: &Context<Self>) -> maelstrom::Result<()> {
+        ctx.peer("n2").share().await
+    }
+
+    #[every(100s)]
+    fn tick(ctx: &Context<Self>) {
+        ctx.reply(&json!({"type": "tick_ok"}));
+    }
 }
 
 #[maelstrom::handlers]
@@ -161,6 +188,71 @@ fn a_reply_without_a_request_is_named_once() {
 }
 
 #[test]
+fn a_reply_in_a_timer_is_named() {
+    let mut host = Host::<Learner>::ready();
+    host.at(100_000);
+
+    let [line] = host.logs()[..] else { panic!("{:?}", host.logs()) };
+    assert!(line.starts_with("a reply was dropped: `ctx.reply` has no request"), "{line}");
+}
+
+#[test]
+fn a_reply_that_the_sender_of_a_one_way_message_may_miss_is_named_once() {
+    let cases = [
+        ("n2", "read_ok", "an acknowledgement"),
+        ("n2", "ring", "an acknowledgement"),
+        ("n2", "pong", "a reply"),
+        ("proxy1", "answer_ok", "a reply"),
+    ];
+
+    for handler in ["answer_with", "answer_after_sleep"] {
+        for (sender, kind, what) in cases {
+            let logs = logged(sender, &json!({"type": handler, "kind": kind}));
+
+            assert_eq!(logs.len(), 1, "{handler}, {kind}: {logs:?}");
+            assert!(logs[0].starts_with(&format!("{what} was dropped: `{handler}` ")), "{logs:?}");
+        }
+    }
+}
+
+#[test]
+fn a_handler_may_serve_requests_and_one_way_messages() {
+    for sender in ["c1", "n2"] {
+        for kind in ["answer", "share"] {
+            assert_eq!(logged(sender, &json!({"type": kind})), [""; 0]);
+            assert_eq!(logged(sender, &json!({"type": kind, "msg_id": 2})), [""; 0]);
+        }
+    }
+}
+
+#[test]
+fn a_deferred_second_reply_is_named() {
+    let logs = logged("c1", &json!({"type": "answer_and_defer", "msg_id": 2}));
+    assert_eq!(logs, ["dropped a second reply to c1"; 2]);
+}
+
+#[test]
+fn a_reply_of_another_node_is_named_and_a_duplicate_is_not() {
+    for (sender, expected) in [("n2", 0), ("n3", 1)] {
+        let mut host = Host::<Learner>::ready();
+        let call: Value = serde_json::from_str(&host.body(r#"{"type":"ask","msg_id":2}"#)[0]).unwrap();
+
+        let body = json!({"type": "share_ok", "in_reply_to": call["body"]["msg_id"]});
+        let line = json!({"src": sender, "dest": "n1", "body": body}).to_string();
+        host.engine.receive(Duration::ZERO, line.as_bytes());
+        host.engine.receive(Duration::ZERO, line.as_bytes());
+        host.at(1);
+
+        let logs = host.logs();
+        assert_eq!(logs.len(), expected, "{logs:?}");
+        assert!(
+            logs.iter().all(|line| line.contains("it came from n3, but the call went to n2")),
+            "{logs:?}"
+        );
+    }
+}
+
+#[test]
 fn a_handler_for_a_reply_is_named_once() {
     for kind in ["read_ok", "ring"] {
         let logs = logged("lin-kv", &json!({"type": kind, "in_reply_to": 2}));
@@ -181,9 +273,18 @@ fn a_sender_that_does_not_wait_causes_no_hint() {
 }
 
 #[test]
+fn the_log_of_a_unit_test_has_a_lost_acknowledgement() {
+    let mut node = TestNode::<Learner>::new("n1", ["n1", "n2"]);
+    node.send("n2", json!({"type": "answer_with", "kind": "read_ok"}));
+
+    assert!(node.logs()[0].starts_with("an acknowledgement was dropped: `answer_with` "));
+}
+
+#[test]
 fn the_log_of_a_unit_test_has_no_hints() {
     let mut node = TestNode::<Learner>::new("n1", ["n1", "n2"]);
     node.request(json!({"type": "discard", "what": "call"})).unwrap();
+    node.send("n2", json!({"type": "answer_with", "kind": "pong"}));
 
     assert_eq!(node.logs(), [""; 0]);
 }

@@ -3,9 +3,10 @@
 //! They are recognised by their text, because a separate program offers nothing else: log lines with a known beginning,
 //! and errors 10 and 12 between nodes whose body starts with `type`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::{
+    __private::dropped,
     Error, ErrorCode, RawMessage,
     engine::{LogLine, Output},
 };
@@ -15,19 +16,11 @@ use crate::{
     harness::record::{Warning, WarningKind},
 };
 
-/// How the runtime's log lines about such errors begin.
-const BEGINNINGS: [&str; 16] = [
-    "failed while handling ",
+/// How the runtime's log lines about such errors begin, besides those about dropped messages.
+const BEGINNINGS: [&str; 8] = [
     "a spawned task failed: ",
-    "could not send a request to ",
     "invalid reply from ",
-    "ignored a line that ",
-    "refused `",
     "a detached call to ",
-    "a call was never sent: ",
-    "a request gets no reply: ",
-    "a reply was dropped: ",
-    "a reply does not reach a handler: ",
     "a field never gossips: ",
     "a part never starts: ",
     "a durable value is not stored: ",
@@ -46,6 +39,8 @@ pub(crate) struct UnseenErrors {
     kinds: BTreeMap<String, Occurrences>,
     /// The number of those of further kinds.
     others: usize,
+    /// The texts of the errors that no correct node has.
+    lost_acknowledgements: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -64,8 +59,12 @@ impl UnseenErrors {
 
     /// Examines a line of a node's log, without its time and name.
     pub(crate) fn logged(&mut self, node: &str, text: &str) {
-        if BEGINNINGS.iter().any(|beginning| text.starts_with(beginning)) {
+        if BEGINNINGS.iter().chain(&dropped::BEGINNINGS).any(|beginning| text.starts_with(beginning)) {
             self.add(Occurrences::one(node, text));
+        }
+
+        if text.starts_with(dropped::LOST_ACKNOWLEDGEMENT) && self.lost_acknowledgements.len() < MAX_KINDS {
+            self.lost_acknowledgements.insert(text.to_owned());
         }
     }
 
@@ -95,6 +94,7 @@ impl UnseenErrors {
     /// Adds the errors of another node.
     pub(crate) fn merge(&mut self, other: Self) {
         self.others += other.others;
+        self.lost_acknowledgements.extend(other.lost_acknowledgements);
         other.kinds.into_values().for_each(|occurrences| self.add(occurrences));
     }
 
@@ -108,6 +108,12 @@ impl UnseenErrors {
             (self.others > 0).then(|| format!("{prefix}other places: {} more, in the logs", self.others));
 
         texts.chain(others).map(|text| Warning { text, kind: WarningKind::UnseenError })
+    }
+
+    /// Returns the warnings that even a valid run has.
+    pub(crate) fn warnings_of_valid_run(&self) -> impl Iterator<Item = Warning> {
+        let texts = self.lost_acknowledgements.iter().cloned();
+        texts.map(|text| Warning { text, kind: WarningKind::LostAcknowledgement })
     }
 
     fn add(&mut self, new: Occurrences) {

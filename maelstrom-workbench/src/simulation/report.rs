@@ -477,7 +477,10 @@ fn visible_warnings(runs: &[RunRecord], unused_faults: &UnusedFaults) -> BTreeMa
 
     for run in runs {
         for warning in run.warnings.iter().filter(|warning| unused_faults.confirm(warning)) {
-            if matches!(warning.kind, WarningKind::Gap | WarningKind::UnusedChange) {
+            if matches!(
+                warning.kind,
+                WarningKind::Gap | WarningKind::UnusedChange | WarningKind::LostAcknowledgement
+            ) {
                 visible.entry(warning.text.clone()).or_insert(run.seed);
             }
         }
@@ -505,6 +508,7 @@ fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operati
     let others = run.warnings.iter().filter(|warning| match warning.kind {
         WarningKind::DoesNotRepeat
         | WarningKind::Gap
+        | WarningKind::LostAcknowledgement
         | WarningKind::UnusedChange
         | WarningKind::Stall
         | WarningKind::Timer => false,

@@ -24,7 +24,8 @@ use crate::{
     delivery::idempotency::{self, REFUSALS, RETRY_TIME, Session},
     node::part::Messages,
     shared_state::{
-        Backoff, Runtime, Sleep, pending_calls::ReplyReceiver, tasks::BoxFuture, undelivered::is_undelivered,
+        Backoff, Runtime, Sleep, dropped::Dropped, pending_calls::ReplyReceiver, tasks::BoxFuture,
+        undelivered::is_undelivered,
     },
 };
 
@@ -303,7 +304,8 @@ impl Request {
             Ok(payload) => payload,
             Err(error) => {
                 // Callers often treat all errors like a time-out.
-                runtime.warn(format_args!("could not send a request to {to}: {}", error.text()));
+                let cause = error.text().to_owned();
+                runtime.report_dropped(Dropped::UnserializableRequest { to: to.clone(), cause });
                 return Err(error.clone().context(format_args!("serializing a request to {to}")));
             }
         };

@@ -8,7 +8,7 @@ use smol_str::SmolStr;
 
 use crate::{
     base::{limits::shortened, wire::read_body},
-    shared_state::{Runtime, hints::Hint},
+    shared_state::{Runtime, dropped::Dropped},
 };
 
 /// A guard within a call. If the generic calls implemented `Drop` themselves, their type arguments would have to outlive them.
@@ -53,5 +53,5 @@ fn report(runtime: &Runtime, subject: &Subject) {
         }
         Subject::Name(name) => SmolStr::new_static(name),
     };
-    runtime.hint(&Hint::UnsentCall { kind });
+    runtime.report_dropped(Dropped::UnsentCall { kind });
 }

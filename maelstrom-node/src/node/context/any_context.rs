@@ -9,7 +9,9 @@ use std::{
     thread,
 };
 
-use super::{Injector, Timer, Timers, handle::Place, injector::AnyInjector, timers::Due};
+use super::{
+    Injector, Timer, Timers, handle::Place, injector::AnyInjector, one_way::MissedReply, timers::Due,
+};
 use crate::{
     base::{
         error::{Error, Result},
@@ -22,8 +24,7 @@ use crate::{
         part::{KeptParts, Location, Messages, PartMessages},
     },
     shared_state::{
-        Runtime, clients::is_reply_subject, hints::Hint, keys::Claim, observed::evidence::Collector,
-        sending::WritePayload,
+        Runtime, dropped::Dropped, keys::Claim, observed::evidence::Collector, sending::WritePayload,
     },
 };
 
@@ -34,7 +35,9 @@ pub(crate) struct AnyContext {
     pub(super) request: Cell<Option<u64>>,
     /// That on the request's idempotency key, for as long.
     claim: Cell<Option<Rc<Claim>>>,
-    expects_reply: bool,
+    pub(super) expects_reply: bool,
+    /// Kept until the handler has returned, since only then is it known to be a `#[message]`.
+    pub(super) missed_reply: Cell<Option<MissedReply>>,
     /// Whether it is the context of a message's own handler, and not that of a task, a timer or an event.
     pub(super) is_of_message: bool,
 }
@@ -194,6 +197,7 @@ impl AnyContext {
             request: Cell::new(request),
             claim: Cell::new(None),
             expects_reply: request.is_some(),
+            missed_reply: Cell::new(None),
             is_of_message: true,
         }
     }
@@ -292,15 +296,6 @@ impl AnyContext {
         }
     }
 
-    /// Gives a hint if the sender of a one-way message still waits for a reply.
-    #[inline]
-    pub(crate) fn one_way_handled(&self, kind: &'static str) {
-        // A host gives a `msg_id` to one-way messages too, so that their errors reach the client.
-        if self.request.get().is_some() && !is_reply_subject(&self.sender) {
-            self.runtime().hint(&Hint::RequestToMessage { kind });
-        }
-    }
-
     /// Runs the handler of a message, and answers its error or panic.
     #[inline]
     pub(crate) fn handle_message(
@@ -350,7 +345,11 @@ impl AnyContext {
         let error = match result {
             Ok(Ok(())) => return,
             Ok(Err(error)) if self.request.get().is_some() => error,
-            Ok(Err(error)) => return self.runtime().log(format_args!("failed while {}: {error}", doing())),
+            Ok(Err(error)) => {
+                return self
+                    .runtime()
+                    .report_dropped(Dropped::Error { doing: doing(), error: error.to_string() });
+            }
             Err(panic) => self.runtime().report_panic(&doing(), panic),
         };
 
@@ -383,7 +382,7 @@ impl AnyContext {
                 self.request.set(None);
             }
             None if self.expects_reply => {
-                runtime.log(format_args!("dropped a second reply to {}", self.sender));
+                runtime.report_dropped(Dropped::SecondReply { to: self.sender.clone() });
             }
             None => {}
         }

@@ -17,7 +17,7 @@ use crate::{
         definition::Node,
         protocol::Protocol,
     },
-    shared_state::hints::Hint,
+    shared_state::dropped::Dropped,
 };
 
 impl<N: Node> Context<N> {
@@ -139,10 +139,14 @@ impl<N: Node> Context<N> {
     /// Replies to the message being handled, with any payload. This is for `#[fallback]` handlers and for [`Node`]s
     /// without the macro: other handlers return their reply.
     ///
-    /// Nothing happens if the message expects no reply. A second reply is dropped and logged. So is a reply in a task, a timer or an
-    /// event, whose context has no request: use [`reply_later`](Self::reply_later) for that.
+    /// Nothing is sent if the message has no `msg_id`, as with the typed call of a `#[message]`. That is logged if the sender may wait
+    /// for the reply. A second reply is dropped and logged. So is a reply in a task, a timer or an event, whose context has no request:
+    /// use [`reply_later`](Self::reply_later) for that.
     pub fn reply<T: Serialize + ?Sized>(&self, payload: &T) {
-        self.require_message();
+        if !self.any.expects_reply {
+            self.any.note_unrequested_reply(N::MESSAGES, Some(&|text| write_json(text, payload)));
+        }
+
         self.send_reply(&WithoutIds { payload, in_reply_to: self.any.request.get() });
     }
 
@@ -208,16 +212,12 @@ impl<N: Node> Context<N> {
         T: 'static,
         P: Serialize,
     {
-        self.require_message();
+        if !self.any.expects_reply {
+            self.any.note_unrequested_reply(N::MESSAGES, None);
+        }
 
         let in_reply_to = self.any.request.get();
         self.try_reply_later(later, move |value| Ok(WithoutIds { payload: payload(value), in_reply_to }));
-    }
-
-    fn require_message(&self) {
-        if !self.any.is_of_message {
-            self.runtime().hint(&Hint::ReplyWithoutRequest);
-        }
     }
 
     /// Like [`reply_later`](Self::reply_later), for a value that may be an error.
@@ -239,6 +239,10 @@ impl<N: Node> Context<N> {
         later: Later<T>,
         respond: impl FnOnce(&Self, T) -> Result<(), Error> + 'static,
     ) {
+        if self.any.expects_reply && self.any.request.get().is_none() {
+            self.runtime().report_dropped(Dropped::SecondReply { to: self.any.sender.clone() });
+        }
+
         let ctx = self.any.with_request_of(&self.any);
         let step = self.runtime().step_name();
 

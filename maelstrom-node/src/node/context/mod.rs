@@ -5,6 +5,7 @@ mod deferred_reply;
 mod handle;
 mod injector;
 mod messages;
+mod one_way;
 mod spawn;
 mod tasks;
 mod timers;

@@ -116,7 +116,7 @@ impl AnyContext {
         }
 
         let error = runtime.input.backlog.refusal("in `async` handlers");
-        runtime.warn(format_args!("refused `{name}` from {}: {}", self.sender, error.text()));
+        runtime.report_refused(name, &self.sender, error.text());
         self.send_error(&error);
         false
     }

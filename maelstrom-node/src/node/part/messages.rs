@@ -166,6 +166,11 @@ impl Messages {
         self.has_fallback || self.parts.iter().any(|part| part.messages.has_fallback_anywhere())
     }
 
+    /// Returns whether the node or one of its parts has a handler for this type, other than a fallback.
+    pub(crate) fn handles(&self, kind: &str) -> bool {
+        self.own(kind).is_some() || self.parts.iter().any(|part| part.has_handler(kind))
+    }
+
     /// Returns whether the node itself or one of its parts has a durable field or a version.
     pub(crate) fn has_durable_anywhere(&self) -> bool {
         !self.durable.is_empty()

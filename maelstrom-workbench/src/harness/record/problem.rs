@@ -122,6 +122,8 @@ pub enum WarningKind {
     EarlyMessage,
     /// An error within a node, which a failure is to name.
     UnseenError,
+    /// A node has replied to a one-way message, and has a handler for that reply. A pass is to name that.
+    LostAcknowledgement,
     /// A node has done what is not simulated or not checked, so any verdict may be wrong. A failure is to name that, too.
     Gap,
     /// A fault that the test asked for had no effect. Of several runs, that is worth showing only if it holds for all.

@@ -5,6 +5,8 @@
 
 use std::mem;
 
+use maelstrom::__private::dropped::LOST_ACKNOWLEDGEMENT;
+
 use super::{Gist, Limit, ProblemKind, Reason, RunRecord, StatusChange, TRAFFIC_STOPS, Warning, WarningKind};
 use crate::{
     Difference, Quirk, Value,
@@ -123,6 +125,8 @@ impl WarningKind {
             Self::FellBehind
         } else if text.starts_with(Warning::UNSEEN_ERROR) {
             Self::UnseenError
+        } else if text.starts_with(LOST_ACKNOWLEDGEMENT) {
+            Self::LostAcknowledgement
         } else if text == Warning::WITHOUT_LOAD {
             Self::WithoutLoad
         } else {

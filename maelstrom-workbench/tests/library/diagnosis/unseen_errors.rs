@@ -147,6 +147,42 @@ fn a_valid_run_does_not() {
     }
 }
 
+#[derive(Default)]
+struct Acknowledger;
+
+#[maelstrom::node]
+impl Acknowledger {
+    #[rpc]
+    fn poke(ctx: &Context<Self>, kind: &str) {
+        ctx.peer("n1").gossip(kind);
+    }
+
+    #[message]
+    fn gossip(ctx: &Context<Self>, kind: &str) {
+        ctx.reply(&json!({"type": kind}));
+    }
+
+    #[message]
+    fn acknowledge() {}
+}
+
+#[test]
+fn a_valid_run_names_a_reply_that_a_handler_never_gets() {
+    for (kind, expected) in [("acknowledge", 1), ("gossip_ok", 0)] {
+        let run = Simulation::<Acknowledger>::without_model()
+            .nodes(2)
+            .recovery_time(Duration::from_secs(3))
+            .scenario(async move |cluster| Ok(cluster.client("n0").poke(kind).await?))
+            .eventually("always", |_| true)
+            .run_seed(0);
+
+        assert_eq!(run.warnings.len(), expected, "{:?}", run.warnings);
+        assert!(
+            run.warnings.iter().all(|text| text.starts_with("an acknowledgement was dropped: `gossip` "))
+        );
+    }
+}
+
 #[test]
 fn a_valid_search_does_not() {
     for (mishap, expected) in MISHAPS {

@@ -121,6 +121,10 @@ impl Unreadable {
             for warning in self.unseen.warnings() {
                 recording.warnings.insert(warning);
             }
+        } else {
+            for warning in self.unseen.warnings_of_valid_run() {
+                recording.warnings.insert(warning);
+            }
         }
     }
 

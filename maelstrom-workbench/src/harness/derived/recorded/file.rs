@@ -216,7 +216,7 @@ pub(super) fn abridged(all: &[Series]) -> Vec<Vec<Block>> {
             let may_abridge = block.has_details() && index + 1 < blocks.len();
             match shown.get(&beginning) {
                 Some(details) if may_abridge && **details == block.details => {
-                    blocks[index] = block.abridged()
+                    blocks[index] = block.abridged();
                 }
                 Some(_) => {}
                 None => _ = shown.insert(beginning.clone(), &block.details),

@@ -76,7 +76,7 @@ impl OwnValues {
             for (parameter, value) in handler.parameters.iter().zip(values) {
                 match value {
                     Some(Value::Object(inner)) if parameter.presence == Presence::Flattened => {
-                        fields.extend(inner)
+                        fields.extend(inner);
                     }
                     Some(value) => _ = fields.insert(parameter.name.text.to_owned(), value),
                     None => {}

@@ -67,6 +67,10 @@ impl Handler {
         is_read(&self.message)
     }
 
+    pub(super) fn replies_at_once(&self) -> bool {
+        self.message.signature != Signature::Other
+    }
+
     /// Returns the values within a reply, each with its index for [`shape_of_returned`](Self::shape_of_returned).
     pub(super) fn returned<'v>(&self, reply: &'v Value) -> impl Iterator<Item = (usize, &'v Value)> {
         let fields = self.message.handled.reply.iter().flat_map(|reply| reply.fields);

@@ -58,13 +58,15 @@ impl RecordFile {
     /// Drops each unreadable read, and each series with another unreadable call.
     ///
     /// # Errors
-    /// If that series has no replies yet. A person has just written it, and it may be nowhere else.
+    /// If that series has a call without its reply yet. A person has just written that call, and it may be nowhere else.
     pub(crate) fn drop_unreadable(&mut self, subject: &Subject<'_>) -> Result<Dropped, String> {
         let mut dropped = Dropped::default();
 
         'series: for mut series in std::mem::take(&mut self.series) {
+            let is_draft = series.is_draft() || series.has_new_call(subject);
+
             while let Some(UnreadableCall { index, kind, cause, is_read }) = series.unreadable_call(subject) {
-                if series.is_draft() {
+                if is_draft {
                     return Err(format!("the call `{kind}` in the series at {} {cause}", series.place()));
                 }
                 dropped.handlers.insert(kind.clone());
@@ -131,6 +133,16 @@ impl Series {
 
     fn is_draft(&self) -> bool {
         self.blocks.iter().all(|block| block.reply.is_none() && !block.has_details())
+    }
+
+    /// Whether a call lacks the reply that any recording would have given it.
+    fn has_new_call(&self, subject: &Subject<'_>) -> bool {
+        let replies_at_once =
+            |kind: &str| subject.load.handlers().any(|it| it.kind == kind && it.replies_at_once());
+
+        self.steps[1..].iter().zip(&self.blocks).any(|(step, block)| {
+            block.reply.is_none() && matches!(step, Step::Call(call) if replies_at_once(&call.kind))
+        })
     }
 }
 

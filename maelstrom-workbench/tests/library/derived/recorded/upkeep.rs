@@ -116,3 +116,16 @@ fn a_mistake_in_a_new_series_is_named_and_the_series_is_kept() {
         recording.said
     );
 }
+
+#[test]
+fn a_mistake_in_a_call_that_was_added_to_a_series_is_named_and_the_series_is_kept() {
+    let before = format!("{RECORD}3 pay {{tiket: <1/ticket>}}\n");
+    let Some(recording) = recording::<Cloakroom>(Some(&before)) else { return };
+
+    assert_eq!((recording.text, recording.has_passed), (Some(before), false));
+    assert!(
+        recording.said.contains("`pay` in the series at line 13 lacks the field `ticket`"),
+        "{}",
+        recording.said
+    );
+}

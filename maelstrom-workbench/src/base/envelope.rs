@@ -85,6 +85,13 @@ pub(crate) fn leading_type(line: &str) -> Option<&str> {
     type_at_start(&rest[memchr::memchr(b'{', rest.as_bytes())?..])
 }
 
+/// Like [`leading_type`], for a line to which the network has added its id.
+#[inline]
+pub(crate) fn leading_type_after_id(line: &str) -> Option<&str> {
+    let rest = line.strip_prefix('{')?;
+    type_at_start(&rest[memchr::memchr(b'{', rest.as_bytes())?..])
+}
+
 #[inline]
 fn type_at_start(body: &str) -> Option<&str> {
     let (name, _) = split_plain_string(body.strip_prefix(r#"{"type":""#)?)?;

@@ -22,6 +22,7 @@
 //! | [`restarted_copy`] | in what a copy that is restarted from the storage has to equal its node |
 //! | [`unreadable`] | which messages and stored values that a node can't read are bugs |
 //! | [`unseen_errors`] | which errors within nodes a failing run names |
+//! | [`route`] | how messages that don't stop are named |
 //! | [`properties`] | invariants, liveness and reachability properties |
 //! | [`recovery`] | the time to recover, and the final operations after it |
 //! | [`recorder`], [`record`] | the entries of a history and a journal; a run with its verdict and reasons |
@@ -50,6 +51,7 @@ pub(crate) mod recorder;
 pub(crate) mod recovery;
 pub(crate) mod reply;
 pub(crate) mod restarted_copy;
+pub(crate) mod route;
 pub(crate) mod schedule;
 pub(crate) mod second_start;
 pub mod service;

@@ -5,8 +5,8 @@ use std::fmt;
 use super::scripts::ScriptKind;
 use crate::{
     Value,
-    harness::workload::Op,
-    model_check::trace::{Label, Trace, TraceEvent},
+    harness::{route::Route, workload::Op},
+    model_check::trace::{Trace, TraceEvent},
 };
 
 /// The usual causes of nondeterminism.
@@ -59,10 +59,13 @@ pub(crate) enum Doubt {
 pub(crate) enum SearchLimit {
     InFlight {
         limit: usize,
-        example: Box<Label>,
+        route: Box<Route>,
     },
     /// A check has failed after this many deliveries in a row had not ended an exchange.
-    Deliveries(usize),
+    Deliveries {
+        limit: usize,
+        route: Option<Box<Route>>,
+    },
     /// A check has failed before the end of the final phase, after this many operations at each node.
     FinalOperations(usize),
     /// A scenario has not ended in a recovery.
@@ -155,14 +158,17 @@ impl fmt::Display for Doubt {
 impl fmt::Display for SearchLimit {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::InFlight { limit, example } => {
-                write!(out, "more than {limit} messages are in flight, such as {example}. Do they multiply?")
+            Self::InFlight { limit, route } => {
+                write!(out, "more than {limit} messages are in flight, mostly {route}. Do they multiply?")
             }
-            Self::Deliveries(limit) => write!(
-                out,
-                "a check fails after a recovery, but in that the nodes had not finished an exchange after {limit} \
-                 messages in a row"
-            ),
+            Self::Deliveries { limit, route } => {
+                let route = route.as_ref().map(|route| format!(", such as {route}")).unwrap_or_default();
+                write!(
+                    out,
+                    "a check fails after a recovery, but in that the nodes had not finished an exchange after {limit} \
+                     messages in a row{route}"
+                )
+            }
             Self::FinalOperations(limit) => {
                 write!(
                     out,

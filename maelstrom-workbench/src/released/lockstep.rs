@@ -69,7 +69,7 @@ pub fn simulate_unchecked(
     inner::simulate(programs, stderr, options.into(), workload, checks, transcriber).map(Run::from)
 }
 
-/// Whether a run has ended at the limit of a step or of a disk. Each rerun would take as long to reach it again.
+/// Whether a run has ended at the limit of a step, of a disk or of very many messages. Each rerun would take as long to reach it again.
 #[doc(hidden)]
 pub fn has_hit_limit(run: &Run) -> bool {
     run.outline().has_hit_slow_limit()

@@ -375,8 +375,9 @@ simulation().schedule(schedule).run().assert_valid();
 
     /// Sets the maximum number of delivered messages, after which a run ends as invalid. The default is ten million.
     ///
-    /// A run also ends if a message keeps causing copies of itself while 200,000 messages are in flight. A limit above the default raises
-    /// that number in proportion. With a limit below the default, only that limit applies.
+    /// A run also ends if its messages never stop: if a message multiplies until 400,000 are in flight, or if ever more messages circle until
+    /// they have made 400,000 hops. A limit above the default raises that number in proportion. With a limit below the default, only that
+    /// limit applies.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);

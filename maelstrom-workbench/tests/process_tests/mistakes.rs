@@ -297,7 +297,7 @@ pub(crate) fn a_flood_of_messages_is_warned_of() {
     assert_eq!(
         warnings(&outcome),
         [
-            "nodes sent each other 50001 messages for 1 operation: forward only what is new to a node, and do not reply to replies"
+            "nodes sent each other 50001 messages for 1 operation, mostly `ack` on the route n0 → n0: pass on only what is new to a node, and do not reply to replies"
         ]
     );
 }

@@ -238,8 +238,12 @@ impl Network {
     }
 
     /// The messages in flight, in no particular order.
+    pub(crate) fn messages_in_flight(&self) -> impl Iterator<Item = &InFlight> {
+        self.queue.iter().chain(&self.held)
+    }
+
     pub(crate) fn lines_in_flight(&self) -> impl Iterator<Item = &str> {
-        self.queue.iter().chain(&self.held).map(|message| &*message.line)
+        self.messages_in_flight().map(|message| &*message.line)
     }
 
     /// The time at which the last of the messages in flight is due.

@@ -199,8 +199,14 @@ impl RunRecord {
         has_hit(Limit::Messages) || has_hit(Limit::Memory) || self.has_hit_slow_limit()
     }
 
-    /// Whether it has ended at the limit of a step or of a disk. Each rerun would take as long to reach that again.
+    /// Whether it has ended at the limit of a step or of a disk, or at that of its messages after very many. Each rerun would take as long
+    /// to reach that again.
     pub fn has_hit_slow_limit(&self) -> bool {
-        [Limit::Step, Limit::Disk].into_iter().any(|limit| self.has_problem(&ProblemKind::Limit(limit)))
+        const MANY_MESSAGES: u64 = 200_000;
+        let has_hit = |limit| self.has_problem(&ProblemKind::Limit(limit));
+
+        has_hit(Limit::Step)
+            || has_hit(Limit::Disk)
+            || has_hit(Limit::Messages) && self.servers.sent >= MANY_MESSAGES
     }
 }

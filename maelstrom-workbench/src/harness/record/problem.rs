@@ -132,7 +132,7 @@ pub enum WarningKind {
     UnusedChange,
     /// A property had nothing to check. The same goes for that.
     HollowProperty,
-    /// A run without faults has ended with nothing but timeouts. One such run among many is worth showing.
+    /// A run without faults has ended with nothing but timeouts, or messages never stop. One such run among many is worth showing.
     Stall,
     /// A durable timer fails, or its event never ran. Of several runs, their joint findings are shown instead.
     Timer,

@@ -16,7 +16,7 @@ use crate::{
     harness::{
         checker::{CheckResult, Options, Verdict},
         properties::PropertyViolation,
-        record::{Problem, ProblemKind, RunRecord, Warning, WarningKind, judge},
+        record::{Limit, Problem, ProblemKind, RunRecord, Warning, WarningKind, judge},
     },
 };
 
@@ -81,7 +81,17 @@ impl RunRecord {
         if !checks.compat {
             warnings.extend(take_warnings_about_requests(&mut check_results));
         }
-        if has_passed && was_undisturbed {
+
+        // The problem of a limit names the messages already.
+        let is_at_limit = run
+            .problems
+            .iter()
+            .any(|problem| matches!(problem.kind, ProblemKind::Limit(Limit::Messages | Limit::Memory)));
+        let circling = transport.circling.warning(run, &transport.network, &config).filter(|_| !is_at_limit);
+        if let Some(text) = circling {
+            // It also explains the timeouts that would suggest a deadlock.
+            warnings.push(Warning { text, kind: WarningKind::Stall });
+        } else if has_passed && was_undisturbed {
             let stall = stall(&run.history, &checks);
             warnings.extend(stall.map(|stall| Warning { text: stall.text, kind: WarningKind::Stall }));
         }

@@ -58,7 +58,7 @@ use self::{
     clients::Clients,
     faults::Faults,
     main_phase::MainPhase,
-    mistakes::{Mistakes, symptoms},
+    mistakes::Mistakes,
     nodes::Nodes,
     phases::{Phase, Phases},
     recording::Recording,
@@ -272,13 +272,6 @@ impl Cluster<'_> {
     pub(crate) fn warn_of_unanswered_types(&mut self) {
         if self.was_undisturbed() {
             self.mistakes.warn_of_unanswered_types(&mut self.recording);
-        }
-    }
-
-    /// Warns if nodes have sent each other far more messages than any protocol needs for the operations.
-    pub(crate) fn check_for_flood(&mut self) {
-        if let Some(text) = symptoms::flood(self.run()) {
-            self.recording.remark(text);
         }
     }
 }

@@ -168,13 +168,12 @@ impl Cluster<'_> {
             self.tell_strategy(event);
         }
 
-        let in_flight = self.network().in_flight;
-        if let Some(kind) = self.transport.storm.watch(&message, in_flight, self.config.limits.messages) {
-            let reason = format!(
-                "`{kind}` multiplies, because its handler passes on a message that the node has handled before (remember what it \
-                 has seen, and pass on only what is new)"
-            );
-            self.end_at_limit(Limit::Messages, &reason);
+        // A live cluster has no end, and no verdict.
+        if !self.clients.is_live()
+            && let Some(reason) =
+                self.transport.circling.watch(&message, &self.transport.network, &self.config)
+        {
+            self.end_with(Limit::Messages, &reason, "");
         }
 
         let limit = self.config.limits.bytes;
@@ -212,6 +211,7 @@ impl Cluster<'_> {
         let network = &self.transport.network;
         if network.is_node(message.dest) {
             self.mistakes.watch_delivery(&message, &self.config, &self.nodes.roster, network);
+            self.transport.circling.deliver(&message);
 
             let InFlight { id, dest, line, .. } = message;
             self.nodes.end_startup_delay(dest.0);
@@ -261,13 +261,24 @@ impl Cluster<'_> {
         }
     }
 
-    /// Ends the run at a limit, and reports the most frequent type of the messages in flight.
+    /// Ends the run at a limit, and reports the route of a message that circles.
     fn end_at_limit(&mut self, limit: Limit, reason: &str) {
         if self.is_done() {
             return;
         }
 
-        let text = format!("{reason}, {}", self.transport.describe_in_flight());
+        let route = self.transport.circling.route_in_flight(self.network());
+        let circling = route.map(|route| format!("; {route} circles")).unwrap_or_default();
+        self.end_with(limit, reason, &circling);
+    }
+
+    /// Ends the run at a limit, and reports the most frequent type of the messages in flight.
+    fn end_with(&mut self, limit: Limit, reason: &str, details: &str) {
+        if self.is_done() {
+            return;
+        }
+
+        let text = format!("{reason}, {}{details}", self.transport.describe_in_flight());
         self.recording.problem(ProblemKind::Limit(limit), text);
         self.stop(Phase::Done);
     }

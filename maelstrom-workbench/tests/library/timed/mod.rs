@@ -3,6 +3,7 @@
 mod busy_machine;
 mod bytes;
 mod changes;
+mod circling;
 mod compatibility;
 mod default_faults;
 mod faults;

@@ -7,13 +7,14 @@ use maelstrom_workbench::{Simulation, checker::Verdict};
 use test_support::time::secs;
 
 /// More than the number of messages in flight at which a storm ends.
-const BURST: u64 = 230_000;
+const BURST: u64 = 430_000;
 
 #[derive(Clone, Copy, Debug)]
 enum Habit {
-    ForwardsAll,
     CallsAll,
     ForwardsAfterReply,
+    /// No two payloads of a chain are equal.
+    CountsHops,
     ForwardsOnce,
     ForwardsUntilExpiry,
     RepeatsOneMessage,
@@ -42,7 +43,7 @@ impl Gossiper {
     fn begin(&mut self, ctx: &Context<Self>) {
         match self.habit {
             Habit::ForwardsOnce => (0..BURST / 12).for_each(|value| self.rumor(ctx, value)),
-            Habit::ForwardsUntilExpiry => (0..4).for_each(|_| self.rumor(ctx, 8)),
+            Habit::ForwardsUntilExpiry => (0..7).for_each(|_| self.rumor(ctx, 8)),
             Habit::RepeatsOneMessage | Habit::RelaysEqualMessages => {
                 (0..BURST).for_each(|_| ctx.peer("n1").rumor(0));
             }
@@ -63,9 +64,9 @@ impl Gossiper {
         let others = ctx.peers(ctx.others());
 
         match self.habit {
-            Habit::ForwardsAll => others.rumor(value),
             Habit::CallsAll => ctx.others().for_each(|node| call(ctx, node, value)),
             Habit::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
+            Habit::CountsHops => others.rumor(value + 1),
             Habit::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
             Habit::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
             Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n1" => {
@@ -113,6 +114,7 @@ fn explanations(habit: Habit) -> (Verdict, String) {
         .config(move |_| habit)
         .nodes(5)
         .time_limit(secs(5))
+        .diagnosis_time(secs(0))
         .scenario(async |cluster| {
             cluster.client("n0").begin().retries(2).await?;
             cluster.sleep(secs(1)).await;
@@ -126,7 +128,7 @@ fn explanations(habit: Habit) -> (Verdict, String) {
 #[test]
 fn a_message_that_multiplies_is_named() {
     let cases = [
-        (Habit::ForwardsAll, &["rumor"][..]),
+        (Habit::CountsHops, &["rumor"][..]),
         (Habit::CallsAll, &["tell"]),
         (Habit::ForwardsAfterReply, &["rumor", "heard"]),
     ];
@@ -136,9 +138,12 @@ fn a_message_that_multiplies_is_named() {
 
         assert_eq!(verdict, Verdict::Invalid, "{habit:?}");
         assert!(
-            kinds.iter().any(|kind| text.starts_with(&format!("`{kind}` multiplies"))),
+            text.starts_with("messages never stop: ") && text.contains(" multiplies "),
             "{habit:?}: {text}"
         );
+
+        let (named, _) = text.split_once(" on the route n").unwrap();
+        assert!(kinds.iter().all(|kind| named.contains(&format!("`{kind}`"))), "{habit:?}: {text}");
     }
 }
 

@@ -15,7 +15,10 @@ pub(crate) use self::log::RecoveryLog;
 pub(super) use self::trace_end::ReportedBy;
 use super::{Action, State, StateSpace, rules::seeded_outcome};
 use crate::{
-    harness::properties::{SentMessage, TrafficWatch},
+    harness::{
+        properties::{SentMessage, TrafficWatch},
+        route::Route,
+    },
     model_check::{
         Address, NodeIndex,
         doubt::SearchLimit,
@@ -155,9 +158,16 @@ impl<'s> FairRun<'s> {
     /// Returns what a check at the end has found, unless a limit of this schedule may be the cause.
     fn fail(&mut self, violation: Violation) -> Stop {
         if self.scheduler.is_cut_short {
-            return self.reach(SearchLimit::Deliveries(USUAL_DELIVERIES + MAX_LAPS * DELIVERIES_PER_LAP));
+            let limit = USUAL_DELIVERIES + MAX_LAPS * DELIVERIES_PER_LAP;
+            return self.reach(SearchLimit::Deliveries { limit, route: self.busiest_route() });
         }
         Stop::Violation(violation)
+    }
+
+    /// Returns the route of most messages in flight. A state does not tell their causes.
+    fn busiest_route(&self) -> Option<Box<Route>> {
+        let labels = self.state.in_flight.iter().map(|id| self.space.messages.get(*id).label());
+        Route::busiest(labels.map(|label| [&*label.kind, &*label.src, &*label.dest])).map(Box::new)
     }
 
     fn reach(&mut self, limit: SearchLimit) -> Stop {
@@ -450,9 +460,11 @@ impl<'s> FairRun<'s> {
             Ok(()) => {}
         }
 
-        let Some(excess) = self.state.in_flight.get(MAX_IN_FLIGHT) else { return Ok(()) };
-        let example = Box::new(self.space.messages.get(*excess).label().clone());
-        Err(self.reach(SearchLimit::InFlight { limit: MAX_IN_FLIGHT, example }))
+        if self.state.in_flight.len() <= MAX_IN_FLIGHT {
+            return Ok(());
+        }
+        let route = self.busiest_route().expect("messages are in flight");
+        Err(self.reach(SearchLimit::InFlight { limit: MAX_IN_FLIGHT, route }))
     }
 
     fn invalid_history(&self) -> Violation {

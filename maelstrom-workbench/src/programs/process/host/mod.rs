@@ -178,9 +178,6 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
         self.check_exits();
         self.report_lag();
         self.report_suspension();
-        if self.live.is_none() {
-            self.cluster.check_for_flood();
-        }
         if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
             self.cluster.warn_of_unanswered_types();

@@ -10,7 +10,7 @@
 //! | `peers.rs` | replies between nodes that can't complete their calls |
 //! | `replies.rs`, `strays.rs` | replies to clients that reach no request |
 //! | `silence.rs` | requests that are never answered |
-//! | `symptoms.rs` | what only a whole run shows: floods, nothing but crashes, mostly time-outs |
+//! | `symptoms.rs` | what only a whole run shows: nothing but crashes, mostly time-outs |
 //! | `unreadable.rs` | what nodes can't read of other versions and roles |
 //!
 //! `mistake.rs` has the description of a mistake, and its weight in the verdict.

@@ -6,11 +6,8 @@ use maelstrom_check::__private::{rule::MIN_SILENT_REQUESTS, sent_requests};
 use crate::{
     Value,
     base::history::{Kind, NO_REPLY, Operation, Process},
-    harness::{checker::format, record::RunRecord},
+    harness::record::RunRecord,
 };
-
-/// The number of messages between nodes up to which timers can explain them.
-const MIN_FLOOD: u64 = 50_000;
 
 /// A node that did not answer its handshake, or let most of its operations time out.
 #[derive(Clone, Debug)]
@@ -18,25 +15,6 @@ pub(crate) struct Unresponsive {
     pub(crate) node: usize,
     /// The function of the last of these operations; `None` in the handshake.
     pub(crate) f: Option<String>,
-}
-
-/// Returns a warning if nodes have sent each other far more messages than any protocol needs for the operations.
-pub(crate) fn flood(run: &RunRecord) -> Option<String> {
-    let nodes = run.schedule.nodes.len() as u64;
-    let operations = run.history.outline().invocations().count();
-    let sent = run.servers.sent;
-
-    // Flooding each value once over all links takes two messages for each pair of nodes.
-    let plausible = (1_000 + 20 * nodes * nodes).saturating_mul(operations as u64);
-    if operations == 0 || sent <= plausible.max(MIN_FLOOD) {
-        return None;
-    }
-
-    Some(format!(
-        "nodes sent each other {sent} messages for {}: forward only what is new to a node, and do not reply to \
-         replies",
-        format::count(operations, "operation")
-    ))
 }
 
 /// Returns the problem that nodes have served nothing in a whole run without faults.

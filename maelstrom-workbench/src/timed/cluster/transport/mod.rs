@@ -1,14 +1,14 @@
 //! The way of a message: its id, the network that carries it, and the services that answer it.
 //!
-//! `volume.rs` limits how much of what nodes send stays in memory, and `storm.rs` notices a message that multiplies.
+//! `volume.rs` limits how much of what nodes send stays in memory, and `circling` notices messages that never stop.
 
-mod storm;
+mod circling;
 mod volume;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) use self::volume::MAX_KEPT_BYTES;
-use self::{storm::StormWatch, volume::Volume};
+use self::{circling::CirclingWatch, volume::Volume};
 use super::{recording::Recording, shown_name};
 #[cfg(all(unix, feature = "programs"))]
 use crate::harness::service::lasting::{Entry, restored};
@@ -43,7 +43,7 @@ pub(crate) struct Transport {
     /// In a live cluster, the requests to services that the host has yet to store, each with its service and its answer.
     served: Option<Vec<(Value, &'static str, Answer)>>,
     pub(super) volume: Volume,
-    pub(super) storm: StormWatch,
+    pub(super) circling: CirclingWatch,
     /// The names of the nodes as JSON.
     quoted_names: Vec<String>,
     /// A buffer that is reused for writing messages.
@@ -78,7 +78,7 @@ impl Transport {
             inboxes: may_copy.then(Inboxes::default),
             served: None,
             volume: Volume::default(),
-            storm: StormWatch::default(),
+            circling: CirclingWatch::default(),
             quoted_names: config.nodes.iter().map(|name| Value::from(name.as_str()).to_string()).collect(),
             line_buffer: String::new(),
         }

@@ -1,0 +1,288 @@
+//! Notices messages that never stop, and names their type and their route.
+//!
+//! A *chain* is a series of messages, each sent by the handler of the one before. A client's request or a timer begins a new chain. A reply
+//! continues the handler that awaits it, so a loop of calls is no chain, however long it is. A chain *circles* if a node sends a type
+//! that it has sent before in that chain.
+//!
+//! Correct nodes have such chains too: tokens. So the rule is that **the number of circling chains must not keep growing**. It grows in two ways:
+//!
+//! - A chain *multiplies*: most of its messages are passed on, and on average more than once.
+//! - Chains *pile up*: operations or timers keep beginning new ones, while the old ones go on.
+//!
+//! No finite run proves that a chain would never end. So growth only gives a warning, until it has taken a share of the run's limit of
+//! messages. Payloads matter only as an excuse: a chain whose messages count a field down is going to end.
+//!
+//! Processes in real time don't tell why they send a message. There the number of messages per operation stands in, and only for a warning.
+
+mod chains;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::chains::{Chains, Hop, LONG_CHAIN};
+use super::Outgoing;
+use crate::{
+    base::history::Kind,
+    harness::{
+        checker::format,
+        network::{InFlight, Network},
+        record::RunRecord,
+        route::Route,
+    },
+    timed::config::{RunConfig, RunLimits},
+};
+
+/// A run can afford one of this many parts of its limit of messages: 400,000 by default.
+const PARTS_OF_LIMIT: u64 = 25;
+/// The number of hops that a chain needs before it counts towards the end of a run.
+const ENDLESS_CHAIN: u32 = 1_000;
+/// The number of messages between two counts of the chains.
+const COUNT_INTERVAL: u64 = 20_000;
+/// Tokens can explain this many chains, and two for each node.
+const MAX_TOKENS: usize = 8;
+/// An exchange between two nodes can go on for as long as clients bring it work, with up to this many hops for each request.
+const HOPS_PER_REQUEST: u32 = 4;
+/// The number of messages between processes up to which timers can explain them.
+const MIN_FLOOD: u64 = 50_000;
+
+const ADVICE: &str =
+    "pass on only what is new to a node, and check that two nodes can't forward a request to each other";
+
+#[derive(Default)]
+pub(crate) struct CirclingWatch {
+    chains: Chains,
+    /// The ids of the messages from which on each kind of growth is checked again.
+    next_multiplying_check: u64,
+    next_count: u64,
+    /// The earlier counts of endless chains, each with the sum of their hops.
+    counts: Vec<(usize, u64)>,
+}
+
+/// The circling chains that have a message in flight, oldest first. Chains with the same origin count as one.
+struct Survivors<'w> {
+    /// The deepest message of each, and its line.
+    heads: Vec<(&'w Hop, &'w str)>,
+    network: &'w Network,
+    chains: &'w Chains,
+}
+
+impl CirclingWatch {
+    /// Records a message that was just sent. Returns the reason to end the run, if there is one.
+    #[inline]
+    pub(crate) fn watch(
+        &mut self,
+        message: &Outgoing,
+        network: &Network,
+        config: &RunConfig,
+    ) -> Option<String> {
+        let hop = self.chains.add(message, network);
+
+        // A test that has lowered its limit expects to end there.
+        let limit = config.limits.messages;
+        if limit < RunLimits::default().messages {
+            return None;
+        }
+        let affordable = limit / PARTS_OF_LIMIT;
+
+        if network.in_flight as u64 >= affordable && hop.id >= self.next_multiplying_check {
+            return self.check_multiplying(&hop, &message.line, network);
+        }
+
+        // A scenario may start any number of tokens, at any time.
+        if hop.depth >= ENDLESS_CHAIN && hop.id >= self.next_count && !config.scenario {
+            return self.check_piling_up(network, config.nodes.len(), affordable);
+        }
+        None
+    }
+
+    /// Records that a node gets a message.
+    #[inline]
+    pub(crate) fn deliver(&mut self, message: &InFlight) {
+        self.chains.deliver(message);
+    }
+
+    /// Returns the route of a message in flight that circles, to explain why a run has reached a limit.
+    pub(crate) fn route_in_flight(&self, network: &Network) -> Option<Route> {
+        let in_flight = network.messages_in_flight();
+        let mut hops = in_flight.filter_map(|message| Some((self.chains.get(message.id)?, &*message.line)));
+
+        hops.find_map(|(hop, line)| Some(self.chains.route(&self.chains.cycle_before(hop)?, line, network)))
+    }
+
+    /// Returns a warning about a run that has ended, if its messages would not have stopped.
+    pub(crate) fn warning(&self, run: &RunRecord, network: &Network, config: &RunConfig) -> Option<String> {
+        if !self.chains.has_causes {
+            return self.warning_without_causes(run, network);
+        }
+
+        let mut survivors = Survivors::of(&self.chains, network, LONG_CHAIN);
+        if survivors.heads.is_empty() {
+            return None;
+        }
+
+        let nodes = config.nodes.len();
+        if !survivors.are_piling_up(nodes) && (config.scenario || !survivors.follow_operations(nodes)) {
+            // Even one chain is no token if its client has waited in vain.
+            let failed = failed_operations(run);
+            survivors.heads.retain(|(hop, _)| {
+                hop.origin.operation.is_some_and(|index| failed.contains(&(index as usize)))
+            });
+        }
+        survivors.describe()
+    }
+
+    #[cold]
+    fn check_multiplying(&mut self, hop: &Hop, line: &str, network: &Network) -> Option<String> {
+        let cycle = self.chains.cycle_before(hop)?;
+        let in_flight = network.in_flight as u64;
+
+        if self.chains.is_counted_down(hop, line) {
+            self.next_multiplying_check = hop.id + in_flight / 100;
+            return None;
+        }
+        self.next_multiplying_check = hop.id + in_flight / 8;
+
+        let is_of_cycle = |other: &&Hop| cycle.iter().any(|hop| hop.kind == other.kind);
+        let recent = hop.id.saturating_sub(2 * in_flight)..=hop.id;
+        let (mut waiting, mut delivered, mut children) = (0_u64, 0_u64, 0_u64);
+        let mut parents = Vec::new();
+
+        for other in recent.clone().filter_map(|id| self.chains.get(id)).filter(is_of_cycle) {
+            delivered += u64::from(other.is_delivered);
+            waiting += u64::from(!other.is_delivered);
+
+            if let Some(parent) =
+                self.chains.parent(other).filter(is_of_cycle).filter(|it| recent.contains(&it.id))
+            {
+                children += 1;
+                parents.push(parent.id);
+            }
+        }
+        parents.sort_unstable();
+        parents.dedup();
+
+        // Gossip that skips what it knows, and rounds that wait for all answers, pass on few of their messages.
+        let are_most_passed_on = parents.len() as u64 * 3 >= delivered * 2;
+        let multiplies = waiting * 3 >= in_flight && are_most_passed_on && children * 10 > delivered * 11;
+
+        multiplies.then(|| {
+            let route = self.chains.route(&cycle, line, network);
+            format!("messages never stop: {route} multiplies ({ADVICE})")
+        })
+    }
+
+    #[cold]
+    fn check_piling_up(&mut self, network: &Network, nodes: usize, affordable: u64) -> Option<String> {
+        self.next_count = network.next_id + COUNT_INTERVAL.max(network.in_flight as u64);
+
+        let survivors = Survivors::of(&self.chains, network, ENDLESS_CHAIN);
+        let count = survivors.heads.len();
+        let hops: u64 = survivors.heads.iter().map(|(hop, _)| u64::from(hop.depth)).sum();
+
+        // At a steady rate of new chains, their number doubles while their hops grow fourfold.
+        let earlier =
+            self.counts.iter().filter(|(_, earlier)| earlier * 4 <= hops).map(|(count, _)| *count).max();
+        let has_grown = earlier.is_some_and(|earlier| count * 2 >= earlier * 3);
+        self.counts.push((count, hops));
+
+        if hops >= affordable && has_grown && survivors.are_piling_up(nodes) {
+            survivors.describe()
+        } else {
+            None
+        }
+    }
+
+    fn warning_without_causes(&self, run: &RunRecord, network: &Network) -> Option<String> {
+        let sent = run.servers.sent;
+        if sent <= MIN_FLOOD {
+            return None;
+        }
+
+        // Flooding each value once over all links takes two messages for each pair of nodes.
+        let nodes = run.schedule.nodes.len() as u64;
+        let operations = run.history.outline().invocations().count();
+        if operations == 0 || sent <= (1_000 + 20 * nodes * nodes).saturating_mul(operations as u64) {
+            return None;
+        }
+
+        let route = self.chains.busiest_route(network)?;
+        Some(format!(
+            "nodes sent each other {sent} messages for {}, mostly {route}: pass on only what is new to a node, and do not \
+             reply to replies",
+            format::count(operations, "operation")
+        ))
+    }
+}
+
+impl<'w> Survivors<'w> {
+    fn of(chains: &'w Chains, network: &'w Network, min_hops: u32) -> Self {
+        let mut heads: BTreeMap<u64, (&Hop, &str)> = BTreeMap::new();
+
+        for message in network.messages_in_flight() {
+            let Some(hop) = chains.get(message.id).filter(|hop| hop.depth >= min_hops && !hop.counts_down)
+            else {
+                continue;
+            };
+            let is_deepest = heads.get(&hop.origin.id).is_none_or(|(other, _)| other.depth < hop.depth);
+
+            if is_deepest && circles_by_itself(chains, hop) {
+                heads.insert(hop.origin.id, (hop, &*message.line));
+            }
+        }
+        Self { heads: heads.into_values().collect(), network, chains }
+    }
+
+    /// Whether there are more than tokens explain, and new ones have kept coming.
+    fn are_piling_up(&self, nodes: usize) -> bool {
+        let Some(age) = self.age_if_lasting() else { return false };
+        let young = self.heads.iter().filter(|(hop, _)| self.age(hop) * 4 < age * 3).count();
+
+        self.heads.len() > MAX_TOKENS.max(2 * nodes) && young * 4 >= self.heads.len()
+    }
+
+    /// Whether operations begin them as a rule, and not only the first one at each node.
+    fn follow_operations(&self, nodes: usize) -> bool {
+        let count = self.heads.iter().filter(|(hop, _)| hop.origin.operation.is_some()).count();
+        let is_usual = count > nodes || count * 20 >= self.chains.requests as usize;
+
+        count >= 2 && is_usual && self.age_if_lasting().is_some()
+    }
+
+    /// Returns the age of the oldest, if it has lasted for half of the run. Otherwise earlier chains may have ended, as these will.
+    fn age_if_lasting(&self) -> Option<u64> {
+        let (oldest, _) = self.heads.first()?;
+        Some(self.age(oldest)).filter(|age| age * 2 >= self.network.next_id)
+    }
+
+    /// Returns the number of messages that the run has had since a chain began.
+    fn age(&self, hop: &Hop) -> u64 {
+        self.network.next_id - hop.origin.id
+    }
+
+    fn describe(&self) -> Option<String> {
+        let (hop, line) = self.heads.iter().max_by_key(|(hop, _)| hop.depth)?;
+        let route = self.chains.route(&self.chains.cycle_near(hop)?, line, self.network);
+
+        let others = match self.heads.len() - 1 {
+            0 => String::new(),
+            others => format!(", like {}", format::count(others, "other message")),
+        };
+        Some(format!(
+            "messages never stop: {route} still circles after {} hops{others} ({ADVICE})",
+            hop.depth
+        ))
+    }
+}
+
+/// Whether a chain circles, and not just because clients keep it busy, as they do a leader and its follower.
+fn circles_by_itself(chains: &Chains, hop: &Hop) -> bool {
+    let requests = chains.requests - hop.origin.requests;
+    chains.cycle_near(hop).is_some_and(|cycle| cycle.len() > 2 || hop.depth / HOPS_PER_REQUEST >= requests)
+}
+
+/// Returns the indices of the invocations that have ended without success.
+fn failed_operations(run: &RunRecord) -> BTreeSet<usize> {
+    let invocations = run.history.outline().invocations();
+    let failed = invocations.filter(|(_, completion)| completion.is_some_and(|end| end.kind != Kind::Ok));
+
+    failed.map(|(invocation, _)| invocation.index).collect()
+}

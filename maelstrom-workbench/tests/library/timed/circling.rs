@@ -1,0 +1,183 @@
+//! Messages that circle for ever are named, and tokens and long loops are not.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use maelstrom::{Context, Handle, NodeId, Result};
+use maelstrom_workbench::{Run, Simulation, checker::Verdict, workload::Broadcast};
+
+#[derive(Clone, Copy, Debug)]
+enum Habit {
+    /// Each value goes round the ring for ever.
+    Circles,
+    /// The same, with a call to a service before each hop.
+    CirclesAfterCall,
+    /// Two nodes take each other for the owner of the value 0.
+    Bounces,
+    /// Each node starts this many tokens.
+    PassesTokens(u64),
+    /// Each node starts a token at its first value.
+    PassesTokensLater,
+    /// Each value goes round the ring for ever, with a pause at each node.
+    CirclesSlowly,
+    /// Each value has a time to live.
+    Expires,
+    /// Each value starts an endless loop of calls.
+    Polls,
+}
+
+#[derive(Debug)]
+struct Member {
+    habit: Habit,
+    seen: BTreeSet<u64>,
+    has_token: bool,
+}
+
+#[maelstrom::node]
+impl Member {
+    #[init]
+    fn new(ctx: &Context<Self>, habit: Habit) -> Self {
+        if let Habit::PassesTokens(tokens) = habit {
+            (0..tokens).for_each(|_| ctx.peer(next(ctx)).pass(0));
+        }
+        Self { habit, seen: BTreeSet::new(), has_token: false }
+    }
+
+    #[rpc]
+    fn topology() {}
+
+    #[rpc]
+    async fn broadcast(node: &Handle<Self>, ctx: &Context<Self>, message: u64) -> Result<()> {
+        ctx.peers(ctx.node_ids()).store(message);
+        let neighbour = next(ctx);
+
+        match node.with(|node| node.habit) {
+            Habit::Circles | Habit::CirclesAfterCall | Habit::CirclesSlowly => ctx.peer(neighbour).pass(0),
+            Habit::Bounces if message == 0 => ctx.peer("n0").find_owner().await?,
+            Habit::PassesTokensLater if !node.with(|node| std::mem::replace(&mut node.has_token, true)) => {
+                ctx.peer(neighbour).pass(0);
+            }
+            Habit::Expires => ctx.peer(neighbour).expire(100_000),
+            Habit::Polls => ctx.peer(neighbour).watch(),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    #[message]
+    fn store(&mut self, message: u64) {
+        self.seen.insert(message);
+    }
+
+    #[message]
+    async fn pass(node: &Handle<Self>, ctx: &Context<Self>, hops: u64) -> Result<()> {
+        match node.with(|node| node.habit) {
+            Habit::CirclesAfterCall => ctx.lin_kv().write("hops", &hops).await?,
+            Habit::CirclesSlowly => ctx.sleep(Duration::from_millis(1)).await,
+            _ => {}
+        }
+
+        ctx.peer(next(ctx)).pass(hops + 1);
+        Ok(())
+    }
+
+    #[message]
+    fn expire(ctx: &Context<Self>, hops_left: u64) {
+        if hops_left > 0 {
+            ctx.peer(next(ctx)).expire(hops_left - 1);
+        }
+    }
+
+    #[rpc]
+    async fn find_owner(ctx: &Context<Self>) -> Result<()> {
+        ctx.peer(if ctx.id() == "n0" { "n1" } else { "n0" }).find_owner().await
+    }
+
+    #[message]
+    async fn watch(ctx: &Context<Self>) -> Result<()> {
+        loop {
+            ctx.peer(next(ctx)).topology().await?;
+        }
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.seen
+    }
+}
+
+fn next(ctx: &Context<Member>) -> NodeId {
+    let mut ring = ctx.node_ids().iter().cycle().skip_while(|node| *node != ctx.id());
+    ring.nth(1).unwrap().clone()
+}
+
+fn ring(habit: Habit) -> Simulation<Member> {
+    Simulation::<Member>::new(Broadcast).config(move |_| habit).nodes(3).diagnosis_time(Duration::ZERO)
+}
+
+/// The latency keeps a chain at a few hundred hops.
+fn short_run(habit: Habit) -> Run {
+    ring(habit).latency(Duration::from_millis(20)).rate(10.0).time_limit(Duration::from_secs(2)).run_seed(0)
+}
+
+fn warnings(run: &Run) -> Vec<String> {
+    run.warnings.iter().filter(|text| text.contains("never stop")).cloned().collect()
+}
+
+#[test]
+fn messages_that_circle_get_a_warning_with_their_route() {
+    let laps = ["n0 → n1 → n2 → n0", "n1 → n2 → n0 → n1", "n2 → n0 → n1 → n2"];
+    let cases = [
+        (Habit::Circles, "pass", &laps[..]),
+        (Habit::CirclesAfterCall, "pass", &laps),
+        (Habit::Bounces, "find_owner", &["n0 → n1 → n0", "n1 → n0 → n1"]),
+    ];
+
+    for (habit, kind, routes) in cases {
+        let run = short_run(habit);
+        let text = warnings(&run).join("\n");
+
+        assert_eq!(run.verdict(), Verdict::Valid, "{habit:?}");
+        assert!(
+            routes.iter().any(|route| text.contains(&format!("`{kind}` on the route {route} still circles"))),
+            "{habit:?}: {text}"
+        );
+    }
+}
+
+#[test]
+fn tokens_pauses_countdowns_and_loops_of_calls_get_none() {
+    for habit in
+        [Habit::PassesTokens(1), Habit::PassesTokens(10), Habit::CirclesSlowly, Habit::Expires, Habit::Polls]
+    {
+        let run = short_run(habit);
+        assert_eq!((run.verdict(), warnings(&run)), (Verdict::Valid, Vec::new()), "{habit:?}");
+    }
+}
+
+#[test]
+fn tokens_that_the_first_of_many_operations_start_get_none() {
+    let test = ring(Habit::PassesTokensLater).latency(Duration::from_millis(20)).rate(100.0);
+    let run = test.time_limit(Duration::from_secs(2)).run_seed(0);
+
+    assert_eq!((run.verdict(), warnings(&run)), (Verdict::Valid, Vec::new()));
+}
+
+#[test]
+fn chains_that_pile_up_end_the_run() {
+    let run = ring(Habit::Circles).rate(20.0).time_limit(Duration::from_secs(60)).run_seed(0);
+    let text = run.explanations().join("\n");
+
+    assert_eq!(run.verdict(), Verdict::Invalid);
+    assert!(text.starts_with("messages never stop: `pass` on the route n"), "{text}");
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_as_many_hops_pass_with_tokens_or_with_a_higher_limit() {
+    let tokens = ring(Habit::PassesTokens(10));
+    let allowed = ring(Habit::Circles).message_limit(100_000_000);
+
+    for test in [tokens, allowed] {
+        assert_eq!(test.rate(10.0).time_limit(Duration::from_secs(10)).run_seed(0).verdict(), Verdict::Valid);
+    }
+}

@@ -1,6 +1,10 @@
 //! The types and the route of messages that don't stop, as every mode names them.
 
-use std::{collections::BTreeMap, fmt};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use crate::harness::checker::format;
 
@@ -33,30 +37,20 @@ impl Route {
         Self { kinds, stops: stops.map(str::to_owned).collect() }
     }
 
-    /// Returns the route of messages whose causes are unknown. It follows the busiest link from each node, until it returns or ends.
+    /// Returns the route of messages whose causes are unknown: a cycle of busy links, or else the busiest link.
     pub(crate) fn busiest<'m>(messages: impl IntoIterator<Item = Leg<'m>>) -> Option<Self> {
         let mut counts: BTreeMap<Leg<'_>, usize> = BTreeMap::new();
         for leg in messages {
             *counts.entry(leg).or_default() += 1;
         }
 
-        let (first, most) = counts.iter().rev().max_by_key(|(_, count)| **count)?;
-        let mut legs = vec![*first];
+        // A link with few messages has other traffic.
+        let most = *counts.values().max()?;
+        let mut busy: Vec<Leg<'_>> = counts.keys().copied().filter(|leg| counts[leg] * 10 >= most).collect();
+        busy.sort_by_key(|leg| Reverse(counts[leg]));
 
-        loop {
-            let [.., here] = legs[legs.len() - 1];
-            if let Some(start) = legs.iter().position(|[_, src, _]| *src == here) {
-                return Some(Self::along(&legs[start..]));
-            }
-
-            // A link with few messages has other traffic.
-            let onward =
-                counts.iter().rev().filter(|([_, src, _], count)| *src == here && **count * 10 >= *most);
-            match onward.max_by_key(|(_, count)| **count) {
-                Some((leg, _)) => legs.push(*leg),
-                None => return Some(Self::along(&legs)),
-            }
-        }
+        let busiest = busy[0];
+        Some(Self::along(&cycle_among(busy).unwrap_or_else(|| vec![busiest])))
     }
 }
 
@@ -71,5 +65,51 @@ impl fmt::Display for Route {
         }
 
         write!(out, "{} on the route {}", format::list(&kinds, "and"), stops.join(" → "))
+    }
+}
+
+/// Returns a cycle, if these legs have one. It prefers earlier legs.
+fn cycle_among(mut legs: Vec<Leg<'_>>) -> Option<Vec<Leg<'_>>> {
+    // Without dead ends, every walk returns to a node that it has left.
+    loop {
+        let senders: BTreeSet<&str> = legs.iter().map(|[_, src, _]| *src).collect();
+        let before = legs.len();
+
+        legs.retain(|[.., dest]| senders.contains(dest));
+        if legs.len() == before {
+            break;
+        }
+    }
+
+    let mut walk = vec![*legs.first()?];
+    loop {
+        let [.., here] = *walk.last()?;
+        let leaves_here = |[_, src, _]: &Leg<'_>| *src == here;
+
+        if let Some(start) = walk.iter().position(leaves_here) {
+            return Some(walk.split_off(start));
+        }
+        walk.push(legs.iter().copied().find(leaves_here)?);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn busiest(links: &[(&'static str, &'static str, usize)]) -> String {
+        let messages = links.iter().flat_map(|(src, dest, count)| vec![["rumor", *src, *dest]; *count]);
+        Route::busiest(messages).unwrap().to_string()
+    }
+
+    #[test]
+    fn a_cycle_is_preferred_to_a_busier_dead_end() {
+        let links = [("n1", "n2", 90), ("n0", "n1", 50), ("n1", "n3", 40), ("n3", "n0", 40)];
+        assert_eq!(busiest(&links), "`rumor` on the route n0 → n1 → n3 → n0");
+    }
+
+    #[test]
+    fn a_quiet_link_closes_no_cycle() {
+        assert_eq!(busiest(&[("n0", "n1", 90), ("n1", "n0", 1)]), "`rumor` on the route n0 → n1");
     }
 }

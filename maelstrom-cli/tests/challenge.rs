@@ -334,6 +334,7 @@ fn deep_availability_is_not_demanded_with_latency() {
 
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
     assert!(last_line(&outcome).ends_with(" · correct in 8 further runs"), "{}", outcome.stdout);
+    assert!(!outcome.stdout.contains("warning"), "{}", outcome.stdout);
 }
 
 /// Returns the first line of each warning of the challenge's own checks, and the number of operations that it shows.

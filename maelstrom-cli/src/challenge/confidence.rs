@@ -9,11 +9,11 @@ use super::{
     evaluation::Assessment,
     first_reason,
     further_runs::{self, FailingRun, FurtherRuns, LATENCY_MS},
+    print_summary,
 };
 use crate::{
     Status,
     arguments::{Plan, command_line},
-    summary::{self, Suggestions},
     test::{self, lock_step},
 };
 
@@ -85,8 +85,8 @@ fn report_failure(
     FailingRun { number, plan, run }: FailingRun,
     runs: u64,
 ) -> io::Result<(Assessment, Option<i32>)> {
-    let outcome = test::execute_found(&plan, run)?;
-    println!("{}", summary::figures(&plan, &outcome, Suggestions::None));
+    let mut outcome = test::execute_found(&plan, run)?;
+    print_summary(&plan, &mut outcome);
 
     let how = if plan.cluster.latency.mean.is_zero() { "with another seed" } else { "with latency" };
     let text = format!("passes fly.io's test, but fails in run {number} of {runs}, {how}");

@@ -12,7 +12,10 @@ mod further_runs;
 use std::{io, mem, path::PathBuf};
 
 use clap::Args;
-use maelstrom_workbench::{__private::RunRecord, checker::Verdict};
+use maelstrom_workbench::{
+    __private::{RunRecord, WarningKind},
+    checker::Verdict,
+};
 
 use self::{
     definitions::{ALL, Challenge},
@@ -138,8 +141,9 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
     let mut outcomes = Vec::new();
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
-        let outcome = test::execute(plan, BRIEF)?;
-        println!("{}", summary::figures(plan, &outcome, Suggestions::None));
+        let mut outcome = test::execute(plan, BRIEF)?;
+        print_summary(plan, &mut outcome);
+
         let figures = Figures::of(&outcome.run);
         let record = Record {
             challenge: challenge.name.to_owned(),
@@ -167,6 +171,13 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
         Assessment::of_correctness(label, Verdict::Unknown, "its test was not run".to_owned())
     }));
     Ok((Attempt { assessments, warnings: Vec::new(), stopped }, outcomes))
+}
+
+fn print_summary(plan: &Plan, outcome: &mut Outcome) {
+    // The user has not chosen the faults, and correct nodes of some challenges never talk to each other.
+    outcome.run.warnings.retain(|warning| warning.kind != WarningKind::UnusedFault);
+
+    println!("{}", summary::figures(plan, outcome, Suggestions::None));
 }
 
 fn print_warnings(warnings: &[Warning]) {

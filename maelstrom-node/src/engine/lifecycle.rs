@@ -23,7 +23,7 @@ use crate::{
     node::{
         any_node::AnyNode,
         description::Description,
-        durable::{FoundFields, complete_indexes, version::Conversion},
+        durable::{FoundFields, complete_indexes, save_conversion, version::Conversion},
         part::{self, FoundData, KeptParts, Started},
     },
     shared_state::{
@@ -71,6 +71,7 @@ impl AnyEngine {
                 found.warn_of_ownerless(messages, &runtime);
                 complete_indexes(&whole.durable, &runtime, state.any_state()).await?;
                 whole.timers.start(state.timers())?;
+                save_conversion(&whole.durable, &runtime, state.any_state())?;
                 conversion.finish(&runtime)?;
                 Ok(state)
             })
@@ -94,10 +95,7 @@ impl AnyEngine {
                 ctx.send_reply(&|text| write_json(text, &reply));
                 self.phase = Phase::Running;
                 self.state = Some(state);
-                if !self.end_conversion() {
-                    return;
-                }
-
+                self.note_values_of_start();
                 self.check_after(&"`init`");
                 self.handle_immediate_events();
 

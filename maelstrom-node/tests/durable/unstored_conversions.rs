@@ -20,6 +20,7 @@ enum Way {
     NodeDropsIt,
     TaskReadsAClone,
     TaskTakesItLater,
+    TaskPutsItBackAtOnce,
 }
 
 thread_local! {
@@ -90,6 +91,13 @@ macro_rules! version {
                     Some(Way::TaskTakesItLater) => {
                         ctx.spawn(async |node, _| {
                             hold(Some(node.with(|it| mem::take(&mut it.drafts)))).await
+                        });
+                    }
+                    Some(Way::TaskPutsItBackAtOnce) => {
+                        let drafts = mem::take(&mut self.drafts);
+                        ctx.spawn(async move |node, _| {
+                            node.with(|it| it.drafts = drafts);
+                            Ok(())
                         });
                     }
                     Some(Way::PartKeepsIt) | None => {}
@@ -182,7 +190,13 @@ fn a_conversion_that_leaves_a_value_unstored_is_refused() {
 
 #[test]
 fn a_conversion_that_stores_or_drops_all_values_is_accepted() {
-    let ways = [Way::PartPassesItToTheNode, Way::NodeDropsIt, Way::TaskReadsAClone, Way::TaskTakesItLater];
+    let ways = [
+        Way::PartPassesItToTheNode,
+        Way::NodeDropsIt,
+        Way::TaskReadsAClone,
+        Way::TaskTakesItLater,
+        Way::TaskPutsItBackAtOnce,
+    ];
 
     each_start(&ways, |before, reply, after, case| {
         assert_eq!(reply["type"], "init_ok", "{case}: {reply}");

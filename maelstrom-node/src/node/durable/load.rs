@@ -73,12 +73,21 @@ pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node:
 
     while fields.build_index_slice(node, entries.get())? {
         // The engine does not have the node yet, so it can't save the changes of `#[loaded]` at the end of this step.
-        let first_record = runtime.transactions.step_size.first_record.get();
-        fields.save_groups(&runtime.store, Some(node), first_record, false)?;
+        save_within_start(fields, runtime, node)?;
 
         next_step(runtime).await;
     }
     Ok(())
+}
+
+/// Saves what a conversion has changed, which shows the values that it has taken from their fields.
+pub(crate) fn save_conversion(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
+    if runtime.store.is_converting.get() { save_within_start(fields, runtime, node) } else { Ok(()) }
+}
+
+fn save_within_start(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
+    let first_record = runtime.transactions.step_size.first_record.get();
+    fields.save_groups(&runtime.store, Some(node), first_record, false)
 }
 
 /// Fails if the field is [moved](super::former). Once it has data again, it no longer is.

@@ -25,7 +25,7 @@ mod watchers;
 pub(crate) use self::{
     catalog::Catalog,
     former::FoundFields,
-    load::{Loaded, complete_indexes, load},
+    load::{Loaded, complete_indexes, load, save_conversion},
     registry::{PartState, Registry, SAVING, refuse_unlisted},
     tag::{Noted, Watch},
     timers::{DueTimer, FieldId, UPKEEP_INTERVAL, without_running_times},

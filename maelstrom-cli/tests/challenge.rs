@@ -365,6 +365,7 @@ fn deep_late_replication_passes_unless_the_copies_stay_different() {
         assert_eq!(criteria(&outcome)[1], "met     replicated");
         assert_eq!(warnings(&outcome).len(), count, "{}", outcome.stdout);
         assert_eq!(outcome.stdout.matches(" still differ ").count(), count);
+        assert!(!outcome.stdout.contains("would pass, too"), "{}", outcome.stdout);
     }
 }
 

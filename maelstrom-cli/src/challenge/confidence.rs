@@ -8,7 +8,7 @@ use super::{
     definitions::Challenge,
     evaluation::Assessment,
     first_reason,
-    further_runs::{self, FailingRun, FurtherRuns, LATENCY_MS},
+    further_runs::{self, FailingRun, FurtherRuns},
     print_summary,
 };
 use crate::{
@@ -35,12 +35,13 @@ pub(super) fn assess(challenge: &Challenge, passed: &Plan) -> io::Result<(Assess
     }
 
     println!(
-        "fly.io's test has passed. {runs} further runs follow, with other seeds and about {LATENCY_MS} ms of latency.\n"
+        "fly.io's test has passed. {runs} further runs follow, with other seeds and about {} ms of latency.\n",
+        challenge.further_latency_ms
     );
-    let FurtherRuns { valid, unknown, failure, signal } = FurtherRuns::make(passed, runs)?;
+    let FurtherRuns { valid, unknown, failure, signal } = FurtherRuns::make(challenge, passed)?;
 
     match failure {
-        Some(failure) if signal.is_none() => report_failure(failure, runs),
+        Some(failure) if signal.is_none() => report_failure(challenge, failure),
         _ => Ok((of_passing_runs(valid, unknown, runs), signal)),
     }
 }
@@ -59,7 +60,7 @@ fn command_for_more(challenge: &Challenge, passed: &Plan) -> io::Result<String> 
     let command = if lock_step::simulated_if_possible(&passed.test)?.simulate {
         command_line::for_simulated_challenge(passed, challenge.name)
     } else {
-        let test = further_runs::with_latency(&passed.test);
+        let test = further_runs::with_latency(challenge, &passed.test);
         let plan = Plan::new(&test).expect("the options of a challenge are valid");
         command_line::for_seeds(&plan, REAL_TIME_SEEDS)
     };
@@ -81,12 +82,12 @@ fn of_passing_runs(valid: u64, unknown: u64, runs: u64) -> Assessment {
 }
 
 /// Stores, shrinks and prints a failing run.
-fn report_failure(
-    FailingRun { number, plan, run }: FailingRun,
-    runs: u64,
-) -> io::Result<(Assessment, Option<i32>)> {
+fn report_failure(challenge: &Challenge, failure: FailingRun) -> io::Result<(Assessment, Option<i32>)> {
+    let FailingRun { number, plan, run } = failure;
+    let runs = challenge.further_runs;
+
     let mut outcome = test::execute_found(&plan, run)?;
-    print_summary(&plan, &mut outcome);
+    print_summary(challenge, &plan, &mut outcome);
 
     let how = if plan.cluster.latency.mean.is_zero() { "with another seed" } else { "with latency" };
     let text = format!("passes fly.io's test, but fails in run {number} of {runs}, {how}");

@@ -16,6 +16,8 @@ pub(super) struct Challenge {
     pub(super) extra_checks: &'static [ExtraCheck],
     /// How often a simulation repeats the last test. With our solutions, these runs take up to about 10 s of CPU time.
     pub(super) further_runs: u64,
+    /// The mean latency in those runs. It is exponentially distributed, so messages overtake each other.
+    pub(super) further_latency_ms: u32,
 }
 
 /// What most challenges have in common.
@@ -27,6 +29,7 @@ const CORRECT: Challenge = Challenge {
     also: None,
     extra_checks: &[],
     further_runs: 100,
+    further_latency_ms: 10,
 };
 
 /// All challenges, in fly.io's order.
@@ -90,6 +93,8 @@ pub(super) const ALL: [Challenge; 14] = [
         options: "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
         criteria: &[Criterion::Uses { service: "seq-kv" }],
         further_runs: 40,
+        // All nodes may update one key, 50 times a second. With more latency, their updates would time out from contention alone.
+        further_latency_ms: 1,
         ..CORRECT
     },
     Challenge {

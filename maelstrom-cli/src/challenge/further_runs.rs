@@ -18,15 +18,14 @@ use maelstrom_workbench::{
     history::Kind,
 };
 
+use super::definitions::Challenge;
 use crate::{
     arguments::{Plan, Test},
     output::show_progress,
     test::Transcribed,
 };
 
-/// The mean latency of a message between nodes. It is exponentially distributed, so messages overtake each other.
-pub(super) const LATENCY_MS: u32 = 10;
-/// With that latency, a poll that reads each message from a service takes longer than the usual timeout.
+/// With latency, a poll that reads each message from a service takes longer than the usual timeout.
 const CLIENT_TIMEOUT_S: u32 = 60;
 /// The time for clients and for the recovery before a run counts as wrong. It suffices for nodes that work off all requests one by one.
 const PATIENCE_S: u32 = 600;
@@ -69,12 +68,14 @@ struct Attempt {
 
 impl FurtherRuns {
     /// Makes runs side by side, with the seeds after the seed of a run that has passed, until one fails.
-    pub(super) fn make(passed: &Plan, runs: u64) -> io::Result<Self> {
+    pub(super) fn make(challenge: &Challenge, passed: &Plan) -> io::Result<Self> {
+        let runs = challenge.further_runs;
         let interrupt = Interrupt::new()?;
         let results = Mutex::new(Self::default());
 
         let make_run = |number| {
-            let attempt = confirmed_attempt(&passed.test, passed.cluster.seed.wrapping_add(number));
+            let attempt =
+                confirmed_attempt(challenge, &passed.test, passed.cluster.seed.wrapping_add(number));
 
             match (interrupt.signal(), attempt) {
                 // A run that a signal cuts off is an error.
@@ -108,9 +109,9 @@ impl FurtherRuns {
 }
 
 /// Returns the test of a further run.
-pub(super) fn with_latency(test: &Test) -> Test {
+pub(super) fn with_latency(challenge: &Challenge, test: &Test) -> Test {
     let mut test = test.clone();
-    test.options.latency = LATENCY_MS.to_string();
+    test.options.latency = challenge.further_latency_ms.to_string();
     "exponential".clone_into(&mut test.options.latency_dist);
 
     // Otherwise a node that waits for the end of a partition would count as available.
@@ -127,15 +128,15 @@ fn with_patience(mut test: Test) -> Test {
 }
 
 /// Makes one further run, and a second one if a slow and correct solution could have failed the first.
-fn confirmed_attempt(test: &Test, seed: u64) -> io::Result<Attempt> {
-    let first = Attempt::make(with_latency(test), seed)?;
+fn confirmed_attempt(challenge: &Challenge, test: &Test, seed: u64) -> io::Result<Attempt> {
+    let first = Attempt::make(with_latency(challenge, test), seed)?;
     let first_reads = final_results(&first.run.run);
 
     match first.judgement {
         // fly.io demands availability only without latency.
         Judgement::Unavailable => Attempt::make(test.clone(), seed),
         Judgement::Wrong if first.run.run.problems.is_empty() && !first_reads.is_empty() => {
-            let patient = Attempt::make(with_patience(with_latency(test)), seed)?;
+            let patient = Attempt::make(with_patience(with_latency(challenge, test)), seed)?;
 
             // The shorter run is much quicker to shrink.
             let is_same =

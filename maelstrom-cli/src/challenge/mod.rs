@@ -12,6 +12,7 @@ mod further_runs;
 use std::{io, mem, path::PathBuf};
 
 use clap::Args;
+use maelstrom_check::{__private::take_warnings, Quirk};
 use maelstrom_workbench::{
     __private::{RunRecord, WarningKind},
     checker::Verdict,
@@ -20,7 +21,7 @@ use maelstrom_workbench::{
 use self::{
     definitions::{ALL, Challenge},
     evaluation::{Assessment, Criterion},
-    extra_checks::{Findings, Warning},
+    extra_checks::{ExtraCheck, Findings, Warning},
     figures::{Figures, Record},
 };
 use crate::{
@@ -142,7 +143,7 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
         let mut outcome = test::execute(plan, BRIEF)?;
-        print_summary(plan, &mut outcome);
+        print_summary(challenge, plan, &mut outcome);
 
         let figures = Figures::of(&outcome.run);
         let record = Record {
@@ -173,9 +174,16 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
     Ok((Attempt { assessments, warnings: Vec::new(), stopped }, outcomes))
 }
 
-fn print_summary(plan: &Plan, outcome: &mut Outcome) {
+fn print_summary(challenge: &Challenge, plan: &Plan, outcome: &mut Outcome) {
     // The user has not chosen the faults, and correct nodes of some challenges never talk to each other.
     outcome.run.warnings.retain(|warning| warning.kind != WarningKind::UnusedFault);
+
+    // A partition can last for a whole run, which then shows no replication. The criterion does not depend on such luck.
+    if challenge.extra_checks.contains(&ExtraCheck::Replication) {
+        for (_, result) in &mut outcome.run.check_results {
+            take_warnings(result, Quirk::SuccessOfEachKind);
+        }
+    }
 
     println!("{}", summary::figures(plan, outcome, Suggestions::None));
 }
@@ -303,9 +311,13 @@ mod tests {
 
     #[test]
     fn the_options_of_all_challenges_are_valid() {
-        for (options, _) in ALL.iter().flat_map(Challenge::tests) {
-            assert_eq!(Plan::new(&Test::parse(options)).err(), None);
-            assert_eq!(Plan::new(&further_runs::with_latency(&Test::parse(options))).err(), None);
+        for challenge in &ALL {
+            for (options, _) in challenge.tests() {
+                let test = Test::parse(options);
+
+                assert_eq!(Plan::new(&test).err(), None);
+                assert_eq!(Plan::new(&further_runs::with_latency(challenge, &test)).err(), None);
+            }
         }
     }
 }

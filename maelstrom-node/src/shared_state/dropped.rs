@@ -116,7 +116,7 @@ impl Runtime {
             | Dropped::UnreadableLine { .. } => self.warn(dropped),
 
             Dropped::DuringConversion | Dropped::Error { .. } | Dropped::WithoutInit { .. } => {
-                self.log(dropped)
+                self.log(dropped);
             }
         }
     }

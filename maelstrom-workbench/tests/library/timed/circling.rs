@@ -71,7 +71,7 @@ impl Member {
     #[message]
     async fn pass(node: &Handle<Self>, ctx: &Context<Self>, hops: u64) -> Result<()> {
         match node.with(|node| node.habit) {
-            Habit::CirclesAfterCall => ctx.lin_kv().write("hops", &hops).await?,
+            Habit::CirclesAfterCall => ctx.lin_kv().write("hops", hops).await?,
             Habit::CirclesSlowly => ctx.sleep(Duration::from_millis(1)).await,
             _ => {}
         }

@@ -80,7 +80,7 @@ impl Ids {
         });
 
         let began = ctx.now();
-        if count % 1_000 == 0 {
+        if count.is_multiple_of(1_000) {
             ctx.lin_kv().write(ctx.id(), count).await?;
         }
         if ctx.now() > began + SLOW_TRIP {

@@ -19,6 +19,9 @@ pub(super) const LOAD: Load = Load { seconds: 2, rate: 200, latency_ms: 10 };
 /// A first read may be stale, or may repair its copy.
 const READS_PER_KEY: usize = 3;
 
+/// The values that each node has returned for one key, with their transactions.
+type ReadsByNode<'h> = BTreeMap<&'h str, Vec<(&'h Value, &'h Operation)>>;
+
 /// A read or a write within a transaction.
 struct Access<'h> {
     is_read: bool,
@@ -75,8 +78,7 @@ pub(super) fn final_reads(history: &History) -> Vec<Op> {
 
 /// Returns the first key of which two nodes have no final read in common.
 pub(super) fn different_copies(history: &History, quiet: Duration) -> Option<Warning> {
-    // By key and by node.
-    let mut reads: BTreeMap<i64, BTreeMap<&str, Vec<(&Value, &Operation)>>> = BTreeMap::new();
+    let mut reads: BTreeMap<i64, ReadsByNode<'_>> = BTreeMap::new();
     for transaction in successes(history).filter(|transaction| transaction.is_final) {
         let node = history.node_of(transaction.process)?;
 

@@ -101,9 +101,9 @@ fn a_call_that_the_test_has_taken_can_time_out() {
 }
 
 #[test]
-fn a_started_request_is_served_once_time_has_passed() {
+fn a_started_request_is_served_before_its_call_would_time_out() {
     for from in 0..5 {
-        for (pause_ms, waited_ms) in [(0, 1), (0, 5_000), (10, 5_000)] {
+        for (pause_ms, waited_ms) in [(0, 1_000), (0, 5_000), (10, 5_000)] {
             let mut node = start();
             let payload = json!({"type": "count_down", "from": from, "pause_ms": pause_ms});
             let request = node.start_request("c1", payload);

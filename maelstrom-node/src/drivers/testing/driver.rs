@@ -151,7 +151,7 @@ impl TestDriver {
         let request = self.start_request(CLIENT.into(), payload);
 
         self.serve_own_calls(|driver, call| !call.is_earlier && driver.position_of_reply(request).is_none());
-        let reply = self.take_reply(request);
+        let reply = self.reply(request);
 
         if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
             panic!("the node has stopped, so `restart` it: {error}");
@@ -167,15 +167,6 @@ impl TestDriver {
     }
 
     pub(super) fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
-        // Until time has passed, the test may only check that the handler waits, and then answer the call.
-        if self.own_calls.undelivered.iter().any(|call| call.sent_at < self.now()) {
-            self.serve_own_calls(|driver, _| driver.position_of_reply(request).is_none());
-        }
-
-        self.take_reply(request)
-    }
-
-    fn take_reply(&mut self, request: RequestId) -> Option<Result<Value>> {
         let at = self.position_of_reply(request)?;
         let payload = self.replies.remove(at).body.payload;
         Some(if payload["type"] == "error" {
@@ -312,7 +303,7 @@ impl TestDriver {
 
     fn sort_output(&mut self) {
         self.engine.take_output(&mut self.output);
-        let (now, sleepers) = (self.now(), &self.engine.runtime().sleepers);
+        let sleepers = &self.engine.runtime().sleepers;
         let earlier_sleeps = mem::replace(&mut self.earlier_sleeps, sleepers.begun());
 
         for (dest, line) in self.output.messages() {
@@ -331,7 +322,6 @@ impl TestDriver {
                     (Some(msg_id), None) => self.own_calls.undelivered.push(OwnCall {
                         msg_id,
                         line: line.to_owned(),
-                        sent_at: now,
                         deadline: sleepers.deadline_after(earlier_sleeps),
                         is_earlier: false,
                     }),

@@ -41,8 +41,7 @@
 //! Otherwise the node gets the call:
 //!
 //! - at once, while [`request`](TestNode::request) or [`run`](TestNode::run) waits;
-//! - during an [`advance`](TestNode::advance) that reaches the call's timeout, so that it does not time out;
-//! - when [`reply`](TestNode::reply) finds no reply, although time has passed since the call.
+//! - during an [`advance`](TestNode::advance) that reaches the call's timeout, so that it does not time out.
 
 mod driver;
 mod own_calls;
@@ -217,7 +216,7 @@ impl<N: Node> TestNode<N> {
     }
 
     /// Removes and returns the payload of the reply to a request, or an error reply as an `Err`. Returns `None` if
-    /// there is no reply yet. If time has passed, the node first gets its [calls to itself](self#calls-to-the-node-itself).
+    /// there is no reply yet.
     pub fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
         self.driver.reply(request)
     }

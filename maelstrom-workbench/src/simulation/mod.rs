@@ -376,7 +376,7 @@ simulation().schedule(schedule).run().assert_valid();
     /// Sets the maximum number of delivered messages, after which a run ends as invalid. The default is ten million.
     ///
     /// A run also ends if its messages never stop: if a message multiplies until 400,000 are in flight, or if ever more messages circle until
-    /// they have made 400,000 hops. A limit above the default raises that number in proportion. With a limit below the default, only that
+    /// they have made 100,000 hops. A limit above the default raises these numbers in proportion. With a limit below the default, only that
     /// limit applies.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "

@@ -202,7 +202,7 @@ impl RunRecord {
     /// Whether it has ended at the limit of a step or of a disk, or at that of its messages after very many. Each rerun would take as long
     /// to reach that again.
     pub fn has_hit_slow_limit(&self) -> bool {
-        const MANY_MESSAGES: u64 = 200_000;
+        const MANY_MESSAGES: u64 = 100_000;
         let has_hit = |limit| self.has_problem(&ProblemKind::Limit(limit));
 
         has_hit(Limit::Step)

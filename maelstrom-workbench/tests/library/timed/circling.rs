@@ -175,7 +175,7 @@ fn chains_that_pile_up_end_the_run() {
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_as_many_hops_pass_with_tokens_or_with_a_higher_limit() {
     let tokens = ring(Habit::PassesTokens(10));
-    let allowed = ring(Habit::Circles).message_limit(100_000_000);
+    let allowed = ring(Habit::Circles).message_limit(1_000_000_000);
 
     for test in [tokens, allowed] {
         assert_eq!(test.rate(10.0).time_limit(Duration::from_secs(10)).run_seed(0).verdict(), Verdict::Valid);

@@ -31,8 +31,10 @@ use crate::{
     timed::config::{RunConfig, RunLimits},
 };
 
-/// A run can afford one of this many parts of its limit of messages: 400,000 by default.
-const PARTS_OF_LIMIT: u64 = 25;
+/// The messages in flight that a run can afford, as a part of its limit of messages: 400,000 by default.
+const MESSAGES_PER_IN_FLIGHT: u64 = 25;
+/// The same for the hops of circling chains: 100,000 by default. Unlike a message in flight, each hop has run a handler.
+const MESSAGES_PER_HOP: u64 = 100;
 /// The number of hops that a chain needs before it counts towards the end of a run.
 const ENDLESS_CHAIN: u32 = 1_000;
 /// The number of messages between two counts of the chains.
@@ -81,15 +83,15 @@ impl CirclingWatch {
         if limit < RunLimits::default().messages {
             return None;
         }
-        let affordable = limit / PARTS_OF_LIMIT;
 
-        if network.in_flight as u64 >= affordable && hop.id >= self.next_multiplying_check {
+        if network.in_flight as u64 >= limit / MESSAGES_PER_IN_FLIGHT && hop.id >= self.next_multiplying_check
+        {
             return self.check_multiplying(&hop, &message.line, network);
         }
 
         // A scenario may start any number of tokens, at any time.
         if hop.depth >= ENDLESS_CHAIN && hop.id >= self.next_count && !config.scenario {
-            return self.check_piling_up(network, config.nodes.len(), affordable);
+            return self.check_piling_up(network, config.nodes.len(), limit / MESSAGES_PER_HOP);
         }
         None
     }

@@ -38,11 +38,11 @@ pub(super) fn assess(challenge: &Challenge, passed: &Plan) -> io::Result<(Assess
         "fly.io's test has passed. {runs} further runs follow, with other seeds and about {} ms of latency.\n",
         challenge.further_latency_ms
     );
-    let FurtherRuns { valid, unknown, failure, signal } = FurtherRuns::make(challenge, passed)?;
+    let FurtherRuns { valid, unknown, failure, limit, signal } = FurtherRuns::make(challenge, passed)?;
 
     match failure {
         Some(failure) if signal.is_none() => report_failure(challenge, failure),
-        _ => Ok((of_passing_runs(valid, unknown, runs), signal)),
+        _ => Ok((of_passing_runs(valid, unknown, runs, limit), signal)),
     }
 }
 
@@ -67,7 +67,7 @@ fn command_for_more(challenge: &Challenge, passed: &Plan) -> io::Result<String> 
     Ok(format!("for more, run {command}"))
 }
 
-fn of_passing_runs(valid: u64, unknown: u64, runs: u64) -> Assessment {
+fn of_passing_runs(valid: u64, unknown: u64, runs: u64, limit: Option<String>) -> Assessment {
     let others = [(unknown, "had no verdict"), (runs - valid - unknown, "were not made")];
     let others =
         others.into_iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("; {count} {what}"));
@@ -77,7 +77,7 @@ fn of_passing_runs(valid: u64, unknown: u64, runs: u64) -> Assessment {
         value: format!("{valid} of {runs} are correct, with latency{}", others.collect::<String>()),
         short: format!("correct in {valid} further runs"),
         verdict: (valid > 0).then_some(Verdict::Valid),
-        remark: String::new(),
+        remark: limit.unwrap_or_default(),
     }
 }
 

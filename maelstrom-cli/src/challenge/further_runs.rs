@@ -18,7 +18,7 @@ use maelstrom_workbench::{
     history::Kind,
 };
 
-use super::definitions::Challenge;
+use super::{definitions::Challenge, first_reason};
 use crate::{
     arguments::{Plan, Test},
     output::show_progress,
@@ -39,6 +39,8 @@ pub(super) struct FurtherRuns {
     pub(super) unknown: u64,
     /// The failure with the lowest number.
     pub(super) failure: Option<FailingRun>,
+    /// Why a run was too large to finish.
+    pub(super) limit: Option<String>,
     pub(super) signal: Option<i32>,
 }
 
@@ -94,7 +96,11 @@ impl FurtherRuns {
     fn add(&mut self, number: u64, Attempt { plan, run, judgement }: Attempt) -> ControlFlow<()> {
         match judgement {
             Judgement::Valid => self.valid += 1,
-            Judgement::Unknown | Judgement::TooLarge => self.unknown += 1,
+            Judgement::Unknown => self.unknown += 1,
+            Judgement::TooLarge => {
+                self.unknown += 1;
+                self.limit.get_or_insert_with(|| first_reason(&run.run));
+            }
             Judgement::Wrong | Judgement::Unavailable => {
                 if self.failure.as_ref().is_none_or(|failure| number < failure.number) {
                     self.failure = Some(FailingRun { number, plan, run });

@@ -83,9 +83,9 @@ fn a_test_can_wait_before_it_answers() {
     assert!(node.reply(request).is_none());
 
     node.advance(Duration::from_millis(500));
-    let call = node.sent().remove(0);
     assert!(node.reply(request).is_none());
 
+    let call = node.sent().remove(0);
     node.answer(&call, json!({"type": "count_down_ok", "count": 41}));
     assert_eq!(node.reply(request).unwrap().unwrap()["count"], 42);
 }

@@ -53,19 +53,12 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
     let constant = quote_spanned!(span=> const #name: () = (););
     let cfg = &handler.callee.cfg;
 
-    // With the first attribute, a crate that denies warnings still compiles. The function has the lint level of its module, and
-    // where that allows dead code, the function and its constant count as used.
+    // With the first attribute, a crate that denies warnings still compiles.
     Some(quote! {
         #cfg
         #[warn(warnings)]
-        const _: () = {
-            #[warn(dead_code, reason = #reason)]
-            #constant
-
-            fn used_if_allowed() {
-                #name
-            }
-        };
+        #[warn(dead_code, reason = #reason)]
+        const _: () = { #constant };
     })
 }
 

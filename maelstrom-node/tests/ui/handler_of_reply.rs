@@ -40,21 +40,6 @@ impl OnBlock {
     fn update_ok(&mut self) {}
 }
 
-#[allow(unused)]
-mod on_module {
-    #[derive(Default)]
-    struct Peer;
-
-    #[maelstrom::node]
-    impl Peer {
-        #[rpc]
-        fn update(&self) {}
-
-        #[message]
-        fn update_ok(&mut self) {}
-    }
-}
-
 // Only a failing build shows its warnings here, and this lint comes as late as the warning.
 #[deny(dead_code)]
 fn unused() {}

@@ -137,8 +137,10 @@ fn the_builder_takes_only_the_types_of_its_signatures_from_released() {
 #[test]
 fn each_crate_consists_of_its_layers() {
     for (sources, layers) in [(sources(), LAYERS), (runtime_sources(), RUNTIME_LAYERS)] {
-        let folders: BTreeSet<String> =
+        let mut folders: BTreeSet<String> =
             sources.iter().filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect();
+        // It has only documentation.
+        folders.remove("annotations");
 
         assert_eq!(folders, layers.map(str::to_owned).into());
     }

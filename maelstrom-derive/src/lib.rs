@@ -35,25 +35,174 @@ use proc_macro::TokenStream;
 
 use self::model::Block;
 
-#[doc = include_str!("../docs/node.md")]
+// An editor shows only these comments. In the crate `maelstrom`, rustdoc appends them to the text of each re-export, so those of
+// `node` and `protocol` are also the last section of a longer page. `tests/manual` runs their examples.
+
+/// `#[maelstrom::node]` makes a node of the type in an `impl` block. Methods with `#[rpc]` handle requests, methods with `#[message]` handle
+/// one-way messages, and methods with `#[every(300ms)]` run at that interval. Options go into the attribute:
+///
+/// ```rust
+/// #[derive(Default)]
+/// struct Counter { total: maelstrom::Durable<u64> }
+///
+/// #[maelstrom::node(atomic, durable(total))]
+/// impl Counter {
+///     #[rpc(reply(total))]
+///     fn add(&mut self, delta: u64) -> u64 {
+///         *self.total += delta;
+///         *self.total
+///     }
+/// }
+/// ```
+///
+/// | Option | Meaning |
+/// | --- | --- |
+/// | `atomic` | A handler that fails is undone. |
+/// | `durable(field)` | The field survives a restart. Its options are `rename`, `index` and `on_due`. |
+/// | `volatile(field)` | A restart may lose the field. Every field then has to be listed in some option. |
+/// | `version = N` | The version of the stored data. |
+/// | `idempotency_ttl = 24h` | How long the node keeps the idempotency keys that callers choose. |
+/// | `gossip(field)` | The field converges on all nodes. Its options are `interval`, `peers`, `durable`, `on_change`, `same_role`, `timeout`, `message_bytes`, `buffer_bytes` and `rename`. |
+/// | `handlers(module)` | This module has further handlers. |
+/// | `protocols(Trait)` | The node implements this protocol. |
+/// | `parts(field: Type)` | The field is another node within this node. |
+/// | `extends(field: Type)` | Like `parts`, for a node that already has stored data. |
+/// | `peers_only` | Clients may not send the node's messages. |
+/// | `deny_unknown_fields` | A message with an unknown field is refused. |
+/// | `rename_all = "camelCase"` | The fields of this block's messages are spelt by this rule. |
+/// | `derive(Clone)` | Derives traits for the payload enum. |
+/// | `names(payload = A, event = B, client = C, handlers = D)` | Renames generated types. |
+/// | `tokio` | The handlers run within a tokio runtime. |
+/// | `async` | Only another block has `async` handlers that take `&self`. |
+/// | `crate = path` | The path of the crate `maelstrom`. |
 #[proc_macro_attribute]
 pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Block::Node, arguments, item)
 }
 
-#[doc = include_str!("../docs/handlers.md")]
+/// Adds handlers to a node from another module, or implements a protocol for a node.
+///
+/// The node names the module in its option `handlers(module)`. A block that is not named there gets the warning `dead_code`.
+///
+/// ```rust
+/// #[derive(Default)]
+/// struct Bank { balance: u64 }
+///
+/// #[maelstrom::node(handlers(interest))]
+/// impl Bank {
+///     #[rpc]
+///     fn deposit(&mut self, amount: u64) { self.balance += amount; }
+/// }
+///
+/// // Or `mod interest;`, with the contents in `interest.rs`.
+/// mod interest {
+///     #[maelstrom::handlers]
+///     impl super::Bank {
+///         #[rpc(reply(amount))]
+///         fn due(&self) -> u64 { self.balance / 100 }
+///
+///         #[every(1s)]
+///         fn pay(&mut self) { self.balance += self.due(); }
+///     }
+/// }
+/// ```
+///
+/// The typed client gets a method for each module, as in `ctx.peer(node).interest().due()`. Events are nested, as in
+/// `BankEvent::Interest(interest::BankEvent::Pay)`. `#[init]`, `#[shutdown]`, `#[fallback]`, `#[status]` and `#[invariant]` stay in the
+/// main block. If the compiler cannot find an attribute such as `rpc`, the block lacks `#[maelstrom::handlers]`.
+///
+/// On `impl Trait for Node`, in any module, this attribute implements a `#[maelstrom::protocol]` that the node lists.
+///
+/// | Option | Meaning |
+/// | --- | --- |
+/// | `peers_only` | Clients may not send the messages of this module. |
+/// | `deny_unknown_fields` | A message with an unknown field is refused. |
+/// | `rename_all = "camelCase"` | The fields of its messages are spelt by this rule. **The node's own `rename_all` does not apply to them.** |
+/// | `derive(Clone)` | Derives traits for this module's payload enum. |
+/// | `names(payload = A, event = B, client = C)` | Renames the types that are generated in this module. |
+/// | `names(handlers = D)` | Renames the type by which the node finds this block. The node and all its blocks need the same name. |
+/// | `async` | Only another block of the node has `async` handlers that take `&self`. |
+/// | `crate = path` | The path of the crate `maelstrom`. |
+///
+/// Each option has a page in the module `maelstrom::annotations`.
 #[proc_macro_attribute]
 pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Block::Handlers, arguments, item)
 }
 
-#[doc = include_str!("../docs/protocol.md")]
+/// `#[maelstrom::protocol]` declares messages in a trait, whose methods have `#[rpc]` or `#[message]` and no body. A node lists the trait
+/// in `protocols(…)`, and implements it in a block with `#[maelstrom::handlers]`. Options go into the attribute:
+///
+/// ```rust
+/// #[maelstrom::protocol(derive(PartialEq))]
+/// trait Clock {
+///     #[rpc(reply(time))]
+///     fn tick(&mut self) -> u64;
+/// }
+///
+/// #[derive(Default)]
+/// struct Server { time: u64 }
+///
+/// #[maelstrom::node(protocols(Clock))]
+/// impl Server {}
+///
+/// #[maelstrom::handlers]
+/// impl Clock for Server {
+///     fn tick(&mut self) -> u64 {
+///         self.time += 1;
+///         self.time
+///     }
+/// }
+/// ```
+///
+/// | Option | Meaning |
+/// | --- | --- |
+/// | `peers_only` | Clients may not send the protocol's messages. |
+/// | `deny_unknown_fields` | A message with an unknown field is refused. |
+/// | `rename_all = "camelCase"` | The fields of its messages are spelt by this rule. |
+/// | `derive(Clone)` | Derives traits for the payload enum, here `ClockPayload`. A `#[derive]` below the attribute does the same. |
+/// | `names(payload = A, client = B)` | Renames generated types. |
+/// | `crate = path` | The path of the crate `maelstrom`. |
 #[proc_macro_attribute]
 pub fn protocol(arguments: TokenStream, item: TokenStream) -> TokenStream {
     with_errors(expand::protocol(arguments.into(), item.into()))
 }
 
-/// Use it as `maelstrom::gossip::Merge`.
+/// Lets a struct be the state of a `Gossip` field. Each of its fields implements `Merge`, and replicas merge the struct field by field.
+///
+/// ```rust
+/// use std::collections::BTreeMap;
+///
+/// use maelstrom::gossip::{Counter, Edit, Merge, OrSet};
+///
+/// #[derive(Debug, Default, Merge)]
+/// struct Shop {
+///     items: OrSet<String>,
+///     sold: BTreeMap<String, Counter>,
+/// }
+///
+/// fn sell(mut shop: Edit<'_, Shop>, item: String) {
+///     shop.by_ref().items().remove(&item);
+///     shop.sold().entry(item).add(1);
+/// }
+/// ```
+///
+/// The struct has named fields, may be generic, and implements `Default` with all fields empty. Two items are generated beside it, with
+/// its visibility:
+///
+/// | Item | What it is |
+/// | --- | --- |
+/// | `enum ShopDelta` | the delta, with a variant for each field: `Items(…)`, `Sold(…)`. On the wire it is `{"items": …}`. |
+/// | `trait ShopEdit` | a method of `Edit<Shop>` for each field, also for a private one. Import it to edit a `Shop` in another module. |
+///
+/// The fields travel together: another replica sees all of a handler's changes to the struct at once.
+///
+/// To return the struct from a handler, also derive serde's `Serialize` and `Deserialize`.
+///
+/// | Option | Meaning |
+/// | --- | --- |
+/// | `#[merge(rename = "old")]` on a field | The field keeps its old name in messages and in storage, after it was renamed in the code. |
+/// | `#[merge(crate = path)]` on the struct | The path of a renamed `maelstrom` crate. |
 #[proc_macro_derive(Merge, attributes(merge))]
 pub fn merge(item: TokenStream) -> TokenStream {
     with_errors(merge::derive(item.into()))
@@ -68,7 +217,11 @@ pub fn derive_node(_: TokenStream) -> TokenStream {
 /// Defines each annotation as a macro, which rustc expands only if no block has removed it.
 macro_rules! stray_annotations {
     ($($name:ident),+) => {$(
-        /// Only for generated code: reports an annotation outside a block with `#[maelstrom::node]`.
+        /// This annotation works only on a method in an `impl` block with `#[maelstrom::node]`, and is an error elsewhere.
+        ///
+        /// Add that attribute to the block. If the node has such a block already, move the method there. `#[rpc]`, `#[message]` and
+        /// `#[every]` also work in a block with `#[maelstrom::handlers]`. The module `maelstrom::annotations` explains each annotation.
+        #[doc(hidden)]
         #[proc_macro_attribute]
         pub fn $name(_: TokenStream, item: TokenStream) -> TokenStream {
             with_errors(stray::annotation(stringify!($name), item.into()))

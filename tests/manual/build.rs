@@ -13,10 +13,30 @@ fn main() -> io::Result<()> {
     }
 
     write_shops(Path::new(&output))?;
+    write_macro_examples(Path::new(&output))?;
 
     let readme = fs::read_to_string("../../README.md")?;
     fs::write(Path::new(&output).join("README-with-count.rs"), node_with_count(&readme))?;
     fs::write(Path::new(&output).join("README-with-bug.rs"), node_with_bug(&readme))
+}
+
+/// Writes the example in the comment of each macro. Their own crate can't run them, because it does not depend on `maelstrom`.
+fn write_macro_examples(output: &Path) -> io::Result<()> {
+    const SOURCE: &str = "../../maelstrom-derive/src/lib.rs";
+
+    println!("cargo::rerun-if-changed={SOURCE}");
+    let mut comment = String::new();
+
+    for line in fs::read_to_string(SOURCE)?.lines() {
+        if let Some(text) = line.strip_prefix("///") {
+            comment.push_str(text);
+            comment.push('\n');
+        } else if let Some((name, _)) = line.strip_prefix("pub fn ").and_then(|rest| rest.split_once('(')) {
+            fs::write(output.join(format!("macro-{name}.rs")), rust_of(&comment))?;
+            comment.clear();
+        }
+    }
+    Ok(())
 }
 
 /// Plants the bug that the README describes. Its test then has to fail, so that becomes a plain function.

@@ -1,153 +1,35 @@
-//! What each annotation and option of the macros means.
+//! What each annotation and option of [`#[maelstrom::node]`](macro@crate::node) means.
+//!
+//! These modules have no code, and there is nothing to import. Your editor shows their texts when you hover over an annotation or an
+//! option.
+//!
+//! | Annotation | The method |
+//! | --- | --- |
+//! | [`#[rpc]`](method::rpc) | handles a request, which gets a reply |
+//! | [`#[message]`](method::message) | handles a one-way message |
+//! | [`#[every(300ms)]`](method::every) | runs at a fixed interval |
+//! | [`#[event]`](method::event) | handles an event that the node has scheduled |
+//! | [`#[init]`](method::init) | creates the node |
+//! | [`#[loaded]`](method::loaded) | runs once the stored data is loaded |
+//! | [`#[shutdown]`](method::shutdown) | runs when the input ends |
+//! | [`#[fallback]`](method::fallback) | handles the messages that have no handler |
+//! | [`#[status]`](method::status) | describes the node in a test's report |
+//! | [`#[invariant]`](method::invariant) | states what always holds, for tests to check |
+//!
+//! A parameter can have [`#[field(…)]`](parameter::field). The options of a whole block are in [`block::node`](block::node),
+//! [`block::handlers`](block::handlers) and [`block::protocol`](block::protocol).
 
-/// `method`
-pub mod method {
-    /// `rpc`
-    pub mod rpc {
-        /// `name`
-        pub mod name {}
-        /// `alias`
-        pub mod alias {}
-        /// `reply`
-        pub mod reply {}
-        /// `typed_error`
-        pub mod typed_error {}
-        /// `peers_only`
-        pub mod peers_only {}
-        /// `deny_unknown_fields`
-        pub mod deny_unknown_fields {}
-        /// `overrides`
-        pub mod overrides {}
-    }
-    /// `message`
-    pub mod message {
-        pub use super::rpc::{alias, deny_unknown_fields, name, overrides, peers_only};
-        /// `optional`
-        pub mod optional {}
-        /// `reliable`
-        pub mod reliable {}
-    }
-    /// `every`
-    pub mod every {
-        /// `jitter`
-        pub mod jitter {}
-    }
-    /// `event`
-    pub mod event {}
-    /// `init`
-    pub mod init {}
-    /// `loaded`
-    pub mod loaded {}
-    /// `shutdown`
-    pub mod shutdown {}
-    /// `fallback`
-    pub mod fallback {}
-    /// `status`
-    pub mod status {}
-    /// `invariant`
-    pub mod invariant {}
-}
-/// `parameter`
-pub mod parameter {
-    /// `field`
-    pub mod field {
-        /// `rename`
-        pub mod rename {}
-        /// `alias`
-        pub mod alias {}
-        /// `default`
-        pub mod default {}
-        /// `flatten`
-        pub mod flatten {}
-        /// `with`
-        pub mod with {}
-        /// `serialize_with`
-        pub mod serialize_with {}
-        /// `deserialize_with`
-        pub mod deserialize_with {}
-        /// `skip_serializing_if`
-        pub mod skip_serializing_if {}
-    }
-}
-/// `block`
-pub mod block {
-    /// `node`
-    pub mod node {
-        pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
-        /// `atomic`
-        pub mod atomic {}
-        /// `volatile`
-        pub mod volatile {}
-        /// `version`
-        pub mod version {}
-        /// `idempotency_ttl`
-        pub mod idempotency_ttl {}
-        /// `parts`
-        pub mod parts {}
-        /// `extends`
-        pub mod extends {}
-        /// `protocols`
-        pub mod protocols {}
-        /// `handlers`
-        pub mod handlers {}
-        /// `rename_all`
-        pub mod rename_all {}
-        /// `derive`
-        pub mod derive {}
-        /// `tokio`
-        pub mod tokio {}
-        /// `r#async`
-        pub mod r#async {}
-        /// `durable`
-        pub mod durable {
-            /// `rename`
-            pub mod rename {}
-            /// `on_due`
-            pub mod on_due {}
-            /// `index`
-            pub mod index {}
-        }
-        /// `gossip`
-        pub mod gossip {
-            /// `interval`
-            pub mod interval {}
-            /// `peers`
-            pub mod peers {}
-            /// `durable`
-            pub mod durable {}
-            /// `on_change`
-            pub mod on_change {}
-            /// `same_role`
-            pub mod same_role {}
-            /// `timeout`
-            pub mod timeout {}
-            /// `message_bytes`
-            pub mod message_bytes {}
-            /// `buffer_bytes`
-            pub mod buffer_bytes {}
-            /// `rename`
-            pub mod rename {}
-        }
-        /// `names`
-        pub mod names {
-            /// `payload`
-            pub mod payload {}
-            /// `event`
-            pub mod event {}
-            /// `client`
-            pub mod client {}
-            /// `handlers`
-            pub mod handlers {}
-        }
-    }
-    /// `handlers`
-    pub mod handlers {
-        pub use super::node::{r#async, deny_unknown_fields, derive, names, peers_only, rename_all};
-    }
-    /// `protocol`
-    pub mod protocol {
-        pub use super::node::{deny_unknown_fields, derive, names, peers_only, rename_all};
-    }
-    /// `crate_path`
-    pub mod crate_path {}
-}
+// Within rust-analyzer, the macro makes each annotation and option refer to its module here. That sets three rules:
+//
+// - A module has one child for each of its options and no other item, because completion offers them all.
+// - A text begins as a `///` comment on the `mod` item. rust-analyzer reads neither `include_str!` nor the comment of a `pub use`.
+// - An option that several places take is defined once, and re-exported in the others.
+
+/// The annotations of methods, such as `#[rpc]`.
+pub mod method;
+
+/// The annotation of parameters, `#[field(…)]`.
+pub mod parameter;
+
+/// The options of the three attributes, such as `atomic` in `#[maelstrom::node(atomic)]`.
+pub mod block;

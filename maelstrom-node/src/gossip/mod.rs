@@ -53,7 +53,6 @@ mod state;
 pub(crate) mod types;
 mod wire;
 
-#[doc = include_str!("../../docs/merge.md")]
 pub use maelstrom_derive::Merge;
 
 pub use self::{

@@ -63,11 +63,35 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// assert!(node.state().seen.contains(&7));
 /// ```
 ///
-/// The options are in the reference of [`node`](maelstrom::node#gossip), and the [module](crate::gossip) describes the protocol and its
-/// limits.
+/// [Options](maelstrom::annotations::block::node::gossip) follow the field's name, as in `gossip(seen(durable, interval = 50ms))`. They
+/// are `interval`, `peers`, `durable`, `on_change`, `same_role`, `timeout`, `message_bytes`, `buffer_bytes` and `rename`. The
+/// [module](crate::gossip) describes the protocol and its limits.
 ///
 /// If you write a fingerprint for the model checker, hash the `Gossip` itself and not only its state. Its `Hash` also
 /// covers what the peers have acknowledged.
+///
+/// # Catching up
+///
+/// A node merges a peer's state only once all of it has arrived. Until then, it buffers that state and up to `buffer_bytes` of the
+/// peer's later changes, and may do so for each peer. [`Gossip::is_caught_up`](Self::is_caught_up) can stay false while a peer
+/// keeps restarting before it has sent its state.
+///
+/// # Upgrading gossiped types
+///
+/// A replica keeps and forwards every change to its gossiped fields, even if it cannot read the change. So you can safely:
+///
+/// - add a `Gossip` field, a field of a `Merge` struct, an enum variant, or an optional field of a value;
+/// - rename a `Gossip` field with `rename = "old"`, or a field of a `Merge` struct with `#[merge(rename = "old")]`.
+///
+/// Old nodes don't see the new fields of a value. They do not see a change that uses a new variant, and keep the previous value. When
+/// they remove a key from a map, that also removes the data under the key that they cannot read. Changing the type of a value is never
+/// compatible.
+///
+/// **An old node that sets a [`Register`](crate::gossip::Register) replaces the whole value,** and so erases the value's new fields at
+/// every node. The node logs this, and the test of the upgrade fails. To keep a new field through such writes, give it a `Register` of
+/// its own in a `Merge` struct.
+///
+/// Do not leave a busy cluster half upgraded, because old nodes keep each unreadable change until its key is removed.
 // `Merge` is required only where it is used. Here, it would repeat the error for a wrong `T` at each use of the field.
 pub struct Gossip<T> {
     /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.

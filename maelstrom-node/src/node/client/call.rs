@@ -129,7 +129,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
 
     /// Declares that the request changes nothing. A definite error of a retry then stays definite, even if an earlier attempt got no reply.
     ///
-    /// In an [`atomic`](macro@crate::node#atomic-nodes) node, such a call does not count as sending a message, so a later `Err` still
+    /// In an [`atomic`](crate::annotations::block::node::atomic) node, such a call does not count as sending a message, so a later `Err` still
     /// undoes the handler.
     pub fn read_only(self) -> Self {
         self.with(|request| request.is_read_only = true)

@@ -132,7 +132,7 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
 
     /// Declares that the request changes nothing, so that a definite error stays definite.
     ///
-    /// In an [`atomic`](macro@crate::node#atomic-nodes) node, such a call does not count as sending a message, so a later `Err` still
+    /// In an [`atomic`](crate::annotations::block::node::atomic) node, such a call does not count as sending a message, so a later `Err` still
     /// undoes the handler.
     pub fn read_only(mut self) -> Self {
         self.request.is_read_only = true;

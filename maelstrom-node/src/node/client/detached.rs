@@ -13,7 +13,7 @@ use crate::{
 /// Sends a [`Call`](crate::Call) or [`Calls`](crate::Calls) now, and does not wait for the reply. Any handler can do so.
 ///
 /// The call goes on in the background, with its timeout and retries, until it ends or the node stops. Its value is discarded, and its
-/// error is logged. An [`atomic`](macro@crate::node#atomic-nodes) handler that is undone sends nothing.
+/// error is logged. An [`atomic`](crate::annotations::block::node::atomic) handler that is undone sends nothing.
 ///
 /// ```
 /// use maelstrom::{Context, testing::{TestNode, json}};

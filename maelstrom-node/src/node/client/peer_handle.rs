@@ -75,6 +75,9 @@ impl CallTarget for Vec<NodeId> {
 
 /// Sends to one or several nodes of type `N`. Generated clients wrap it; a [`Node`](crate::Node) without the macro can use
 /// it as its client.
+///
+/// With the macro, you don't name this type. `ctx.peer(id)` and `ctx.peers(ids)` return the generated client, which has a method for each
+/// handler.
 pub struct PeerHandle<'c, N, To> {
     /// That of the sender, which may be a node of another type.
     runtime: &'c Rc<Runtime>,
@@ -111,7 +114,7 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
     }
 
     /// Queues a one-way message for each receiver, which is resent until it is acknowledged, as with
-    /// `#[message(reliable)]`.
+    /// [`#[message(reliable)]`](crate::annotations::method::message::reliable).
     ///
     /// # Errors
     /// Code 11 if the queue of a receiver is full, 14 if the message has more than 1 MiB, and 13 if it cannot be serialized.

@@ -77,7 +77,7 @@ impl<N: Node> Context<N> {
     /// To forward a client's JSON, put it into a field of your own message. If that JSON is the whole payload, the client chooses which
     /// handler runs at the receiver, even a handler that is only for peers.
     ///
-    /// An [`atomic`](macro@crate::node#atomic-nodes) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the
+    /// An [`atomic`](crate::annotations::block::node::atomic) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the
     /// types `init`, `$reliable`, `$reliable_ack` and `$replicated.…`. Nothing is sent then, an atomic handler is undone, and a test fails.
     /// There is one exception: if the node has a `#[fallback]`, any of its handlers may send a payload with a number in `in_reply_to`, as a
     /// handwritten reply.

@@ -234,7 +234,7 @@ impl<N: Node> Context<N> {
     ///
     /// That holds for a chain of up to 100,000 callbacks that call each other. The node logs a longer chain as an endless loop. From then
     /// until it restarts, it pauses any chain after every 16 callbacks, to store its writes, send its messages and read its input. Other
-    /// messages can then come in between. An [`atomic`](macro@crate::node#atomic-nodes) node never pauses a chain, but undoes a handler
+    /// messages can then come in between. An [`atomic`](crate::annotations::block::node::atomic) node never pauses a chain, but undoes a handler
     /// whose chain exceeds 100,000 callbacks.
     ///
     /// ```

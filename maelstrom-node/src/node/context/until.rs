@@ -21,7 +21,7 @@ use crate::{
 pub trait Atomic {}
 
 impl<N: Node<State = N>> Handle<N> {
-    /// Waits until a condition on an [`atomic`](macro@crate::node#atomic-nodes) node holds, for at most `limit`. Awaiting it yields whether
+    /// Waits until a condition on an [`atomic`](crate::annotations::block::node::atomic) node holds, for at most `limit`. Awaiting it yields whether
     /// the condition holds. No other handler runs between that test and the next `.await`.
     ///
     /// ```

@@ -15,7 +15,7 @@ use self::declared::{Docs, Handled};
 use crate::node::{part::Messages, protocol::Protocol};
 
 /// Describes the messages of a node, with those of its parts and protocols, or of a [protocol](macro@crate::protocol) alone.
-/// Those that are [only for peers](macro@crate::node#only-for-peers) come last, under a heading.
+/// Those that are [only for peers](crate::annotations::method::rpc::peers_only) come last, under a heading.
 ///
 /// ```
 /// /// A store of numbers.

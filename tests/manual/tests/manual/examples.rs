@@ -61,6 +61,78 @@ mod readme_with_count {
     }
 }
 
+mod node_macro {
+    use maelstrom::testing::TestNode;
+
+    page!("macro-node.rs");
+
+    #[test]
+    fn the_total_survives_a_restart() {
+        let mut node = TestNode::<Counter>::new("n1", ["n1"]);
+        node.run(async |counter| counter.add(3).await).unwrap();
+        node.restart();
+
+        assert_eq!(node.run(async |counter| counter.add(4).await).unwrap(), 7);
+    }
+}
+
+mod handlers_macro {
+    use maelstrom::testing::TestNode;
+
+    page!("macro-handlers.rs");
+
+    #[test]
+    fn the_module_adds_a_request_and_an_event() {
+        let mut node = TestNode::<Bank>::new("n1", ["n1"]);
+        node.run(async |bank| bank.deposit(200).await).unwrap();
+        assert_eq!(node.run(async |bank| bank.interest().due().await).unwrap(), 2);
+
+        node.inject(BankEvent::Interest(interest::BankEvent::Pay));
+        assert_eq!(node.state().balance, 202);
+    }
+}
+
+mod protocol_macro {
+    use maelstrom::testing::TestNode;
+
+    page!("macro-protocol.rs");
+
+    #[test]
+    fn the_server_handles_the_protocol() {
+        let mut node = TestNode::<Server>::new("n1", ["n1"]);
+        let time = node.run(async |server| server.clock().tick().await).unwrap();
+
+        assert_eq!(ClockPayload::TickOk { time }, ClockPayload::TickOk { time: 1 });
+    }
+}
+
+mod merge_macro {
+    use maelstrom::{Gossip, testing::TestNode};
+
+    page!("macro-merge.rs");
+
+    #[derive(Default)]
+    struct Till {
+        shop: Gossip<Shop>,
+    }
+
+    #[maelstrom::node(gossip(shop))]
+    impl Till {
+        #[rpc]
+        fn sell(&mut self, item: String) {
+            sell(self.shop.edit(), item);
+        }
+    }
+
+    #[test]
+    fn a_sale_is_counted() {
+        let mut node = TestNode::<Till>::new("n1", ["n1"]);
+        node.run(async |till| till.sell("tea".into()).await).unwrap();
+
+        assert!(node.state().shop.sold.contains_key("tea"));
+    }
+}
+
 mod tutorial {
     page!("docs/tutorial.md");
 

@@ -68,7 +68,7 @@ use crate::node::{context::Context, definition::Node};
 /// # Ok::<(), maelstrom::Error>(())
 /// ```
 ///
-/// A timer fires once: its removal is stored together with what its event writes. In an [`atomic`](macro@crate::node#atomic-nodes) node, an
+/// A timer fires once: its removal is stored together with what its event writes. In an [`atomic`](crate::annotations::block::node::atomic) node, an
 /// event that fails is undone, and its timer stays. The event is retried after 1 s, 2 s, 4 s and so on, up to every 64 s. After a restart,
 /// it is retried at once.
 ///

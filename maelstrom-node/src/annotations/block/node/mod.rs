@@ -1,0 +1,371 @@
+pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
+
+/// Makes each handler of a message, a timer or an event a transaction. If the handler returns an `Err`, panics, or leaves a value that
+/// can't be stored or sent, it is undone, and the node goes on.
+///
+/// **Volatile fields are not undone.** So each field has to be listed, as durable, as volatile or as a part. An `async` handler commits
+/// its changes whenever it waits at an `.await`.
+///
+/// ```
+/// use maelstrom::{DurableMap, Error, Result, testing::TestNode};
+///
+/// #[derive(Default)]
+/// struct Bank { balances: DurableMap<String, u64> }
+///
+/// #[maelstrom::node(atomic, durable(balances))]
+/// impl Bank {
+///     #[rpc]
+///     fn transfer(&mut self, from: String, to: String, amount: u64) -> Result<()> {
+///         *self.balances.entry(to).or_default() += amount;
+///
+///         let balance = self.balances.entry(from).or_default();
+///         *balance = balance.checked_sub(amount).ok_or(Error::precondition_failed("too little money"))?;
+///         Ok(())
+///     }
+/// }
+///
+/// let mut node = TestNode::<Bank>::new("n1", ["n1"]);
+/// assert!(node.run(async |bank| bank.transfer("ann".into(), "bob".into(), 5).await).is_err());
+/// assert!(node.state().balances.is_empty());
+/// ```
+///
+#[doc = include_str!("../../../../docs/annotations/atomic.md")]
+pub mod atomic {}
+
+/// `durable(a, b)` lists the fields that survive a restart. Each is a [`Durable`](crate::Durable), a [`DurableMap`](crate::DurableMap)
+/// or a [`DurableTimers`](crate::DurableTimers).
+///
+/// ```
+/// # use maelstrom::{Durable, testing::TestNode};
+/// #[derive(Default)]
+/// struct Counter { total: Durable<u64> }
+///
+/// #[maelstrom::node(durable(total))]
+/// impl Counter {
+///     #[rpc]
+///     fn add(&mut self, delta: u64) { *self.total += delta; }
+/// }
+///
+/// let mut node = TestNode::<Counter>::new("n1", ["n1"]);
+/// node.run(async |counter| counter.add(3).await).unwrap();
+/// node.restart();
+/// assert_eq!(*node.state().total, 3);
+/// ```
+///
+/// Options follow the field's name, as in `durable(total(rename = "sum"))`:
+///
+/// | Option | Meaning |
+/// | --- | --- |
+/// | [`rename = "old"`](durable::rename) | the field's name in the storage |
+/// | [`index(function)`](durable::index) | a secondary index of a `DurableMap` |
+/// | [`on_due = method`](durable::on_due) | the `#[event]` of a `DurableTimers` |
+pub mod durable;
+
+/// `volatile(a, b)` lists the fields that a restart may lose. With this option, the node compiles only if each of its fields is listed
+/// in some option, so you can't forget to make a new field durable.
+///
+/// ```
+/// # use maelstrom::{Durable, testing::TestNode};
+/// #[derive(Default)]
+/// struct Counter { total: Durable<u64>, calls: u64 }
+///
+/// #[maelstrom::node(durable(total), volatile(calls))]
+/// impl Counter {
+///     #[rpc]
+///     fn add(&mut self, delta: u64) {
+///         *self.total += delta;
+///         self.calls += 1;
+///     }
+/// }
+///
+/// let mut node = TestNode::<Counter>::new("n1", ["n1"]);
+/// node.run(async |counter| counter.add(3).await).unwrap();
+/// node.restart();
+/// assert_eq!((*node.state().total, node.state().calls), (3, 0));
+/// ```
+pub mod volatile {}
+
+/// `version = N` sets the version of the node's stored data, which is 0 by default. Raise it when the node converts older data. A
+/// program with a lower version then refuses the data.
+///
+/// [`Context::stored_version`](crate::Context::stored_version) has the rules of a conversion.
+///
+/// ```
+/// # use maelstrom::{Context, Durable};
+/// # #[derive(Default)] struct Profile { email: Durable<String> }
+/// #[maelstrom::node(version = 1, durable(email))]
+/// impl Profile {
+///     #[loaded]
+///     fn convert(&mut self, ctx: &Context<Self>) {
+///         if ctx.stored_version() < 1 {
+///             self.email.make_ascii_lowercase();
+///         }
+///     }
+/// #   #[rpc] fn read() {}
+/// }
+/// ```
+pub mod version {}
+
+/// `idempotency_ttl = 24h` sets how long the node keeps the [idempotency keys](crate::Call::idempotency_key) that callers choose. For
+/// that long, a repeated request with the same key does not run its handler again. The default is two minutes.
+///
+/// It takes the units of [`#[every]`](crate::annotations::method::every), or a constant `Duration`.
+///
+/// ```
+/// # use maelstrom::{Durable, testing::TestNode};
+/// # use std::time::Duration;
+/// # #[derive(Default)] struct Till { paid: Durable<u64> }
+/// #[maelstrom::node(atomic, durable(paid), idempotency_ttl = 24h)]
+/// impl Till {
+///     #[rpc]
+///     fn pay(&mut self, cents: u64) { *self.paid += cents; }
+/// }
+///
+/// let mut node = TestNode::<Till>::new("n1", ["n1"]);
+/// for _ in 0..2 {
+///     node.run(async |till| till.pay(5).idempotency_key("order-1").await).unwrap();
+///     node.advance(Duration::from_secs(3600));
+/// }
+/// assert_eq!(*node.state().paid, 5);
+/// ```
+pub mod idempotency_ttl {}
+
+/// `gossip(a, b)` lists the fields that converge with the same fields of the other nodes. Each is a [`Gossip`](crate::Gossip), and the
+/// runtime sends its changes.
+///
+/// ```
+/// # use maelstrom::Gossip;
+/// # use std::collections::BTreeSet;
+/// #[derive(Default)]
+/// struct Broadcast { seen: Gossip<BTreeSet<u64>> }
+///
+/// #[maelstrom::node(gossip(seen(durable, interval = 50ms)))]
+/// impl Broadcast {
+///     #[rpc]
+///     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
+/// }
+/// ```
+///
+/// Options follow the field's name. Their values are expressions, which can use `self`.
+///
+/// | Option | Meaning |
+/// | --- | --- |
+/// | [`interval = 150ms`](gossip::interval) | the least time between two batches of new changes |
+/// | [`peers = Peers::Hub`](gossip::peers) | who talks to whom |
+/// | [`durable`](gossip::durable) | the state is stored |
+/// | [`on_change = method`](gossip::on_change) | an `#[event]` that gets each change |
+/// | [`same_role`](gossip::same_role) | only the nodes of this node's role take part |
+/// | [`timeout = 1s`](gossip::timeout) | how long a batch waits for its acknowledgement |
+/// | [`message_bytes = N`](gossip::message_bytes) | the most bytes of changes in one message |
+/// | [`buffer_bytes = N`](gossip::buffer_bytes) | the memory for recent changes |
+/// | [`rename = "old"`](gossip::rename) | the field's name in messages and in the storage |
+pub mod gossip;
+
+/// `parts(field: Type)` makes another node a part of this node. The field is a [`Part<Type>`](crate::Part), and gets the part's
+/// messages, timers and events.
+///
+/// `parts(field: Type as "prefix.")` puts a prefix before the types of the part's messages.
+///
+/// ```
+/// # use maelstrom::{Part, testing::{TestNode, json}};
+/// # #[derive(Default)] struct Health;
+/// #[maelstrom::node]
+/// impl Health {
+///     #[rpc]
+///     fn check() {}
+/// }
+///
+/// #[derive(Default)]
+/// struct Shop { health: Part<Health> }
+///
+/// #[maelstrom::node(parts(health: Health as "health."))]
+/// impl Shop {}
+///
+/// assert!(TestNode::<Shop>::new("n1", ["n1"]).request(json!({"type": "health.check"})).is_ok());
+/// ```
+pub mod parts {}
+
+/// `extends(field: Type)` wraps one node that [already has stored data](crate::Part#extending-a-node). The field is a
+/// [`Part<Type>`](crate::Part), as with `parts`, but its data stays where it is.
+///
+/// The data of the wrapping node and of its other parts is stored under
+/// [`Storage::part`](crate::storage::Storage::part)`("around-NAME")`, where `NAME` is the field's name.
+///
+/// ```
+/// # use maelstrom::{Durable, Part, testing::{TestNode, json}};
+/// # #[derive(Default)] struct Counter { total: Durable<u64> }
+/// #[maelstrom::node(durable(total))]
+/// impl Counter {
+///     #[rpc]
+///     fn add(&mut self, delta: u64) { *self.total += delta; }
+/// }
+///
+/// #[derive(Default)]
+/// struct Wrapper { counter: Part<Counter> }
+///
+/// #[maelstrom::node(extends(counter: Counter))]
+/// impl Wrapper {}
+///
+/// let mut node = TestNode::<Wrapper>::new("n1", ["n1"]);
+/// node.request(json!({"type": "add", "delta": 3})).unwrap();
+/// assert_eq!(node.storage().get::<u64>("total").unwrap(), Some(3));
+/// ```
+pub mod extends {}
+
+/// `protocols(Trait)` lists the [protocols](macro@crate::protocol) that the node implements, and whose messages it therefore handles. A
+/// protocol is a trait with `#[maelstrom::protocol]`.
+///
+/// The node's typed client gets a method for each protocol: `health()` for `protocols(Health)`, or `name()` for
+/// `protocols(name: Health)`.
+///
+/// ```
+/// # use maelstrom::testing::TestNode;
+/// # #[derive(Default)] struct Shop;
+/// #[maelstrom::protocol]
+/// trait Health {
+///     #[rpc]
+///     fn check(&self);
+/// }
+///
+/// #[maelstrom::node(protocols(Health))]
+/// impl Shop {}
+///
+/// #[maelstrom::handlers]
+/// impl Health for Shop {
+///     fn check(&self) {}
+/// }
+///
+/// assert!(TestNode::<Shop>::new("n1", ["n1"]).run(async |shop| shop.health().check().await).is_ok());
+/// ```
+pub mod protocols {}
+
+/// `handlers(a, b)` lists the modules that have further handlers of this node, each in a block with
+/// [`#[maelstrom::handlers]`](macro@crate::handlers). The node's typed client gets a method for each module.
+///
+/// ```
+/// # use maelstrom::testing::TestNode;
+/// # #[derive(Default)] struct Shop;
+/// #[maelstrom::node(handlers(health))]
+/// impl Shop {}
+///
+/// mod health {
+///     #[maelstrom::handlers]
+///     impl super::Shop {
+///         #[rpc]
+///         fn check() {}
+///     }
+/// }
+/// # fn main() {
+///
+/// assert!(TestNode::<Shop>::new("n1", ["n1"]).run(async |shop| shop.health().check().await).is_ok());
+/// # }
+/// ```
+pub mod handlers {}
+
+/// `rename_all = "camelCase"` spells the names of parameters, and the names in `reply(…)`, by this rule of serde. Message types and the
+/// fields of your own structs do not change.
+///
+/// **The option covers only its own block,** so repeat it on each module of handlers and each protocol.
+///
+/// ```
+/// # use maelstrom::testing::{TestNode, json};
+/// # #[derive(Default)] struct Log;
+/// #[maelstrom::node(rename_all = "camelCase")]
+/// impl Log {
+///     #[rpc(reply(next_offset))]
+///     fn skip(last_offset: u64) -> u64 { last_offset + 1 }
+/// }
+///
+/// let mut node = TestNode::<Log>::new("n1", ["n1"]);
+/// assert_eq!(node.request(json!({"type": "skip", "lastOffset": 4})).unwrap()["nextOffset"], 5);
+/// ```
+pub mod rename_all {}
+
+/// `names(…)` renames the [generated types](macro@crate::node#generated-code) whose usual names are taken. Each name can be given
+/// alone.
+///
+/// ```
+/// # #[derive(Default)] struct Store;
+/// #[maelstrom::node(names(payload = Request, event = Alarm, client = Caller))]
+/// impl Store {
+///     #[rpc]
+///     fn ping() {}
+/// }
+/// ```
+///
+/// | Option | Renames, for a node `Store` |
+/// | --- | --- |
+/// | [`payload = Name`](names::payload) | `StorePayload`, the enum of messages |
+/// | [`event = Name`](names::event) | `StoreEvent`, the enum of events |
+/// | [`client = Name`](names::client) | `StoreClient`, the typed client |
+/// | [`handlers = Name`](names::handlers) | the type by which the node finds a module of handlers |
+pub mod names;
+
+/// `derive(Clone, PartialEq)` derives traits for the generated [enum of messages](macro@crate::node#generated-code), which is
+/// `StorePayload` for a node or protocol `Store`.
+///
+/// ```
+/// # #[derive(Default)] struct Store;
+/// #[maelstrom::node(derive(Clone, PartialEq))]
+/// impl Store {
+///     #[rpc]
+///     fn put(_value: u64) {}
+/// }
+///
+/// let payload = StorePayload::Put { value: 7 };
+/// assert_eq!(payload.clone(), payload);
+/// ```
+///
+/// With `derive(serde::Deserialize)`, the payload enum reads requests exactly as the node does. It also reads each reply whose handler
+/// returns an owned type with `Deserialize`. Reading any other reply is an error that names the field. The messages of parts, modules
+/// and protocols are in enums of their own.
+pub mod derive {}
+
+/// Runs the handlers within a tokio runtime, which a simulation controls. So they can use libraries that need tokio.
+///
+/// Write `#[maelstrom::node(tokio)]`, and an `async` handler can await `tokio::spawn(…)` or `tokio::time::sleep(…)`. This needs the
+/// crate `maelstrom-tokio`, whose documentation has the setup and an example.
+pub mod tokio {}
+
+/// Marks a block of a node in which another block has `async` handlers that take `&self`. Write it on each block that has no such
+/// handler itself: `#[maelstrom::node(async, handlers(…))]` or `#[maelstrom::handlers(async)]`.
+///
+/// An `async` handler that takes `node: &Handle<Self>` needs no option.
+///
+/// ```
+/// # use std::cell::RefCell;
+/// #[derive(Default)]
+/// struct Stamps { drawn: RefCell<Vec<u64>> }
+///
+/// #[maelstrom::node(async, handlers(drawing))]
+/// impl Stamps {}
+///
+/// mod drawing {
+/// #   use maelstrom::{Context, Result};
+///     #[maelstrom::handlers]
+///     impl super::Stamps {
+///         #[rpc]
+///         async fn draw(&self, ctx: &Context<Self>) -> Result<()> {
+///             let stamp = ctx.lin_tso().ts().await?;
+///             self.drawn.borrow_mut().push(stamp);
+///             Ok(())
+///         }
+///     }
+/// }
+/// # fn main() {}
+/// ```
+///
+/// # Async handlers that take `&self`
+///
+/// Prefer a [`Handle`](crate::Handle), because one `async` handler with `&self`, under any `cfg`, makes all handlers share the node in
+/// an `Rc`:
+///
+/// - No handler can take `&mut self` or a `Handle`. Mutable state, including a `Gossip` or a durable field, needs a `Cell` or
+///   `RefCell`.
+/// - A `RefCell` borrow must end before an `.await`, or the next handler that needs the cell panics. Clippy's
+///   `await_holding_refcell_ref` finds such borrows.
+/// - A spawned task gets an `Rc` of the node, and `spawn` does not return a `Task`.
+///
+/// A node with an `async` `#[init]` is also kept in an `Rc`, with the same restrictions, if no handler in that block takes `&mut self`
+/// or a `Handle`.
+pub mod r#async {}

@@ -39,7 +39,8 @@ use self::model::Block;
 // `node` and `protocol` are also the last section of a longer page. `tests/manual` runs their examples.
 
 /// `#[maelstrom::node]` makes a node of the type in an `impl` block. Methods with `#[rpc]` handle requests, methods with `#[message]` handle
-/// one-way messages, and methods with `#[every(300ms)]` run at that interval. Options go into the attribute:
+/// one-way messages, and methods with `#[every(300ms)]` run at that interval. The module `maelstrom::annotations` explains these
+/// and all other annotations. The node's own options go into the attribute:
 ///
 /// ```rust
 /// #[derive(Default)]

@@ -16,8 +16,8 @@
 //! | [`#[status]`](method::status) | describes the node in a test's report |
 //! | [`#[invariant]`](method::invariant) | states what always holds, for tests to check |
 //!
-//! A parameter can have [`#[field(…)]`](parameter::field). The options of a whole block are in [`block::node`](block::node),
-//! [`block::handlers`](block::handlers) and [`block::protocol`](block::protocol).
+//! A parameter can have [`#[field(…)]`](parameter::field). The options of a whole block are in [`block::node`],
+//! [`block::handlers`] and [`block::protocol`].
 
 // Within rust-analyzer, the macro makes each annotation and option refer to its module here. That sets three rules:
 //

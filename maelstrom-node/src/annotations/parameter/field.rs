@@ -88,7 +88,7 @@ pub mod flatten {}
 pub mod with {}
 
 /// `serialize_with = path` writes the field with this function, as in serde. The receiver usually needs a matching
-/// [`deserialize_with`](deserialize_with).
+/// [`deserialize_with`].
 ///
 /// ```
 /// # use maelstrom::testing::json;

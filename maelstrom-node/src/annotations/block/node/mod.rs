@@ -107,7 +107,8 @@ pub mod volatile {}
 pub mod version {}
 
 /// `idempotency_ttl = 24h` sets how long the node keeps the [idempotency keys](crate::Call::idempotency_key) that callers choose. For
-/// that long, a repeated request with the same key does not run its handler again. The default is two minutes.
+/// that long, the node recognises a repeated request by its key, so that the request does not take effect twice. The default is two
+/// minutes.
 ///
 /// It takes the units of [`#[every]`](crate::annotations::method::every), or a constant `Duration`.
 ///
@@ -327,8 +328,8 @@ pub mod derive {}
 /// crate `maelstrom-tokio`, whose documentation has the setup and an example.
 pub mod tokio {}
 
-/// Marks a block of a node in which another block has `async` handlers that take `&self`. Write it on each block that has no such
-/// handler itself: `#[maelstrom::node(async, handlers(…))]` or `#[maelstrom::handlers(async)]`.
+/// Needed if a node has several blocks of handlers, and some of them have `async` handlers that take `&self`. Write it on each of the
+/// other blocks: `#[maelstrom::node(async, handlers(…))]` or `#[maelstrom::handlers(async)]`.
 ///
 /// An `async` handler that takes `node: &Handle<Self>` needs no option.
 ///

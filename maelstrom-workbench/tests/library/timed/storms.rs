@@ -11,6 +11,7 @@ const BURST: u64 = 430_000;
 
 #[derive(Clone, Copy, Debug)]
 enum Habit {
+    ForwardsAll,
     CallsAll,
     ForwardsAfterReply,
     /// No two payloads of a chain are equal.
@@ -64,6 +65,7 @@ impl Gossiper {
         let others = ctx.peers(ctx.others());
 
         match self.habit {
+            Habit::ForwardsAll => others.rumor(value),
             Habit::CallsAll => ctx.others().for_each(|node| call(ctx, node, value)),
             Habit::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
             Habit::CountsHops => others.rumor(value + 1),
@@ -128,7 +130,8 @@ fn explanations(habit: Habit) -> (Verdict, String) {
 #[test]
 fn a_message_that_multiplies_is_named() {
     let cases = [
-        (Habit::CountsHops, &["rumor"][..]),
+        (Habit::ForwardsAll, &["rumor"][..]),
+        (Habit::CountsHops, &["rumor"]),
         (Habit::CallsAll, &["tell"]),
         (Habit::ForwardsAfterReply, &["rumor", "heard"]),
     ];

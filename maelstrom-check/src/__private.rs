@@ -32,7 +32,7 @@ pub use crate::{
         self,
         stall::stall,
         tally::{Asked, Outcome, Outcomes, Tally},
-        unobserved::unobserved,
+        unobserved::{has_remote_read, unobserved},
     },
     text::{
         MaxLength, abridged, prefix, shortened, shortened_with_size, without_line_number, without_position,

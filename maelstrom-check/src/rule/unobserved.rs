@@ -30,39 +30,46 @@ fn of_counter(history: &History) -> Option<&'static str> {
 }
 
 fn of_transactions(history: &History) -> Option<&'static str> {
+    if has_remote_read(history) {
+        return None;
+    }
+
+    if !has_read(history, |writer, reader| writer.index != reader.index) {
+        return Some(
+            "no transaction read what another one wrote, so a node that stores nothing would pass, too",
+        );
+    }
+
+    let nodes: BTreeSet<_> =
+        successes(history).map(|(invocation, _)| history.node_of(invocation.process)).collect();
+    (nodes.len() > 1).then_some(
+        "no transaction read what was written at another node, so nodes that replicate nothing would pass, too",
+    )
+}
+
+/// Whether a transaction has read a value that was written at another node.
+pub fn has_remote_read(history: &History) -> bool {
+    has_read(history, |writer, reader| history.node_of(writer.process) != history.node_of(reader.process))
+}
+
+/// Whether a transaction has read a written value, and `matches` accepts the invocations of the writer and the reader.
+fn has_read(history: &History, matches: impl Fn(&Operation, &Operation) -> bool) -> bool {
     let mut writers = HashMap::new();
     for (invocation, _) in history.invocations() {
         let written = micro_operations(invocation).filter(|(name, ..)| *name != "r");
         writers.extend(written.map(|(_, key, value)| ((key, value), invocation)));
     }
 
-    let node = |entry: &Operation| history.node_of(entry.process);
-    let mut has_read_another = false;
+    successes(history).any(|(reader, completion)| {
+        let mut reads = micro_operations(completion).filter(|(name, ..)| *name == "r");
 
-    for (invocation, completion) in successes(history) {
-        for (_, key, seen) in micro_operations(completion).filter(|(name, ..)| *name == "r") {
+        reads.any(|(_, key, seen)| {
             // A register may have a list as its value.
             let values = seen.as_list().into_iter().flatten().chain([seen]);
 
-            for writer in values.filter_map(|value| writers.get(&(key, value))) {
-                if node(writer) != node(invocation) {
-                    return None;
-                }
-                has_read_another |= writer.index != invocation.index;
-            }
-        }
-    }
-
-    if !has_read_another {
-        return Some(
-            "no transaction read what another one wrote, so a node that stores nothing would pass, too",
-        );
-    }
-
-    let nodes: BTreeSet<_> = successes(history).map(|(invocation, _)| node(invocation)).collect();
-    (nodes.len() > 1).then_some(
-        "no transaction read what was written at another node, so nodes that replicate nothing would pass, too",
-    )
+            values.filter_map(|value| writers.get(&(key, value))).any(|writer| matches(writer, reader))
+        })
+    })
 }
 
 /// Returns the invocations that succeeded, with their completions.

@@ -8,6 +8,7 @@ mod transactions;
 
 use std::{io, time::Duration};
 
+use maelstrom_check::__private::has_remote_read;
 use maelstrom_workbench::{
     checker::Verdict,
     history::{History, Kind, Operation},
@@ -83,14 +84,13 @@ impl Findings {
         let run = |quiet| settled::run(plan, transactions::LOAD, quiet, transactions::final_reads);
         let mut quiet = settled::usual_quiet(plan);
         let mut history = run(quiet)?;
-        let mut is_replicated =
-            histories.iter().chain([&&history]).any(|it| transactions::has_remote_read(it));
+        let mut is_replicated = histories.iter().chain([&&history]).any(|it| has_remote_read(it));
 
         // A slow solution must not miss the criterion.
         if !is_replicated && quiet < settled::LONG_QUIET {
             quiet = settled::LONG_QUIET;
             history = run(quiet)?;
-            is_replicated = transactions::has_remote_read(&history);
+            is_replicated = has_remote_read(&history);
         }
         let difference = transactions::different_copies(&history, quiet);
 

@@ -1,7 +1,7 @@
 //! What the histories of `txn-rw-register` show beside their anomalies.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
 
@@ -45,22 +45,6 @@ pub(super) fn unread_own_write(history: &History) -> Option<Warning> {
             }
         }
         None
-    })
-}
-
-/// Whether a transaction has read a value that was written at another node.
-pub(super) fn has_remote_read(history: &History) -> bool {
-    let mut origins = HashMap::new();
-    for (invocation, _) in history.invocations() {
-        let writes = accesses(invocation).filter(|access| !access.is_read);
-        origins.extend(writes.map(|write| ((write.key, write.value), history.node_of(invocation.process))));
-    }
-
-    successes(history).any(|transaction| {
-        let reads = accesses(transaction).filter(|access| access.is_read);
-        let mut sources = reads.filter_map(|read| origins.get(&(read.key, read.value)));
-
-        sources.any(|writer| *writer != history.node_of(transaction.process))
     })
 }
 

@@ -279,6 +279,18 @@ mod handlers {
     page!("docs/guide/handlers.md");
 
     #[test]
+    fn a_read_from_the_service_follows_a_write() {
+        let mut node = TestNode::<SharedCounter>::new("n1", ["n1"]);
+        let read = node.start_request("c1", json!({"type": "read"}));
+
+        for answer in [json!({"type": "write_ok"}), json!({"type": "read_ok", "value": 7})] {
+            let call = node.sent().remove(0);
+            node.answer(&call, answer);
+        }
+        assert_eq!(node.reply(read).unwrap().unwrap()["value"], 7);
+    }
+
+    #[test]
     fn a_module_adds_to_the_client_but_not_to_the_type() -> Result<()> {
         let mut node = TestNode::<Library>::new("n1", ["n1"]);
         node.run(async |library| library.lending().lend("Emma".into(), "Ada".into()).await)?;
@@ -348,18 +360,6 @@ mod async_handlers {
             node.answer(&call, json!({"type": "own_ok", "value": 4}));
         }
         assert_eq!(node.reply(read).unwrap().unwrap()["value"], 11);
-    }
-
-    #[test]
-    fn a_read_from_the_service_follows_a_write() {
-        let mut node = TestNode::<SharedCounter>::new("n1", ["n1"]);
-        let read = node.start_request("c1", json!({"type": "read"}));
-
-        for answer in [json!({"type": "write_ok"}), json!({"type": "read_ok", "value": 7})] {
-            let call = node.sent().remove(0);
-            node.answer(&call, answer);
-        }
-        assert_eq!(node.reply(read).unwrap().unwrap()["value"], 7);
     }
 
     #[derive(Default)]

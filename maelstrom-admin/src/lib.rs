@@ -47,7 +47,11 @@ macro_rules! operations {
         /// Any request of an operator.
         #[derive(Debug)]
         pub enum Operation {
-            $(#[doc = concat!("`", $name, "`")] $request($request),)*
+            $(
+                /// The request that the type of its field describes.
+                #[doc = concat!("Its name is `", $name, "`.")]
+                $request($request),
+            )*
         }
 
         impl Operation {

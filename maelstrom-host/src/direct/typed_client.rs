@@ -32,6 +32,8 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         Ok(Self { inner: AnyClient::start(connect).await? })
     }
 
+    /// Runs a function with the generated client: `client.call(async move |kv| kv.read(key).await).await`.
+    ///
     #[doc = include_str!("../../docs/call.md")]
     ///
     /// # Errors

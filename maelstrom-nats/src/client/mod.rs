@@ -28,6 +28,8 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         Ok(Self { inner: AnyClient::start(|| Transport::connect(options)).await? })
     }
 
+    /// Runs a function with the generated client: `client.call(async move |kv| kv.read(key).await).await`.
+    ///
     #[doc = include_str!("../../docs/call.md")]
     ///
     /// # Errors

@@ -45,6 +45,7 @@ struct Inner {
 }
 
 /// Defines the variants of [`ErrorCode`], and the constructor of an [`Error`] with each code.
+// Each text repeats its number, because an editor does not show a doc comment that `concat!` has made.
 macro_rules! error_codes {
     ($($code:ident, $number:literal, $name:literal, $constructor:ident: $doc:literal;)+) => {
         /// The code of an [`Error`], a number on the wire.
@@ -54,7 +55,7 @@ macro_rules! error_codes {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
         #[non_exhaustive]
         pub enum ErrorCode {
-            $(#[doc = concat!($number, ": ", $doc)] $code,)+
+            $(#[doc = $doc] $code,)+
             /// Any other number.
             Other(i64),
         }
@@ -88,7 +89,8 @@ macro_rules! error_codes {
 
         impl Error {
             $(
-                #[doc = concat!("Returns an error with code ", $number, ": ", $doc)]
+                /// Returns an error with code
+                #[doc = $doc]
                 pub fn $constructor(text: impl fmt::Display) -> Self {
                     Self::new(ErrorCode::$code, text)
                 }
@@ -98,19 +100,19 @@ macro_rules! error_codes {
 }
 
 error_codes! {
-    Timeout, 0, "timeout", timeout: "no reply in time. The operation may still happen.";
-    NodeNotFound, 1, "node-not-found", node_not_found: "the destination does not exist.";
-    NotSupported, 10, "not-supported", not_supported: "the node does not support this type of message.";
+    Timeout, 0, "timeout", timeout: "0: no reply in time. The operation may still happen.";
+    NodeNotFound, 1, "node-not-found", node_not_found: "1: the destination does not exist.";
+    NotSupported, 10, "not-supported", not_supported: "10: the node does not support this type of message.";
     TemporarilyUnavailable, 11, "temporarily-unavailable", temporarily_unavailable:
-        "the operation is not possible now; a retry may succeed.";
-    MalformedRequest, 12, "malformed-request", malformed_request: "a field is missing or has the wrong type.";
-    Crash, 13, "crash", crash: "an internal error. The operation may have happened.";
-    Abort, 14, "abort", abort: "the operation was aborted and will not happen.";
-    KeyDoesNotExist, 20, "key-does-not-exist", key_does_not_exist: "the key does not exist.";
-    KeyAlreadyExists, 21, "key-already-exists", key_already_exists: "the key already exists.";
+        "11: the operation is not possible now; a retry may succeed.";
+    MalformedRequest, 12, "malformed-request", malformed_request: "12: a field is missing or has the wrong type.";
+    Crash, 13, "crash", crash: "13: an internal error. The operation may have happened.";
+    Abort, 14, "abort", abort: "14: the operation was aborted and will not happen.";
+    KeyDoesNotExist, 20, "key-does-not-exist", key_does_not_exist: "20: the key does not exist.";
+    KeyAlreadyExists, 21, "key-already-exists", key_already_exists: "21: the key already exists.";
     PreconditionFailed, 22, "precondition-failed", precondition_failed:
-        "a condition of the request does not hold, such as the `from` of a compare-and-set.";
-    TxnConflict, 30, "txn-conflict", txn_conflict: "the transaction was aborted because of a conflict with another.";
+        "22: a condition of the request does not hold, such as the `from` of a compare-and-set.";
+    TxnConflict, 30, "txn-conflict", txn_conflict: "30: the transaction was aborted because of a conflict with another.";
 }
 
 impl ErrorCode {

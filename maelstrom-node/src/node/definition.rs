@@ -14,12 +14,24 @@ use crate::{
 
 /// A node: how it is initialized, and how it handles messages and events.
 ///
-/// [`#[maelstrom::node]`](crate::node) implements this for an `impl` block. Without the macro, a node takes about forty
-/// lines:
+/// [`#[maelstrom::node]`](crate::node) implements this for an `impl` block:
 ///
 /// ```
-#[doc = include_str!("../../docs/by_hand.rs")]
+/// #[derive(Default)]
+/// struct Echo;
+///
+/// #[maelstrom::node]
+/// impl Echo {
+///     #[rpc(reply(echo))]
+///     fn echo(&self, echo: String) -> String { echo }
+/// }
 /// ```
+///
+#[doc = concat!(
+    "Without the macro, a node takes about forty lines:\n\n```\n",
+    include_str!("../../docs/by_hand.rs"),
+    "```"
+)]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a node",
     label = "does not implement `maelstrom::Node`",

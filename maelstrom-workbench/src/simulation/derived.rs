@@ -47,6 +47,29 @@ impl<N: Node> Simulation<N> {
     /// Creates a test from the node's declaration alone. Clients call all its handlers under faults, and the test checks that
     /// nothing panics and that each `#[invariant]` holds.
     ///
+    /// ```
+    /// use maelstrom::{DurableMap, Error, Result};
+    /// use maelstrom_workbench::Simulation;
+    ///
+    /// #[derive(Default)]
+    /// struct Shop { stock: DurableMap<String, u64> }
+    ///
+    /// #[maelstrom::node(atomic, durable(stock))]
+    /// impl Shop {
+    ///     #[rpc]
+    ///     fn restock(&mut self, item: String, count: u64) -> Result<()> {
+    ///         let left = self.stock.entry(item).or_default();
+    ///         *left = left.saturating_add(count);
+    ///         if *left > 100 { Err(Error::precondition_failed("the shelf is full")) } else { Ok(()) }
+    ///     }
+    ///
+    ///     #[invariant]
+    ///     fn everything_fits(&self) -> bool { self.stock.values().all(|left| *left <= 100) }
+    /// }
+    ///
+    /// Simulation::<Shop>::derived().find(20).assert_valid();
+    /// ```
+    ///
     #[doc = include_str!("../../docs/derived.md")]
     pub fn derived() -> Self {
         let mut simulation = Self::without_model().derived_load();

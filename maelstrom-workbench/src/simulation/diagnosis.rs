@@ -32,14 +32,15 @@ impl<N: Node> Simulation<N> {
     /// [`assert_valid`](crate::Report::assert_valid) does the same with
     /// less effort. The result prints as a list of events:
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::Nemesis;
-
-let simulation = Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::kills());
-let failing = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();
-println!(\"{failing}\");
-assert!(failing.run.schedule.steps.len() <= 4);
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// use maelstrom_workbench::nemesis::Nemesis;
+    ///
+    /// let simulation = Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::kills());
+    /// let failing = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();
+    /// println!("{failing}");
+    /// assert!(failing.run.schedule.steps.len() <= 4);
+    /// ```
     pub fn shrink(&self, seed: u64) -> Option<released::Shrunk> {
         self.test.diagnose_seed(seed, shrink).map(Into::into)
     }

@@ -56,20 +56,21 @@ impl<N: Node> Simulation<N> {
     /// the end of each trace, when the cluster has had time to recover. A workload's checker gets each
     /// history, and its final reads come after that recovery.
     ///
-    #[doc = concat!("```\n", include_str!("register.txt"), "
-use maelstrom_workbench::Bounds;
-
-Simulation::<Register>::model::<Model>()
-    .nodes(2)
-    .scenario(async |cluster| Ok(cluster.client(\"n0\").write(1).await?))
-    .scenario(async |cluster| {
-        cluster.client(\"n1\").read().await?;
-        cluster.client(\"n0\").read().await?;
-        Ok(())
-    })
-    .every_order(Bounds::default())
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("register.txt")]
+    /// use maelstrom_workbench::Bounds;
+    ///
+    /// Simulation::<Register>::model::<Model>()
+    ///     .nodes(2)
+    ///     .scenario(async |cluster| Ok(cluster.client("n0").write(1).await?))
+    ///     .scenario(async |cluster| {
+    ///         cluster.client("n1").read().await?;
+    ///         cluster.client("n0").read().await?;
+    ///         Ok(())
+    ///     })
+    ///     .every_order(Bounds::default())
+    ///     .assert_valid();
+    /// ```
     ///
     #[doc = include_str!("../../docs/every_order.md")]
     ///
@@ -149,14 +150,15 @@ Simulation::<Register>::model::<Model>()
     /// same. Nodes may have changed: if a step is no longer possible, the result says which. Lines that begin
     /// with `#` are comments.
     ///
-    #[doc = concat!("```\n", include_str!("register.txt"), "
-Simulation::<Register>::model::<Model>()
-    .in_order(r#\"
-        1. c0 → n0: write {\"value\":1}
-        2. c0 → n0: read
-    \"#)
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("register.txt")]
+    /// Simulation::<Register>::model::<Model>()
+    ///     .in_order(r#"
+    ///         1. c0 → n0: write {"value":1}
+    ///         2. c0 → n0: read
+    ///     "#)
+    ///     .assert_valid();
+    /// ```
     ///
     /// Keep the lines numbered 0, which set up the clients and the cluster. After the last line the messages in flight arrive, and
     /// the cluster recovers as in a search. The verdict is unknown if no operation succeeds and no property is checked.

@@ -276,21 +276,22 @@ impl<N: Node> Simulation<N> {
 
     /// Adds a fault. Each has its own random streams, so that adding one does not change the others.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::{Nemesis, Targets};
-
-Simulation::<Replica>::new(Broadcast)
-    .nemesis(Nemesis::partitions())
-    .nemesis(Nemesis::loss().probability(0.1))
-    .nemesis(Nemesis::pauses().targets(Targets::Minority).interval(Duration::from_secs(3)))
-    .seeds(0..5)
-    .run()
-    .assert_valid();
-
-// A killed node loses the values that it had not sent yet.
-let report = Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::kills()).seeds(0..5).run();
-assert!(report.first_failure().is_some());
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// use maelstrom_workbench::nemesis::{Nemesis, Targets};
+    ///
+    /// Simulation::<Replica>::new(Broadcast)
+    ///     .nemesis(Nemesis::partitions())
+    ///     .nemesis(Nemesis::loss().probability(0.1))
+    ///     .nemesis(Nemesis::pauses().targets(Targets::Minority).interval(Duration::from_secs(3)))
+    ///     .seeds(0..5)
+    ///     .run()
+    ///     .assert_valid();
+    ///
+    /// // A killed node loses the values that it had not sent yet.
+    /// let report = Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::kills()).seeds(0..5).run();
+    /// assert!(report.first_failure().is_some());
+    /// ```
     #[must_use]
     pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
         self.test.set("nemesis").config.nemeses.push(nemesis);
@@ -350,19 +351,20 @@ assert!(report.first_failure().is_some());
     /// that was saved, possibly without some of its steps. The schedule also sets the nodes, the number of clients, and the seed, which
     /// determines latencies. So the schedule of a shrunk run replays in the test that it came from.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::Nemesis;
-
-let simulation = || Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::partitions());
-let run = simulation().run_seed(7);
-let mut schedule = run.schedule.clone();
-let again = simulation().schedule(schedule.clone()).run();
-assert_eq!(again.runs()[0].history, run.history);
-
-// The same operations at the same times, without the partitions.
-schedule.steps.retain(|step| !step.is_fault());
-simulation().schedule(schedule).run().assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// use maelstrom_workbench::nemesis::Nemesis;
+    ///
+    /// let simulation = || Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::partitions());
+    /// let run = simulation().run_seed(7);
+    /// let mut schedule = run.schedule.clone();
+    /// let again = simulation().schedule(schedule.clone()).run();
+    /// assert_eq!(again.runs()[0].history, run.history);
+    ///
+    /// // The same operations at the same times, without the partitions.
+    /// schedule.steps.retain(|step| !step.is_fault());
+    /// simulation().schedule(schedule).run().assert_valid();
+    /// ```
     ///
     /// # Panics
     /// [`run`](Self::run) panics if the schedule has no nodes, or one of a role that the test lacks.
@@ -379,10 +381,11 @@ simulation().schedule(schedule).run().assert_valid();
     /// they have made 100,000 hops. A limit above the default raises these numbers in proportion. With a limit below the default, only that
     /// limit applies.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);
-assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 delivered\"));
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);
+    /// assert!(run.explanations()[0].starts_with("message limit exceeded: 1000 delivered"));
+    /// ```
     #[must_use]
     pub fn message_limit(mut self, messages: u64) -> Self {
         self.test.set("message_limit").config.limits.messages = messages;
@@ -401,11 +404,12 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
 
     /// Records a journal of all messages in each [`Run`](crate::Run).
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-let run = Simulation::<Replica>::new(Broadcast).journal().run_seed(0);
-let gossip = run.journal.iter().find(|event| event.line.contains(\"gossip\")).unwrap();
-println!(\"{gossip}\");
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// let run = Simulation::<Replica>::new(Broadcast).journal().run_seed(0);
+    /// let gossip = run.journal.iter().find(|event| event.line.contains("gossip")).unwrap();
+    /// println!("{gossip}");
+    /// ```
     #[must_use]
     pub fn journal(mut self) -> Self {
         self.test.config.recorded.journal = true;
@@ -444,15 +448,16 @@ println!(\"{gossip}\");
 
     /// Sets the fraction of operations that must succeed.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::{Quirk, checker::RequiredAvailability};
-
-Simulation::<Replica>::new(Broadcast)
-    .availability(RequiredAvailability::Total)
-    .allow(Quirk::SinglePrecisionAvailability)
-    .run()
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// use maelstrom_workbench::{Quirk, checker::RequiredAvailability};
+    ///
+    /// Simulation::<Replica>::new(Broadcast)
+    ///     .availability(RequiredAvailability::Total)
+    ///     .allow(Quirk::SinglePrecisionAvailability)
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
     #[must_use]
     pub fn availability(mut self, required: RequiredAvailability) -> Self {
         self.test.set("availability").availability = Some(required);

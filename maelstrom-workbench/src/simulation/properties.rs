@@ -19,14 +19,15 @@ impl<N: Node> Simulation<N> {
     /// which a test also needs if its own nodes are upgraded to another type. To see more than the states, use
     /// [`always_in_cluster`](Self::always_in_cluster).
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Replica>::new(Broadcast)
-    .always(\"no value is invented\", |nodes| nodes.iter().all(|node| node.seen.len() <= 300))
-    .eventually(\"all nodes agree\", |nodes| nodes.iter().all(|node| node.seen == nodes[0].seen))
-    .sometimes(\"a node is ahead\", |nodes| nodes.iter().any(|node| node.seen.len() > nodes[0].seen.len()))
-    .run()
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// Simulation::<Replica>::new(Broadcast)
+    ///     .always("no value is invented", |nodes| nodes.iter().all(|node| node.seen.len() <= 300))
+    ///     .eventually("all nodes agree", |nodes| nodes.iter().all(|node| node.seen == nodes[0].seen))
+    ///     .sometimes("a node is ahead", |nodes| nodes.iter().any(|node| node.seen.len() > nodes[0].seen.len()))
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
     ///
     /// A node is missing from the slice from its kill until its `#[init]` has returned. A property may panic because of
     /// that, as `nodes[0]` does when no node is up. Such a panic fails the test only if it comes right after a step of
@@ -89,16 +90,17 @@ Simulation::<Replica>::new(Broadcast)
     /// Like [`always`](Self::always), over the [whole cluster](ClusterView): also nodes that are down or starting, their
     /// storage, the time and the acknowledged operations. It can [remember](ClusterView::memory) what it has seen.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Replica>::new(Broadcast)
-    .always_in_cluster(\"some node has each acknowledged value\", |cluster| {
-        let mut values = cluster.acknowledged(\"broadcast\").map(|broadcast| broadcast.request::<u64>());
-        values.all(|value| cluster.states::<Replica>().any(|(_, node)| node.seen.contains(&value)))
-    })
-    .time_limit(std::time::Duration::from_secs(5))
-    .run()
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// Simulation::<Replica>::new(Broadcast)
+    ///     .always_in_cluster("some node has each acknowledged value", |cluster| {
+    ///         let mut values = cluster.acknowledged("broadcast").map(|broadcast| broadcast.request::<u64>());
+    ///         values.all(|value| cluster.states::<Replica>().any(|(_, node)| node.seen.contains(&value)))
+    ///     })
+    ///     .time_limit(std::time::Duration::from_secs(5))
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
     #[must_use]
     pub fn always_in_cluster(
         self,

@@ -23,9 +23,10 @@ impl<N: Node> Simulation<N> {
     /// nodes are left at the end, the property has tested nothing, and the result has a warning. Each call of this method
     /// adds a property of its own.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Replica>::new(Broadcast).converges(|node| node.seen.clone()).run().assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// Simulation::<Replica>::new(Broadcast).converges(|node| node.seen.clone()).run().assert_valid();
+    /// ```
     #[must_use]
     #[doc(alias("convergence", "eventual consistency"))]
     pub fn converges<T: Debug + PartialEq + 'static>(
@@ -38,16 +39,17 @@ Simulation::<Replica>::new(Broadcast).converges(|node| node.seen.clone()).run().
     /// Like [`converges`](Self::converges), over members of any role and version. Those for which `replica` returns `None`
     /// are left out.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Replica>::new(Broadcast)
-    .role::<Replica>(\"mirror\", 2)
-    .converges_across(|node| {
-        let mirror = node.state::<Replica>().filter(|_| node.role() == \"mirror\")?;
-        Some(mirror.seen.clone())
-    })
-    .run()
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// Simulation::<Replica>::new(Broadcast)
+    ///     .role::<Replica>("mirror", 2)
+    ///     .converges_across(|node| {
+    ///         let mirror = node.state::<Replica>().filter(|_| node.role() == "mirror")?;
+    ///         Some(mirror.seen.clone())
+    ///     })
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
     #[must_use]
     pub fn converges_across<T: Debug + PartialEq + 'static>(
         self,
@@ -67,11 +69,12 @@ Simulation::<Replica>::new(Broadcast)
     /// Messages to clients do not count. Neither do those to a node that has left or has not joined, since a sender can't tell
     /// that from a partition. If no node ever sends a message, the result has a warning.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-// These nodes send all that they have twice a second, forever.
-let report = Simulation::<Replica>::new(Broadcast).falls_silent(Duration::from_secs(5)).run();
-assert!(report.first_failure().is_some());
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// // These nodes send all that they have twice a second, forever.
+    /// let report = Simulation::<Replica>::new(Broadcast).falls_silent(Duration::from_secs(5)).run();
+    /// assert!(report.first_failure().is_some());
+    /// ```
     ///
     /// # Panics
     /// If `within` is longer than a week. Running the test panics if its recovery time is not longer than `within`.

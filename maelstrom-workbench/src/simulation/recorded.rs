@@ -36,6 +36,26 @@ enum Refusal {
 impl<N: Node> Simulation<N> {
     /// Fails if the node's replies or writes differ from a file that an earlier run of this test has recorded.
     ///
+    /// ```no_run
+    /// use maelstrom::DurableMap;
+    /// use maelstrom_workbench::Simulation;
+    ///
+    /// #[derive(Default)]
+    /// struct Shop { stock: DurableMap<String, u8> }
+    ///
+    /// #[maelstrom::node(atomic, durable(stock))]
+    /// impl Shop {
+    ///     #[rpc(reply(left))]
+    ///     fn restock(&mut self, item: String, count: u8) -> u8 {
+    ///         let left = self.stock.entry(item).or_default();
+    ///         *left = left.saturating_add(count);
+    ///         *left
+    ///     }
+    /// }
+    ///
+    /// Simulation::<Shop>::derived().assert_recorded("tests/shop.record");
+    /// ```
+    ///
     #[doc = include_str!("../../docs/recorded.md")]
     #[doc(alias("snapshot test", "golden file"))]
     #[track_caller]

@@ -144,12 +144,13 @@ impl Report {
 
     /// The bytes between nodes in all its [runs](Self::runs) together.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-let report = Simulation::<Replica>::new(Broadcast).time_limit(Duration::from_secs(5)).run();
-
-assert!(report.bytes().per_operation().unwrap() < 10_000.0);
-assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// let report = Simulation::<Replica>::new(Broadcast).time_limit(Duration::from_secs(5)).run();
+    ///
+    /// assert!(report.bytes().per_operation().unwrap() < 10_000.0);
+    /// assert_eq!(report.bytes().by_type()[0].name, "gossip");
+    /// ```
     pub fn bytes(&self) -> &MessageBytes {
         &self.bytes
     }

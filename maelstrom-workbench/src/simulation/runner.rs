@@ -70,15 +70,16 @@ impl<N: Node> Simulation<N> {
     ///
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::Nemesis;
-
-let simulation = || Simulation::<Replica>::new(Broadcast).time_limit(Duration::from_secs(10));
-simulation().survives([Nemesis::partitions(), Nemesis::loss()]).find(100).assert_valid();
-
-let report = simulation().survives([Nemesis::kills()]).find(100);
-assert!(report.first_failure().is_some());
-```")]
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// use maelstrom_workbench::nemesis::Nemesis;
+    ///
+    /// let simulation = || Simulation::<Replica>::new(Broadcast).time_limit(Duration::from_secs(10));
+    /// simulation().survives([Nemesis::partitions(), Nemesis::loss()]).find(100).assert_valid();
+    ///
+    /// let report = simulation().survives([Nemesis::kills()]).find(100);
+    /// assert!(report.first_failure().is_some());
+    /// ```
     ///
     #[doc = include_str!("../../docs/find.md")]
     ///

@@ -69,17 +69,18 @@ impl<N: Node> Simulation<N> {
     /// [`at_most_once`](maelstrom::Call::at_most_once), and none begins after the time limit. One-way messages
     /// that `draw` sends are operations before the call.
     ///
-    #[doc = concat!("```\n", include_str!("register.txt"), "
-Simulation::<Register>::model::<Model>()
-    .load(|register, random| match random.below(2) {
-        0 => register.write(random.below(100)).into(),
-        _ => register.read().into(),
-    })
-    .rate(50.0)
-    .seeds(0..5)
-    .run()
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("register.txt")]
+    /// Simulation::<Register>::model::<Model>()
+    ///     .load(|register, random| match random.below(2) {
+    ///         0 => register.write(random.below(100)).into(),
+    ///         _ => register.read().into(),
+    ///     })
+    ///     .rate(50.0)
+    ///     .seeds(0..5)
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
     ///
     /// A one-way message counts as an operation that may have happened at any time after it was sent. To send one,
     /// write `node.notify(); node.read().into()`. A client of a load keeps its address after a timeout.
@@ -102,25 +103,26 @@ Simulation::<Register>::model::<Model>()
     ///
     /// An error that `?` passes on, or a panic, makes the run invalid. The failure names the source line, and the time.
     ///
-    #[doc = concat!("```\n", include_str!("register.txt"), "
-use maelstrom::ErrorCode;
-
-Simulation::<Register>::model::<Model>()
-    .scenario(async |cluster| {
-        cluster.client(\"n0\").write(7).await?;
-        cluster.partition([&[\"n0\"]]).await;
-        // The others can't reach the node with the value.
-        let error = cluster.client(\"n1\").read().await.unwrap_err();
-        assert_eq!(error.code(), ErrorCode::Timeout);
-        cluster.heal().await;
-        assert_eq!(cluster.client(\"n1\").read().await?, 7);
-        Ok(())
-    })
-    .nodes(3)
-    .seeds(0..20)
-    .run()
-    .assert_valid();
-```")]
+    /// ```
+    #[doc = include_str!("register.txt")]
+    /// use maelstrom::ErrorCode;
+    ///
+    /// Simulation::<Register>::model::<Model>()
+    ///     .scenario(async |cluster| {
+    ///         cluster.client("n0").write(7).await?;
+    ///         cluster.partition([&["n0"]]).await;
+    ///         // The others can't reach the node with the value.
+    ///         let error = cluster.client("n1").read().await.unwrap_err();
+    ///         assert_eq!(error.code(), ErrorCode::Timeout);
+    ///         cluster.heal().await;
+    ///         assert_eq!(cluster.client("n1").read().await?, 7);
+    ///         Ok(())
+    ///     })
+    ///     .nodes(3)
+    ///     .seeds(0..20)
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
     ///
     /// For concurrent calls of one client, `join` their futures. A call that times out, or that the scenario drops,
     /// ends with `net-timeout` in the history.

@@ -1,5 +1,13 @@
 //! Routes events of the crates `log` and `tracing` to the log of the node that emits them.
 //!
+//! Enable the cargo feature `log`, `tracing` or both. Every event that is emitted while a node runs then goes to that
+//! node's log, whether it comes from a handler, a task or a library. Parallel simulations keep their events apart.
+//!
+//! ```text
+//! 00:00:01.250000 n1 WARN raft::storage: the log has a gap at 17
+//! 00:00:01.250000 n2 INFO election{term=3}: my_node: granted a vote candidate="n1"
+//! ```
+//!
 #![doc = include_str!("../../../docs/logging.md")]
 
 #[cfg(any(feature = "log", feature = "tracing"))]

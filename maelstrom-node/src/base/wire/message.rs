@@ -15,6 +15,18 @@ use crate::base::{error::Error, limits::shortened};
 ///
 /// As JSON: `{"src": "c1", "dest": "n1", "body": {"type": "echo", "msg_id": 1, …}}`. Other keys of the envelope are
 /// ignored (Maelstrom adds an `id`).
+///
+/// ```
+/// use maelstrom::{Message, testing::Value};
+///
+/// let line = r#"{"src": "c1", "dest": "n1", "body": {"type": "echo", "msg_id": 1, "echo": "hi"}}"#;
+/// let message: Message<Value> = serde_json::from_str(line)?;
+///
+/// assert_eq!(message.src, "c1");
+/// assert_eq!(message.body.msg_id, Some(1));
+/// assert_eq!(message.body.payload["echo"], "hi");
+/// # Ok::<(), maelstrom::Error>(())
+/// ```
 #[derive(Clone, Debug, PartialEq)]
 pub struct Message<P> {
     /// The sender.

@@ -3,38 +3,6 @@
 //! A [`TestNode`] runs a node on the same engine as a program does. The test sends requests, reads replies and sent
 //! messages, and advances the time. A panic in a handler makes the test panic.
 //!
-//! ```
-//! use std::{collections::BTreeSet, time::Duration};
-//! use maelstrom::{Context, testing::{TestNode, json}};
-//!
-//! #[derive(Default)]
-//! struct Broadcast { seen: BTreeSet<u64> }
-//!
-//! #[maelstrom::node]
-//! impl Broadcast {
-//!     #[rpc]
-//!     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
-//!
-//!     #[message]
-//!     fn gossip(&mut self, seen: &BTreeSet<u64>) { self.seen.extend(seen); }
-//!
-//!     #[every(300ms)]
-//!     fn spread(&self, ctx: &Context<Self>) { ctx.peers(ctx.others()).gossip(&self.seen); }
-//! }
-//!
-//! let mut node = TestNode::<Broadcast>::new("n1", ["n1", "n2"]);
-//! let reply = node.request(json!({"type": "broadcast", "message": 7})).unwrap();
-//! assert_eq!(reply, json!({"type": "broadcast_ok"}));
-//!
-//! node.advance(Duration::from_millis(300));
-//! let sent = node.sent();
-//! assert_eq!(sent[0].dest, "n2");
-//! assert_eq!(sent[0].body.payload, json!({"type": "gossip", "seen": [7]}));
-//! ```
-//!
-//! [`TestNode::run`] does the same in the node's own types, without JSON. Handlers are ordinary methods, so a test can
-//! also call them directly. [`TestNode::context`] returns a context for them.
-//!
 //! # Calls to the node itself
 //!
 //! [`TestNode::sent`] lists such a call like any other, and a test that takes it from there has to [answer](TestNode::answer) it.
@@ -68,6 +36,38 @@ use crate::{
 };
 
 /// One node that runs within a test, with a virtual clock and without a network.
+///
+/// ```
+/// use std::{collections::BTreeSet, time::Duration};
+/// use maelstrom::{Context, testing::{TestNode, json}};
+///
+/// #[derive(Default)]
+/// struct Broadcast { seen: BTreeSet<u64> }
+///
+/// #[maelstrom::node]
+/// impl Broadcast {
+///     #[rpc]
+///     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
+///
+///     #[message]
+///     fn gossip(&mut self, seen: &BTreeSet<u64>) { self.seen.extend(seen); }
+///
+///     #[every(300ms)]
+///     fn spread(&self, ctx: &Context<Self>) { ctx.peers(ctx.others()).gossip(&self.seen); }
+/// }
+///
+/// let mut node = TestNode::<Broadcast>::new("n1", ["n1", "n2"]);
+/// let reply = node.request(json!({"type": "broadcast", "message": 7})).unwrap();
+/// assert_eq!(reply, json!({"type": "broadcast_ok"}));
+///
+/// node.advance(Duration::from_millis(300));
+/// let sent = node.sent();
+/// assert_eq!(sent[0].dest, "n2");
+/// assert_eq!(sent[0].body.payload, json!({"type": "gossip", "seen": [7]}));
+/// ```
+///
+/// [`TestNode::run`] does the same in the node's own types, without JSON. Handlers are ordinary methods, so a test can
+/// also call them directly. [`TestNode::context`] returns a context for them.
 pub struct TestNode<N: Node> {
     driver: TestDriver,
     node: PhantomData<fn(N) -> N>,

@@ -37,6 +37,10 @@ use crate::{
 /// To send it without waiting, use [`send_detached`](crate::send_detached). A call that is dropped before it was sent is logged, once
 /// for each message type.
 ///
+/// Its options are the methods [`timeout`](Self::timeout), [`retries`](Self::retries), [`backoff`](Self::backoff),
+/// [`deadline`](Self::deadline), [`read_only`](Self::read_only), [`at_most_once`](Self::at_most_once) and
+/// [`idempotency_key`](Self::idempotency_key).
+///
 /// ```
 /// use std::time::Duration;
 /// use maelstrom::{Context, NodeId, Result, testing::{TestNode, json}};
@@ -105,6 +109,12 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         self.with(|request| request.set_retries(times))
     }
 
+    /// Gives all attempts one new *idempotency key*, so that the request takes effect at most once, however many
+    /// [`retries`](Self::retries) it needs.
+    ///
+    /// The node stores its reply together with what the handler has stored, and a retry gets that reply. That includes typed errors and the
+    /// error of a panic. Handlers need no code for this.
+    ///
     #[doc = include_str!("../../../docs/at_most_once.md")]
     pub fn at_most_once(self) -> Self {
         self.with(Request::require_key)

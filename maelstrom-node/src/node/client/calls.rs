@@ -31,7 +31,7 @@ use crate::{
 /// all of them when a [`quorum`](Self::quorum), [`all`](Self::all), or the first of the
 /// [`replies`](Self::replies) is awaited, or by [`send_detached`](crate::send_detached).
 ///
-/// Each node has its own time-out and retries, as in a [`Call`](crate::Call). A node that is listed twice is
+/// It has the options of a [`Call`](crate::Call), and each node has its own time-out and retries. A node that is listed twice is
 /// asked and counted once.
 ///
 /// ```

@@ -32,6 +32,22 @@ const VALUE: &str = "value";
 /// [`lww_kv`](crate::Context::lww_kv), which describe their consistency. Keys and values are any serializable types.
 ///
 /// A write, `cas` or update that fails with code 0 may have happened.
+///
+/// ```
+/// # use maelstrom::{Context, Node, Result};
+/// async fn next_offset<N: Node>(ctx: &Context<N>) -> Result<u64> {
+///     let store = ctx.lin_kv();
+///     let offset: u64 = store.read_or("offset", 0).await?;
+///
+///     // This fails with `precondition-failed (22)` if another node was faster.
+///     store.cas_or_create("offset", offset, offset + 1).await?;
+///     Ok(offset)
+/// }
+/// ```
+///
+/// Its requests are [`read`](Self::read), [`read_or`](Self::read_or), [`write`](Self::write), [`cas`](Self::cas),
+/// [`cas_or_create`](Self::cas_or_create) and [`update`](Self::update). Its options are [`timeout`](Self::timeout),
+/// [`retries`](Self::retries) and [`backoff`](Self::backoff).
 #[derive(Clone)]
 pub struct KeyValue {
     runtime: Rc<Runtime>,

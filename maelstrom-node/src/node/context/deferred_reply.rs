@@ -6,12 +6,51 @@ use crate::base::error::Error;
 
 /// What a handler returns in place of a value that it does not know yet. Made by
 /// [`Context::later`](crate::Context::later).
+///
+/// ```
+/// # use maelstrom::{Context, Later, Reply};
+/// #[derive(Default)]
+/// struct Lobby { waiting: Option<Reply<String>> }
+///
+/// #[maelstrom::node]
+/// impl Lobby {
+///     /// The first player gets a reply when the second player arrives.
+///     #[rpc(reply(color))]
+///     fn join(&mut self, ctx: &Context<Self>) -> Later<String> {
+///         let (reply, later) = ctx.later();
+///
+///         if let Some(first) = self.waiting.take() {
+///             first.send("white".into());
+///             reply.send("black".into());
+///         } else {
+///             self.waiting = Some(reply);
+///         }
+///         later
+///     }
+/// }
+/// # use maelstrom::testing::{TestNode, json};
+/// # let mut node = TestNode::<Lobby>::new("n1", ["n1"]);
+/// # let first = node.start_request("c2", json!({"type": "join"}));
+/// # assert!(node.reply(first).is_none());
+/// # assert_eq!(node.request(json!({"type": "join"})).unwrap()["color"], "black");
+/// # assert_eq!(node.reply(first).unwrap().unwrap()["color"], "white");
+/// ```
 #[must_use = "return it from the handler, so that the reply has a receiver"]
 pub struct Later<T>(Rc<Slot<T>>);
 
 /// Completes a [`Later`]. If it is dropped before it has sent a value or an error, the sender of the request receives `crash (13)`.
 ///
 /// A `Reply` cannot move to another thread. Keep it in the node, and let the thread [inject](crate::Injector) an event.
+///
+/// ```
+/// # use maelstrom::{Error, Reply};
+/// fn answer(reply: Reply<u64>, committed_index: Option<u64>) {
+///     match committed_index {
+///         Some(index) => reply.send(index),
+///         None => reply.fail(Error::abort("another leader has replaced the entry")),
+///     }
+/// }
+/// ```
 #[must_use = "if it is dropped, the reply is error 13"]
 pub struct Reply<T>(Option<Rc<Slot<T>>>);
 

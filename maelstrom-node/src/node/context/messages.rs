@@ -23,6 +23,25 @@ use crate::{
 impl<N: Node> Context<N> {
     /// Returns the typed client of one node: `ctx.peer("n2").gossip(values)` sends the message that the node's `gossip`
     /// handler takes.
+    ///
+    /// A `#[message]` is sent at once. An `#[rpc]` returns a [`Call`], which is sent when you await it.
+    ///
+    /// ```
+    /// # use maelstrom::{Context, Result};
+    /// # #[derive(Default)]
+    /// # struct Counter { total: u64 }
+    /// # #[maelstrom::node]
+    /// # impl Counter {
+    /// #     #[message]
+    /// #     fn add(&mut self, delta: u64) { self.total += delta; }
+    /// #     #[rpc(reply(total))]
+    /// #     fn read(&self) -> u64 { self.total }
+    /// # }
+    /// async fn add_and_read(ctx: &Context<Counter>) -> Result<u64> {
+    ///     ctx.peer("n2").add(5);
+    ///     ctx.peer("n3").read().await
+    /// }
+    /// ```
     pub fn peer(&self, id: impl Into<NodeId>) -> N::Client<'_, NodeId> {
         PeerHandle::new::<N>(self.runtime(), &self.any.shared.prefix, id.into()).into()
     }

@@ -44,6 +44,35 @@ use crate::{
 ///
 /// The host provides the clock and the random generator. A node that uses no other source of time or randomness behaves
 /// the same in every run with the same seed.
+///
+/// ```
+/// use maelstrom::Context;
+///
+/// #[derive(Default)]
+/// struct Member;
+///
+/// #[maelstrom::node]
+/// impl Member {
+///     #[rpc]
+///     fn announce(&self, ctx: &Context<Self>) {
+///         ctx.peers(ctx.others()).hello();
+///     }
+///
+///     #[message]
+///     fn hello(&self, ctx: &Context<Self>) {
+///         maelstrom::log!(ctx, "{} greets {}", ctx.sender(), ctx.id());
+///     }
+/// }
+/// ```
+///
+/// | For | Use |
+/// | --- | --- |
+/// | names | [`id`](Self::id), [`node_ids`](Self::node_ids), [`others`](Self::others), [`sender`](Self::sender) |
+/// | messages | [`peer`](Self::peer), [`peers`](Self::peers), [`later`](Self::later) |
+/// | Maelstrom's services | [`seq_kv`](Self::seq_kv), [`lin_kv`](Self::lin_kv), [`lww_kv`](Self::lww_kv), [`lin_tso`](Self::lin_tso) |
+/// | time and tasks | [`now`](Self::now), [`after`](Self::after), [`sleep`](Self::sleep), [`spawn`](Self::spawn) |
+/// | random values | [`rng`](Self::rng), [`ulid`](Self::ulid) |
+/// | stored data | [`storage`](Self::storage) |
 pub struct Context<N: Node> {
     pub(crate) any: AnyContext,
     node: PhantomData<fn(N) -> N>,
@@ -219,6 +248,31 @@ impl<N: Node> Context<N> {
     }
 
     /// Sets a timer, which delivers an event to this node after `delay`.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use maelstrom::{Context, testing::{TestNode, json}};
+    /// #[derive(Default)]
+    /// struct Door { is_open: bool }
+    ///
+    /// #[maelstrom::node]
+    /// impl Door {
+    ///     #[rpc]
+    ///     fn open(&mut self, ctx: &Context<Self>) {
+    ///         self.is_open = true;
+    ///         ctx.after(Duration::from_secs(5), DoorEvent::Close);
+    ///     }
+    ///
+    ///     #[event]
+    ///     fn close(&mut self) { self.is_open = false; }
+    /// }
+    /// # let mut node = TestNode::<Door>::new("n1", ["n1"]);
+    /// # node.request(json!({"type": "open"})).unwrap();
+    /// # node.advance(Duration::from_secs(4));
+    /// # assert!(node.state().is_open);
+    /// # node.advance(Duration::from_secs(1));
+    /// # assert!(!node.state().is_open);
+    /// ```
     ///
     /// Without a delay, the event is handled right after the current handler, like a [`callback`](Self::callback), though in an `atomic`
     /// node as a transaction of its own. But after a chain of 16 such timers, each set by the previous one's event, the node first stores

@@ -19,6 +19,37 @@ use crate::{
     storage::{FieldRecords, Json},
 };
 
+/// A field that survives a restart. List it in `#[maelstrom::node(durable(…))]`, and read and change it like a `T`.
+///
+/// ```
+/// use maelstrom::{Durable, testing::TestNode};
+///
+/// #[derive(Default)]
+/// struct Tickets {
+///     last: Durable<u64>,
+/// }
+///
+/// #[maelstrom::node(durable(last))]
+/// impl Tickets {
+///     #[rpc(reply(number))]
+///     fn draw(&mut self) -> u64 {
+///         *self.last += 1;
+///         *self.last
+///     }
+/// }
+///
+/// let mut node = TestNode::<Tickets>::new("n1", ["n1"]);
+/// assert_eq!(node.run(async |tickets| tickets.draw().await)?, 1);
+///
+/// node.restart();
+/// assert_eq!(node.run(async |tickets| tickets.draw().await)?, 2);
+/// # Ok::<(), maelstrom::Error>(())
+/// ```
+///
+/// Whatever is in the field after a handler is stored before the handler's messages leave, with all
+/// [guarantees](crate::storage::Storage#guarantees) of the storage. You may assign to the field, take its value, or swap it with another. A
+/// change writes the whole value, so keep a growing collection in a [`DurableMap`](crate::DurableMap). The rules below hold for both types.
+///
 #[doc = include_str!("../../../docs/durable.md")]
 // See `Messages::has_unlisted_field`.
 #[repr(align(16))]

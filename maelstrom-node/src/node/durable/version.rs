@@ -29,6 +29,35 @@ pub type Versions = BTreeMap<String, u32>;
 pub(crate) struct Conversion(Versions);
 
 impl<N: Node> Context<N> {
+    /// Returns the `version` of the program that has stored this node's data, so that `#[loaded]` can convert the data.
+    ///
+    /// A node without that option has version 0, and each part has a version of its own. Without stored data, and once the node has started, this
+    /// returns the present version.
+    ///
+    /// ```
+    /// use maelstrom::{Context, Durable, Result};
+    ///
+    /// #[derive(Default)]
+    /// struct Till {
+    ///     /// Version 0 had `euros: Durable<u64>`.
+    ///     cents: Durable<u64>,
+    /// }
+    ///
+    /// #[maelstrom::node(version = 1, durable(cents))]
+    /// impl Till {
+    ///     #[loaded]
+    ///     fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+    ///         if ctx.stored_version() < 1 {
+    ///             *self.cents = 100 * ctx.storage().get::<u64>("euros")?.unwrap_or(0);
+    ///             ctx.storage().remove("euros");
+    ///         }
+    ///         Ok(())
+    ///     }
+    /// #   #[rpc]
+    /// #   fn read() {}
+    /// }
+    /// ```
+    ///
     #[doc = include_str!("../../../docs/version.md")]
     pub fn stored_version(&self) -> u32 {
         stored_version(self.runtime(), self.any.storage_name())

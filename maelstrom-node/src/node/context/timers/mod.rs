@@ -75,6 +75,28 @@ impl<E> fmt::Debug for Every<E> {
 }
 
 /// A handle to a timer set with [`Context::after`](crate::Context::after). Dropping it does not cancel the timer.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use maelstrom::{Context, Timer};
+/// # #[derive(Default)]
+/// # struct Member;
+/// # #[maelstrom::node]
+/// # impl Member {
+/// #     #[event]
+/// #     fn election(&mut self) {}
+/// # }
+/// fn postpone_election(ctx: &Context<Member>, timer: &mut Timer) {
+///     let delay = Duration::from_millis(150);
+///
+///     // A timer that has fired or was cancelled can't be reset.
+///     if !timer.reset(delay) {
+///         *timer = ctx.after(delay, MemberEvent::Election);
+///     }
+/// }
+/// ```
+///
+/// [`cancel`](Self::cancel) stops the timer, and [`is_pending`](Self::is_pending) tells whether its event is still to come.
 pub struct Timer {
     /// The timer's current key in the queue.
     key: Cell<Key>,

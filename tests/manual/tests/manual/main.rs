@@ -5,6 +5,7 @@
 mod errors;
 mod examples;
 mod excerpts;
+mod hovers;
 mod page;
 mod reference;
 mod service_tutorial;

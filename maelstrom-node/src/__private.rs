@@ -73,6 +73,7 @@ pub use crate::{
     node::{
         context::{Atomic, ForTasks, Work, run_with_handle},
         definition::NoConfig,
+        event_name::EventName,
         part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
     },
     shared_state::observed::event_fields::EventField,

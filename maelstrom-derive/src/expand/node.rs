@@ -44,7 +44,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let reader = parameters::reader(model, names);
     let listed = protocols::listed(model);
     let (timers, receive) = (timers(model, names), receive(model, names));
-    let handle_event = handle_event(model, names);
+    let (handle_event, event_name) = (handle_event(model, names), event_name(model, names));
     let shutdown = model.shutdown.as_ref().map(|callee| hooks::shutdown(callee, model, names));
     let status = model.status.as_ref().map(|status| hooks::status(status, model));
     quote! {
@@ -78,6 +78,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             }
 
             #handle_event
+            #event_name
             #shutdown
         }
     }
@@ -237,6 +238,30 @@ fn event_arm(handler: &EventHandler, model: &Model, names: &Names) -> TokenStrea
         #event::#variant #pattern => {
             #body
             ::core::result::Result::Ok(())
+        }
+    }
+}
+
+/// Generates the method that names the handler of an event, since the runtime can't tell a method from its variant.
+fn event_name(model: &Model, names: &Names) -> TokenStream {
+    let (krate, event) = (&model.krate, &names.event);
+    let (_, ty_generics, _) = model.generics.split_for_impl();
+
+    let arms = model.events.iter().map(|EventHandler { callee, variant, .. }| {
+        let (cfg, spelling, method) = (&callee.cfg, variant.to_string(), callee.method.unraw().to_string());
+        quote!(#cfg #event::#variant { .. } => #krate::__private::EventName::of_method(#spelling, #method),)
+    });
+    let part_arms = parts::name_arms(model, names);
+    let marker =
+        events::needs_marker(model).then(|| quote!(#event::__Parameters(never, _) => match *never {},));
+
+    quote! {
+        fn __event_name(event: &#event #ty_generics) -> #krate::__private::EventName {
+            match event {
+                #(#arms)*
+                #(#part_arms)*
+                #marker
+            }
         }
     }
 }

@@ -226,6 +226,17 @@ pub(super) fn event_arms(model: &Model, names: &Names) -> impl Iterator<Item = T
     })
 }
 
+/// Generates the match arms that name the events of parts.
+pub(super) fn name_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
+    model.parts.iter().map(|part| {
+        let (event, variant) = (local_event(part), event_variant(part, names));
+        let inner_name = item(part, model, names, "__event_name");
+        let (spelling, field) = (part.variant.to_string(), part.field.unraw().to_string());
+
+        quote!(#variant(#event) => #inner_name(#event).in_part(#spelling, #field),)
+    })
+}
+
 /// Generates the match arms that format events.
 pub(super) fn debug_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     model.parts.iter().map(|part| {

@@ -3,8 +3,9 @@
 use std::{collections::BTreeMap, mem, thread};
 
 use serde_json::{Value, json};
+use smol_str::SmolStr;
 
-use super::any_engine::{AnyEngine, event_method};
+use super::any_engine::AnyEngine;
 use crate::{
     base::{
         error::{Error, Result},
@@ -14,6 +15,7 @@ use crate::{
     node::{
         any_node::AnyEvent,
         durable::{DueTimer, FieldId},
+        event_name::EventName,
     },
     shared_state::{Runtime, log::panic_text, supervision::Work},
 };
@@ -30,7 +32,7 @@ pub(super) struct FailingTimers {
 
 #[derive(Default)]
 struct Failing {
-    event: String,
+    event: SmolStr,
     count: usize,
     last_error: Option<String>,
     has_quarantined: bool,
@@ -42,11 +44,11 @@ impl FailingTimers {
         self.fields.is_empty()
     }
 
-    /// Takes the outcome of a timer's event, which has this `Debug` text.
+    /// Takes the outcome of a timer's event.
     pub(super) fn note_outcome(
         &mut self,
         timer: &DueTimer,
-        event: &str,
+        event: &EventName,
         outcome: &thread::Result<Result<()>>,
     ) {
         let error = match outcome {
@@ -54,7 +56,7 @@ impl FailingTimers {
             Ok(Err(error)) => error.to_string(),
             Err(panic) => format!("a panic: {}", panic_text(&**panic)),
         };
-        self.add(timer, event_method(event)).last_error = Some(shortened(&error));
+        self.add(timer, event.path()).last_error = Some(shortened(&error));
     }
 
     /// Tells the supervisor that the timers no longer run in this process.
@@ -64,7 +66,7 @@ impl FailingTimers {
         }
     }
 
-    fn add(&mut self, timer: &DueTimer, event: String) -> &mut Failing {
+    fn add(&mut self, timer: &DueTimer, event: SmolStr) -> &mut Failing {
         self.has_news = true;
         self.fields.entry(timer.field).or_insert_with(|| Failing { event, ..Failing::default() })
     }
@@ -95,7 +97,7 @@ impl AnyEngine {
         let runtime = &self.shared.runtime;
         let Some(node) = self.state.as_mut().filter(|_| runtime.supervision.is_on()) else { return true };
 
-        let (event, key) = (event_method(&format!("{event:?}")), shortened(&timer.key_text()));
+        let (event, key) = (node.event_name(event).path(), shortened(&timer.key_text()));
         let work = Work::timer(&event, &key);
         if !runtime.supervision.is_quarantined(work) {
             runtime.supervision.begin(work, None);
@@ -127,7 +129,7 @@ impl AnyEngine {
             let (_, keys) = registry.retried_timers(*field, node, NAMED_KEYS);
             let keys: Vec<_> = keys.iter().map(|key| shortened(key.as_str())).collect();
 
-            json!({"event": event, "count": count, "keys": keys, "last_error": last_error, "has_quarantined": has_quarantined})
+            json!({"event": event.as_str(), "count": count, "keys": keys, "last_error": last_error, "has_quarantined": has_quarantined})
         });
         publish(&self.shared.runtime, &list.collect());
     }

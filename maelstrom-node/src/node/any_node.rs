@@ -21,6 +21,7 @@ use crate::{
         atomic::{self, Access},
         context::{AnyContext, Context, Every},
         definition::{MaybeFuture, Node},
+        event_name::EventName,
         part::{self, Member, Messages, NodeState},
     },
     shared_state::{observed::evidence::Fact, tasks::BoxFuture},
@@ -41,6 +42,8 @@ pub(crate) trait AnyNode: Any {
     fn receive(&mut self, ctx: AnyContext, message: &mut RawMessage<'_>);
 
     fn event(&mut self, ctx: &AnyContext, event: AnyEvent) -> Result<()>;
+
+    fn event_name(&self, event: &AnyEvent) -> EventName;
 
     fn shutdown(&mut self, ctx: AnyContext) -> BoxFuture<Result<()>>;
 
@@ -125,6 +128,13 @@ impl<N: Node> AnyNode for Typed<N> {
 
     fn event(&mut self, ctx: &AnyContext, event: AnyEvent) -> Result<()> {
         N::event(&mut self.0, &Context::typed(ctx.detached()), typed_event(event))
+    }
+
+    fn event_name(&self, event: &AnyEvent) -> EventName {
+        let event: &dyn Any = &**event;
+        let Some(event) = event.downcast_ref() else { unreachable!("a node gets only its own events") };
+
+        N::__event_name(event)
     }
 
     fn shutdown(&mut self, ctx: AnyContext) -> BoxFuture<Result<()>> {

@@ -8,6 +8,7 @@ use crate::{
         client::{PeerHandle, Recipients},
         context::{Context, Every},
         description::parameters::{Input, Parameter},
+        event_name::EventName,
         part::{BoundPart, Messages, NodeState},
     },
 };
@@ -122,6 +123,12 @@ pub trait Node: Sized + 'static {
     /// # Errors
     /// An error is logged.
     fn event(state: &mut Self::State, ctx: &Context<Self>, event: Self::Event) -> Result<()>;
+
+    /// Returns the name of an event's handler. The macro implements it.
+    #[doc(hidden)]
+    fn __event_name(event: &Self::Event) -> EventName {
+        EventName::by_hand(event)
+    }
 
     /// Runs at the end of the input. After an error the program exits with status 1.
     fn shutdown(state: &mut Self::State, ctx: &Context<Self>) -> MaybeFuture<()> {

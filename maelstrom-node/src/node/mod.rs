@@ -12,6 +12,7 @@
 //! | [`part`], [`protocol`] | a node within another node, and a set of messages that several nodes can handle |
 //! | [`checks`] | invariants, and what else a test checks after each handler |
 //! | [`description`] | a node's messages as data, for `describe`, derived tests and OpenAPI |
+//! | [`event_name`] | the name of an event's handler, for warnings, notices and hosts |
 //! | [`any_node`], [`participant`] | a node without its type, and typed calls to such a node |
 //!
 //! These modules import each other, because their types are defined by each other. A `Node` has handlers that take a `Context`,
@@ -25,6 +26,7 @@ pub(crate) mod context;
 pub(crate) mod definition;
 pub(crate) mod description;
 pub(crate) mod durable;
+pub(crate) mod event_name;
 pub(crate) mod part;
 pub(crate) mod participant;
 pub(crate) mod protocol;

@@ -7,8 +7,11 @@ use std::{
 
 use crate::{
     base::{error::Result, limits::shortened},
-    engine::any_engine::{AnyEngine, event_method},
-    node::durable::{DueTimer, FieldId},
+    engine::any_engine::AnyEngine,
+    node::{
+        durable::{DueTimer, FieldId},
+        event_name::EventName,
+    },
     shared_state::{
         Runtime,
         observed::notice::{Notice, TimerChange},
@@ -26,13 +29,13 @@ pub(in crate::engine) struct TimerNotices {
 }
 
 impl TimerNotices {
-    /// Reports the outcome of a timer's event, which has this `Debug` text.
+    /// Reports the outcome of a timer's event.
     pub(in crate::engine) fn notify_of_firing(
         &mut self,
         runtime: &Runtime,
         node: &str,
         timer: DueTimer,
-        event: &str,
+        event: &EventName,
         outcome: &thread::Result<Result<()>>,
     ) {
         // A panic fails the test anyway.
@@ -61,20 +64,20 @@ impl AnyEngine {
     /// Reports how a step whose records begin with this number has changed the timers.
     pub(in crate::engine) fn notify_of_timers(&mut self, first_record: u64) {
         let (runtime, registry) = (&self.shared.runtime, &self.shared.whole.durable);
-        let Some(node) = self.state.as_mut().map(|node| node.any_state()) else { return };
+        let Some(node) = self.state.as_deref_mut() else { return };
         let TimerNotices { pending, failing, .. } = &mut self.timer_notices;
 
         for &field in registry.schedule.fields().iter() {
-            if !registry.has_pending_timer(field, node) {
+            if !registry.has_pending_timer(field, node.any_state()) {
                 if let Some(event) = pending.remove(&field)
                     && pending.values().all(|other| *other != event)
                 {
                     runtime.notify(Notice::Timer(event, TimerChange::NonePending));
                 }
             } else if !pending.contains_key(&field)
-                && let Some(event) = registry.any_event(field, node)
+                && let Some(event) = registry.any_event(field, node.any_state())
             {
-                let event = full_name(self.messages.name, &format!("{event:?}"));
+                let event = full_name(self.messages.name, &node.event_name(&event));
                 runtime.notify(Notice::Timer(event.clone(), TimerChange::SomePending));
                 pending.insert(field, event);
             }
@@ -84,7 +87,7 @@ impl AnyEngine {
             return;
         }
         failing.retain(|(event, key), timer| {
-            let is_retried = timer.is_retried(registry, node);
+            let is_retried = timer.is_retried(registry, node.any_state());
             if !is_retried {
                 runtime.notify(Notice::Timer(event.clone(), TimerChange::RetriesEnded(key.clone())));
             }
@@ -93,6 +96,6 @@ impl AnyEngine {
     }
 }
 
-fn full_name(node: &str, event: &str) -> String {
-    format!("{node}::{}", event_method(event))
+fn full_name(node: &str, event: &EventName) -> String {
+    format!("{node}::{}", event.path())
 }

@@ -113,6 +113,16 @@ impl Messages {
         names
     }
 
+    /// Returns whether a name leads into a part that is written by hand. Such a part declares no events, so it may have any.
+    pub fn may_have_undeclared_event(&self, name: &str) -> bool {
+        let (field, rest) = name.split_once('.').unwrap_or((name, ""));
+        let part = self.parts.iter().find(|part| part.kind.is_node() && part.name == field);
+
+        part.is_some_and(|part| {
+            part.messages.handlers.is_none() || part.messages.may_have_undeclared_event(rest)
+        })
+    }
+
     /// Returns `part.method` for each handler that no client can call.
     pub fn internal_handlers(&self) -> Vec<String> {
         let mut names = self.handler_names();

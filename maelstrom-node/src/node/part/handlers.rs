@@ -8,6 +8,7 @@ use crate::{
         context::{Context, Every},
         definition::Node,
         description::parameters::{Input, Parameter},
+        event_name::EventName,
     },
 };
 
@@ -39,6 +40,8 @@ pub trait Handlers<B>: Node {
         ctx: &Context<Self>,
         event: <Self as Handlers<B>>::Event,
     ) -> Result<()>;
+
+    fn __event_name(event: &<Self as Handlers<B>>::Event) -> EventName;
 }
 
 /// The state of a node, which is the same for all its blocks of handlers.

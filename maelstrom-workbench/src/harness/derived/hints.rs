@@ -58,7 +58,13 @@ impl Hints {
             } else {
                 (&handlers, "handler")
             };
-            let names: Vec<&String> = known.iter().filter(|names| names.contains(name)).flatten().collect();
+            let mut names: Vec<&String> =
+                known.iter().filter(|names| names.contains(name)).flatten().collect();
+
+            let may_be_event = versions.iter().any(|node| node.may_have_undeclared_event(name));
+            if may_be_event && *allowance != Allowance::ChangeOnError {
+                names.push(name);
+            }
 
             if names.is_empty() {
                 let nearest = nearest(name, &known.iter().flatten().cloned().collect());

@@ -134,6 +134,37 @@ fn each_warning_can_be_silenced() {
     assert_eq!(shown, [""; 0]);
 }
 
+/// The variant of its timer is `Phase2`, as it would be for a method `phase2`.
+#[derive(Default)]
+struct Phases;
+
+#[maelstrom::node]
+impl Phases {
+    #[rpc]
+    fn ping(&self) {}
+
+    #[every(1s)]
+    fn phase_2(&mut self) -> Result<()> {
+        Err(Error::abort("there is no quorum"))
+    }
+}
+
+#[test]
+fn a_warning_names_a_timer_by_its_method() {
+    let Some(shown) = visible_warnings(|| Simulation::<Phases>::derived().find(5).assert_valid()) else {
+        return;
+    };
+    expect![[r#"`phase_2` has failed each time that it ran: abort (14): there is no quorum. `.allow_untested("phase_2")` accepts that"#]].assert_eq(&shown.join("\n"));
+}
+
+#[test]
+fn the_method_of_a_timer_silences_its_warning() {
+    let test = Simulation::<Phases>::derived().allow_untested("phase_2");
+
+    let Some(shown) = visible_warnings(|| test.find(5).assert_valid()) else { return };
+    assert_eq!(shown, [""; 0]);
+}
+
 /// Only a peer changes its data.
 #[derive(Default)]
 struct Mirror {

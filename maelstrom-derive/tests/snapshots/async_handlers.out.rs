@@ -574,6 +574,16 @@ impl ::maelstrom::Node for Counter {
             }
         }
     }
+    fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            CounterEvent::Refresh { .. } => {
+                ::maelstrom::__private::EventName::of_method("Refresh", "refresh")
+            }
+            CounterEvent::Arrived { .. } => {
+                ::maelstrom::__private::EventName::of_method("Arrived", "arrived")
+            }
+        }
+    }
     fn shutdown(
         state: &mut ::std::rc::Rc<Self>,
         ctx: &::maelstrom::Context<Self>,

@@ -325,6 +325,13 @@ impl ::maelstrom::Node for Locks {
             }
         }
     }
+    fn __event_name(event: &LocksEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            LocksEvent::Expire { .. } => {
+                ::maelstrom::__private::EventName::of_method("Expire", "expire")
+            }
+        }
+    }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]
 use ::maelstrom::__private::stray_annotations::*;

@@ -505,6 +505,13 @@ impl ::maelstrom::Node for Broadcast {
             }
         }
     }
+    fn __event_name(event: &BroadcastEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            BroadcastEvent::Spread { .. } => {
+                ::maelstrom::__private::EventName::of_method("Spread", "spread")
+            }
+        }
+    }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]
 use ::maelstrom::__private::stray_annotations::*;

@@ -291,6 +291,11 @@ impl ::maelstrom::Node for Shop {
             ShopEvent::__Parameters(never, _) => match never {}
         }
     }
+    fn __event_name(event: &ShopEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            ShopEvent::__Parameters(never, _) => match *never {}
+        }
+    }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]
 use ::maelstrom::__private::stray_annotations::*;

@@ -948,6 +948,17 @@ where
             EverythingEvent::__Parameters(never, _) => match never {}
         }
     }
+    fn __event_name(event: &EverythingEvent<K, N>) -> ::maelstrom::__private::EventName {
+        match event {
+            EverythingEvent::Tick { .. } => {
+                ::maelstrom::__private::EventName::of_method("Tick", "tick")
+            }
+            EverythingEvent::Timeout { .. } => {
+                ::maelstrom::__private::EventName::of_method("Timeout", "timeout")
+            }
+            EverythingEvent::__Parameters(never, _) => match *never {}
+        }
+    }
     fn shutdown(
         state: &mut Self,
         ctx: &::maelstrom::Context<Self>,

@@ -343,6 +343,11 @@ impl ::maelstrom::Node for Counter {
             CounterEvent::__Parameters(never, _) => match never {}
         }
     }
+    fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            CounterEvent::__Parameters(never, _) => match *never {}
+        }
+    }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]
 use ::maelstrom::__private::stray_annotations::*;

@@ -408,6 +408,18 @@ impl ::maelstrom::Node for Bank {
             }
         }
     }
+    fn __event_name(event: &BankEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            BankEvent::Raft(__event) => {
+                <Raft<Accounts> as ::maelstrom::Node>::__event_name(__event)
+                    .in_part("Raft", "raft")
+            }
+            BankEvent::Detector(__event) => {
+                <Detector as ::maelstrom::Node>::__event_name(__event)
+                    .in_part("Detector", "detector")
+            }
+        }
+    }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]
 use ::maelstrom::__private::stray_annotations::*;

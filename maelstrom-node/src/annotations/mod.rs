@@ -22,7 +22,8 @@
 // Within rust-analyzer, the macro makes each annotation and option refer to its module here. That sets three rules:
 //
 // - A module has one child for each of its options and no other item, because completion offers them all.
-// - A text begins as a `///` comment on the `mod` item. rust-analyzer reads neither `include_str!` nor the comment of a `pub use`.
+// - A text begins as a plain comment: on an inline module, or at the top of a module's file. rust-analyzer reads neither `include_str!` nor
+//   the comment of a `pub use` or a `mod name;`.
 // - An option that several places take is defined once, and re-exported in the others.
 
 /// The annotations of methods, such as `#[rpc]`.

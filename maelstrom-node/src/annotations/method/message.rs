@@ -1,3 +1,41 @@
+//! Handles a one-way message, which gets no reply. The method's name is the message's `type`, and its parameters are the message's
+//! fields.
+//!
+//! Other nodes send it with `ctx.peer(id).method(…)` or `ctx.peers(ids).method(…)`, and do not wait. The network may lose it.
+//!
+//! ```
+//! # use maelstrom::{Context, testing::TestNode};
+//! #[derive(Default)]
+//! struct Member { term: u64 }
+//!
+//! #[maelstrom::node]
+//! impl Member {
+//!     #[message]
+//!     fn announce(&mut self, term: u64) {
+//!         self.term = self.term.max(term);
+//!     }
+//!
+//!     #[rpc]
+//!     fn lead(&self, ctx: &Context<Self>) {
+//!         ctx.peers(ctx.others()).announce(self.term + 1);
+//!     }
+//! }
+//!
+//! let mut node = TestNode::<Member>::new("n1", ["n1", "n2"]);
+//! node.send("n2", MemberPayload::Announce { term: 4 });
+//! assert_eq!(node.state().term, 4);
+//! ```
+//!
+//! | Option | Meaning |
+//! | --- | --- |
+//! | [`reliable`](reliable) | resends the message until it is acknowledged |
+//! | [`optional`](optional) | lets a node without a handler ignore the message |
+//! | [`name = "…"`](name) | sets the `type` of the message |
+//! | [`alias = "…"`](alias) | also handles this `type` |
+//! | [`peers_only`](peers_only) | refuses clients |
+//! | [`deny_unknown_fields`](deny_unknown_fields) | refuses fields that no parameter reads |
+//! | [`overrides = part`](overrides) | handles a message in place of a part |
+
 pub use super::rpc::{alias, deny_unknown_fields, name, overrides, peers_only};
 
 /// Marks a one-way message that a node without a handler may ignore. A test of an upgrade then does not report that old nodes don't

@@ -1,3 +1,42 @@
+//! Handles a request, and replies with the return value. The method's name is the message's `type`, and its parameters are the
+//! message's fields. The reply has the type `<name>_ok`, and an `Err` becomes an error reply.
+//!
+//! Other nodes call it as `ctx.peer(id).method(…)`, in an `async` handler:
+//!
+//! ```
+//! # use maelstrom::{Context, NodeId, Result, testing::TestNode};
+//! #[derive(Default)]
+//! struct Counter { total: u64 }
+//!
+//! #[maelstrom::node]
+//! impl Counter {
+//!     #[rpc(reply(total))]
+//!     fn add(&mut self, delta: u64) -> u64 {
+//!         self.total += delta;
+//!         self.total
+//!     }
+//!
+//!     #[rpc(reply(total))]
+//!     async fn add_at(ctx: &Context<Self>, peer: NodeId, delta: u64) -> Result<u64> {
+//!         ctx.peer(peer).add(delta).await
+//!     }
+//! }
+//!
+//! let mut node = TestNode::<Counter>::new("n1", ["n1"]);
+//! assert_eq!(node.run(async |counter| counter.add(3).await).unwrap(), 3);
+//! ```
+//!
+//! | Option | Meaning |
+//! | --- | --- |
+//! | [`reply(a, b)`](reply) | names the fields of the reply |
+//! | [`reply = "…"`](reply) | sets the `type` of the reply |
+//! | [`name = "…"`](name) | sets the `type` of the request |
+//! | [`alias = "…"`](alias) | also handles this `type` |
+//! | [`typed_error`](typed_error) | passes your own error type to the caller |
+//! | [`peers_only`](peers_only) | refuses clients |
+//! | [`deny_unknown_fields`](deny_unknown_fields) | refuses fields that no parameter reads |
+//! | [`overrides = part`](overrides) | handles a message in place of a part |
+
 /// `name = "…"` sets the `type` of the message, which is otherwise the method's name. With it, you can rename a method and keep its
 /// message.
 ///

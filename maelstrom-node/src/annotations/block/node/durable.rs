@@ -1,3 +1,31 @@
+//! `durable(a, b)` lists the fields that survive a restart. Each is a [`Durable`](crate::Durable), a [`DurableMap`](crate::DurableMap)
+//! or a [`DurableTimers`](crate::DurableTimers).
+//!
+//! ```
+//! # use maelstrom::{Durable, testing::TestNode};
+//! #[derive(Default)]
+//! struct Counter { total: Durable<u64> }
+//!
+//! #[maelstrom::node(durable(total))]
+//! impl Counter {
+//!     #[rpc]
+//!     fn add(&mut self, delta: u64) { *self.total += delta; }
+//! }
+//!
+//! let mut node = TestNode::<Counter>::new("n1", ["n1"]);
+//! node.run(async |counter| counter.add(3).await).unwrap();
+//! node.restart();
+//! assert_eq!(*node.state().total, 3);
+//! ```
+//!
+//! Options follow the field's name, as in `durable(total(rename = "sum"))`:
+//!
+//! | Option | Meaning |
+//! | --- | --- |
+//! | [`rename = "old"`](rename) | the field's name in the storage |
+//! | [`index(function)`](index) | a secondary index of a `DurableMap` |
+//! | [`on_due = method`](on_due) | the `#[event]` of a `DurableTimers` |
+
 /// `rename = "old"` stores the field under this name. With it, you can rename a field in the code and keep its data.
 ///
 /// ```

@@ -1,3 +1,33 @@
+//! `gossip(a, b)` lists the fields that converge with the same fields of the other nodes. Each is a [`Gossip`](crate::Gossip), and the
+//! runtime sends its changes.
+//!
+//! ```
+//! # use maelstrom::Gossip;
+//! # use std::collections::BTreeSet;
+//! #[derive(Default)]
+//! struct Broadcast { seen: Gossip<BTreeSet<u64>> }
+//!
+//! #[maelstrom::node(gossip(seen(durable, interval = 50ms)))]
+//! impl Broadcast {
+//!     #[rpc]
+//!     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
+//! }
+//! ```
+//!
+//! Options follow the field's name. Their values are expressions, which can use `self`.
+//!
+//! | Option | Meaning |
+//! | --- | --- |
+//! | [`interval = 150ms`](interval) | the least time between two batches of new changes |
+//! | [`peers = Peers::Hub`](peers) | who talks to whom |
+//! | [`durable`](durable) | the state is stored |
+//! | [`on_change = method`](on_change) | an `#[event]` that gets each change |
+//! | [`same_role`](same_role) | only the nodes of this node's role take part |
+//! | [`timeout = 1s`](timeout) | how long a batch waits for its acknowledgement |
+//! | [`message_bytes = N`](message_bytes) | the most bytes of changes in one message |
+//! | [`buffer_bytes = N`](buffer_bytes) | the memory for recent changes |
+//! | [`rename = "old"`](rename) | the field's name in messages and in the storage |
+
 /// `interval = 50ms` sets the least time between two batches of new changes. The default is `150ms`. After a quiet period, a change is
 /// sent at once.
 ///

@@ -32,33 +32,6 @@ pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
 #[doc = include_str!("../../../../docs/annotations/atomic.md")]
 pub mod atomic {}
 
-/// `durable(a, b)` lists the fields that survive a restart. Each is a [`Durable`](crate::Durable), a [`DurableMap`](crate::DurableMap)
-/// or a [`DurableTimers`](crate::DurableTimers).
-///
-/// ```
-/// # use maelstrom::{Durable, testing::TestNode};
-/// #[derive(Default)]
-/// struct Counter { total: Durable<u64> }
-///
-/// #[maelstrom::node(durable(total))]
-/// impl Counter {
-///     #[rpc]
-///     fn add(&mut self, delta: u64) { *self.total += delta; }
-/// }
-///
-/// let mut node = TestNode::<Counter>::new("n1", ["n1"]);
-/// node.run(async |counter| counter.add(3).await).unwrap();
-/// node.restart();
-/// assert_eq!(*node.state().total, 3);
-/// ```
-///
-/// Options follow the field's name, as in `durable(total(rename = "sum"))`:
-///
-/// | Option | Meaning |
-/// | --- | --- |
-/// | [`rename = "old"`](durable::rename) | the field's name in the storage |
-/// | [`index(function)`](durable::index) | a secondary index of a `DurableMap` |
-/// | [`on_due = method`](durable::on_due) | the `#[event]` of a `DurableTimers` |
 pub mod durable;
 
 /// `volatile(a, b)` lists the fields that a restart may lose. With this option, the node compiles only if each of its fields is listed
@@ -131,35 +104,6 @@ pub mod version {}
 /// ```
 pub mod idempotency_ttl {}
 
-/// `gossip(a, b)` lists the fields that converge with the same fields of the other nodes. Each is a [`Gossip`](crate::Gossip), and the
-/// runtime sends its changes.
-///
-/// ```
-/// # use maelstrom::Gossip;
-/// # use std::collections::BTreeSet;
-/// #[derive(Default)]
-/// struct Broadcast { seen: Gossip<BTreeSet<u64>> }
-///
-/// #[maelstrom::node(gossip(seen(durable, interval = 50ms)))]
-/// impl Broadcast {
-///     #[rpc]
-///     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
-/// }
-/// ```
-///
-/// Options follow the field's name. Their values are expressions, which can use `self`.
-///
-/// | Option | Meaning |
-/// | --- | --- |
-/// | [`interval = 150ms`](gossip::interval) | the least time between two batches of new changes |
-/// | [`peers = Peers::Hub`](gossip::peers) | who talks to whom |
-/// | [`durable`](gossip::durable) | the state is stored |
-/// | [`on_change = method`](gossip::on_change) | an `#[event]` that gets each change |
-/// | [`same_role`](gossip::same_role) | only the nodes of this node's role take part |
-/// | [`timeout = 1s`](gossip::timeout) | how long a batch waits for its acknowledgement |
-/// | [`message_bytes = N`](gossip::message_bytes) | the most bytes of changes in one message |
-/// | [`buffer_bytes = N`](gossip::buffer_bytes) | the memory for recent changes |
-/// | [`rename = "old"`](gossip::rename) | the field's name in messages and in the storage |
 pub mod gossip;
 
 /// `parts(field: Type)` makes another node a part of this node. The field is a [`Part<Type>`](crate::Part), and gets the part's
@@ -282,24 +226,6 @@ pub mod handlers {}
 /// ```
 pub mod rename_all {}
 
-/// `names(…)` renames the [generated types](macro@crate::node#generated-code) whose usual names are taken. Each name can be given
-/// alone.
-///
-/// ```
-/// # #[derive(Default)] struct Store;
-/// #[maelstrom::node(names(payload = Request, event = Alarm, client = Caller))]
-/// impl Store {
-///     #[rpc]
-///     fn ping() {}
-/// }
-/// ```
-///
-/// | Option | Renames, for a node `Store` |
-/// | --- | --- |
-/// | [`payload = Name`](names::payload) | `StorePayload`, the enum of messages |
-/// | [`event = Name`](names::event) | `StoreEvent`, the enum of events |
-/// | [`client = Name`](names::client) | `StoreClient`, the typed client |
-/// | [`handlers = Name`](names::handlers) | the type by which the node finds a module of handlers |
 pub mod names;
 
 /// `derive(Clone, PartialEq)` derives traits for the generated [enum of messages](macro@crate::node#generated-code), which is

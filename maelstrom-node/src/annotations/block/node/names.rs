@@ -1,3 +1,22 @@
+//! `names(…)` renames the [generated types](macro@crate::node#generated-code) whose usual names are taken. Each name can be given
+//! alone.
+//!
+//! ```
+//! # #[derive(Default)] struct Store;
+//! #[maelstrom::node(names(payload = Request, event = Alarm, client = Caller))]
+//! impl Store {
+//!     #[rpc]
+//!     fn ping() {}
+//! }
+//! ```
+//!
+//! | Option | Renames, for a node `Store` |
+//! | --- | --- |
+//! | [`payload = Name`](payload) | `StorePayload`, the enum of messages |
+//! | [`event = Name`](event) | `StoreEvent`, the enum of events |
+//! | [`client = Name`](client) | `StoreClient`, the typed client |
+//! | [`handlers = Name`](handlers) | the type by which the node finds a module of handlers |
+
 /// `payload = Name` renames the generated enum of messages, which is `StorePayload` for a node or protocol `Store`.
 ///
 /// ```

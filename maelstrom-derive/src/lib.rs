@@ -1,12 +1,14 @@
 //! The `#[maelstrom::node]` macro. See the documentation of [`node`] for its use.
 //!
-//! Each phase is a module: `syntax` splits the impl block into methods without parsing their bodies, `parse` reads the
-//! annotations and builds the `model`, `check` finds conflicts between handlers, and `expand` generates the code. All
-//! errors are collected and reported together. `merge` is all of `#[derive(Merge)]`. Before `parse`, `conditions` resolves
-//! `cfg_attr`. `stray` reports annotations outside of a block. `#[maelstrom::protocol]` takes the same way as a block.
+//! Each phase is a module: `syntax` splits the impl block into methods, `parse` reads the annotations and builds the `model`, `check`
+//! finds conflicts between handlers, and `expand` generates the code. All errors are collected and reported together. `merge` is all of
+//! `#[derive(Merge)]`. Before `parse`, `conditions` resolves `cfg_attr`. `stray` reports annotations outside of a block.
+//! `#[maelstrom::protocol]` takes the same way as a block.
+//!
+//! A method's body stays a list of tokens. Only `parse::context_use` looks into it, to tell whether a handler may write through its context.
 
-// The macro is a pure function from tokens to tokens and errors: it keeps no state between expansions, and reads no file. So it
-// can't see a node's parts. If two parts handle the same message, rustc finds the conflict while it evaluates a generated
+// The macro is a pure function from tokens and their `Reader` to tokens and errors: it keeps no state between expansions, and reads no
+// file. So it can't see a node's parts. If two parts handle the same message, rustc finds the conflict while it evaluates a generated
 // constant.
 //
 // Each mistake that a user can make has a test in `maelstrom-node/tests/ui`, with the compiler's output. Expansions that people
@@ -24,6 +26,7 @@ mod model;
 mod names;
 mod owned_type;
 mod parse;
+mod reader;
 mod stray;
 mod syntax;
 mod types;
@@ -33,7 +36,7 @@ mod tests;
 
 use proc_macro::TokenStream;
 
-use self::model::Block;
+use self::{model::Block, reader::Reader};
 
 // An editor shows only these comments. In the crate `maelstrom`, rustdoc appends them to the text of each re-export, so those of
 // `node` and `protocol` are also the last section of a longer page. `tests/manual` runs their examples.
@@ -166,7 +169,7 @@ pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// | `crate = path` | The path of the crate `maelstrom`. |
 #[proc_macro_attribute]
 pub fn protocol(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    with_errors(expand::protocol(arguments.into(), item.into()))
+    expand(Block::Protocol, arguments, item)
 }
 
 /// Lets a struct be the state of a `Gossip` field. Each of its fields implements `Merge`, and replicas merge the struct field by field.
@@ -233,7 +236,7 @@ macro_rules! stray_annotations {
 stray_annotations!(rpc, message, every, init, shutdown, fallback);
 
 fn expand(block: Block, arguments: TokenStream, item: TokenStream) -> TokenStream {
-    with_errors(expand::block(block, arguments.into(), item.into()))
+    with_errors(expand::block(block, Reader::current(), arguments.into(), item.into()))
 }
 
 fn with_errors((mut tokens, errors): (proc_macro2::TokenStream, Vec<syn::Error>)) -> TokenStream {

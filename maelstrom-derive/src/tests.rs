@@ -2,9 +2,9 @@
 
 use expect_test::expect_file;
 use proc_macro2::TokenStream;
-use quote::ToTokens;
+use quote::{ToTokens, quote};
 
-use crate::model::Block;
+use crate::{model::Block, reader::Reader};
 
 /// Expands an impl, and returns the generated items as formatted code.
 fn expand(source: &str) -> String {
@@ -14,7 +14,8 @@ fn expand(source: &str) -> String {
 /// Like [`expand`], with arguments of the attribute.
 fn expand_with(arguments: &str, source: &str) -> String {
     let parse = |text: &str| text.parse::<TokenStream>().expect("the source is Rust");
-    let (tokens, errors) = crate::expand::block(Block::Node, parse(arguments), parse(source));
+    let (tokens, errors) =
+        crate::expand::block(Block::Node, Reader::Compiler, parse(arguments), parse(source));
     assert!(errors.is_empty(), "{}", errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"));
     let file: syn::File = syn::parse2(tokens).expect("the expansion is Rust");
     let generated = syn::File { items: file.items.into_iter().skip(1).collect(), ..file };
@@ -65,9 +66,10 @@ fn snapshot_of_a_protocol_and_its_implementation() {
     let source: syn::File = syn::parse_str(include_str!("../tests/snapshots/protocol.in.rs")).unwrap();
     let [declared, implemented] = [0, 1].map(|index| source.items[index].to_token_stream());
 
-    let (mut tokens, errors) = crate::expand::protocol(TokenStream::new(), declared);
+    let (mut tokens, errors) =
+        crate::expand::block(Block::Protocol, Reader::Compiler, TokenStream::new(), declared);
     let (implementation, further_errors) =
-        crate::expand::block(Block::Handlers, TokenStream::new(), implemented);
+        crate::expand::block(Block::Handlers, Reader::Compiler, TokenStream::new(), implemented);
     assert!(errors.is_empty() && further_errors.is_empty());
 
     tokens.extend(implementation);
@@ -81,32 +83,99 @@ fn snapshot_of_every_annotation() {
     expect_file!["../tests/snapshots/everything.out.rs"].assert_eq(&expand(source));
 }
 
+/// `tests/editor` checks what rust-analyzer makes of this code.
 #[test]
-fn an_unfinished_handler_does_not_affect_the_others() {
-    for unfinished in [
-        "#[rpc]",
-        "#[rpc] fn",
-        "#[rpc] fn add",
-        "#[rpc] fn add(&self, value)",
-        "#[rpc] fn add(&self, value: ) {}",
-        "#[rpc] fn add(&self, value: u64) ->",
-        "#[rpc] fn add(&self, value: u64) -> Result< {}",
-        "#[rpc(re)] fn add(&self) {}",
-        "#[rpc(reply(value))] fn add(&self)",
-    ] {
-        let source = format!(
-            "impl Register {{
-                #[rpc(reply(value))] fn read(&self) -> u64 {{ self.value }}
-                {unfinished}
-                #[message] fn gossip(&mut self, value: u64) {{ self.value = value; }}
-            }}"
+fn snapshot_of_what_only_an_editor_gets() {
+    let source: syn::File = syn::parse_str(include_str!("../tests/snapshots/editor.in.rs")).unwrap();
+    let blocks = [
+        (Block::Protocol, ""),
+        (Block::Node, "durable(sum(rename = \"total\")), async"),
+        (Block::Handlers, ""),
+    ];
+
+    let mut items = Vec::new();
+    for (item, (kind, options)) in source.items.iter().zip(blocks) {
+        let [for_compiler, for_editor] = [Reader::Compiler, Reader::Editor].map(|reader| {
+            let (tokens, errors) =
+                crate::expand::block(kind, reader, options.parse().unwrap(), item.to_token_stream());
+            assert!(errors.is_empty());
+            syn::parse2::<syn::File>(tokens).unwrap().items
+        });
+
+        let for_compiler: Vec<String> =
+            for_compiler.iter().map(|item| item.to_token_stream().to_string()).collect();
+        items.extend(
+            for_editor.into_iter().filter(|item| !for_compiler.contains(&item.to_token_stream().to_string())),
         );
-        let (tokens, errors) = crate::expand::block(Block::Node, TokenStream::new(), source.parse().unwrap());
-        assert!(!errors.is_empty(), "{unfinished}");
-        let text = tokens.to_string();
-        for item in ["pub fn read (& self", "pub fn gossip (& self", "Node for Register"] {
-            assert!(text.contains(item), "{unfinished}: no `{item}`");
+    }
+
+    expect_file!["../tests/snapshots/editor.out.rs"]
+        .assert_eq(&prettyplease::unparse(&syn::File { items, ..source }));
+}
+
+/// Returns each beginning of a signature that ends before a space, with its parentheses closed.
+fn cuts(signature: &str) -> impl Iterator<Item = String> {
+    signature.match_indices(' ').map(|(end, _)| {
+        let begun = &signature[..end];
+        let open = begun.matches('(').count() - begun.matches(')').count();
+        format!("{begun}{}", ")".repeat(open))
+    })
+}
+
+#[test]
+fn an_unfinished_handler_causes_no_error_and_does_not_affect_the_others() {
+    let signature = "#[rpc] pub async fn add < 'm > ( ctx : & Context < Self > , #[field(default)] to : Vec < ( u8 , u8 ) > ) \
+                     -> maelstrom :: Result < ( ) > where Self : Sized ";
+    let mut checked = 0;
+
+    for cut in cuts(signature).flat_map(|cut| [format!("{cut} {{}}"), cut]) {
+        // Such a method may have other errors, and rightly so.
+        if syn::parse_str::<syn::ImplItem>(&cut).is_ok() || !cut.contains("fn") && !cut.contains('{') {
+            continue;
         }
+
+        for next in ["", "fn helper() {}", "pub fn helper() {}", "#[event] fn helper() {}"] {
+            let source = format!("impl Register {{ #[message] fn gossip(&mut self) {{}} {cut} {next} }}");
+
+            for reader in [Reader::Compiler, Reader::Editor] {
+                let (tokens, errors) =
+                    crate::expand::block(Block::Node, reader, TokenStream::new(), source.parse().unwrap());
+                assert!(
+                    errors.is_empty(),
+                    "{source}: {errors:?}",
+                    errors = errors.iter().map(ToString::to_string).collect::<Vec<_>>()
+                );
+
+                let file = syn::parse2(tokens).unwrap_or_else(|error| panic!("{source}: {error}"));
+                let text = prettyplease::unparse(&file);
+                for item in ["pub fn gossip(&self", "Node for Register", "THE_MACRO_CANNOT_READ"] {
+                    assert!(text.contains(item), "{source}: no `{item}`");
+                }
+                assert_eq!(text.contains("fn helper() {}"), !next.is_empty(), "{source}");
+                assert_eq!(text.contains("pub fn add("), cut.contains("fn add"), "{source}");
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 400, "{checked}");
+}
+
+/// They are split at their braces, and have the keyword of a method.
+#[test]
+fn constants_stay_as_they_are() {
+    for constant in [
+        "const F: fn() = { f } as fn();",
+        "const G: fn() -> X = if A { f } else { g };",
+        "const H: Y<{ 1 }> = Y;",
+    ] {
+        let constant: TokenStream = constant.parse().unwrap();
+        let source = quote!(impl Register { #constant #[message] fn gossip() {} });
+        let (tokens, errors) =
+            crate::expand::block(Block::Node, Reader::Compiler, TokenStream::new(), source);
+
+        assert!(errors.is_empty());
+        assert!(tokens.to_string().contains(&constant.to_string()), "{constant}");
+        assert!(!tokens.to_string().contains("THE_MACRO_CANNOT_READ"), "{constant}");
     }
 }
 
@@ -114,7 +183,8 @@ fn an_unfinished_handler_does_not_affect_the_others() {
 #[test]
 fn an_unfinished_body_is_no_error_of_the_macro() {
     let source = "impl Register { #[rpc] fn write(&mut self, value: u64) { self. } }";
-    let (tokens, errors) = crate::expand::block(Block::Node, TokenStream::new(), source.parse().unwrap());
+    let (tokens, errors) =
+        crate::expand::block(Block::Node, Reader::Compiler, TokenStream::new(), source.parse().unwrap());
     assert!(errors.is_empty());
     assert!(tokens.to_string().contains("{ self . }"));
 }

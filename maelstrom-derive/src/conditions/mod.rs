@@ -120,6 +120,18 @@ fn assuming(block: &Impl, condition: &TokenStream, is_met: bool) -> TokenStream 
         }
         _ => true,
     });
+
+    // The next expansion has to see the syntax errors too.
+    for item in &mut block.items {
+        match item {
+            Item::Method(method) => {
+                let Some(written) = method.unfinished.take() else { continue };
+                *item = Item::Other(std::mem::take(&mut method.attrs), written);
+            }
+            Item::Begun(written) => *item = Item::Other(Vec::new(), std::mem::take(written)),
+            Item::Other(..) => {}
+        }
+    }
     block.into_tokens()
 }
 

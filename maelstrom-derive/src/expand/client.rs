@@ -6,7 +6,7 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 use syn::{Generics, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols};
+use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols, type_docs};
 use crate::{
     model::{Block, Callee, Field, Handler, Message, Model, Passing, Stub},
     types,
@@ -26,9 +26,10 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     generics.params.insert(0, parse_quote!('c));
     generics.params.push(parse_quote!(#recipients: #krate::Recipients));
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
-    let about = doc(&format!(
-        "Sends messages and requests to other `{name}` nodes. Made by `ctx.peers` and `ctx.peer`."
-    ));
+    let about = type_docs(
+        &format!("Sends messages and requests to other `{name}` nodes. Made by `ctx.peers` and `ctx.peer`."),
+        model,
+    );
     let (messages, requests) = (methods(model, names, false), methods(model, names, true));
     let parts = parts::clients(model, names).chain(protocols::clients(model, names));
     let of_protocols = match model.block {

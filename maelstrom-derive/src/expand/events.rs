@@ -3,7 +3,7 @@
 use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote};
 
-use super::{Names, allow_lints, doc, docs_or, parts, relaxed_lints};
+use super::{Names, allow_lints, docs_or, parts, relaxed_lints};
 use crate::model::{EventField, EventHandler, Model};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
@@ -22,7 +22,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
     });
     let marker_arm = marker.is_some().then(|| quote!(Self::__Parameters(never, _) => match *never {},));
-    let about = doc(&format!("The events of timers and injectors for `{}`.", model.name));
+    let about = super::type_docs(&format!("The events of timers and injectors for `{}`.", model.name), model);
     quote! {
         #about
         #allow_lints

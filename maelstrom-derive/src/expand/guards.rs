@@ -5,7 +5,10 @@ use quote::{quote, quote_spanned};
 use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
 use super::{Names, allow_lints, parts, relocated};
-use crate::model::{Block, Handler, Model, PartKind};
+use crate::{
+    model::{Block, Handler, Model, PartKind},
+    syntax::Impl,
+};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
@@ -58,6 +61,21 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
         #cfg
         #[warn(warnings)]
         #[warn(dead_code, reason = #reason)]
+        const _: () = { #constant };
+    })
+}
+
+/// Generates an error for a syntax error that only the macro has found, as in a syntax that is newer than its parser. Otherwise the method
+/// would be left out in silence. It is a lint, because rustc checks lints only if it has found no error itself.
+pub(super) fn unfinished(block: &Impl) -> Option<TokenStream> {
+    let span = block.first_unfinished()?.clone().into_iter().next().map_or(block.start, |first| first.span());
+
+    // rustc shows no lint at the tokens of a macro.
+    let name = Ident::new("THE_MACRO_CANNOT_READ_THIS_SIGNATURE", span);
+    let constant = quote_spanned!(span=> const #name: () = (););
+
+    Some(quote! {
+        #[deny(dead_code, reason = "write this signature in another way, or move the method to a block without the macro")]
         const _: () = { #constant };
     })
 }

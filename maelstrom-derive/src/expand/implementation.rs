@@ -5,7 +5,10 @@ use quote::{format_ident, quote, quote_spanned};
 use syn::{Path, ext::IdentExt, spanned::Spanned};
 
 use super::{Names, allow_lints, call, declared, node, protocol_trait, relocated, state_ty};
-use crate::model::{Callee, Implementation, Implemented, Model};
+use crate::{
+    model::{Callee, Implementation, Implemented, Model},
+    reader::Reader,
+};
 
 pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Names) -> TokenStream {
     let Model { krate, self_ty, .. } = model;
@@ -24,7 +27,9 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
 
     let checks =
         methods.iter().filter(|method| !method.is_fallback).map(|method| check(method, protocol, model));
-    let checks = checks.chain([completeness(implementation, has_fallback, model)]);
+    let completeness =
+        (!implementation.has_unfinished).then(|| completeness(implementation, has_fallback, model));
+    let checks = checks.chain(completeness);
 
     // With type parameters, the protocol is known only where the node is used.
     let (checks, late_checks) = if model.generics.params.is_empty() {
@@ -36,10 +41,31 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     let state_ty = state_ty(model);
     let same_state = quote_spanned!(self_ty.span()=> #krate::__private::SameState::<#state_ty>::same(#state));
 
+    // For an editor, the trait has only the user's methods, and `navigation::trait_impl` implements it.
+    let (of_trait, receive) = match model.reader {
+        Reader::Editor => (TokenStream::new(), quote!(::core::unimplemented!())),
+        Reader::Compiler => (
+            quote! {
+                #[automatically_derived]
+                #allow_lints
+                impl #impl_generics #protocol for #self_ty #where_clause {}
+            },
+            quote! {
+                <Self as #protocol>::__receive(
+                    #module::Dispatch {
+                        state: #state,
+                        ctx: #ctx,
+                        has_fallback: #has_fallback,
+                        run: <Self as #module::Implements<dyn #protocol>>::run,
+                    },
+                    #message,
+                )
+            },
+        ),
+    };
+
     quote! {
-        #[automatically_derived]
-        #allow_lints
-        impl #impl_generics #protocol for #self_ty #where_clause {}
+        #of_trait
 
         #[automatically_derived]
         #allow_lints
@@ -62,15 +88,7 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
                 #late_checks
                 #mark
 
-                <Self as #protocol>::__receive(
-                    #module::Dispatch {
-                        state: #state,
-                        ctx: #ctx,
-                        has_fallback: #has_fallback,
-                        run: <Self as #module::Implements<dyn #protocol>>::run,
-                    },
-                    #message,
-                )
+                #receive
             }
 
             #[allow(unused_variables)]
@@ -125,7 +143,7 @@ fn comparison(method: &Implemented, protocol: &Path, model: &Model) -> TokenStre
 
 /// Generates a constant statement that fails if a message of the protocol has no handler.
 fn completeness(implementation: &Implementation, has_fallback: bool, model: &Model) -> TokenStream {
-    let Implementation { protocol, methods } = implementation;
+    let Implementation { protocol, methods, .. } = implementation;
     let krate = relocated(&model.krate, protocol.span());
     if has_fallback {
         return quote_spanned!(protocol.span()=> #krate::__private::protocol::check_fallback::<dyn #protocol>(););

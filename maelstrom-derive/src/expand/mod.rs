@@ -7,6 +7,7 @@ mod coverage;
 mod declared;
 mod deserialize;
 mod durable;
+mod editor;
 mod events;
 mod fields;
 mod gossip;
@@ -26,47 +27,70 @@ use proc_macro2::{Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Attribute;
 
+use self::editor::navigation;
 use crate::{
     conditions,
     errors::Errors,
     model::{Arg, Block, Callee, ChosenNames, Model, RelaxedLints},
     parse,
+    reader::Reader,
     syntax::Impl,
     types,
 };
 
-/// Expands the macro. Returns the impl without annotations, followed by the generated items, and the errors.
+/// Expands one of the three attributes. Returns the user's item without annotations, followed by the generated items, and the errors.
 pub(crate) fn block(
     kind: Block,
-    arguments: TokenStream,
+    reader: Reader,
+    options: TokenStream,
     item: TokenStream,
 ) -> (TokenStream, Vec<syn::Error>) {
     let mut errors = Errors::default();
-    let written = arguments;
-    let mut arguments = parse::arguments(kind, written.clone(), &mut errors);
-    let mut block = match Impl::parse(item.clone()) {
+    let arguments = parse::arguments(kind, reader, options.clone(), &mut errors);
+
+    let mut tokens = match reader {
+        Reader::Compiler => TokenStream::new(),
+        Reader::Editor => editor::annotations::expand(kind, &arguments.krate, &options, &item),
+    };
+    tokens.extend(match kind {
+        Block::Node | Block::Handlers => impl_block(arguments, &options, item, &mut errors),
+        Block::Protocol => protocol(arguments, item, &mut errors),
+    });
+    (tokens, errors.into_vec())
+}
+
+/// `options` are the arguments as they are written.
+fn impl_block(
+    mut arguments: parse::Arguments,
+    options: &TokenStream,
+    item: TokenStream,
+    errors: &mut Errors,
+) -> TokenStream {
+    let mut block = match Impl::parse(item.clone(), arguments.reader) {
         Ok(block) => block,
         Err(error) => {
             errors.add_result(Err(not_an_impl(&item).unwrap_or(error)));
-            return (item, errors.into_vec());
+            return item;
         }
     };
 
     let krate = &arguments.krate;
-    let name = if kind == Block::Node { quote!(node) } else { quote!(handlers) };
-    if let Some(blocks) = conditions::split(&block, &quote!(#krate::#name), &written) {
+    let name = if arguments.block == Block::Node { quote!(node) } else { quote!(handlers) };
+    if let Some(blocks) = conditions::split(&block, &quote!(#krate::#name), options) {
         // The next expansion reports the errors.
-        return (blocks, Vec::new());
+        *errors = Errors::default();
+        return blocks;
     }
 
-    if kind == Block::Handlers && block.header.trait_.is_some() {
-        let tokens = implemented_protocol(block, arguments, &item, &mut errors);
-        return (tokens, errors.into_vec());
+    if arguments.block == Block::Handlers && block.header.trait_.is_some() {
+        return implemented_protocol(block, arguments, &item, errors);
     }
 
-    arguments.take_derives(&mut block.header.attrs, &mut errors);
-    let model = parse::model(&block, arguments, &mut errors);
+    arguments.take_derives(&mut block.header.attrs, errors);
+    let model = parse::model(&block, arguments, errors);
+    let unfinished = guards::unfinished(&block);
     parse::clean(&mut block);
+
     let mut tokens = block.into_tokens();
     if let Some(model) = model {
         let names = Names::new(&model, &item);
@@ -77,23 +101,26 @@ pub(crate) fn block(
         tokens.extend(client::expand(&model, &names));
         tokens.extend(node::expand(&model, &names));
         tokens.extend(guards::expand(&model, &names));
+
+        if model.reader == Reader::Editor {
+            tokens.extend(navigation::events(&model, &names));
+        }
     }
-    (tokens, errors.into_vec())
+    tokens.extend(unfinished);
+    tokens
 }
 
-/// Expands `#[maelstrom::protocol]`. Returns the trait without its methods, followed by the generated items, and the errors.
-pub(crate) fn protocol(arguments: TokenStream, item: TokenStream) -> (TokenStream, Vec<syn::Error>) {
-    let mut errors = Errors::default();
-    let arguments = parse::arguments(Block::Protocol, arguments, &mut errors);
-    let Some((declared, model)) = parse::protocol(&item, arguments, &mut errors) else {
-        return (item, errors.into_vec());
-    };
-
+/// Expands `#[maelstrom::protocol]` to the trait without its methods, followed by the generated items.
+fn protocol(arguments: parse::Arguments, item: TokenStream, errors: &mut Errors) -> TokenStream {
+    let Some((declared, mut block, model)) = parse::protocol(&item, arguments, errors) else { return item };
     let names = Names::new(&model, &item);
-    let mut tokens = protocol_trait::expand(&declared, &model, &names);
+    parse::clean(&mut block);
+
+    let mut tokens = protocol_trait::expand(&declared, &block, &model, &names);
     tokens.extend(payload::expand(&model, &names));
     tokens.extend(client::expand(&model, &names));
-    (tokens, errors.into_vec())
+    tokens.extend(guards::unfinished(&block));
+    tokens
 }
 
 /// Expands `impl Protocol for Node` to an inherent impl with the user's methods, and one of the trait.
@@ -104,13 +131,21 @@ fn implemented_protocol(
     errors: &mut Errors,
 ) -> TokenStream {
     let parsed = parse::implementation(&block, arguments, errors);
+    let unfinished = guards::unfinished(&block);
+
+    let mut tokens = match &parsed {
+        Some((_, model)) if model.reader == Reader::Editor => navigation::trait_impl(&block, model),
+        _ => TokenStream::new(),
+    };
+
     parse::clean(&mut block);
     parse::make_inherent(&mut block);
+    tokens.extend(block.into_tokens());
 
-    let mut tokens = block.into_tokens();
     if let Some((implementation, model)) = parsed {
         tokens.extend(implementation::expand(&implementation, &model, &Names::new(&model, item)));
     }
+    tokens.extend(unfinished);
     tokens
 }
 
@@ -210,6 +245,16 @@ fn relaxed_lints(model: &Model) -> Option<TokenStream> {
 fn doc(text: &str) -> TokenStream {
     let line = format!(" {text}");
     quote!(#[doc = #line])
+}
+
+/// Returns the doc comment of a generated type. An editor also shows the comment of the user's block there. For rustdoc, a link to `Self` in that
+/// comment would break.
+fn type_docs(text: &str, model: &Model) -> TokenStream {
+    let about = doc(text);
+    let of_block = model.docs.iter().filter(|_| model.reader == Reader::Editor);
+    let gap = of_block.clone().next().map(|_| doc(""));
+
+    quote!(#about #gap #(#of_block)*)
 }
 
 /// Returns a doc comment, or `text` if it is empty.

@@ -7,7 +7,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Generics, Path, parse_quote};
 
-use super::{Names, allow_lints, deserialize, doc, docs_or, fields, guards, relaxed_lints};
+use super::{Names, allow_lints, deserialize, doc, docs_or, fields, guards, relaxed_lints, type_docs};
 use crate::{
     model::{Block, Callee, Cfg, Field, FieldType, Handler, Message, Model, OPTIONAL_FIELD},
     types,
@@ -193,7 +193,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
     });
     let marker_arm = marker_arm(model);
-    let about = doc(&format!("The messages that `{name}` receives or sends."));
+    let about = type_docs(&format!("The messages that `{name}` receives or sends."), model);
     let derives = derives(model);
     let clone_advice = guards::clone_advice(model, names, &generics);
     let declaration = quote_spanned! {Span::call_site().located_at(model.payload_span)=>

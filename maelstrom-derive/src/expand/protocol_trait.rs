@@ -10,15 +10,20 @@ use proc_macro2::{Ident, Literal, TokenStream};
 use quote::quote;
 use syn::{ItemTrait, ext::IdentExt, parse_quote};
 
-use super::{Names, allow_lints, declared, fallible, parameters, payload, relaxed_lints, reply};
+use super::{
+    Names, allow_lints, declared, editor::navigation, fallible, parameters, payload, relaxed_lints, reply,
+};
 use crate::{
     model::{Callee, Field, Handler, Message, Model},
+    reader::Reader,
+    syntax::Impl,
     types,
 };
 
-pub(super) fn expand(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
+/// `block` has the methods of the trait, without their annotations.
+pub(super) fn expand(item: &ItemTrait, block: &Impl, model: &Model, names: &Names) -> TokenStream {
     [
-        declaration(item, model, names),
+        declaration(item, block, model, names),
         protocol_impl(model, names),
         signatures(model, names),
         payload_impls(model, names),
@@ -61,7 +66,7 @@ fn signatures(model: &Model, names: &Names) -> TokenStream {
     of_methods.chain([of_fallback]).collect()
 }
 
-fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
+fn declaration(item: &ItemTrait, block: &Impl, model: &Model, names: &Names) -> TokenStream {
     let ItemTrait { attrs, vis, trait_token, ident, generics, .. } = item;
     let (krate, where_clause) = (&model.krate, &model.generics.where_clause);
     let Names { dispatch, message, .. } = names;
@@ -77,12 +82,10 @@ fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
         quote!(#(#docs)* #[cfg(doc)] #cfg fn #method(&self, #(#parameters),*) -> #returned { ::core::unimplemented!() })
     });
 
-    let parameters = (!generics.params.is_empty()).then_some(&model.generics);
-
-    quote! {
-        #(#attrs)*
-        #allow_lints
-        #vis #trait_token #ident #parameters #where_clause {
+    // An editor would offer `__receive` as a missing method.
+    let items = match model.reader {
+        Reader::Editor => navigation::trait_methods(block),
+        Reader::Compiler => quote! {
             #(#methods)*
 
             #[doc(hidden)]
@@ -95,6 +98,16 @@ fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
             {
                 #receive
             }
+        },
+    };
+
+    let parameters = (!generics.params.is_empty()).then_some(&model.generics);
+
+    quote! {
+        #(#attrs)*
+        #allow_lints
+        #vis #trait_token #ident #parameters #where_clause {
+            #items
         }
     }
 }

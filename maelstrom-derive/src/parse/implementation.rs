@@ -41,7 +41,7 @@ pub(crate) fn implementation(
     let mut methods = Vec::new();
     for item in &block.items {
         match item {
-            Item::Method(method) => {
+            Item::Method(method) if method.unfinished.is_none() => {
                 let parser = MethodParser {
                     method,
                     self_ty: &model.self_ty,
@@ -56,7 +56,7 @@ pub(crate) fn implementation(
             Item::Other(_, tokens) => {
                 errors.add(tokens, "a protocol has only methods: move this to another block");
             }
-            Item::Unfinished(_, error) => errors.add_result(Err(error.clone())),
+            Item::Method(_) | Item::Begun(_) => {}
         }
     }
 
@@ -65,7 +65,8 @@ pub(crate) fn implementation(
             "a `#[fallback]` takes all requests of the protocol: remove the other methods of this block";
         errors.add(&fallback.callee.method, message);
     }
-    Some((Implementation { protocol, methods }, model))
+    let has_unfinished = block.first_unfinished().is_some();
+    Some((Implementation { protocol, methods, has_unfinished }, model))
 }
 
 /// Makes the methods those of the node itself. They are as public as in a trait, and as free of lints about their signatures.

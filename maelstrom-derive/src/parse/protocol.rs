@@ -1,9 +1,8 @@
 //! The trait of a protocol. What is left of it after the rules of protocols is read as a node's block.
 
-use proc_macro2::{Punct, Spacing, Span, TokenStream};
-use syn::{
-    FnArg, ItemTrait, ReturnType, TraitItem, TraitItemFn, Type, Visibility, parse_quote, spanned::Spanned,
-};
+use proc_macro2::{Span, TokenStream, TokenTree};
+use quote::quote;
+use syn::{FnArg, ItemTrait, ReturnType, Type, Visibility, parse_quote, spanned::Spanned};
 
 use super::Arguments;
 use crate::{
@@ -12,19 +11,21 @@ use crate::{
     errors::Errors,
     model::Model,
     owned_type::{find_borrowed, format_type, owned},
-    syntax::{Impl, Item, Method},
+    reader::Reader,
+    syntax::{self, Impl, Item, Method},
     types,
 };
 
-/// Returns the trait as it is written, and the model of its valid methods. `None` if the item is no trait.
+/// Returns the trait without its items, its valid methods as those of a node, and their model. `None` if the item is no trait.
 pub(crate) fn protocol(
     item: &TokenStream,
     mut arguments: Arguments,
     errors: &mut Errors,
-) -> Option<(ItemTrait, Model)> {
-    let mut declared = parse_trait(item).map_err(|error| errors.add_result(Err(error))).ok()?;
+) -> Option<(ItemTrait, Impl, Model)> {
+    let parsed = parse_trait(item, arguments.reader);
+    let (mut declared, items) = parsed.map_err(|error| errors.add_result(Err(error))).ok()?;
     arguments.take_derives(&mut declared.attrs, errors);
-    let ItemTrait { attrs, ident, generics, supertraits, items, .. } = &declared;
+    let ItemTrait { attrs, ident, generics, supertraits, .. } = &declared;
 
     if !supertraits.is_empty() {
         errors.add(
@@ -44,7 +45,7 @@ pub(crate) fn protocol(
     let block = Impl {
         start,
         header: parse_quote!(#(#attrs)* impl #impl_generics #ident #ty_generics #where_clause {}),
-        items: items.iter().filter_map(|item| method(item, errors)).collect(),
+        items: items.into_iter().filter(|item| is_allowed(item, errors)).collect(),
     };
 
     if let Some(condition) = conditions::first_condition(&block) {
@@ -53,24 +54,33 @@ pub(crate) fn protocol(
 
     let mut model = super::model(&block, arguments, errors)?;
     model.self_ty = parse_quote!(::core::marker::PhantomData<dyn #ident #ty_generics>);
-    Some((declared, model))
+    Some((declared, block, model))
 }
 
-fn parse_trait(item: &TokenStream) -> syn::Result<ItemTrait> {
-    match syn::parse2(item.clone())? {
-        syn::Item::Trait(declared) => Ok(declared),
-        _ => Err(syn::Error::new(
+fn parse_trait(item: &TokenStream, reader: Reader) -> syn::Result<(ItemTrait, Vec<Item>)> {
+    let (header, body) = syntax::split_body(item.clone());
+    let Ok(mut declared) = syn::parse2::<ItemTrait>(header) else {
+        syn::parse2::<syn::Item>(item.clone())?;
+        return Err(syn::Error::new(
             Span::call_site(),
             "expected a trait: `#[maelstrom::protocol] pub trait Kv { … }`",
-        )),
-    }
+        ));
+    };
+
+    let items = syntax::parse_body(body, &mut declared.attrs, reader)?;
+    Ok((declared, items))
 }
 
-/// Returns an item as the method of a node, or reports why a protocol cannot have it.
-fn method(item: &TraitItem, errors: &mut Errors) -> Option<Item> {
-    let TraitItem::Fn(TraitItemFn { attrs, sig, default, .. }) = item else {
-        errors.add(item, "a protocol has only methods: use a type parameter, or move this out of the trait");
-        return None;
+/// Returns whether a protocol can have an item. If not, it reports why.
+fn is_allowed(item: &Item, errors: &mut Errors) -> bool {
+    let Method { attrs, vis, sig, body, .. } = match item {
+        Item::Method(method) if method.unfinished.is_none() => &**method,
+        Item::Method(_) | Item::Begun(_) => return true,
+        Item::Other(attrs, item) => {
+            let message = "a protocol has only methods: use a type parameter, or move this out of the trait";
+            errors.add(quote!(#(#attrs)* #item), message);
+            return false;
+        }
     };
     let errors_before = errors.len();
 
@@ -78,7 +88,10 @@ fn method(item: &TraitItem, errors: &mut Errors) -> Option<Item> {
     if !is_annotated && !attrs.iter().any(conditions::is_conditional_annotation) {
         errors.add(&sig.ident, "a method of a protocol is a message: annotate it with `#[rpc]` or `#[message]`, or move it to the node");
     }
-    if let Some(body) = default {
+    if !matches!(vis, Visibility::Inherited) {
+        errors.add(vis, "a method of a protocol is as public as its trait: remove this");
+    }
+    if let TokenTree::Group(body) = body {
         errors.add(body, "a method of a protocol has no body: write `;`, and implement it in each node");
     }
     if let Some(token) = &sig.asyncness {
@@ -94,9 +107,7 @@ fn method(item: &TraitItem, errors: &mut Errors) -> Option<Item> {
         check_type(returned, errors);
     }
 
-    let body = Punct::new(';', Spacing::Alone).into();
-    let method = Method { attrs: attrs.clone(), vis: Visibility::Inherited, sig: sig.clone(), body };
-    (errors.len() == errors_before).then(|| Item::Method(Box::new(method)))
+    errors.len() == errors_before
 }
 
 fn check_type(ty: &Type, errors: &mut Errors) {

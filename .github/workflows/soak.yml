@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, hosts, nats, machines, clients, data, tutorial, benchmarks, limits, lints, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, hosts, nats, machines, clients, data, editor, tutorial, benchmarks, limits, lints, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -27,6 +27,8 @@ jobs:
         run: sudo apt-get update && sudo apt-get install --yes etcd-server
       - if: matrix.part == 'clients'
         run: sudo apt-get update && sudo apt-get install --yes golang-go default-jdk-headless libjakarta-annotation-api-java
+      - if: matrix.part == 'editor'
+        run: rustup component add rust-analyzer rust-src
       - run: .ci/soak ${{ matrix.part }}
 
   # The guest is built from the packages of its host, which has to be Debian.

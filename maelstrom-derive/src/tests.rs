@@ -148,7 +148,7 @@ fn an_unfinished_handler_causes_no_error_and_does_not_affect_the_others() {
 
                 let file = syn::parse2(tokens).unwrap_or_else(|error| panic!("{source}: {error}"));
                 let text = prettyplease::unparse(&file);
-                for item in ["pub fn gossip(&self", "Node for Register", "THE_MACRO_CANNOT_READ"] {
+                for item in ["pub fn gossip(&self", "Node for Register", "UNREADABLE"] {
                     assert!(text.contains(item), "{source}: no `{item}`");
                 }
                 assert_eq!(text.contains("fn helper() {}"), !next.is_empty(), "{source}");
@@ -175,7 +175,7 @@ fn constants_stay_as_they_are() {
 
         assert!(errors.is_empty());
         assert!(tokens.to_string().contains(&constant.to_string()), "{constant}");
-        assert!(!tokens.to_string().contains("THE_MACRO_CANNOT_READ"), "{constant}");
+        assert!(!tokens.to_string().contains("UNREADABLE"), "{constant}");
     }
 }
 

@@ -13,6 +13,10 @@ pub trait Switch {
 
     #[rpc(reply(level))]
     fn brightness(&self) -> u8;
+
+    #[cfg(windows)]
+    #[message]
+    fn flash(&self);
 }
 
 #[derive(Default)]
@@ -84,6 +88,9 @@ impl Lamp {
 
 #[maelstrom::handlers]
 impl Switch for Lamp {
+    #[cfg(windows)]
+    fn flash(&self) {}
+
     fn dim(&mut self, ctx: &Context<Self>, level: u8) -> Result<()> {
         maelstrom::log!(ctx, "dimmed");
         self.level = level.min(100);
@@ -97,6 +104,10 @@ impl Switch for Lamp {
 
 fn _switch_off(mut lamp: Lamp, ctx: &Context<Lamp>) -> Result<()> {
     lamp.dim(ctx, 0)
+}
+
+fn _boxed(lamp: Lamp) -> Box<dyn Switch> {
+    Box::new(lamp)
 }
 
 fn _request() -> LampPayload {

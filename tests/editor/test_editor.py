@@ -103,6 +103,10 @@ class Hovers(unittest.TestCase):
                 *module, last = name.split("::")
                 self.check_explained(SOURCE + f"use {'::'.join(['maelstrom', *module])}::$0{last} as _;")
 
+    def test_an_implemented_method_shows_its_own_signature_first(self):
+        declaration = editor.hover(at("fn $0dim(&mut self, ctx")).partition("---")[0]
+        self.assertIn("ctx: &Context<Self>", declaration)
+
     def test_generated_items_have_the_comments_of_the_user(self):
         for excerpt, comment in [
             (".$0add(1)", "Adds to the total."),
@@ -170,7 +174,7 @@ class Completions(unittest.TestCase):
     def test_a_missing_method_of_a_protocol_is_offered(self):
         method = "fn brightness(&self) -> u8 {\n        self.level\n    }"
 
-        for typed in ["fn $0", "fn br$0"]:
+        for typed in ["fn $0", "fn br$0", "async fn $0"]:
             with self.subTest(typed):
                 offered = editor.completions(replaced(method, typed))
                 methods = [item for label, item in offered.items() if label.startswith("fn ")]
@@ -230,7 +234,7 @@ class HalfTypedCode(unittest.TestCase):
 
         self.assertGreater(checked, 100)
 
-    def test_the_compiler_shows_only_the_syntax_error(self):
+    def test_the_compiler_shows_only_the_errors_of_plain_code(self):
         checked = 0
 
         for name, source in self.unfinished():
@@ -241,7 +245,12 @@ class HalfTypedCode(unittest.TestCase):
 
             checked += 1
             with self.subTest(name):
-                self.assertEqual(compiler_errors(source), syntax)
+                # Plain code has further errors too, such as for a `Vec` without its argument. Some wait for the body.
+                further = compiler_errors(source) - syntax
+                for plain in source, source.replace(f"{name}\n", f"{name} {{}}\n"):
+                    further = further and further - compiler_errors(without_macros(plain))
+
+                self.assertEqual(further, set())
 
         self.assertGreater(checked, 100)
 
@@ -260,6 +269,7 @@ class HalfTypedCode(unittest.TestCase):
                         self.assertLessEqual({"Duration", "u64"}, set(offered))
 
         self.assertGreater(checked, 20)
+        self.assertIn("NodeId", editor.completions(replaced(NEW_HANDLER, "#[rpc] fn mix(to: maelstrom::$0) {}")))
 
     def test_the_client_is_completed_beside_an_unfinished_handler(self):
         source = replaced(NEW_HANDLER, "#[rpc] fn mix(&self, with: )")

@@ -66,17 +66,21 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
 }
 
 /// Generates an error for a syntax error that only the macro has found, as in a syntax that is newer than its parser. Otherwise the method
-/// would be left out in silence. It is a lint, because rustc checks lints only if it has found no error itself.
+/// would be left out in silence. The constant is in a generic function, which rustc evaluates only if it has found no error itself.
 pub(super) fn unfinished(block: &Impl) -> Option<TokenStream> {
-    let span = block.first_unfinished()?.clone().into_iter().next().map_or(block.start, |first| first.span());
+    let first = block.first_unfinished()?.clone().into_iter().next();
+    let span = first.map_or(block.start, |first| first.span());
 
-    // rustc shows no lint at the tokens of a macro.
-    let name = Ident::new("THE_MACRO_CANNOT_READ_THIS_SIGNATURE", span);
-    let constant = quote_spanned!(span=> const #name: () = (););
+    let message = "the macro can't read this signature: write it in another way, or move the method to a block without the macro";
+    let failure = quote_spanned!(span=> const { ::core::panic!(#message) });
 
     Some(quote! {
-        #[deny(dead_code, reason = "write this signature in another way, or move the method to a block without the macro")]
-        const _: () = { #constant };
+        const _: () = {
+            fn unreadable<T>() { #failure }
+
+            #[used]
+            static UNREADABLE: fn() = unreadable::<()>;
+        };
     })
 }
 

@@ -18,7 +18,10 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     let Names { state, ctx, message, request, .. } = names;
     let module = quote!(#krate::__private::protocol);
 
-    let methods = &implementation.methods;
+    // An editor needs neither the checks nor the calls, and would show all their names over the name of a method.
+    let is_compiled = model.reader == Reader::Compiler;
+    let methods = if is_compiled { &implementation.methods[..] } else { &[] };
+
     let comparisons = methods.iter().map(|method| comparison(method, protocol, model));
     let arms = methods.iter().filter(|method| method.is_valid).map(|method| arm(method, model, names));
     let signatures = methods.iter().map(|method| signature_arm(method, model));
@@ -27,8 +30,8 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
 
     let checks =
         methods.iter().filter(|method| !method.is_fallback).map(|method| check(method, protocol, model));
-    let completeness =
-        (!implementation.has_unfinished).then(|| completeness(implementation, has_fallback, model));
+    let completeness = (is_compiled && !implementation.has_unfinished)
+        .then(|| completeness(implementation, has_fallback, model));
     let checks = checks.chain(completeness);
 
     // With type parameters, the protocol is known only where the node is used.

@@ -132,13 +132,15 @@ fn implemented_protocol(
 ) -> TokenStream {
     let parsed = parse::implementation(&block, arguments, errors);
     let unfinished = guards::unfinished(&block);
+    parse::clean(&mut block);
 
     let mut tokens = match &parsed {
-        Some((_, model)) if model.reader == Reader::Editor => navigation::trait_impl(&block, model),
+        Some((implementation, model)) if model.reader == Reader::Editor => {
+            navigation::trait_impl(&block, implementation, model)
+        }
         _ => TokenStream::new(),
     };
 
-    parse::clean(&mut block);
     parse::make_inherent(&mut block);
     tokens.extend(block.into_tokens());
 

@@ -130,9 +130,11 @@ fn item(input: ParseStream<'_>, reader: Reader) -> Result<Item> {
     let attrs = outer_attributes(input)?;
 
     let ahead = input.fork();
-    if let Ok(method) = ahead.parse() {
+    if let Ok(method) = ahead.parse::<Method>() {
         input.advance_to(&ahead);
-        return Ok(Item::Method(Box::new(Method { attrs, ..method })));
+
+        let sig = unfinished::with_placeholders(method.sig, reader);
+        return Ok(Item::Method(Box::new(Method { attrs, sig, ..method })));
     }
 
     let written = other_item(input)?;

@@ -6,7 +6,7 @@
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
-    Attribute, FnArg, Generics, ReturnType, Token, Visibility, WhereClause,
+    Attribute, FnArg, Generics, ReturnType, Signature, Token, Visibility, WhereClause,
     parse::{Parse, ParseStream, Parser, Result, discouraged::Speculative},
     parse_quote,
     token::{Brace, Paren},
@@ -33,7 +33,32 @@ pub(super) fn complete(mut attrs: Vec<Attribute>, written: &TokenStream, reader:
         attrs.push(parse_quote!(#[allow(unused)]));
     }
 
+    let sig = with_placeholders(sig, reader);
     Some(Method { attrs, vis, sig, body, unfinished: Some(written.clone()) })
+}
+
+/// Returns a signature in which the placeholders of rust-analyzer stay. It completes `path::` with one for the macro, and removes each token
+/// of that position from the expansion, which then has a syntax error of its own.
+pub(super) fn with_placeholders(sig: Signature, reader: Reader) -> Signature {
+    fn keep(tokens: TokenStream) -> TokenStream {
+        let kept = tokens.into_iter().map(|token| match token {
+            TokenTree::Ident(word) if word == "__ra_fixup" => {
+                Ident::new("_unnamed", Span::call_site()).into()
+            }
+            TokenTree::Group(group) => {
+                let mut kept = Group::new(group.delimiter(), keep(group.stream()));
+                kept.set_span(group.span());
+                kept.into()
+            }
+            other => other,
+        });
+        kept.collect()
+    }
+
+    match reader {
+        Reader::Compiler => sig,
+        Reader::Editor => syn::parse2(keep(sig.to_token_stream())).unwrap_or(sig),
+    }
 }
 
 /// Reads up to the body, and returns a valid signature with all that was complete.

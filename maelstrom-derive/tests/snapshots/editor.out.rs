@@ -74,17 +74,16 @@ const _: () = {
     #[cfg(any())]
     use ::maelstrom::annotations::block::handlers::{};
 };
-const _: () = {
-    struct __Implementation;
-    impl Switch for __Implementation {
-        fn dim() {
-            let _ = <<dyn Switch as ::maelstrom::Protocol>::Client<
-                'static,
-                ::maelstrom::NodeId,
-            >>::dim;
-        }
+#[allow(unused)]
+impl Switch for Lamp {
+    fn dim(&self, level: u8) {
+        let _ = <<dyn Switch as ::maelstrom::Protocol>::Client<
+            'static,
+            ::maelstrom::NodeId,
+        >>::dim;
+        ::core::unimplemented!()
     }
-};
+}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -94,7 +93,6 @@ impl ::maelstrom::__private::protocol::Implements<dyn Switch> for Lamp {
         request: &::core::primitive::str,
     ) -> ::maelstrom::__private::declared::Signature {
         match request {
-            "dim" => ::maelstrom::__private::declared::Signature::Read,
             _ => ::maelstrom::__private::declared::Signature::Other,
         }
     }
@@ -104,13 +102,6 @@ impl ::maelstrom::__private::protocol::Implements<dyn Switch> for Lamp {
         message: &::maelstrom::RawMessage<'_>,
     ) -> ::maelstrom::Result<()> {
         ::maelstrom::__private::protocol::require_listed::<Lamp, dyn Switch>();
-        ::maelstrom::__private::protocol::declared::<
-            dyn Switch,
-            { 14602962580859139289 },
-            _,
-            _,
-        >()
-            .require::<(u8,), ()>();
         ::core::unimplemented!()
     }
     #[allow(unused_variables)]
@@ -121,12 +112,6 @@ impl ::maelstrom::__private::protocol::Implements<dyn Switch> for Lamp {
     ) -> ::maelstrom::Result<()> {
         let state = ::maelstrom::__private::SameState::<Self>::same(state);
         match request.method {
-            14602962580859139289 => {
-                let ((argument_0,), respond) = request.open::<Self, (u8,), ()>();
-                ::maelstrom::__private::handler_runs(ctx, "dim");
-                respond(ctx, Self::dim(state, argument_0))?;
-                ::core::result::Result::Ok(())
-            }
             _ => ::core::unreachable!(),
         }
     }

@@ -5,9 +5,8 @@ use quote::{quote, quote_spanned};
 use syn::{Path, Signature};
 
 use crate::{
-    annotation,
     expand::Names,
-    model::Model,
+    model::{Implementation, Model},
     syntax::{Impl, Item, Method},
 };
 
@@ -20,23 +19,24 @@ pub(in crate::expand) fn trait_methods(block: &Impl) -> TokenStream {
     methods.collect()
 }
 
-/// Generates an impl of the protocol's trait with the user's methods, from which an editor learns which methods are missing.
-///
-/// It is for a type of its own. Otherwise a direct call of a handler could resolve to the trait's method, which takes no context.
-pub(in crate::expand) fn trait_impl(block: &Impl, model: &Model) -> TokenStream {
-    let Some((protocol, _)) = &block.header.trait_ else { return TokenStream::new() };
+/// Generates the impl of a protocol's trait with the user's methods, from which an editor learns which methods are missing. For the
+/// compiler, that impl is empty.
+pub(in crate::expand) fn trait_impl(
+    block: &Impl,
+    implementation: &Implementation,
+    model: &Model,
+) -> TokenStream {
+    let (Implementation { protocol, methods, .. }, self_ty) = (implementation, &model.self_ty);
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
 
-    let methods = block.items.iter().map(|item| implemented(item, protocol, model));
+    let has_fallback = methods.iter().any(|method| method.is_fallback);
+    let methods = block.items.iter().filter(|_| !has_fallback).map(|item| implemented(item, protocol, model));
 
     quote! {
-        const _: () = {
-            struct __Implementation;
-
-            impl #impl_generics #protocol for __Implementation #where_clause {
-                #(#methods)*
-            }
-        };
+        #[allow(unused)]
+        impl #impl_generics #protocol for #self_ty #where_clause {
+            #(#methods)*
+        }
     }
 }
 
@@ -45,25 +45,25 @@ fn implemented(item: &Item, protocol: &Path, model: &Model) -> Option<TokenStrea
     let method = match item {
         Item::Method(method) => method,
         Item::Begun(written) => {
-            let keyword = written.clone().into_iter().find(|token| token.to_string() == "fn")?;
-            return Some(replaceable(&quote!(#keyword), &Ident::new("_unnamed", keyword.span())));
+            let keyword = written.clone().into_iter().last().filter(|token| token.to_string() == "fn")?;
+            return Some(replaceable(written, &Ident::new("_unnamed", keyword.span())));
         }
         Item::Other(..) => return None,
     };
 
-    let Signature { asyncness, fn_token, ident: name, .. } = &method.sig;
-    if method.unfinished.is_some() {
+    let Method { attrs, sig, unfinished, .. } = &**method;
+    let Signature { asyncness, fn_token, ident: name, .. } = sig;
+    if unfinished.is_some() {
         return Some(replaceable(&quote!(#asyncness #fn_token), name));
-    }
-    if method.attrs.iter().any(|attr| annotation::name(attr) == Some("fallback")) {
-        return None;
     }
 
     // The typed calls are references to this method of the client.
-    let krate = &model.krate;
+    let (krate, cfgs) = (&model.krate, attrs.iter().filter(|attr| attr.path().is_ident("cfg")));
     Some(quote! {
-        fn #name() {
+        #(#cfgs)*
+        #sig {
             let _ = <<dyn #protocol as #krate::Protocol>::Client<'static, #krate::NodeId>>::#name;
+            ::core::unimplemented!()
         }
     })
 }

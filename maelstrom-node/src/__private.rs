@@ -31,15 +31,15 @@ pub use crate::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,
         any_engine::AnyEngine,
-        hooks::{
+        enter::interception::NodeThreads,
+        options::TestOptions,
+        probes::{
             inspection::{
                 awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore, stored,
                 stored_beside_fields,
             },
-            interception::NodeThreads,
             observation::skip_backoffs,
         },
-        options::TestOptions,
     },
     node::{
         any_node::UnstartedNode, checks::collect_values, client::Patience, durable::version::stored_versions,
@@ -82,7 +82,7 @@ pub use crate::{
 /// For the workbench's comparison of a node with a restarted copy.
 pub mod restart {
     pub use crate::{
-        engine::hooks::restart::RestartPoint,
+        engine::probes::restart::RestartPoint,
         node::{
             checks::same_data::{is_same_data, shown},
             durable::inspection::Address,
@@ -134,7 +134,7 @@ pub mod http {
 }
 
 pub mod wrapper {
-    pub use crate::engine::wrapper::{
+    pub use crate::engine::hosting::wrapper::{
         ATOMIC, Chunks, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
         REPLICATION_PREFIX, StoredData, StoredFields, TYPES, Versions, awaited_receivers, awaits_reply, call,
         chunks, deployment, halt, handled_types, has_storage_file, inner_jumps, inner_options,

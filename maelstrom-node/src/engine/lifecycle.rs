@@ -19,7 +19,7 @@ use crate::{
         logging::Scope,
         wire::{RawMessage, write_json},
     },
-    engine::wrapper,
+    engine::hosting::wrapper,
     node::{
         any_node::AnyNode,
         description::Description,

@@ -2,7 +2,7 @@
 
 use std::{fmt, rc::Rc, sync::Arc, time::Duration};
 
-use super::{Interception, LogLine, UnrunHandlers, openapi::OpenApiSource};
+use super::{Interception, LogLine, UnrunHandlers, hosting::openapi::OpenApiSource};
 use crate::{
     base::logging::Scope,
     shared_state::{

@@ -1,4 +1,4 @@
-//! The interface of another async runtime within a node. `engine/embedded.rs` drives it.
+//! The interface of another async runtime within a node. `engine/enter/embedded.rs` drives it.
 
 use std::time::Duration;
 

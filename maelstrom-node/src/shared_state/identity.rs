@@ -38,13 +38,13 @@ pub struct Deployment {
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent fields of a message")]
 pub(crate) struct Wants {
-    /// See [`TYPES`](crate::engine::wrapper::TYPES).
+    /// See [`TYPES`](crate::engine::hosting::wrapper::TYPES).
     pub(crate) types: bool,
-    /// See [`OPENAPI`](crate::engine::wrapper::OPENAPI).
+    /// See [`OPENAPI`](crate::engine::hosting::wrapper::OPENAPI).
     pub(crate) openapi: bool,
     /// Whether the last start has failed, perhaps while it built that document.
     pub(crate) openapi_on_request: bool,
-    /// See [`METRICS`](crate::engine::wrapper::METRICS).
+    /// See [`METRICS`](crate::engine::hosting::wrapper::METRICS).
     pub(crate) sync_times: bool,
 }
 

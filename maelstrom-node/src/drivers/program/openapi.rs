@@ -22,7 +22,7 @@ use serde_json::json;
 use super::introduction::{OPENAPI_MARK, UNFINISHED_OPENAPI};
 use crate::{
     base::error::{Error, Result},
-    engine::openapi::OpenApiSource,
+    engine::hosting::openapi::OpenApiSource,
     node::{description::Description, part::Messages},
     shared_state::log::panic_text,
 };

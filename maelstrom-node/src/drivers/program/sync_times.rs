@@ -8,7 +8,7 @@ use std::{
 use serde_json::json;
 
 use crate::{
-    engine::{Output, wrapper::METRICS},
+    engine::{Output, hosting::wrapper::METRICS},
     shared_state::Runtime,
 };
 

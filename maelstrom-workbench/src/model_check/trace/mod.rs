@@ -7,7 +7,7 @@
 //!
 //! - the random numbers that each `Outcome` selects, and the order in which a service draws;
 //! - the schedule of a warm-up;
-//! - for traces of version 1, also `PinnedHash`, the hashes in the engine's `hooks/fingerprint.rs`, and the bytes of messages.
+//! - for traces of version 1, also `PinnedHash`, the hashes in the engine's `probes/observation.rs`, and the bytes of messages.
 
 pub(crate) mod reproduce;
 mod text;

@@ -18,9 +18,10 @@ use std::{
     time::Duration,
 };
 
-use super::{Failure, any_engine::AnyEngine, busy::Busy};
+use super::busy::Busy;
 use crate::{
     base::logging::Scope,
+    engine::{Failure, any_engine::AnyEngine},
     node::{definition::Node, part::Messages},
     shared_state::{
         Runtime,
@@ -35,7 +36,7 @@ use crate::{
 const MAX_TURNS_PER_STEP: usize = 16;
 
 /// The embedded runtime of an engine.
-pub(super) struct Embedding {
+pub(in crate::engine) struct Embedding {
     kind: &'static Embedded,
     seed: u64,
     /// `None` before the first step, since its clock has to start on the node's.
@@ -44,7 +45,7 @@ pub(super) struct Embedding {
     due: Option<Duration>,
     busy: Busy,
     reported: BTreeSet<TokioLimitation>,
-    pub(super) is_simulated: bool,
+    pub(in crate::engine) is_simulated: bool,
 }
 
 impl Embedded {
@@ -72,7 +73,7 @@ impl Embedded {
 }
 
 impl Embedding {
-    pub(super) fn of(messages: &'static Messages, seed: u64) -> Option<Box<Self>> {
+    pub(in crate::engine) fn of(messages: &'static Messages, seed: u64) -> Option<Box<Self>> {
         let kind = messages.embedded_anywhere()?;
         let seed = hash(&(seed, kind.name));
 
@@ -87,7 +88,7 @@ impl Embedding {
         }))
     }
 
-    pub(super) fn deadline(&self, now: Duration) -> Option<Duration> {
+    pub(in crate::engine) fn deadline(&self, now: Duration) -> Option<Duration> {
         let is_woken = self.runtime.as_ref().is_some_and(|runtime| runtime.is_woken());
         if is_woken { Some(now) } else { self.due }
     }
@@ -120,19 +121,19 @@ impl Embedding {
 impl AnyEngine {
     /// Whether a step has yet to enter an embedded runtime.
     #[inline]
-    pub(super) fn is_outside_embedded(&self) -> bool {
+    pub(in crate::engine) fn is_outside_embedded(&self) -> bool {
         self.embedding.is_some() && self.outcome.is_none()
     }
 
     /// Returns the time before which no timer fires, since the last step takes that long.
     #[inline]
-    pub(super) fn busy_until(&self) -> Option<Duration> {
+    pub(in crate::engine) fn busy_until(&self) -> Option<Duration> {
         self.embedding.as_ref()?.busy.until
     }
 
     /// Performs a step in the embedded runtime. Meanwhile the engine has none, so `step` can be the method that calls this.
     /// What tasks send belongs to the input line with the number `line`.
-    pub(super) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
+    pub(in crate::engine) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
         let Some(mut embedding) = self.embedding.take() else { return step(self) };
         let _logging = Scope::enter(&self.shared.runtime);
         let previous = self.runtime().input.line.replace(line);
@@ -192,7 +193,7 @@ impl AnyEngine {
     }
 
     /// Drops the node in the context of its embedded runtime, and then that runtime.
-    pub(super) fn release_in_embedded(&mut self) {
+    pub(in crate::engine) fn release_in_embedded(&mut self) {
         let _logging = Scope::enter(&self.shared.runtime);
 
         match self.embedding.take().and_then(|embedding| embedding.runtime) {

@@ -1,7 +1,6 @@
 //! The hooks by which testers watch and control an engine. A node needs none of them to handle its messages.
 //!
 //! - [`observation`] begins a step for the model checker, and hashes the state after it.
-//! - [`interception`] gives a node virtual time and seeded entropy when it asks the system.
 //! - [`restart`] gives a restarted copy of a node the same data, time and random numbers.
 //! - [`inspection`] reads and restores a node that serves as the model or the client of a test.
 //! - [`coverage`] lists the handlers that have not run yet.
@@ -15,7 +14,6 @@
 pub(super) mod coverage;
 mod idle;
 pub(crate) mod inspection;
-pub(crate) mod interception;
 pub(crate) mod observation;
 pub(crate) mod restart;
 pub(super) mod status;

@@ -151,7 +151,7 @@ impl Measurements {
 }
 
 /// Tells stopwatches that a thread which takes turns with theirs begins a step.
-pub(super) fn take_turn() {
+pub(in crate::engine) fn take_turn() {
     Lap::begin(Instant::now());
 }
 

@@ -5,13 +5,13 @@ use std::{collections::BTreeMap, mem, thread};
 use serde_json::{Value, json};
 use smol_str::SmolStr;
 
-use super::any_engine::AnyEngine;
 use crate::{
     base::{
         error::{Error, Result},
         limits::shortened,
     },
     delivery::idempotency::Key,
+    engine::any_engine::AnyEngine,
     node::{
         any_node::AnyEvent,
         durable::{DueTimer, FieldId},
@@ -25,7 +25,7 @@ const NAMED_KEYS: usize = 3;
 
 /// The fields that have timers which wait for a retry.
 #[derive(Default)]
-pub(super) struct FailingTimers {
+pub(in crate::engine) struct FailingTimers {
     fields: BTreeMap<FieldId, Failing>,
     has_news: bool,
 }
@@ -40,12 +40,12 @@ struct Failing {
 
 impl FailingTimers {
     #[inline]
-    pub(super) fn is_empty(&self) -> bool {
+    pub(in crate::engine) fn is_empty(&self) -> bool {
         self.fields.is_empty()
     }
 
     /// Takes the outcome of a timer's event.
-    pub(super) fn note_outcome(
+    pub(in crate::engine) fn note_outcome(
         &mut self,
         timer: &DueTimer,
         event: &EventName,
@@ -60,7 +60,7 @@ impl FailingTimers {
     }
 
     /// Tells the supervisor that the timers no longer run in this process.
-    pub(super) fn withdraw(&mut self, runtime: &Runtime) {
+    pub(in crate::engine) fn withdraw(&mut self, runtime: &Runtime) {
         if !mem::take(&mut self.fields).is_empty() {
             publish(runtime, &json!([]));
         }
@@ -74,7 +74,12 @@ impl FailingTimers {
 
 impl AnyEngine {
     /// Begins the activity of a request, unless that is in quarantine.
-    pub(super) fn begin_keyed_request(&self, kind: &str, key: &Key<'_>, sender: &str) -> Result<()> {
+    pub(in crate::engine) fn begin_keyed_request(
+        &self,
+        kind: &str,
+        key: &Key<'_>,
+        sender: &str,
+    ) -> Result<()> {
         let supervision = &self.runtime().supervision;
         if !supervision.is_on() {
             return Ok(());
@@ -93,7 +98,7 @@ impl AnyEngine {
     }
 
     /// Begins the activity of a timer, and returns true. A timer in quarantine is postponed instead, as if it had failed.
-    pub(super) fn begin_timer(&mut self, timer: &DueTimer, event: &AnyEvent) -> bool {
+    pub(in crate::engine) fn begin_timer(&mut self, timer: &DueTimer, event: &AnyEvent) -> bool {
         let runtime = &self.shared.runtime;
         let Some(node) = self.state.as_mut().filter(|_| runtime.supervision.is_on()) else { return true };
 
@@ -111,7 +116,7 @@ impl AnyEngine {
 
     /// Tells the supervisor if a step has changed which timers wait for a retry.
     #[cold]
-    pub(super) fn report_failing_timers(&mut self) {
+    pub(in crate::engine) fn report_failing_timers(&mut self) {
         let Some(node) = self.state.as_mut().map(|node| node.any_state()) else { return };
         let registry = &self.shared.whole.durable;
         let FailingTimers { fields, has_news } = &mut self.failing_timers;

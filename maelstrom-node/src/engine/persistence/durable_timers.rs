@@ -2,15 +2,14 @@
 
 use std::{hash::Hasher, mem};
 
-use super::any_engine::AnyEngine;
-use crate::shared_state::observed::stable_hasher::StableHasher;
+use crate::{engine::any_engine::AnyEngine, shared_state::observed::stable_hasher::StableHasher};
 
 /// A step stays small, also after a long outage.
 const MAX_TIMERS_PER_STEP: usize = 256;
 
 impl AnyEngine {
     #[inline(never)]
-    pub(super) fn fire_durable_timers(&mut self) {
+    pub(in crate::engine) fn fire_durable_timers(&mut self) {
         // A full step runs no tasks, so the next one is theirs.
         if mem::take(&mut self.have_timers_filled_step) {
             return;

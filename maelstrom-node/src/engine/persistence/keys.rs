@@ -4,13 +4,13 @@
 
 use std::rc::Rc;
 
-use super::any_engine::AnyEngine;
 use crate::{
     base::{
         error::Error,
         wire::{Body, RawMessage},
     },
     delivery::idempotency::{Digest, KEYED, Key, KeyedRequest},
+    engine::any_engine::AnyEngine,
     node::{context::AnyContext, description::declared::Signature},
     shared_state::keys::{Admission, Attempt},
     task::wakes_on_this_thread,
@@ -35,7 +35,7 @@ impl Effects {
 impl AnyEngine {
     /// Handles a message of the type [`KEYED`], whose text has this length.
     #[inline(never)]
-    pub(super) fn handle_keyed(&mut self, message: &RawMessage<'_>, bytes: usize) {
+    pub(in crate::engine) fn handle_keyed(&mut self, message: &RawMessage<'_>, bytes: usize) {
         let (runtime, sender) = (&self.shared.runtime, &message.src);
         let Some(msg_id) = message.body.msg_id else {
             return runtime.report_refused(KEYED, sender, "it has no `msg_id`");

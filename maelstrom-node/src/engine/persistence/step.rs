@@ -12,23 +12,23 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
-use super::{
-    Failure,
-    any_engine::{AnyEngine, Phase},
-};
 use crate::{
     base::error::{Error, Result},
+    engine::{
+        Failure,
+        any_engine::{AnyEngine, Phase},
+    },
     node::{
         durable::{Noted, SAVING, Watch, refuse_unlisted},
         part::Messages,
     },
 };
 
-pub(super) struct StepFrame {
+pub(in crate::engine) struct StepFrame {
     /// Whether the node or one of its parts lists a durable field, or is atomic.
-    pub(super) has_fields: bool,
+    pub(in crate::engine) has_fields: bool,
     /// Whether a test has had the node mutably since the last step. It may have taken the value of a field.
-    pub(super) was_lent: bool,
+    pub(in crate::engine) was_lent: bool,
     /// The durable values that the start has made, or taken from their fields.
     noted_by_start: Vec<Noted>,
     checkpoint: Checkpoint,
@@ -42,7 +42,7 @@ struct Checkpoint {
 }
 
 impl StepFrame {
-    pub(super) fn of(node: &Messages) -> Self {
+    pub(in crate::engine) fn of(node: &Messages) -> Self {
         Self {
             has_fields: node.is_atomic || node.has_durable_anywhere(),
             was_lent: false,
@@ -68,7 +68,7 @@ impl AnyEngine {
 
     /// Runs code of the node. All such code runs within this call.
     #[inline]
-    pub(super) fn step(&mut self, work: impl FnOnce(&mut Self)) {
+    pub(in crate::engine) fn step(&mut self, work: impl FnOnce(&mut Self)) {
         let watch = Watch::begin();
         self.move_checkpoint();
         if self.frame.was_lent {
@@ -85,14 +85,14 @@ impl AnyEngine {
     }
 
     /// Sets the durable values of a start apart from the values of the tasks and requests that follow in its last step.
-    pub(super) fn note_values_of_start(&mut self) {
+    pub(in crate::engine) fn note_values_of_start(&mut self) {
         if self.frame.has_fields {
             self.frame.noted_by_start.extend(Watch::take_innermost());
         }
     }
 
     /// Runs the checks of a test after code that is neither a handler nor a task.
-    pub(super) fn check_after(&mut self, name: &dyn fmt::Display) {
+    pub(in crate::engine) fn check_after(&mut self, name: &dyn fmt::Display) {
         if let (Some(checks), Some(node)) = (&self.shared.whole.checks, self.state.as_deref_mut()) {
             checks.after_handler(&self.shared, node, name, None);
         }
@@ -201,7 +201,7 @@ impl AnyEngine {
 
     /// Drops the records and messages of the last step of a node that has stopped. Its replies become `error`.
     #[cold]
-    pub(super) fn discard_step(&mut self, error: &Error) {
+    pub(in crate::engine) fn discard_step(&mut self, error: &Error) {
         let checkpoint = self.frame.checkpoint;
         let runtime = self.runtime();
 

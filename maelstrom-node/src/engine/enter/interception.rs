@@ -12,10 +12,9 @@ use std::{
     time::Duration,
 };
 
-use super::stopwatch;
 use crate::{
     base::logging::Inherited,
-    engine::{EngineOptions, any_engine::AnyEngine},
+    engine::{EngineOptions, any_engine::AnyEngine, probes::stopwatch},
     node::any_node::UnstartedNode,
     shared_state::{
         Options,
@@ -98,7 +97,7 @@ pub(in crate::engine) struct Sandbox {
     /// Those of the last step.
     surroundings: Surroundings,
     /// A hash of what may be in the node without showing: the keys of a `HashMap`, the time that a task has read.
-    pub(super) hidden: u64,
+    pub(in crate::engine) hidden: u64,
 }
 
 impl Interception {
@@ -256,7 +255,7 @@ impl AnyEngine {
     }
 
     /// Begins a step of the model checker, whose entropy follows from this seed.
-    pub(super) fn begin_sandboxed_step(&mut self, seed: u64) {
+    pub(in crate::engine) fn begin_sandboxed_step(&mut self, seed: u64) {
         if let Some(sandbox) = &mut self.sandbox {
             sandbox.renews_each_step = true;
             sandbox.reseed(seed);

@@ -2,13 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::any_engine::AnyEngine;
 use crate::{
     base::{
         error::{Error, Result},
         wire::RawMessage,
     },
-    engine::wrapper::OPENAPI,
+    engine::{any_engine::AnyEngine, hosting::wrapper::OPENAPI},
     shared_state::{Runtime, identity::Wants},
 };
 
@@ -23,7 +22,7 @@ pub(crate) trait OpenApiSource {
 
 impl AnyEngine {
     /// Returns the field [`OPENAPI`] of `init_ok`.
-    pub(super) fn openapi_at_start(&self, wants: Wants) -> Value {
+    pub(in crate::engine) fn openapi_at_start(&self, wants: Wants) -> Value {
         match self.openapi.as_ref().map(|source| source.build(wants.openapi_on_request)) {
             None => Value::Null,
             Some(Ok(text)) => text.as_str().into(),
@@ -37,7 +36,7 @@ impl AnyEngine {
     }
 
     #[cold]
-    pub(super) fn handle_openapi(&self, message: &RawMessage<'_>) {
+    pub(in crate::engine) fn handle_openapi(&self, message: &RawMessage<'_>) {
         let (Some(source), Some(msg_id)) = (&self.openapi, message.body.msg_id) else { return };
         let (runtime, sender) = (self.runtime(), &message.src);
         let id = &runtime.identity().id;

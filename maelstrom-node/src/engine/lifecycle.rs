@@ -141,6 +141,9 @@ impl AnyEngine {
 
     /// See [`Engine::shutdown`](super::Engine::shutdown).
     pub fn shutdown(&mut self, now: Duration) {
+        if self.sandbox.is_some() {
+            return self.in_sandbox(now, |engine| engine.shutdown(now));
+        }
         if self.is_outside_embedded() {
             return self.in_embedded(None, |engine| engine.shutdown(now));
         }

@@ -12,11 +12,13 @@ use std::{
 use futures_util::FutureExt;
 use serde_json::{Value, json};
 
-use super::any_engine::{AnyEngine, Phase, TaskResult};
+use super::{
+    any_engine::{AnyEngine, Phase, TaskResult},
+    enter::{self, Cause},
+};
 use crate::{
     base::{
         error::Result,
-        logging::Scope,
         wire::{RawMessage, write_json},
     },
     engine::hosting::wrapper,
@@ -141,17 +143,11 @@ impl AnyEngine {
 
     /// See [`Engine::shutdown`](super::Engine::shutdown).
     pub fn shutdown(&mut self, now: Duration) {
-        if self.sandbox.is_some() {
-            return self.in_sandbox(now, |engine| engine.shutdown(now));
-        }
-        if self.is_outside_embedded() {
-            return self.in_embedded(None, |engine| engine.shutdown(now));
-        }
-        let _logging = Scope::enter(&self.shared.runtime);
-        self.runtime().set_now(now);
-        if self.outcome.is_none() {
-            self.step(|engine| engine.end_input(now));
-        }
+        enter::run(self, now, Cause::Other, |engine| {
+            if engine.outcome.is_none() {
+                engine.step(|engine| engine.end_input(now));
+            }
+        });
     }
 
     fn end_input(&mut self, now: Duration) {

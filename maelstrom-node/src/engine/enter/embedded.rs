@@ -36,7 +36,7 @@ use crate::{
 const MAX_TURNS_PER_STEP: usize = 16;
 
 /// The embedded runtime of an engine.
-pub(in crate::engine) struct Embedding {
+pub(super) struct Embedding {
     kind: &'static Embedded,
     seed: u64,
     /// `None` before the first step, since its clock has to start on the node's.
@@ -45,7 +45,7 @@ pub(in crate::engine) struct Embedding {
     due: Option<Duration>,
     busy: Busy,
     reported: BTreeSet<TokioLimitation>,
-    pub(in crate::engine) is_simulated: bool,
+    pub(super) is_simulated: bool,
 }
 
 impl Embedded {
@@ -73,7 +73,7 @@ impl Embedded {
 }
 
 impl Embedding {
-    pub(in crate::engine) fn of(messages: &'static Messages, seed: u64) -> Option<Box<Self>> {
+    pub(super) fn of(messages: &'static Messages, seed: u64) -> Option<Box<Self>> {
         let kind = messages.embedded_anywhere()?;
         let seed = hash(&(seed, kind.name));
 
@@ -88,7 +88,11 @@ impl Embedding {
         }))
     }
 
-    pub(in crate::engine) fn deadline(&self, now: Duration) -> Option<Duration> {
+    pub(super) fn busy_until(&self) -> Option<Duration> {
+        self.busy.until
+    }
+
+    pub(super) fn deadline(&self, now: Duration) -> Option<Duration> {
         let is_woken = self.runtime.as_ref().is_some_and(|runtime| runtime.is_woken());
         if is_woken { Some(now) } else { self.due }
     }
@@ -122,26 +126,20 @@ impl AnyEngine {
     /// Whether a step has yet to enter an embedded runtime.
     #[inline]
     pub(in crate::engine) fn is_outside_embedded(&self) -> bool {
-        self.embedding.is_some() && self.outcome.is_none()
+        self.environment.embedding.is_some() && self.outcome.is_none()
     }
 
-    /// Returns the time before which no timer fires, since the last step takes that long.
-    #[inline]
-    pub(in crate::engine) fn busy_until(&self) -> Option<Duration> {
-        self.embedding.as_ref()?.busy.until
-    }
-
-    /// Performs a step in the embedded runtime. Meanwhile the engine has none, so `step` can be the method that calls this.
+    /// Performs a step in the embedded runtime. Meanwhile the engine has none.
     /// What tasks send belongs to the input line with the number `line`.
-    pub(in crate::engine) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
-        let Some(mut embedding) = self.embedding.take() else { return step(self) };
+    pub(super) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
+        let Some(mut embedding) = self.environment.embedding.take() else { return step(self) };
         let _logging = Scope::enter(&self.shared.runtime);
         let previous = self.runtime().input.line.replace(line);
 
         // Unwinding must not drop the runtime, since the node outlives this call.
         let result =
             catch_unwind(AssertUnwindSafe(|| self.step(|engine| engine.take_turns(&mut embedding, step))));
-        self.embedding = Some(embedding);
+        self.environment.embedding = Some(embedding);
         self.runtime().input.line.set(previous);
 
         if let Err(panic) = result {
@@ -192,13 +190,13 @@ impl AnyEngine {
         }
     }
 
-    /// Drops the node in the context of its embedded runtime, and then that runtime.
-    pub(in crate::engine) fn release_in_embedded(&mut self) {
+    /// Calls `release` in the context of the embedded runtime, and then drops that runtime.
+    pub(super) fn end_embedded(&mut self, release: impl Fn(&mut Self)) {
         let _logging = Scope::enter(&self.shared.runtime);
 
-        match self.embedding.take().and_then(|embedding| embedding.runtime) {
-            Some(runtime) => runtime.end(&mut || self.release()),
-            None => self.release(),
+        match self.environment.embedding.take().and_then(|embedding| embedding.runtime) {
+            Some(runtime) => runtime.end(&mut || release(self)),
+            None => release(self),
         }
     }
 }

@@ -166,6 +166,12 @@ impl Sandbox {
         result.expect("the thread has called the work")
     }
 
+    /// Lets the next step run on the thread that the node has. Starting another could fail, and nothing sees what a dropped node draws.
+    pub(super) fn keep_thread(&mut self) {
+        self.is_reseeded = false;
+        self.renews_each_step = false;
+    }
+
     /// Draws all further entropy from another seed. That includes the seeds of thread-local generators.
     pub(in crate::engine) fn reseed(&mut self, seed: u64) {
         self.surroundings.seed = seed;
@@ -211,8 +217,8 @@ impl AnyEngine {
         };
 
         let mut engine = Self::new(sandbox.run(make), options);
-        engine.sandbox = Some(Box::new(sandbox));
-        if let Some(embedding) = &mut engine.embedding {
+        engine.environment.sandbox = Some(Box::new(sandbox));
+        if let Some(embedding) = &mut engine.environment.embedding {
             embedding.is_simulated = true;
         }
         engine
@@ -220,14 +226,14 @@ impl AnyEngine {
 
     /// Whether this engine keeps threads, of which the process has too many.
     pub fn is_short_of_threads(&self) -> bool {
-        let threads = self.sandbox.as_ref().and_then(|sandbox| sandbox.threads.as_ref());
+        let threads = self.environment.sandbox.as_ref().and_then(|sandbox| sandbox.threads.as_ref());
         threads.is_some_and(|threads| threads.is_short_of_threads())
     }
 
-    /// Performs a step in the sandbox. Meanwhile the engine has none, so `step` can be the method that calls this.
+    /// Performs a step in the sandbox. Meanwhile the engine has none.
     #[cold]
-    pub(in crate::engine) fn in_sandbox(&mut self, now: Duration, step: impl FnOnce(&mut Self)) {
-        let Some(mut sandbox) = self.sandbox.take() else { return step(self) };
+    pub(super) fn in_sandbox(&mut self, now: Duration, step: impl FnOnce(&mut Self)) {
+        let Some(mut sandbox) = self.environment.sandbox.take() else { return step(self) };
 
         // After a step that has slept, the clocks stand until virtual time has caught up.
         sandbox.surroundings.now = sandbox.surroundings.now.max(now);
@@ -238,25 +244,16 @@ impl AnyEngine {
             sandbox.run(|| step(self));
             self.report_uses(&mut sandbox);
         }));
-        self.sandbox = Some(sandbox);
+        self.environment.sandbox = Some(sandbox);
 
         if let Err(panic) = result {
             resume_unwind(panic);
         }
     }
 
-    /// Drops the node, on the thread that it has. Starting another could fail, and nothing sees what it draws.
-    pub(in crate::engine) fn release_in_sandbox(&mut self) {
-        if let Some(sandbox) = &mut self.sandbox {
-            sandbox.is_reseeded = false;
-            sandbox.renews_each_step = false;
-        }
-        self.in_sandbox(self.runtime().now(), Self::release_in_embedded);
-    }
-
     /// Begins a step of the model checker, whose entropy follows from this seed.
     pub(in crate::engine) fn begin_sandboxed_step(&mut self, seed: u64) {
-        if let Some(sandbox) = &mut self.sandbox {
+        if let Some(sandbox) = &mut self.environment.sandbox {
             sandbox.renews_each_step = true;
             sandbox.reseed(seed);
         }

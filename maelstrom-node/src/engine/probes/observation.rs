@@ -85,7 +85,7 @@ impl AnyEngine {
     /// Whether the step has used only its input, the node's fields and its storage: no task, timer, clock, link or key.
     pub fn is_step_self_contained(&self) -> bool {
         let fingerprints = self.runtime().fingerprints();
-        self.sandbox.is_none()
+        self.environment.sandbox.is_none()
             && fingerprints.is_some_and(|fingerprints| fingerprints.is_step_self_contained())
     }
 
@@ -119,7 +119,7 @@ impl AnyEngine {
         hash_text(&text, &mut hasher);
 
         let is_shown = is_shown && !has_omission(&text);
-        self.runtime().observed.is_state_shown.set(is_shown && self.sandbox.is_none());
+        self.runtime().observed.is_state_shown.set(is_shown && self.environment.sandbox.is_none());
 
         if is_exact {
             StateHash::Exact(hasher.finish())
@@ -159,7 +159,7 @@ impl AnyEngine {
             refusals.hash_pending(&mut hasher);
         }
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
-        self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));
+        self.environment.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));
 
         let stored = runtime.store.snapshot();
         let storage = if stored.is_empty() {

@@ -10,21 +10,19 @@ use std::{
 };
 
 use futures_util::FutureExt;
-use serde_json::{Value, json};
 
 use super::{
     any_engine::{AnyEngine, Phase, TaskResult},
     enter::{self, Cause},
+    hosting::{self, wrapper},
 };
 use crate::{
     base::{
         error::Result,
         wire::{RawMessage, write_json},
     },
-    engine::hosting::wrapper,
     node::{
         any_node::AnyNode,
-        description::Description,
         durable::{FoundFields, complete_indexes, save_conversion, version::Conversion},
         part::{self, FoundData, KeptParts, Started},
     },
@@ -88,7 +86,7 @@ impl AnyEngine {
         match state.take() {
             None => {}
             Some(Ok(state)) => {
-                let reply = self.init_reply();
+                let reply = hosting::init_reply(self);
 
                 if self.messages.is_atomic {
                     self.shared.whole.kept_parts.replace(KeptParts::of(state.parts()));
@@ -117,28 +115,6 @@ impl AnyEngine {
                 }
             }
         }
-    }
-
-    /// A machine's host can't ask its node later, since a foreign one may crash on the question.
-    fn init_reply(&self) -> Value {
-        let mut reply = json!({"type": "init_ok"});
-        let Some(deployment) = self.runtime().identity().deployment else { return reply };
-
-        if self.is_wrapper {
-            reply[wrapper::REPLICATED] = true.into();
-        }
-        if deployment.wants.openapi {
-            reply[wrapper::OPENAPI] = self.openapi_at_start(deployment.wants);
-        }
-        if deployment.wants.types {
-            reply[wrapper::TYPES] = Description::of(self.messages.declared()).types_for_clients();
-            reply[wrapper::PROBES] = true.into();
-
-            if self.messages.is_atomic {
-                reply[wrapper::ATOMIC] = true.into();
-            }
-        }
-        reply
     }
 
     /// See [`Engine::shutdown`](super::Engine::shutdown).

@@ -1,5 +1,126 @@
-//! What the engine does for `maelstrom-host` and for `Replicated`.
+//! What the engine does for a node that runs as a service.
+//!
+//! - [`supervised`] tells `maelstrom-host` what the node is working on, and skips work that has ended the process before.
+//! - [`openapi`] gives that host the node's OpenAPI document.
+//! - [`wrapper`] has what a *wrapper* needs: a node that runs another node in an inner engine, as `Replicated` does.
+//!
+//! The engine calls only the functions of this file. They stand in the order of a node's life.
 
 pub(crate) mod openapi;
-pub(super) mod supervised;
+mod supervised;
 pub(crate) mod wrapper;
+
+use std::thread;
+
+use serde_json::{Value, json};
+
+pub(super) use self::supervised::{begin_keyed_request, begin_timer};
+use self::{openapi::OpenApiSource, supervised::FailingTimers};
+use crate::{
+    base::{error::Result, wire::RawMessage},
+    engine::any_engine::AnyEngine,
+    node::{description::Description, durable::DueTimer, event_name::EventName, part::Messages},
+    shared_state::{Runtime, supervision::Work},
+};
+
+pub(super) struct Hosting {
+    /// A wrapper passes keys and reliable messages on to its inner node, whose handlers are also the ones to supervise.
+    pub(super) is_wrapper: bool,
+    failing_timers: FailingTimers,
+    /// Only a program with the feature `schemars` has one.
+    openapi: Option<Box<dyn OpenApiSource>>,
+}
+
+impl Hosting {
+    pub(super) fn new(
+        runtime: &Runtime,
+        messages: &Messages,
+        openapi: Option<Box<dyn OpenApiSource>>,
+    ) -> Self {
+        let is_wrapper = messages.wrapped.is_some();
+        runtime.tasks.are_of_wrapper.set(is_wrapper);
+
+        Self { is_wrapper, failing_timers: FailingTimers::default(), openapi }
+    }
+}
+
+/// Returns `init_ok`, with all that the host has asked for. A host can't ask later, since a foreign node may crash on the question.
+pub(super) fn init_reply(engine: &AnyEngine) -> Value {
+    let mut reply = json!({"type": "init_ok"});
+    let Some(deployment) = engine.runtime().identity().deployment else { return reply };
+
+    if engine.hosting.is_wrapper {
+        reply[wrapper::REPLICATED] = true.into();
+    }
+    if deployment.wants.openapi {
+        reply[wrapper::OPENAPI] = engine.openapi_at_start(deployment.wants);
+    }
+    if deployment.wants.types {
+        reply[wrapper::TYPES] = Description::of(engine.messages.declared()).types_for_clients();
+        reply[wrapper::PROBES] = true.into();
+
+        if engine.messages.is_atomic {
+            reply[wrapper::ATOMIC] = true.into();
+        }
+    }
+    reply
+}
+
+/// Handles a message that a host sends to the engine itself. Returns whether it is one.
+#[inline]
+pub(super) fn handle(engine: &AnyEngine, message: &RawMessage<'_>) -> bool {
+    let is_for_engine = message.kind() == wrapper::OPENAPI && engine.hosting.openapi.is_some();
+
+    if is_for_engine {
+        engine.handle_openapi(message);
+    }
+    is_for_engine
+}
+
+/// Notes that this message is to blame if the process ends.
+#[inline]
+pub(super) fn begin_request(engine: &AnyEngine, message: &RawMessage<'_>) {
+    let supervision = &engine.runtime().supervision;
+
+    if engine.hosting.is_wrapper {
+        supervision.clear();
+    } else if supervision.is_on() {
+        supervision.begin(Work::request(message.kind(), None), Some(&message.src));
+    }
+}
+
+/// Notes that no request is to blame if the process ends.
+#[inline]
+pub(super) fn begin_other_work(engine: &AnyEngine) {
+    engine.runtime().supervision.clear();
+}
+
+/// `timer` is the durable timer that has brought the event, if one has.
+#[inline]
+pub(super) fn end_event(
+    engine: &mut AnyEngine,
+    name: &EventName,
+    timer: Option<&DueTimer>,
+    outcome: &thread::Result<Result<()>>,
+) {
+    if let Some(timer) = timer.filter(|_| engine.runtime().supervision.is_on()) {
+        engine.hosting.failing_timers.note_outcome(timer, name, outcome);
+    }
+}
+
+/// Follows the saving of a step's durable fields.
+#[inline]
+pub(super) fn after_saving(engine: &mut AnyEngine) {
+    if !engine.hosting.failing_timers.is_empty() {
+        engine.report_failing_timers();
+    }
+}
+
+#[inline]
+pub(super) fn end_step(engine: &AnyEngine) {
+    engine.runtime().supervision.end_step();
+}
+
+pub(super) fn stop(engine: &mut AnyEngine) {
+    engine.hosting.failing_timers.withdraw(&engine.shared.runtime);
+}

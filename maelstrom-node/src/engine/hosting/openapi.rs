@@ -22,8 +22,8 @@ pub(crate) trait OpenApiSource {
 
 impl AnyEngine {
     /// Returns the field [`OPENAPI`] of `init_ok`.
-    pub(in crate::engine) fn openapi_at_start(&self, wants: Wants) -> Value {
-        match self.openapi.as_ref().map(|source| source.build(wants.openapi_on_request)) {
+    pub(super) fn openapi_at_start(&self, wants: Wants) -> Value {
+        match self.hosting.openapi.as_ref().map(|source| source.build(wants.openapi_on_request)) {
             None => Value::Null,
             Some(Ok(text)) => text.as_str().into(),
             Some(Err(problem)) => {
@@ -36,8 +36,8 @@ impl AnyEngine {
     }
 
     #[cold]
-    pub(in crate::engine) fn handle_openapi(&self, message: &RawMessage<'_>) {
-        let (Some(source), Some(msg_id)) = (&self.openapi, message.body.msg_id) else { return };
+    pub(super) fn handle_openapi(&self, message: &RawMessage<'_>) {
+        let (Some(source), Some(msg_id)) = (&self.hosting.openapi, message.body.msg_id) else { return };
         let (runtime, sender) = (self.runtime(), &message.src);
         let id = &runtime.identity().id;
 

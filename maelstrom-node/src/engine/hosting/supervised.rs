@@ -25,7 +25,7 @@ const NAMED_KEYS: usize = 3;
 
 /// The fields that have timers which wait for a retry.
 #[derive(Default)]
-pub(in crate::engine) struct FailingTimers {
+pub(super) struct FailingTimers {
     fields: BTreeMap<FieldId, Failing>,
     has_news: bool,
 }
@@ -40,12 +40,12 @@ struct Failing {
 
 impl FailingTimers {
     #[inline]
-    pub(in crate::engine) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.fields.is_empty()
     }
 
     /// Takes the outcome of a timer's event.
-    pub(in crate::engine) fn note_outcome(
+    pub(super) fn note_outcome(
         &mut self,
         timer: &DueTimer,
         event: &EventName,
@@ -60,7 +60,7 @@ impl FailingTimers {
     }
 
     /// Tells the supervisor that the timers no longer run in this process.
-    pub(in crate::engine) fn withdraw(&mut self, runtime: &Runtime) {
+    pub(super) fn withdraw(&mut self, runtime: &Runtime) {
         if !mem::take(&mut self.fields).is_empty() {
             publish(runtime, &json!([]));
         }
@@ -72,54 +72,54 @@ impl FailingTimers {
     }
 }
 
+/// Begins the activity of a request, unless that is in quarantine.
+pub(in crate::engine) fn begin_keyed_request(
+    engine: &AnyEngine,
+    kind: &str,
+    key: &Key<'_>,
+    sender: &str,
+) -> Result<()> {
+    let supervision = &engine.runtime().supervision;
+    if !supervision.is_on() {
+        return Ok(());
+    }
+
+    let key = key.plain_form();
+    let work = Work::request(kind, Some(&key));
+    if supervision.is_quarantined(work) {
+        return Err(Error::crash(format_args!(
+            "an earlier attempt of this `{kind}` has ended the node's process; it may have taken effect, and does not run again"
+        )));
+    }
+
+    supervision.begin(work, Some(sender));
+    Ok(())
+}
+
+/// Begins the activity of a timer, and returns true. A timer in quarantine is postponed instead, as if it had failed.
+pub(in crate::engine) fn begin_timer(engine: &mut AnyEngine, timer: &DueTimer, event: &AnyEvent) -> bool {
+    let runtime = &engine.shared.runtime;
+    let Some(node) = engine.state.as_mut().filter(|_| runtime.supervision.is_on()) else { return true };
+
+    let (event, key) = (node.event_name(event).path(), shortened(&timer.key_text()));
+    let work = Work::timer(&event, &key);
+    if !runtime.supervision.is_quarantined(work) {
+        runtime.supervision.begin(work, None);
+        return true;
+    }
+
+    timer.postpone(&engine.shared.whole.durable, runtime, node.any_state());
+    engine.hosting.failing_timers.add(timer, event).has_quarantined = true;
+    false
+}
+
 impl AnyEngine {
-    /// Begins the activity of a request, unless that is in quarantine.
-    pub(in crate::engine) fn begin_keyed_request(
-        &self,
-        kind: &str,
-        key: &Key<'_>,
-        sender: &str,
-    ) -> Result<()> {
-        let supervision = &self.runtime().supervision;
-        if !supervision.is_on() {
-            return Ok(());
-        }
-
-        let key = key.plain_form();
-        let work = Work::request(kind, Some(&key));
-        if supervision.is_quarantined(work) {
-            return Err(Error::crash(format_args!(
-                "an earlier attempt of this `{kind}` has ended the node's process; it may have taken effect, and does not run again"
-            )));
-        }
-
-        supervision.begin(work, Some(sender));
-        Ok(())
-    }
-
-    /// Begins the activity of a timer, and returns true. A timer in quarantine is postponed instead, as if it had failed.
-    pub(in crate::engine) fn begin_timer(&mut self, timer: &DueTimer, event: &AnyEvent) -> bool {
-        let runtime = &self.shared.runtime;
-        let Some(node) = self.state.as_mut().filter(|_| runtime.supervision.is_on()) else { return true };
-
-        let (event, key) = (node.event_name(event).path(), shortened(&timer.key_text()));
-        let work = Work::timer(&event, &key);
-        if !runtime.supervision.is_quarantined(work) {
-            runtime.supervision.begin(work, None);
-            return true;
-        }
-
-        timer.postpone(&self.shared.whole.durable, runtime, node.any_state());
-        self.failing_timers.add(timer, event).has_quarantined = true;
-        false
-    }
-
     /// Tells the supervisor if a step has changed which timers wait for a retry.
     #[cold]
-    pub(in crate::engine) fn report_failing_timers(&mut self) {
+    pub(super) fn report_failing_timers(&mut self) {
         let Some(node) = self.state.as_mut().map(|node| node.any_state()) else { return };
         let registry = &self.shared.whole.durable;
-        let FailingTimers { fields, has_news } = &mut self.failing_timers;
+        let FailingTimers { fields, has_news } = &mut self.hosting.failing_timers;
 
         fields.retain(|field, failing| {
             let (count, _) = registry.retried_timers(*field, node, 0);

@@ -2,7 +2,10 @@
 
 use std::{hash::Hasher, mem};
 
-use crate::{engine::any_engine::AnyEngine, shared_state::observed::stable_hasher::StableHasher};
+use crate::{
+    engine::{any_engine::AnyEngine, hosting},
+    shared_state::observed::stable_hasher::StableHasher,
+};
 
 /// A step stays small, also after a long outage.
 const MAX_TIMERS_PER_STEP: usize = 256;
@@ -20,7 +23,7 @@ impl AnyEngine {
             let Some(node) = self.state.as_mut().filter(|_| !runtime.is_step_full()) else { return };
             let due = self.shared.whole.durable.due_timer(runtime, node.any_state());
             let Some((timer, event)) = due else { return };
-            if !self.begin_timer(&timer, &event) {
+            if !hosting::begin_timer(self, &timer, &event) {
                 continue;
             }
 

@@ -10,7 +10,7 @@ use crate::{
         wire::{Body, RawMessage},
     },
     delivery::idempotency::{Digest, KEYED, Key, KeyedRequest},
-    engine::any_engine::AnyEngine,
+    engine::{any_engine::AnyEngine, hosting},
     node::{context::AnyContext, description::declared::Signature},
     shared_state::keys::{Admission, Attempt},
     task::wakes_on_this_thread,
@@ -54,14 +54,13 @@ impl AnyEngine {
             return runtime.refuse_client(&inner);
         }
 
-        if let Err(error) = self.begin_keyed_request(inner.kind(), &key, sender) {
+        if let Err(error) = hosting::begin_keyed_request(self, inner.kind(), &key, sender) {
             return refuse(error);
         }
 
         let signature = self.messages.is_atomic.then(|| self.messages.signature(inner.kind()));
         if signature == Some(Signature::Read) {
-            let state = self.state.as_deref_mut().expect("a running node has a state");
-            return Self::dispatch(&self.shared, state, &mut inner, bytes);
+            return self.dispatch(&mut inner, bytes);
         }
 
         let request = Digest::of(&inner.body.payload);

@@ -17,6 +17,7 @@ use crate::{
     engine::{
         Failure,
         any_engine::{AnyEngine, Phase},
+        hosting,
     },
     node::{
         durable::{Noted, SAVING, Watch, refuse_unlisted},
@@ -81,7 +82,7 @@ impl AnyEngine {
             self.save_or_stop(&watch);
         }
         self.runtime().settle_refusal();
-        self.runtime().supervision.end_step();
+        hosting::end_step(self);
     }
 
     /// Sets the durable values of a start apart from the values of the tasks and requests that follow in its last step.
@@ -169,9 +170,7 @@ impl AnyEngine {
         if self.runtime().observed.has_notices && self.shared.whole.durable.schedule.has_fields() {
             self.notify_of_timers(self.frame.checkpoint.next_record);
         }
-        if !self.failing_timers.is_empty() {
-            self.report_failing_timers();
-        }
+        hosting::after_saving(self);
         self.frame.was_lent = false;
         Ok(())
     }

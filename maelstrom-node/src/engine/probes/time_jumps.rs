@@ -8,7 +8,7 @@ impl AnyEngine {
     /// Lets time jump for the node, or for the node within a wrapper. It runs no handler.
     pub fn jump(&mut self, length: Duration) {
         let jumps = &self.runtime().time_jumps;
-        let total = if self.is_wrapper { &jumps.of_inner } else { &jumps.own };
+        let total = if self.hosting.is_wrapper { &jumps.of_inner } else { &jumps.own };
         total.set(Some(total.get().unwrap_or_default() + length));
 
         if let Some(waker) = &*jumps.inner_waker.borrow() {

@@ -28,7 +28,7 @@ impl AnyEngine {
     /// Reports the open requests of a node that is about to be dropped, if its run has ended.
     pub(in crate::engine) fn report_waits(&mut self) {
         let runtime = &self.shared.runtime;
-        let Some(collector) = runtime.collector().filter(|_| !self.is_wrapper) else { return };
+        let Some(collector) = runtime.collector().filter(|_| !self.hosting.is_wrapper) else { return };
 
         // The replies that a kill drops are not the handlers' own.
         let open = collector.open.take();

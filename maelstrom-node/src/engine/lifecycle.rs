@@ -15,6 +15,7 @@ use super::{
     any_engine::{AnyEngine, Phase, TaskResult},
     enter::{self, Cause},
     hosting::{self, wrapper},
+    probes,
 };
 use crate::{
     base::{
@@ -96,7 +97,7 @@ impl AnyEngine {
                 self.phase = Phase::Running;
                 self.state = Some(state);
                 self.note_values_of_start();
-                self.check_after(&"`init`");
+                probes::other_code_ended(self, &"`init`");
                 self.handle_immediate_events();
 
                 for (number, line) in std::mem::take(&mut self.queue) {

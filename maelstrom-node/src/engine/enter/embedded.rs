@@ -21,7 +21,7 @@ use std::{
 use super::busy::Busy;
 use crate::{
     base::logging::Scope,
-    engine::{Failure, any_engine::AnyEngine},
+    engine::{Failure, any_engine::AnyEngine, probes},
     node::{definition::Node, part::Messages},
     shared_state::{
         Runtime,
@@ -167,7 +167,7 @@ impl AnyEngine {
                 }
             }
 
-            self.check_after(&format_args!("a task of {}", embedding.kind.name));
+            probes::other_code_ended(self, &format_args!("a task of {}", embedding.kind.name));
 
             let has_new_tasks = self.state.is_some() && !runtime.tasks.spawned.borrow().is_empty();
             if has_new_tasks {

@@ -1,11 +1,8 @@
 //! Fires the [durable timers](crate::DurableTimers) that are due.
 
-use std::{hash::Hasher, mem};
+use std::mem;
 
-use crate::{
-    engine::{any_engine::AnyEngine, hosting},
-    shared_state::observed::stable_hasher::StableHasher,
-};
+use crate::engine::{any_engine::AnyEngine, hosting, probes};
 
 /// A step stays small, also after a long outage.
 const MAX_TIMERS_PER_STEP: usize = 256;
@@ -27,14 +24,7 @@ impl AnyEngine {
                 continue;
             }
 
-            // The state has only the keys, so the step's name does not yet say which timer fires.
-            let runtime = &self.shared.runtime;
-            if runtime.fingerprints().is_some() {
-                let mut hasher = StableHasher::default();
-                self.shared.whole.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher);
-                runtime.mix(hasher.finish());
-            }
-
+            probes::durable_timer_fires(self);
             self.run_event_handler(event, Some(timer));
             self.follow_handler();
             self.have_timers_filled_step = self.runtime().is_step_full();

@@ -10,7 +10,7 @@ use crate::{
         wire::{Body, RawMessage},
     },
     delivery::idempotency::{Digest, KEYED, Key, KeyedRequest},
-    engine::{any_engine::AnyEngine, hosting},
+    engine::{any_engine::AnyEngine, hosting, probes},
     node::{context::AnyContext, description::declared::Signature},
     shared_state::keys::{Admission, Attempt},
     task::wakes_on_this_thread,
@@ -75,9 +75,7 @@ impl AnyEngine {
         runtime.keys.is_reading.set(signature == Some(Signature::ReadOfContext) && !is_chosen);
 
         let key = Rc::clone(&claim.key);
-        if let Some(collector) = runtime.collector() {
-            collector.open.borrow_mut().insert(Rc::clone(&key), inner.kind().to_owned());
-        }
+        probes::key_claimed(self, &key, inner.kind());
 
         let ctx = AnyContext::new(&self.shared, sender.clone(), Some(msg_id)).with_claim(claim);
         let before = self.effects();
@@ -86,9 +84,10 @@ impl AnyEngine {
         let state = self.state.as_deref_mut().expect("a running node has a state");
         state.receive(ctx, &mut inner);
         runtime.keys.is_reading.set(false);
-        self.shared.handler_returned(state, &format_args!("`{}`", inner.kind()));
+        probes::handler_ended(self, &format_args!("`{}`", inner.kind()));
 
         // Only now, so that a handler that replies at once costs one record.
+        let runtime = self.runtime();
         runtime.store_as_begun(&key);
 
         if self.effects() != before.with_reply() {

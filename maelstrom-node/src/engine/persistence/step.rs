@@ -7,7 +7,7 @@
 //! All of a node's code runs within this frame, so no change of a durable field goes unsaved.
 
 use std::{
-    fmt, mem,
+    mem,
     num::NonZeroUsize,
     panic::{AssertUnwindSafe, catch_unwind},
 };
@@ -17,7 +17,7 @@ use crate::{
     engine::{
         Failure,
         any_engine::{AnyEngine, Phase},
-        hosting,
+        hosting, probes,
     },
     node::{
         durable::{Noted, SAVING, Watch, refuse_unlisted},
@@ -28,8 +28,6 @@ use crate::{
 pub(in crate::engine) struct StepFrame {
     /// Whether the node or one of its parts lists a durable field, or is atomic.
     pub(in crate::engine) has_fields: bool,
-    /// Whether a test has had the node mutably since the last step. It may have taken the value of a field.
-    pub(in crate::engine) was_lent: bool,
     /// The durable values that the start has made, or taken from their fields.
     noted_by_start: Vec<Noted>,
     checkpoint: Checkpoint,
@@ -46,7 +44,6 @@ impl StepFrame {
     pub(in crate::engine) fn of(node: &Messages) -> Self {
         Self {
             has_fields: node.is_atomic || node.has_durable_anywhere(),
-            was_lent: false,
             noted_by_start: Vec::new(),
             checkpoint: Checkpoint::default(),
         }
@@ -72,9 +69,7 @@ impl AnyEngine {
     pub(in crate::engine) fn step(&mut self, work: impl FnOnce(&mut Self)) {
         let watch = Watch::begin();
         self.move_checkpoint();
-        if self.frame.was_lent {
-            self.accept_changes_of_test();
-        }
+        probes::step_began(self);
 
         work(self);
 
@@ -89,20 +84,6 @@ impl AnyEngine {
     pub(in crate::engine) fn note_values_of_start(&mut self) {
         if self.frame.has_fields {
             self.frame.noted_by_start.extend(Watch::take_innermost());
-        }
-    }
-
-    /// Runs the checks of a test after code that is neither a handler nor a task.
-    pub(in crate::engine) fn check_after(&mut self, name: &dyn fmt::Display) {
-        if let (Some(checks), Some(node)) = (&self.shared.whole.checks, self.state.as_deref_mut()) {
-            checks.after_handler(&self.shared, node, name, None);
-        }
-    }
-
-    #[cold]
-    fn accept_changes_of_test(&mut self) {
-        if let (Some(checks), Some(node)) = (&self.shared.whole.checks, self.state.as_deref_mut()) {
-            checks.accept_changes(node);
         }
     }
 
@@ -157,21 +138,14 @@ impl AnyEngine {
         }
         self.shared.whole.durable.note_written_entries(runtime);
 
-        if let Some(collector) = runtime.collector()
-            && self.shared.whole.durable.has_written_since(runtime, self.frame.checkpoint.next_record)
-        {
-            collector.run.evidence.borrow_mut().has_changed_fields = true;
-        }
+        probes::fields_written(self, self.frame.checkpoint.next_record);
 
         if !watch.is_empty() || !self.frame.noted_by_start.is_empty() {
             self.check_unlisted(watch.take(), is_conversion)?;
         }
 
-        if self.runtime().observed.has_notices && self.shared.whole.durable.schedule.has_fields() {
-            self.notify_of_timers(self.frame.checkpoint.next_record);
-        }
+        probes::step_saved(self, self.frame.checkpoint.next_record);
         hosting::after_saving(self);
-        self.frame.was_lent = false;
         Ok(())
     }
 
@@ -195,7 +169,7 @@ impl AnyEngine {
 
         let has_tasks = !self.executor.tasks.is_empty() || !runtime.tasks.spawned.borrow().is_empty();
         noted.splice(..0, others);
-        refuse_unlisted(runtime, &noted, has_tasks || self.frame.was_lent)
+        refuse_unlisted(runtime, &noted, has_tasks || self.probes.was_lent)
     }
 
     /// Drops the records and messages of the last step of a node that has stopped. Its replies become `error`.

@@ -1,4 +1,7 @@
-//! The hooks by which testers watch and control an engine. A node needs none of them to handle its messages.
+//! The probes by which tests watch and control an engine. A node needs none of them to handle its messages.
+//!
+//! The engine calls only the functions of this file, and each does nothing outside of a test. They stand in the order of a step. The
+//! modules have what a test calls:
 //!
 //! - [`observation`] begins a step for the model checker, and hashes the state after it.
 //! - [`restart`] gives a restarted copy of a node the same data, time and random numbers.
@@ -19,5 +22,184 @@ pub(crate) mod restart;
 pub(super) mod status;
 pub(super) mod stopwatch;
 mod time_jumps;
-pub(super) mod timer_notices;
+mod timer_notices;
 mod waits;
+
+use std::{
+    fmt,
+    hash::{Hash, Hasher},
+    rc::Rc,
+    thread,
+    time::Duration,
+};
+
+use self::timer_notices::TimerNotices;
+use crate::{
+    base::{error::Result, wire::RawMessage},
+    engine::any_engine::AnyEngine,
+    node::{context::AnyContext, durable::DueTimer, event_name::EventName, part::Messages},
+    shared_state::{Runtime, observed::stable_hasher::StableHasher},
+};
+
+pub(super) struct Probes {
+    /// Whether a test has had the node mutably since the last step. It may have taken the value of a field.
+    pub(super) was_lent: bool,
+    timer_notices: TimerNotices,
+}
+
+impl Probes {
+    pub(super) fn new(runtime: &Runtime, messages: &Messages) -> Self {
+        runtime.observed.may_know_clients.set(messages.has_fallback_anywhere());
+        Self { was_lent: false, timer_notices: TimerNotices::default() }
+    }
+}
+
+/// Follows the making of an engine. Time `has_jumped` if a simulation has moved the clocks before this start.
+pub(super) fn engine_made(engine: &mut AnyEngine, has_jumped: bool) {
+    if has_jumped {
+        engine.jump(Duration::ZERO);
+    }
+}
+
+/// Precedes the step of an input line. In the model checker of release 34b5fda, the line decides the random numbers.
+#[inline]
+pub(super) fn line_arrived(engine: &AnyEngine, line: &[u8]) {
+    if let Some(fingerprints) = engine.runtime().fingerprints()
+        && !fingerprints.observation.is_active()
+    {
+        *engine.runtime().rng().borrow_mut() = fingerprints.rng_for(line);
+    }
+}
+
+/// What a test has changed in the node is no handler's doing.
+#[inline]
+pub(super) fn step_began(engine: &mut AnyEngine) {
+    if engine.probes.was_lent
+        && let (Some(checks), Some(node)) = (&engine.shared.whole.checks, engine.state.as_deref_mut())
+    {
+        checks.accept_changes(node);
+    }
+}
+
+#[inline]
+pub(super) fn reply_arrived(engine: &AnyEngine, request: u64) {
+    if let Some(fingerprints) = engine.runtime().fingerprints() {
+        fingerprints.replied(request);
+    }
+}
+
+/// Says whether the rest of the step is the work of timers.
+#[inline]
+pub(super) fn timers_run(engine: &AnyEngine, are_running: bool) {
+    engine.runtime().time_jumps.is_in_timer_step.set(are_running);
+}
+
+/// Tells the model checker which of several things the step does next.
+#[inline]
+pub(super) fn work_began(engine: &AnyEngine, work: impl Hash) {
+    engine.runtime().mix(work);
+}
+
+/// The state has only the keys of durable timers, so the step's name does not yet say which timer fires.
+pub(super) fn durable_timer_fires(engine: &AnyEngine) {
+    let runtime = engine.runtime();
+
+    if runtime.fingerprints().is_some() {
+        let mut hasher = StableHasher::default();
+        engine.shared.whole.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher);
+        runtime.mix(hasher.finish());
+    }
+}
+
+/// Precedes the first attempt of a request with an idempotency key.
+pub(super) fn key_claimed(engine: &AnyEngine, key: &Rc<str>, kind: &str) {
+    if let Some(collector) = engine.runtime().collector() {
+        collector.open.borrow_mut().insert(Rc::clone(key), kind.to_owned());
+    }
+}
+
+/// Takes the outcome of an event's handler. `timer` is the durable timer that has brought the event, if one has.
+pub(super) fn event_ended(
+    engine: &mut AnyEngine,
+    ctx: &AnyContext,
+    name: &EventName,
+    timer: Option<DueTimer>,
+    outcome: &thread::Result<Result<()>>,
+) {
+    if let (Some(collector), Ok(result)) = (ctx.collector(), outcome)
+        && !collector.is_async.take()
+    {
+        // Durable timers have their notices, and an atomic node tries them again.
+        if timer.is_none() {
+            collector.note_result(&name.path(), result, false);
+        }
+        if result.is_err() && (timer.is_none() || !engine.messages.is_atomic) {
+            collector.note_last_attempt(&name.path(), result);
+        }
+    }
+
+    if let Some(timer) = timer.filter(|_| ctx.runtime().observed.has_notices) {
+        engine.probes.timer_notices.notify_of_firing(
+            ctx.runtime(),
+            engine.messages.name,
+            timer,
+            name,
+            outcome,
+        );
+    }
+}
+
+/// Follows each handler of a message or an event. It tells the driver, and checks the invariants.
+#[inline]
+pub(super) fn handler_ended(engine: &mut AnyEngine, name: &dyn fmt::Display) {
+    let shared = &engine.shared;
+    shared.runtime.handler_returned(name);
+
+    if let (Some(checks), Some(node)) = (&shared.whole.checks, engine.state.as_deref_mut()) {
+        checks.after_handler(shared, node, name, shared.runtime.handling());
+    }
+}
+
+/// Checks the invariants after code that is neither a handler nor a task.
+pub(super) fn other_code_ended(engine: &mut AnyEngine, name: &dyn fmt::Display) {
+    if let (Some(checks), Some(node)) = (&engine.shared.whole.checks, engine.state.as_deref_mut()) {
+        checks.after_handler(&engine.shared, node, name, None);
+    }
+}
+
+/// Follows a message whose handler has returned, or has begun to wait.
+#[inline]
+pub(super) fn message_ended(engine: &AnyEngine, message: &RawMessage<'_>) {
+    if let Some(collector) = engine.runtime().collector().filter(|_| message.body.in_reply_to.is_none()) {
+        engine.note_signals(collector);
+    }
+}
+
+/// Follows the records of a step's durable fields, which begin with this number. The step may still be refused.
+pub(super) fn fields_written(engine: &AnyEngine, first_record: u64) {
+    if let Some(collector) = engine.runtime().collector()
+        && engine.shared.whole.durable.has_written_since(engine.runtime(), first_record)
+    {
+        collector.run.evidence.borrow_mut().has_changed_fields = true;
+    }
+}
+
+/// Follows a step whose records are final.
+pub(super) fn step_saved(engine: &mut AnyEngine, first_record: u64) {
+    if engine.runtime().observed.has_notices && engine.shared.whole.durable.schedule.has_fields() {
+        engine.notify_of_timers(first_record);
+    }
+    engine.probes.was_lent = false;
+}
+
+/// Precedes the end of the node's tasks.
+pub(super) fn node_stops(engine: &mut AnyEngine) {
+    engine.report_waits();
+}
+
+/// Drops the copies of the node that the checks keep.
+pub(super) fn release(engine: &AnyEngine) {
+    if let Some(checks) = &engine.shared.whole.checks {
+        checks.clear();
+    }
+}

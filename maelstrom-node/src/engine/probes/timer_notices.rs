@@ -20,7 +20,7 @@ use crate::{
 
 /// What the host has been told.
 #[derive(Default)]
-pub(in crate::engine) struct TimerNotices {
+pub(super) struct TimerNotices {
     /// The event of each field that has a pending timer. Fields may share an event.
     pending: BTreeMap<FieldId, String>,
     succeeded: BTreeSet<FieldId>,
@@ -30,7 +30,7 @@ pub(in crate::engine) struct TimerNotices {
 
 impl TimerNotices {
     /// Reports the outcome of a timer's event.
-    pub(in crate::engine) fn notify_of_firing(
+    pub(super) fn notify_of_firing(
         &mut self,
         runtime: &Runtime,
         node: &str,
@@ -62,10 +62,10 @@ impl TimerNotices {
 
 impl AnyEngine {
     /// Reports how a step whose records begin with this number has changed the timers.
-    pub(in crate::engine) fn notify_of_timers(&mut self, first_record: u64) {
+    pub(super) fn notify_of_timers(&mut self, first_record: u64) {
         let (runtime, registry) = (&self.shared.runtime, &self.shared.whole.durable);
         let Some(node) = self.state.as_deref_mut() else { return };
-        let TimerNotices { pending, failing, .. } = &mut self.timer_notices;
+        let TimerNotices { pending, failing, .. } = &mut self.probes.timer_notices;
 
         for &field in registry.schedule.fields().iter() {
             if !registry.has_pending_timer(field, node.any_state()) {

@@ -19,14 +19,14 @@ const DISTANT: Duration = Duration::from_secs(86_400);
 impl AnyEngine {
     /// Follows the handler of a new message. It has not waited yet, so it can't have released a lock for which others wait.
     #[cold]
-    pub(in crate::engine) fn note_signals(&self, collector: &Collector) {
+    pub(super) fn note_signals(&self, collector: &Collector) {
         for task in self.executor.tasks.iter().filter(|task| task.is_woken()) {
             collector.note_of_line(line_of(task), Fact::Signalled);
         }
     }
 
     /// Reports the open requests of a node that is about to be dropped, if its run has ended.
-    pub(in crate::engine) fn report_waits(&mut self) {
+    pub(super) fn report_waits(&mut self) {
         let runtime = &self.shared.runtime;
         let Some(collector) = runtime.collector().filter(|_| !self.hosting.is_wrapper) else { return };
 

@@ -3,7 +3,6 @@
 use std::{
     any::Any,
     cell::{Cell, OnceCell, RefCell},
-    fmt,
     panic::{AssertUnwindSafe, catch_unwind},
     rc::{Rc, Weak},
     thread,
@@ -18,7 +17,7 @@ use crate::{
         wire::{NodeId, RawMessage, write_json},
     },
     node::{
-        any_node::{AnyEvent, AnyNode, Event},
+        any_node::{AnyEvent, Event},
         checks::{Checks, Refusals},
         durable::Registry,
         part::{KeptParts, Location, Messages, PartMessages},
@@ -115,16 +114,6 @@ impl Shared {
             prefix: String::new(),
             state: RefCell::default(),
             place,
-        }
-    }
-
-    /// Tells the host and the checks of a test that a handler has returned.
-    #[inline]
-    pub(crate) fn handler_returned(&self, node: &mut dyn AnyNode, name: &dyn fmt::Display) {
-        self.runtime.handler_returned(name);
-
-        if let Some(checks) = &self.whole.checks {
-            checks.after_handler(self, node, name, self.runtime.handling());
         }
     }
 

@@ -14,19 +14,14 @@ use futures_util::FutureExt;
 use super::{
     any_engine::{AnyEngine, Phase, TaskResult},
     enter::{self, Cause},
-    hosting::{self, wrapper},
-    probes,
+    hosting, persistence, probes,
 };
 use crate::{
     base::{
         error::Result,
         wire::{RawMessage, write_json},
     },
-    node::{
-        any_node::AnyNode,
-        durable::{FoundFields, complete_indexes, save_conversion, version::Conversion},
-        part::{self, FoundData, KeptParts, Started},
-    },
+    node::any_node::AnyNode,
     shared_state::{
         dropped::Dropped,
         tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
@@ -42,12 +37,8 @@ impl AnyEngine {
         let Phase::AwaitingInit(node) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
         self.runtime().identify(identity);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
-        let is_owner =
-            self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(&self.runtime().identity().id));
-        let is_owner = is_owner.and_then(|()| wrapper::refuse_replicated_data(self, node.messages));
-        let is_ready = is_owner.and_then(|()| self.runtime().restore_links());
-        let conversion = match is_ready.and_then(|()| Conversion::begin(&self.runtime().store, node.messages))
-        {
+
+        let conversion = match persistence::check_data(self) {
             Ok(conversion) => conversion,
             Err(error) => {
                 ctx.send_error(&error);
@@ -55,28 +46,9 @@ impl AnyEngine {
             }
         };
 
-        let whole = Rc::clone(&self.shared.whole);
-        let state = self.run_hook("init", "handling `init`", |_| {
-            let (messages, runtime) = (node.messages, Rc::clone(ctx.runtime()));
-            let found = FoundData::watch(&runtime.store);
-            let found_fields = FoundFields::read(&runtime);
-
-            let state = part::init(&ctx, node);
-            Box::pin(async move {
-                let Started { mut state, fields } = state.await?;
-                if let Some(fields) = fields {
-                    whole.durable.add(fields, None);
-                }
-
-                found_fields?.mark_former(messages, &whole.durable, &runtime)?;
-                found.warn_of_ownerless(messages, &runtime);
-                complete_indexes(&whole.durable, &runtime, state.any_state()).await?;
-                whole.timers.start(state.timers())?;
-                save_conversion(&whole.durable, &runtime, state.any_state())?;
-                conversion.finish(&runtime)?;
-                Ok(state)
-            })
-        });
+        let shared = Rc::clone(&self.shared);
+        let state =
+            self.run_hook("init", "handling `init`", |_| persistence::start(&shared, &ctx, node, conversion));
         self.phase = Phase::Initializing { state, ctx };
         self.finish_init();
     }
@@ -88,15 +60,11 @@ impl AnyEngine {
             None => {}
             Some(Ok(state)) => {
                 let reply = hosting::init_reply(self);
-
-                if self.messages.is_atomic {
-                    self.shared.whole.kept_parts.replace(KeptParts::of(state.parts()));
-                }
-
                 ctx.send_reply(&|text| write_json(text, &reply));
+
                 self.phase = Phase::Running;
                 self.state = Some(state);
-                self.note_values_of_start();
+                persistence::end_start(self);
                 probes::other_code_ended(self, &"`init`");
                 self.handle_immediate_events();
 
@@ -109,11 +77,7 @@ impl AnyEngine {
                 ctx.send_error(&error);
                 self.phase = Phase::Stopped;
                 self.stop(Err(error.clone().context("`init` failed")));
-
-                // Its fields are gone, and may have had changes that go with its messages.
-                if self.frame.has_fields {
-                    self.discard_step(&error);
-                }
+                persistence::abandon_start(self, &error);
             }
         }
     }

@@ -37,7 +37,7 @@ const MAX_TURNS_PER_STEP: usize = 16;
 
 /// The embedded runtime of an engine.
 pub(super) struct Embedding {
-    kind: &'static Embedded,
+    pub(super) kind: &'static Embedded,
     seed: u64,
     /// `None` before the first step, since its clock has to start on the node's.
     runtime: Option<Box<dyn EmbeddedRuntime>>,

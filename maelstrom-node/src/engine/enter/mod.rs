@@ -14,7 +14,10 @@ pub(crate) mod interception;
 use std::time::Duration;
 
 use self::{embedded::Embedding, interception::Sandbox};
-use crate::{base::logging::Scope, engine::any_engine::AnyEngine, node::part::Messages};
+use crate::{
+    base::logging::Scope, engine::any_engine::AnyEngine, node::part::Messages,
+    shared_state::embedded::Embedded,
+};
 
 /// What a node's code runs within.
 pub(super) struct Environment {
@@ -38,6 +41,11 @@ pub(super) enum Cause {
 impl Environment {
     pub(super) fn new(messages: &'static Messages, seed: u64) -> Self {
         Self { embedding: Embedding::of(messages, seed), sandbox: None }
+    }
+
+    /// Returns the kind of the runtime within the node, if it has one.
+    pub(super) fn embedded(&self) -> Option<&'static Embedded> {
+        self.embedding.as_ref().map(|embedding| embedding.kind)
     }
 }
 

@@ -9,9 +9,9 @@ const MAX_TIMERS_PER_STEP: usize = 256;
 
 impl AnyEngine {
     #[inline(never)]
-    pub(in crate::engine) fn fire_durable_timers(&mut self) {
+    pub(super) fn fire_durable_timers(&mut self) {
         // A full step runs no tasks, so the next one is theirs.
-        if mem::take(&mut self.have_timers_filled_step) {
+        if mem::take(&mut self.persistence.have_timers_filled_step) {
             return;
         }
 
@@ -27,7 +27,7 @@ impl AnyEngine {
             probes::durable_timer_fires(self);
             self.run_event_handler(event, Some(timer));
             self.follow_handler();
-            self.have_timers_filled_step = self.runtime().is_step_full();
+            self.persistence.have_timers_filled_step = self.runtime().is_step_full();
         }
     }
 }

@@ -35,7 +35,7 @@ impl Effects {
 impl AnyEngine {
     /// Handles a message of the type [`KEYED`], whose text has this length.
     #[inline(never)]
-    pub(in crate::engine) fn handle_keyed(&mut self, message: &RawMessage<'_>, bytes: usize) {
+    pub(super) fn handle_keyed(&mut self, message: &RawMessage<'_>, bytes: usize) {
         let (runtime, sender) = (&self.shared.runtime, &message.src);
         let Some(msg_id) = message.body.msg_id else {
             return runtime.report_refused(KEYED, sender, "it has no `msg_id`");

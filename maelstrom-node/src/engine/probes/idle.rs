@@ -14,7 +14,10 @@ impl AnyEngine {
 
     /// Returns the first deadline that is not for upkeep.
     pub fn work_deadline(&self) -> Option<Duration> {
-        self.deadline_with(|| self.shared.whole.durable.schedule.work_deadline(self.runtime()))
+        let schedule = &self.shared.whole.durable.schedule;
+        self.deadline_with(
+            || if schedule.has_fields() { schedule.work_deadline(self.runtime()) } else { None },
+        )
     }
 
     /// Returns the time that can replace a deadline, if there is neither work nor input before `idle_until`.

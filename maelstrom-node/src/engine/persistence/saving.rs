@@ -1,10 +1,8 @@
-//! The frame of each step: afterwards the durable fields are saved, or the step has not happened.
+//! The end of each step: afterwards the durable fields are saved, or the step has not happened.
 //!
 //! A step whose fields can't be stored is not undone, since tasks and plain fields may rely on it. Instead the node stops, as if it
 //! had been killed just before that step.
 //! An [atomic](crate::node::atomic) node saves or undoes each handler by itself, so only its start and its end can fail here.
-//!
-//! All of a node's code runs within this frame, so no change of a durable field goes unsaved.
 
 use std::{
     mem,
@@ -19,35 +17,14 @@ use crate::{
         any_engine::{AnyEngine, Phase},
         hosting, probes,
     },
-    node::{
-        durable::{Noted, SAVING, Watch, refuse_unlisted},
-        part::Messages,
-    },
+    node::durable::{Noted, SAVING, Watch, refuse_unlisted},
 };
-
-pub(in crate::engine) struct StepFrame {
-    /// Whether the node or one of its parts lists a durable field, or is atomic.
-    pub(in crate::engine) has_fields: bool,
-    /// The durable values that the start has made, or taken from their fields.
-    noted_by_start: Vec<Noted>,
-    checkpoint: Checkpoint,
-}
 
 /// How much output there was when the durable fields were last equal to the storage.
 #[derive(Clone, Copy, Default)]
-struct Checkpoint {
+pub(super) struct Checkpoint {
     lines: usize,
     next_record: u64,
-}
-
-impl StepFrame {
-    pub(in crate::engine) fn of(node: &Messages) -> Self {
-        Self {
-            has_fields: node.is_atomic || node.has_durable_anywhere(),
-            noted_by_start: Vec::new(),
-            checkpoint: Checkpoint::default(),
-        }
-    }
 }
 
 impl AnyEngine {
@@ -64,41 +41,18 @@ impl AnyEngine {
         self.shared.whole.durable.entries_per_step.set(Some(entries));
     }
 
-    /// Runs code of the node. All such code runs within this call.
     #[inline]
-    pub(in crate::engine) fn step(&mut self, work: impl FnOnce(&mut Self)) {
-        let watch = Watch::begin();
-        self.move_checkpoint();
-        probes::step_began(self);
-
-        work(self);
-
-        if self.frame.has_fields || !watch.is_empty() {
-            self.save_or_stop(&watch);
-        }
-        self.runtime().settle_refusal();
-        hosting::end_step(self);
-    }
-
-    /// Sets the durable values of a start apart from the values of the tasks and requests that follow in its last step.
-    pub(in crate::engine) fn note_values_of_start(&mut self) {
-        if self.frame.has_fields {
-            self.frame.noted_by_start.extend(Watch::take_innermost());
-        }
-    }
-
-    #[inline]
-    fn move_checkpoint(&mut self) {
+    pub(super) fn move_checkpoint(&mut self) {
         let runtime = &self.shared.runtime;
         let lines = runtime.output.borrow().lines.len();
 
-        self.frame.checkpoint = Checkpoint { lines, next_record: runtime.store.next_record() };
+        self.persistence.checkpoint = Checkpoint { lines, next_record: runtime.store.next_record() };
         runtime.transactions.step_size.begin_step(runtime.store.next_record());
     }
 
     // Out of line, so that the check before it is inlined into each step.
     #[inline(never)]
-    fn save_or_stop(&mut self, watch: &Watch) {
+    pub(super) fn save_or_stop(&mut self, watch: &Watch) {
         if self.runtime().store.has_discarded() {
             return;
         }
@@ -125,7 +79,7 @@ impl AnyEngine {
 
         let is_conversion = runtime.store.is_converting.get();
         let state = self.state.as_mut().map(|node| node.any_state());
-        self.shared.whole.durable.save(&runtime.store, state, self.frame.checkpoint.next_record)?;
+        self.shared.whole.durable.save(&runtime.store, state, self.persistence.checkpoint.next_record)?;
 
         if self.shared.whole.durable.schedule.has_fields()
             && let Some(node) = &mut self.state
@@ -133,18 +87,18 @@ impl AnyEngine {
             self.shared.whole.durable.update_schedule(
                 runtime,
                 node.any_state(),
-                self.frame.checkpoint.next_record,
+                self.persistence.checkpoint.next_record,
             );
         }
         self.shared.whole.durable.note_written_entries(runtime);
 
-        probes::fields_written(self, self.frame.checkpoint.next_record);
+        probes::fields_written(self, self.persistence.checkpoint.next_record);
 
-        if !watch.is_empty() || !self.frame.noted_by_start.is_empty() {
+        if !watch.is_empty() || !self.persistence.noted_by_start.is_empty() {
             self.check_unlisted(watch.take(), is_conversion)?;
         }
 
-        probes::step_saved(self, self.frame.checkpoint.next_record);
+        probes::step_saved(self, self.persistence.checkpoint.next_record);
         hosting::after_saving(self);
         Ok(())
     }
@@ -153,14 +107,14 @@ impl AnyEngine {
     #[cold]
     fn check_unlisted(&mut self, mut noted: Vec<Noted>, is_conversion: bool) -> Result<()> {
         // A start is checked as a whole, so the number of its steps, which grows with the data, does not matter.
-        if self.frame.has_fields && self.state.is_none() {
-            self.frame.noted_by_start.retain(Noted::exists);
-            self.frame.noted_by_start.append(&mut noted);
+        if self.persistence.has_fields && self.state.is_none() {
+            self.persistence.noted_by_start.retain(Noted::exists);
+            self.persistence.noted_by_start.append(&mut noted);
             return Ok(());
         }
 
         let runtime = &self.shared.runtime;
-        let of_start = mem::take(&mut self.frame.noted_by_start);
+        let of_start = mem::take(&mut self.persistence.noted_by_start);
 
         // A conversion does not run again, so a crash would lose the data that a task has yet to put back.
         let (lost, others): (Vec<_>, _) =
@@ -174,8 +128,8 @@ impl AnyEngine {
 
     /// Drops the records and messages of the last step of a node that has stopped. Its replies become `error`.
     #[cold]
-    pub(in crate::engine) fn discard_step(&mut self, error: &Error) {
-        let checkpoint = self.frame.checkpoint;
+    pub(super) fn discard_step(&mut self, error: &Error) {
+        let checkpoint = self.persistence.checkpoint;
         let runtime = self.runtime();
 
         // These messages would leave later.

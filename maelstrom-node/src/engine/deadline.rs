@@ -1,0 +1,39 @@
+//! When a driver has to call [`advance`](AnyEngine::advance) next.
+
+use std::time::Duration;
+
+use super::{
+    any_engine::{AnyEngine, Phase},
+    enter, persistence,
+};
+
+impl AnyEngine {
+    pub fn deadline(&self) -> Option<Duration> {
+        self.deadline_with(|| persistence::timer_deadline(self))
+    }
+
+    /// Returns the first of all deadlines, given that of the durable timers.
+    #[inline]
+    pub(super) fn deadline_with(&self, stored_timers: impl FnOnce() -> Option<Duration>) -> Option<Duration> {
+        if self.outcome.is_some() {
+            return None;
+        }
+        if let Some(until) = enter::busy_until(self) {
+            return Some(until);
+        }
+        if self.executor.is_ready() || self.runtime().waiters.need_test() {
+            return Some(self.runtime().now());
+        }
+        let pending = self.runtime().sleepers.deadline().into_iter().chain(self.runtime().startup.deadline());
+        let pending = pending.chain(persistence::resend_deadline(self));
+        let pending = pending.chain(self.runtime().waiters.deadline());
+        let pending = pending.chain(enter::deadline(self));
+        match &self.phase {
+            Phase::Running if self.injected_events() > 0 => Some(self.runtime().now()),
+            Phase::Running => pending.chain(self.timers().deadline()).chain(stored_timers()).min(),
+            Phase::ShuttingDown { .. } => pending.chain(self.runtime().tasks.shutdown_deadline.get()).min(),
+            Phase::Initializing { .. } => pending.min(),
+            Phase::AwaitingInit(_) | Phase::Stopped => None,
+        }
+    }
+}

@@ -20,7 +20,7 @@ use crate::{
         part::{NodeState, Part},
     },
 };
-// For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
+// For drivers of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
 pub use crate::{
     base::{
         logging::{is_silenced, panic_sites::PanicSites},
@@ -56,7 +56,7 @@ pub use crate::{
 };
 // For the host of a machine.
 pub use crate::drivers::program::activity_file;
-// For `maelstrom-tokio`, and for the hosts that refuse its nodes.
+// For `maelstrom-tokio`, and for the drivers that refuse its nodes.
 pub use crate::{
     node::context::{is_same_node, own_context},
     shared_state::{

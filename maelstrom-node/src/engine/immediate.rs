@@ -1,7 +1,7 @@
 //! Events without a delay, which belong to the step that has set them.
 //!
-//! A host may store and send the output, take more input, or crash between any two steps. So only the engine can make sure that
-//! the writes of a callback are stored with the reply of its handler, and that all hosts agree on what one step is.
+//! A driver may store and send the output, take more input, or crash between any two steps. So only the engine can make sure that
+//! the writes of a callback are stored with the reply of its handler, and that all drivers agree on what one step is.
 //!
 //! The events run in *rounds*, each of which has the events that the round before has set. A chain that does not end must not
 //! block the input, so after a number of rounds its events wait for the next step, like other timers.

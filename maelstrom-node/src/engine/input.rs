@@ -136,7 +136,7 @@ fn excerpt(line: &[u8]) -> String {
 
     match line.len() {
         0..=MAX_BYTES => shown.to_string(),
-        // The host may have passed only a part of it.
+        // The driver may have passed only a part of it.
         _ if is_too_long(line) => format!("{shown} …"),
         length => format!("{shown} … ({length} bytes)"),
     }

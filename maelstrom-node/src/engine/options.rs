@@ -83,7 +83,7 @@ impl EngineOptions {
         self
     }
 
-    /// Sets a function that is called, from any thread, when the host must call
+    /// Sets a function that is called, from any thread, when the driver must call
     /// [`Engine::advance`](super::Engine::advance) because of an injected event.
     #[must_use]
     pub fn waker(mut self, waker: impl Fn() + Send + Sync + 'static) -> Self {
@@ -128,7 +128,7 @@ impl EngineOptions {
         self
     }
 
-    /// Sets a function that is called with a handler's name when the handler has returned or is pending. A host can use it to find blocking
+    /// Sets a function that is called with a handler's name when the handler has returned or is pending. A driver can use it to find blocking
     /// handlers.
     #[must_use]
     pub fn after_handler(mut self, observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
@@ -159,7 +159,7 @@ impl fmt::Debug for EngineOptions {
     }
 }
 
-/// The options that only this project's hosts of tests set.
+/// The options that only this project's drivers of tests set.
 pub trait TestOptions {
     /// Adds the notices for a test to the output. The node `is_upgraded` if that test has an earlier version of it.
     #[must_use]

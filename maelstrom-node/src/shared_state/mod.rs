@@ -1,6 +1,7 @@
 //! [`Runtime`]: the state that the contexts of a node share with its engine.
 //!
-//! Nothing here knows a node, a handler or a part. The layers above queue their work here, and the engine takes it.
+//! Nothing here holds a node or runs a handler. Only `observed` has the names of handlers and parts, which it reports to tests. The layers
+//! above queue their work here, and the engine takes it.
 //! This layer may use `base`, `storage` and `delivery`.
 
 pub(crate) mod backlog;
@@ -50,34 +51,24 @@ use crate::{
     storage::{Snapshot, Storage, Store},
 };
 
-/// Wakes the host of an engine, from any thread.
+/// Wakes the driver of an engine, from any thread.
 pub(crate) type Waker = Arc<dyn Fn() + Send + Sync>;
 
 /// A runtime owns neither the node's state nor its running tasks, so a context that they keep does not keep the engine alive.
 pub(crate) struct Runtime {
-    // What the host gives the node.
+    // What the driver gives the node.
     identity: OnceCell<Identity>,
     pub(crate) clock: Clock,
-    pub(crate) time_jumps: TimeJumps,
     rng: RefCell<ChaCha8Rng>,
-    pub(crate) has_secret_rng: bool,
     pub(crate) input: Input,
     pub(crate) waker: Waker,
-    max_reply_of_wrapper: Option<usize>,
 
-    // What the node gives the host. The output lacks the writes, which `store` keeps until the output is taken.
+    // What the node gives the driver. The output lacks the writes, which `store` keeps until the output is taken.
     pub(crate) output: RefCell<Output>,
     sending: Sending,
     pub(crate) startup: ClusterStartup,
     log: Log,
     pub(crate) hints: Hints,
-    pub(crate) supervision: Supervision,
-
-    // The storage, and the protocols that keep their state there.
-    pub(crate) store: Store,
-    pub(crate) transactions: Transactions,
-    pub(crate) links: Links,
-    pub(crate) keys: Keys,
 
     // Tasks, and what they wait for.
     pub(crate) tasks: Tasks,
@@ -85,7 +76,20 @@ pub(crate) struct Runtime {
     pub(crate) sleepers: Sleepers,
     pub(crate) calls: PendingCalls,
 
+    // For `engine::persistence`.
+    pub(crate) store: Store,
+    pub(crate) transactions: Transactions,
+    pub(crate) links: Links,
+    pub(crate) keys: Keys,
+
+    // For `engine::probes`.
     pub(crate) observed: Observed,
+    pub(crate) time_jumps: TimeJumps,
+
+    // For `engine::hosting`.
+    pub(crate) supervision: Supervision,
+    max_reply_of_wrapper: Option<usize>,
+    pub(crate) has_secret_rng: bool,
 }
 
 pub(crate) struct Clock {
@@ -111,7 +115,7 @@ pub(crate) struct Options {
     pub(crate) secret: Option<[u8; 32]>,
     pub(crate) unix_epoch: Duration,
     pub(crate) waker: Option<Waker>,
-    /// `None` unless the host keeps what the node stores.
+    /// `None` unless the driver keeps what the node stores.
     pub(crate) stored: Option<Snapshot>,
     pub(crate) storage_file: Option<String>,
     pub(crate) log: Log,

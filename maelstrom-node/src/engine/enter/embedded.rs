@@ -7,7 +7,7 @@
 //! `busy.rs` lets a turn that would never end take virtual time. If a node meets a difference from real tokio, the engine
 //! reports that in its output.
 //!
-//! Tokio reads the system's clock. So a host in virtual time refuses a node with tokio unless the host intercepts that clock.
+//! Tokio reads the system's clock. So a driver in virtual time refuses a node with tokio unless the driver intercepts that clock.
 //! The model checker refuses such a node in any case. The workbench recognises the node by `Embedded::of`.
 
 use std::{
@@ -54,7 +54,7 @@ impl Embedded {
         N::MESSAGES.embedded_anywhere()
     }
 
-    /// Says why virtual time needs interception. `remedy` tells how to get it in this host.
+    /// Says why virtual time needs interception. `remedy` tells how to get it in this driver.
     pub fn without_interception(&self, remedy: &str) -> String {
         format!(
             "the node runs {}, whose timers follow virtual time only if clocks are intercepted: {remedy}",

@@ -54,7 +54,7 @@ pub trait NodeThreads: NodeThread {
     /// Makes the generators of further steps those of a thread that [`Interceptor::spawn`] has started with this seed.
     fn renew(&mut self, seed: u64);
 
-    /// Whether the process has so many threads that a host should drop the nodes that it can do without.
+    /// Whether the process has so many threads that a driver should drop the nodes that it can do without.
     fn is_short_of_threads(&self) -> bool {
         false
     }
@@ -81,7 +81,7 @@ pub struct Surroundings {
     pub uses: StepUses,
 }
 
-/// An interceptor that hosts share.
+/// An interceptor that drivers share.
 #[derive(Clone)]
 pub struct Interception(Arc<dyn Interceptor>);
 

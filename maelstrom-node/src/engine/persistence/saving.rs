@@ -36,7 +36,7 @@ impl AnyEngine {
         transactions.step_size.limit.set(transactions.are_enabled.get().then_some(bytes));
     }
 
-    /// Lets the start return to the host each time that it has decoded this many entries of a durable map.
+    /// Lets the start return to the driver each time that it has decoded this many entries of a durable map.
     pub fn load_in_slices(&mut self, entries: NonZeroUsize) {
         self.shared.whole.durable.entries_per_step.set(Some(entries));
     }

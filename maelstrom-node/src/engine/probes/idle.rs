@@ -1,7 +1,7 @@
 //! Long waits in virtual time.
 //!
 //! A node with a pending durable timer wakes at a fixed interval for *upkeep*: it stores its running time, and reads the wall clock.
-//! Each such step replaces the effect of the one before. So a host that knows when the next thing happens makes only the last steps
+//! Each such step replaces the effect of the one before. So a driver that knows when the next thing happens makes only the last steps
 //! before that, at their usual times. A kill then finds what it would find in production.
 
 use std::time::Duration;

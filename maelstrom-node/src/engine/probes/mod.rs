@@ -7,7 +7,7 @@
 //! - [`restart`] gives a restarted copy of a node the same data, time and random numbers.
 //! - [`inspection`] reads and restores a node that serves as the model or the client of a test.
 //! - [`coverage`] lists the handlers that have not run yet.
-//! - [`idle`] lets a host in virtual time leave out the steps of a long wait.
+//! - [`idle`] lets a driver in virtual time leave out the steps of a long wait.
 //! - [`status`] asks a node for its status, which reports show.
 //! - [`timer_notices`] says which durable timers are pending, and which fail.
 //! - [`stopwatch`] finds handlers that block their thread. Programs use it too, to log a warning.

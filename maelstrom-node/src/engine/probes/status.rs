@@ -1,4 +1,4 @@
-//! The status of a node, which hosts ask for when they make a report.
+//! The status of a node, which drivers ask for when they make a report.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

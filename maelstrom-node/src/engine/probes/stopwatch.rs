@@ -19,7 +19,7 @@ type Tick = std::convert::Infallible;
 /// Handlers that take longer are reported.
 const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
 
-/// Measures the real time of handlers for a host, and finds those that block their node for over 100 ms.
+/// Measures the real time of handlers for a driver, and finds those that block their node for over 100 ms.
 ///
 /// The time in which a busy machine keeps the thread from running does not count.
 ///

@@ -1,4 +1,4 @@
-//! Jumps of time, which move the clocks of a node ahead of its host's.
+//! Jumps of time, which move the clocks of a node ahead of its driver's.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ impl AnyEngine {
         }
     }
 
-    /// Returns by how much the engine's time is ahead. Its host adds this to each time that it passes in, and subtracts it from deadlines.
+    /// Returns by how much the engine's time is ahead. Its driver adds this to each time that it passes in, and subtracts it from deadlines.
     #[inline]
     pub fn jumped(&self) -> Duration {
         self.runtime().jumped()

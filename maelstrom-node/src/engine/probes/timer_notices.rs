@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// What the host has been told.
+/// What the driver has been told.
 #[derive(Default)]
 pub(super) struct TimerNotices {
     /// The event of each field that has a pending timer. Fields may share an event.

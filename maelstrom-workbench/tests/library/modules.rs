@@ -174,6 +174,38 @@ fn the_layers_of_the_runtime_import_only_from_those_below_them() {
     assert!(imports > 1_000, "only {imports} imports were found");
 }
 
+#[test]
+fn the_centre_of_the_engine_names_no_feature() {
+    const FEATURES: [&str; 17] = [
+        "atomic",
+        "checks",
+        "collector",
+        "embedding",
+        "fingerprints",
+        "is_atomic",
+        "is_wrapper",
+        "keys",
+        "links",
+        "observed",
+        "sandbox",
+        "schedule",
+        "store",
+        "supervision",
+        "time_jumps",
+        "transactions",
+        "Scope",
+    ];
+    let sources = runtime_sources();
+
+    for name in ["any_engine", "deadline", "injection", "lifecycle", "tasks"] {
+        let file = sources.iter().find(|file| file.module == ["engine", name]).unwrap();
+        let mut named = file.words();
+        named.retain(|word| FEATURES.contains(&word.as_str()));
+
+        assert!(named.is_empty(), "{} names {named:?}: call a seam instead", file.path);
+    }
+}
+
 impl Source {
     fn read(file: &Path, src: &Path, crate_name: &'static str) -> Self {
         let path = file.strip_prefix(src).unwrap().to_str().unwrap().to_owned();

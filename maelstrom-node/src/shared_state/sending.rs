@@ -86,6 +86,10 @@ impl Runtime {
         self.reply_with(from, to, in_reply_to, &|text| write_json(text, payload));
     }
 
+    /// Writes a reply into the output, with the node's next `msg_id`.
+    ///
+    /// It can't use [`Message::into_reply`](crate::Message::into_reply), which consumes the request: the request borrows its line, and
+    /// an `async` handler replies after that line is gone. `tests/engine/reply_addresses.rs` checks that both address a reply alike.
     pub(crate) fn reply_with(&self, from: &NodeId, to: &NodeId, in_reply_to: u64, payload: WritePayload<'_>) {
         let msg_id = self.fingerprints().is_none().then(|| self.sending.next_msg_id.get());
         let ids = Ids { msg_id, in_reply_to: Some(in_reply_to) };

@@ -59,6 +59,13 @@ impl<P> Message<P> {
     /// Returns the reply to this message: sender and receiver are swapped, and `in_reply_to` is this message's id.
     /// `msg_id` is the reply's own id.
     ///
+    /// This method is for [a loop of your own](Self::into_next_reply). The runtime does not call it, because a handler may reply
+    /// after its request's line is gone. The runtime keeps only the request's sender and id, and addresses the reply in the same way,
+    /// with two exceptions:
+    ///
+    /// - A handler's reply comes from the node's own name, even if the request had another `dest`.
+    /// - The runtime sends no reply to a message that [expects](Self::expects_reply) none, such as a message without a `msg_id`.
+    ///
     /// ```
     /// use maelstrom::{RawMessage, testing::json};
     ///

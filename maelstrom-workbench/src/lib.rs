@@ -255,7 +255,7 @@ pub use self::{
         run_report, shrink, turning_point,
     },
     simulation::{Acknowledged, AnyCall, ClusterView, NodeStates, NodeView, Report, Simulation, TestCluster},
-    timed::{host::ScenarioError, search::Coverage},
+    timed::{backend::ScenarioError, search::Coverage},
 };
 #[cfg(all(unix, feature = "programs"))]
 pub use self::{

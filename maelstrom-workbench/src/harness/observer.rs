@@ -7,7 +7,7 @@ use crate::base::{history::Operation, journal::Event};
 /// Observes the operations and messages of a run when they happen, for example to show progress or to write
 /// files.
 ///
-/// It is called from the host's event loop, so slow methods delay the run. A
+/// It is called from the run's event loop, so slow methods delay the run. A
 /// [`Recorder`](crate::results::Recorder) writes its files in another thread.
 pub trait RunObserver: fmt::Debug + Send + Sync {
     /// Called when the history's clock begins, after the handshakes. `time` is that of the journal's clock.

@@ -9,7 +9,7 @@ use crate::{
         journal::{Cause, EventKind, summary},
     },
     harness::{nemesis::FaultLog, recorder::NumberedLine, workload::Op},
-    timed::host::Prefix,
+    timed::backend::Prefix,
 };
 
 /// What a prefix left unfinished, in the model checker's ids.

@@ -13,7 +13,7 @@ use crate::{
         workload::{GeneratorContext, Next, Op, Workload, plain_request},
     },
     model_check::trace::{Origin, Sample},
-    timed::host::ScenarioError,
+    timed::backend::ScenarioError,
 };
 
 /// The number of samples for each number of operations.

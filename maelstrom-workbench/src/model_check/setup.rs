@@ -22,8 +22,8 @@ use crate::{
     },
     model_check::trace::{Origin, Sample, WarmUp},
     timed::{
+        backend::{HandlerNames, Prefix},
         config::RunConfig,
-        host::{HandlerNames, Prefix},
     },
 };
 

@@ -18,8 +18,8 @@ use crate::{
     programs::process::Programs,
     report::findings::TurningPoint,
     timed::{
+        backend::SimulatedBackend,
         config::{RunConfig, Variation},
-        host::SimulatedHost,
         transcript::Transcriber,
     },
 };
@@ -143,12 +143,12 @@ impl Program {
 
         let setup = self.setup(Mode::Timed(Timed::default()), Stdio::null, &[]);
         let config = self.test.config.clone().with_journal(true);
-        let host = SimulatedHost::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
+        let backend = SimulatedBackend::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
 
         let time = last_good_time(run, turning_point);
         let prefix = match first {
-            Some(first) => first.repeat_beginning(|transcriber| host.run_until(time, transcriber))?,
-            None => host.run_until(time, &mut Transcriber::default()),
+            Some(first) => first.repeat_beginning(|transcriber| backend.run_until(time, transcriber))?,
+            None => backend.run_until(time, &mut Transcriber::default()),
         };
 
         ByHand::new(Setup { prefix: Some(prefix), ..setup }).open(&Trace::default(), Some(folder))

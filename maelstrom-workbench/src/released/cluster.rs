@@ -1,6 +1,6 @@
 //! The timed scheduler: a run without its nodes, with its phases, clients and faults on top of the network.
 //!
-//! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
+//! [`Cluster`] is a state machine that backends drive, simulated ones and those of processes. A backend passes in the time
 //! and what nodes have sent. It gets back [`Action`]s for its nodes, and the time of the next call.
 
 use std::{collections::BTreeSet, fmt, time::Duration};
@@ -30,12 +30,12 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        cluster::{self as inner, Disk, HostAction},
+        cluster::{self as inner, BackendAction, Disk},
         config::RunConfig,
     },
 };
 
-/// An instruction to the host of the nodes, which are given by their indices.
+/// An instruction to the backend of the nodes, which are given by their indices.
 #[derive(Clone, Debug)]
 pub enum Action {
     /// Deliver a message.
@@ -61,7 +61,7 @@ pub enum Action {
 pub struct Cluster<'w> {
     inner: inner::Cluster<'w>,
     problems: Vec<Problem>,
-    /// The nodes that were told to start without their disks, and whose hosts have not asked yet.
+    /// The nodes that were told to start without their disks, and whose backends have not asked yet.
     lost_disks: BTreeSet<usize>,
 }
 
@@ -101,17 +101,17 @@ impl<'w> Cluster<'w> {
 
         for action in due {
             actions.push(match action {
-                HostAction::Deliver(delivery) => Action::Deliver(delivery),
-                HostAction::Kill(node) => Action::Kill(node),
-                HostAction::Start { node, disk, .. } => {
+                BackendAction::Deliver(delivery) => Action::Deliver(delivery),
+                BackendAction::Kill(node) => Action::Kill(node),
+                BackendAction::Start { node, disk, .. } => {
                     self.lost_disks.extend((disk == Disk::Lost).then_some(node));
                     Action::Start(node)
                 }
-                HostAction::Pause(node) => Action::Pause(node),
-                HostAction::Resume(node) => Action::Resume(node),
-                HostAction::Clock { node, ahead_ms } => Action::Clock { node, ahead_ms },
-                HostAction::Completed(_) => continue,
-                // A host that was written for these actions can't cause a newer fault.
+                BackendAction::Pause(node) => Action::Pause(node),
+                BackendAction::Resume(node) => Action::Resume(node),
+                BackendAction::Clock { node, ahead_ms } => Action::Clock { node, ahead_ms },
+                BackendAction::Completed(_) => continue,
+                // A backend that was written for these actions can't cause a newer fault.
                 newer => {
                     self.inner
                         .recording
@@ -139,17 +139,17 @@ impl<'w> Cluster<'w> {
         &self.inner.config.layout
     }
 
-    /// Whether a node is to run from the beginning. A host starts the others at their first [`Action::Start`].
+    /// Whether a node is to run from the beginning. A backend starts the others at their first [`Action::Start`].
     pub fn is_founder(&self, node: usize) -> bool {
         self.inner.roster().is_founder(node)
     }
 
-    /// The version that a node has, from 0. A host asks at each [`Action::Start`].
+    /// The version that a node has, from 0. A backend asks at each [`Action::Start`].
     pub fn version_of(&self, node: usize) -> usize {
         self.inner.roster().version(node)
     }
 
-    /// Whether a node has lost its disk since the last call. A host asks at each [`Action::Start`].
+    /// Whether a node has lost its disk since the last call. A backend asks at each [`Action::Start`].
     pub fn take_disk_loss(&mut self, node: usize) -> bool {
         self.lost_disks.remove(&node)
     }
@@ -214,7 +214,7 @@ impl<'w> Cluster<'w> {
 }
 
 impl Run {
-    /// Checks a run that has ended, whichever host its nodes had.
+    /// Checks a run that has ended, whichever backend its nodes had.
     pub fn judge(cluster: Cluster<'_>, options: &Options) -> Self {
         RunRecord::judge(cluster.inner, options).into()
     }

@@ -9,7 +9,7 @@
 //! | [`Fault`] | `FaultStep` | a change of a node, a single message, or a newer fault: they travel in `Fault::End` |
 //! | [`ClusterOptions`](cluster::ClusterOptions) | `RunConfig` | the layout, and newer options; a strategy is a mark on the faults that it steers |
 //! | [`Run`] | `RunRecord` | faults, statuses, and the kinds of problems and warnings: they are read back from its texts |
-//! | [`Action`](cluster::Action) | `HostAction` | the version and the disk of a node that starts: a host has to ask |
+//! | [`Action`](cluster::Action) | `BackendAction` | the version and the disk of a node that starts: a backend has to ask |
 //!
 //! Each public module here is one of the crate's, with the items that it was released with.
 //!

@@ -58,7 +58,7 @@ pub struct ClusterOptions {
     pub journal: bool,
     /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
     pub states: Option<RangeInclusive<Duration>>,
-    /// Whether the host runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
+    /// Whether the backend runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
     pub scenario: bool,
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,

@@ -17,7 +17,7 @@ pub use crate::{
     timed::transcript::{Finding, Transcriber, Transcript},
 };
 
-/// A host that can repeat a test, also with other options.
+/// A backend that can repeat a test, also with other options.
 pub trait Simulator {
     /// Returns the workload of the test.
     fn workload(&self) -> &dyn Workload;
@@ -41,7 +41,7 @@ pub struct FirstRun<'a> {
     pub transcript: &'a Transcript,
     /// The options that it was made with.
     pub options: ClusterOptions,
-    /// The host that made it.
+    /// The backend that made it.
     pub simulator: &'a dyn Simulator,
 }
 

@@ -31,8 +31,8 @@ use crate::{
     },
     model_check::{HashState, Specification},
     timed::{
+        backend::Scenario,
         config::RunConfig,
-        host::Scenario,
         search::Search,
         strategy::{Named, PLAIN},
     },

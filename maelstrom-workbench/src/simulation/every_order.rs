@@ -31,9 +31,9 @@ use crate::{
     released,
     report::findings::TurningPoint,
     timed::{
+        backend::HandlerNames,
+        backend::{Scenario, ScenarioControls},
         config::RunConfig,
-        host::HandlerNames,
-        host::{Scenario, ScenarioControls},
         transcript::Transcriber,
     },
 };
@@ -289,7 +289,7 @@ impl TestDefinition {
         let setup = setup_of(&test);
 
         let delays_first_messages = config.rules().delays_first_messages;
-        let prefix = self.host(config, &Stopwatch::new(), None).run_until(until, transcriber);
+        let prefix = self.backend(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();

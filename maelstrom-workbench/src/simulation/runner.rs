@@ -37,8 +37,8 @@ use crate::{
     },
     released::Run,
     timed::{
+        backend::{HandlerNames, PropertyChecks, ScenarioRun, SimulatedBackend, StepHandlers},
         config::RunConfig,
-        host::{HandlerNames, PropertyChecks, ScenarioRun, SimulatedHost, StepHandlers},
         search::{self, Found, Rounds, Search},
         strategy::{PLAIN, SWARM},
         transcript::{Transcriber, Transcript},
@@ -346,10 +346,10 @@ impl TestDefinition {
         let handlers =
             (transcriber.handlers.is_some() || self.has_derived_load()).then(NodeHandlers::default);
         let test = self.with_new_lookups();
-        let host = test.host(config, &stopwatch, handlers.clone());
-        let evidence = host.evidence.clone();
+        let backend = test.backend(config, &stopwatch, handlers.clone());
+        let evidence = backend.evidence.clone();
 
-        let mut run = host.run(&self.checks(), transcriber);
+        let mut run = backend.run(&self.checks(), transcriber);
         let coverage = handlers.map(|handlers| handlers.coverage(&self.roles));
         if let (Some(shared), Some(coverage)) = (evidence, &coverage) {
             run.derived.evidence = shared.evidence.take();
@@ -420,19 +420,19 @@ impl TestDefinition {
         Some(Rc::new(RunEvidence { kept_on_error, ..RunEvidence::default() }))
     }
 
-    pub(super) fn host(
+    pub(super) fn backend(
         &self,
         config: RunConfig,
         stopwatch: &Stopwatch,
         unrun: Option<NodeHandlers>,
-    ) -> SimulatedHost<'_> {
+    ) -> SimulatedBackend<'_> {
         let (seed, names, of_nodes) = (config.seed, config.nodes.clone(), stopwatch.clone());
         let delays_first_messages = config.rules().delays_first_messages;
 
         let (step_handlers, has_properties) = (Rc::<StepHandlers>::default(), !self.properties.is_empty());
         let handled = Rc::clone(&step_handlers);
         let handlers = Rc::<HandlerNames>::default();
-        let of_host = Rc::clone(&handlers);
+        let of_backend = Rc::clone(&handlers);
         let evidence = self.new_evidence();
         let of_engines = evidence.clone();
         let start = move |start: NodeStart| {
@@ -440,7 +440,7 @@ impl TestDefinition {
             let evidence =
                 of_engines.clone().filter(|_| *role_of(&names[start.node]) == *self.roles.own().name);
             let (mut measure, handled) = (of_nodes.observer(), Rc::clone(&handled));
-            let handlers = Rc::clone(&of_host);
+            let handlers = Rc::clone(&of_backend);
             let after_handler = move |handler: &dyn fmt::Display| {
                 measure(handler);
                 handlers.add(handler);
@@ -458,29 +458,29 @@ impl TestDefinition {
                     .checked_rules(Some(self.checked_rules()))
             }))
         };
-        let host = SimulatedHost::new(config, self.workload(), Box::new(start));
-        let mut host = host.expect("an engine always starts");
-        host.handlers = handlers;
-        host.evidence = evidence;
-        host.stopwatch = Some(stopwatch.clone());
+        let backend = SimulatedBackend::new(config, self.workload(), Box::new(start));
+        let mut backend = backend.expect("an engine always starts");
+        backend.handlers = handlers;
+        backend.evidence = evidence;
+        backend.stopwatch = Some(stopwatch.clone());
         if self.checks_restarts {
-            host.keep_lives(self.engines_of_copies(&host.cluster.config));
+            backend.keep_lives(self.engines_of_copies(&backend.cluster.config));
         }
         if let Some(load) = self.derived_load() {
-            host.cluster.derive_calls(load);
+            backend.cluster.derive_calls(load);
         }
-        if let Some(clients) = host.cluster.connect_scenarios(self.scripts.len()) {
-            host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
+        if let Some(clients) = backend.cluster.connect_scenarios(self.scripts.len()) {
+            backend.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &backend.cluster.config));
         }
         if has_properties {
-            let roster = host.cluster.roster().clone();
+            let roster = backend.cluster.roster().clone();
             let mut properties = self.checked_properties();
-            if let Some(names) = &host.cluster.config.experiment.only_properties {
+            if let Some(names) = &backend.cluster.config.experiment.only_properties {
                 properties.retain(|property| names.iter().any(|name| **name == *property.name));
             }
-            host.properties = Some(PropertyChecks::new(&properties, roster, step_handlers));
+            backend.properties = Some(PropertyChecks::new(&properties, roster, step_handlers));
         }
-        host
+        backend
     }
 }
 

@@ -7,7 +7,7 @@ use maelstrom::{Context, Node, NodeId, Protocol, Rng, testing::Participant};
 use crate::{
     harness::nemesis::{BlockedLinks, Fault, FaultKind, FaultStep, NodeChange},
     released,
-    timed::host::ScenarioControls,
+    timed::backend::ScenarioControls,
 };
 
 /// The cluster of a [scenario](crate::Simulation::scenario): typed clients of its nodes, its virtual clock, and faults.
@@ -15,7 +15,7 @@ use crate::{
 /// A fault takes effect when it is awaited.
 pub struct TestCluster<N> {
     ctx: Context<Participant>,
-    /// The faults that the host has to cause.
+    /// The faults that the backend has to cause.
     faults: Rc<RefCell<Vec<FaultStep>>>,
     node: PhantomData<fn() -> N>,
 }
@@ -148,7 +148,7 @@ impl<N: Node> TestCluster<N> {
 
     async fn make(&self, step: FaultStep) {
         self.faults.borrow_mut().push(step);
-        // The host causes it after this step.
+        // The backend causes it after this step.
         self.ctx.sleep(Duration::ZERO).await;
     }
 

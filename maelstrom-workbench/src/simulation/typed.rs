@@ -17,7 +17,7 @@ use crate::{
         workload::{CheckModel, Typed},
     },
     model_check::Specification,
-    timed::host::{Scenario, ScenarioError},
+    timed::backend::{Scenario, ScenarioError},
 };
 
 impl<N: Node> Simulation<N> {

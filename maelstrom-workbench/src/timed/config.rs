@@ -50,7 +50,7 @@ pub struct RunConfig {
     pub seed: u64,
     /// The operations and faults of the main phase, if they are not to be drawn from the seed.
     pub schedule: Option<Arc<Schedule>>,
-    /// Whether the host runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
+    /// Whether the backend runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
     pub scenario: bool,
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,
@@ -182,7 +182,7 @@ impl RunConfig {
         }
     }
 
-    /// Returns the rules of the run. They are derived and not stored, since hosts fill in the layout later.
+    /// Returns the rules of the run. They are derived and not stored, since backends fill in the layout later.
     pub(crate) fn rules(&self) -> RunRules {
         // Maelstrom has no tests of calls, so these need not begin and replace clients as it does.
         let is_like_maelstrom = self.compat || !self.layout.has_calls || self.former.clients;

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`config`] | all that decides a run, besides its nodes and its workload |
 //! | [`cluster`] | a run without its nodes: phases, clients, and faults on top of the network |
-//! | [`host`] | the event loop of a simulation, which steps nodes and their disks |
+//! | [`backend`] | the event loop of a simulation, which steps nodes and their disks |
 //! | [`transcript`] | a digest of each step, by which reruns are compared |
 //! | [`control`] | reruns that tell whether a failure is due to the load |
 //! | [`strategy`] | ways to choose the load and the faults of a run, a file for each |
@@ -13,10 +13,10 @@
 //! Nothing in `cluster`, or in the code that it uses, does any input or output or reads a clock. So one `Cluster` serves both
 //! virtual and real time.
 
+pub(crate) mod backend;
 pub(crate) mod cluster;
 pub(crate) mod config;
 pub(crate) mod control;
-pub(crate) mod host;
 pub(crate) mod search;
 pub(crate) mod strategy;
 pub(crate) mod transcript;

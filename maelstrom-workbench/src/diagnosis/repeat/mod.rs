@@ -33,7 +33,7 @@ const MIN_REPEATED_STEPS: usize = 1_000;
 const MAX_EXPLAINING_RUNS: usize = 12;
 const MAX_EXPLAINING_STEPS: usize = 100_000;
 
-/// A host that can repeat a test, also with other options.
+/// A backend that can repeat a test, also with other options.
 pub trait Simulator {
     /// Returns the workload of the test.
     fn workload(&self) -> &dyn Workload;
@@ -54,7 +54,7 @@ pub struct FirstRun<'a> {
     pub transcript: &'a Transcript,
     /// The options that it was made with.
     pub config: RunConfig,
-    /// The host that made it.
+    /// The backend that made it.
     pub simulator: &'a dyn Simulator,
 }
 

@@ -1,6 +1,6 @@
 //! The simulated network: addresses, latencies, faults of links, and messages in flight.
 //!
-//! Both hosts use it, simulated and with processes. It reads no clock: the time is an argument of each call.
+//! Both backends use it, simulated and with processes. It reads no clock: the time is an argument of each call.
 
 // The random draw for the latency of a link's n-th message depends only on the seed, the link and n. So more or less traffic on
 // one link does not change the latencies of another.

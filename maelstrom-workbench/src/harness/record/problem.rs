@@ -73,7 +73,7 @@ pub(crate) enum ProblemKind {
     Machine,
     /// Two runs with the same options differ.
     DoesNotRepeat,
-    /// Only its text is known: it is from a file, or from a program's own host.
+    /// Only its text is known: it is from a file, or from a backend that a user has written.
     Untyped(Gist),
 }
 

@@ -17,7 +17,7 @@ use crate::{
         scripts::{Script, ScriptFuture},
         trace::Outcome,
     },
-    timed::host::ScenarioError,
+    timed::backend::ScenarioError,
 };
 
 pub(crate) struct RunningClient {

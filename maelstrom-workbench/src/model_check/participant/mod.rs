@@ -31,7 +31,7 @@ use crate::{
         workload::Op,
     },
     model_check::{scripts::ScriptKind, trace::Outcome},
-    timed::host::ScenarioError,
+    timed::backend::ScenarioError,
 };
 
 pub(super) trait Participant {

@@ -16,7 +16,7 @@ use crate::{
         hashing::{Digest, PinnedHash},
         trace::Outcome,
     },
-    timed::host::Prefix,
+    timed::backend::Prefix,
 };
 
 pub(crate) struct RunningServices {

@@ -63,7 +63,7 @@ pub(super) struct Connection {
     lines: usize,
 }
 
-/// The time that a program takes, for the limit of a step and for the budgets of its host.
+/// The time that a program takes, for the limit of a step and for the budgets of its backend.
 struct Times {
     program: Pid,
     /// The real time for which the current step has waited, and the part of it that is due to the program.

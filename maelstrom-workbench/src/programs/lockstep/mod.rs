@@ -48,7 +48,7 @@ use crate::{
     },
     model_check::Bounds,
     programs::process::Programs,
-    timed::{config::RunConfig, host::SimulatedHost, transcript::Transcriber},
+    timed::{backend::SimulatedBackend, config::RunConfig, transcript::Transcriber},
 };
 
 /// The environment variable that says when a program is to tell its node's status.
@@ -135,9 +135,9 @@ fn simulate_until(
     };
     let start = start_node(programs, stderr, &config, Mode::Timed(timed), handlers.clone(), cut_off.clone());
     let config = RunConfig { layout: programs.layout(), ..config };
-    let host = SimulatedHost::new(config, workload, Box::new(move |node| start(node)))?;
+    let backend = SimulatedBackend::new(config, workload, Box::new(move |node| start(node)))?;
 
-    let mut run = host.run(checks, transcriber);
+    let mut run = backend.run(checks, transcriber);
     run.warnings.extend(blocking.borrow().values().map(Warning::remark));
     if has_invariants.get() {
         let text = "the node's invariants were not checked, since a program never runs them: test it with a `Simulation`";

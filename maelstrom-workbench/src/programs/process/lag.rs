@@ -17,7 +17,7 @@ const MAX_TOTAL: Duration = Duration::from_secs(2);
 /// The delays of a run.
 #[derive(Debug, Default)]
 pub(super) struct Lag {
-    /// The longest time by which the host missed a deadline, and the sum of all.
+    /// The longest time by which the backend missed a deadline, and the sum of all.
     longest: Duration,
     total: Duration,
     /// The longest time that a node has waited for a processor in all, with its name.
@@ -25,7 +25,7 @@ pub(super) struct Lag {
 }
 
 impl Lag {
-    /// Records by how much the host has missed a deadline.
+    /// Records by how much the backend has missed a deadline.
     pub(super) fn missed_by(&mut self, delay: Duration) {
         if delay >= MIN_DELAY {
             self.longest = self.longest.max(delay);

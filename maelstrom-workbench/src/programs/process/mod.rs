@@ -2,7 +2,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`host`] | the event loop, which also kills, restarts and upgrades nodes |
+//! | [`backend`] | the event loop, which also kills, restarts and upgrades nodes |
 //! | [`programs`], [`launch`], [`node`], [`data`] | the program of each role and version, its start, its process, and its directory |
 //! | [`live`] | a cluster that runs until it is stopped, for requests from outside |
 //! | [`interrupt`] | signals |
@@ -11,11 +11,11 @@
 //! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
 
 pub(super) mod activity;
+mod backend;
 pub mod conformance;
 mod crash;
 mod data;
 mod envelope;
-mod host;
 mod input;
 mod interrupt;
 mod lag;
@@ -46,7 +46,7 @@ pub(crate) use self::{
 use maelstrom_check::__private::CompactSort;
 
 use self::{
-    host::{Launch, ProcessHost},
+    backend::{Launch, ProcessBackend},
     node::{NodeProcess, context},
 };
 pub use self::{
@@ -142,8 +142,8 @@ impl<'w> ProcessRun<'w> {
         }
         let cluster = Cluster::new(self.config.clone(), self.workload);
         let start = |launch| self.start_node(&programs, launch);
-        let host = ProcessHost::new(cluster, Box::new(start), &interrupt)?;
-        let (mut cluster, crashes, interrupted) = host.run(&self.stop)?;
+        let backend = ProcessBackend::new(cluster, Box::new(start), &interrupt)?;
+        let (mut cluster, crashes, interrupted) = backend.run(&self.stop)?;
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);
 

@@ -1,6 +1,6 @@
 //! Writes the history and the journal of a run while it runs.
 //!
-//! The host's loop formats the lines, and a separate thread only writes them. Passing the events to that thread would
+//! The backend's loop formats the lines, and a separate thread only writes them. Passing the events to that thread would
 //! cost as much as formatting them, because it needs reference counts and frees memory across threads.
 
 use std::{

@@ -1,12 +1,12 @@
-//! What a cluster asks of the host of its nodes.
+//! What a cluster asks of the backend of its nodes.
 
 use std::{sync::Arc, time::Duration};
 
 use crate::harness::properties::NodeFault;
 
-/// An instruction to the host of the nodes, which are given by their indices.
+/// An instruction to the backend of the nodes, which are given by their indices.
 #[derive(Clone, Debug)]
-pub(crate) enum HostAction {
+pub(crate) enum BackendAction {
     /// Deliver a message.
     Deliver(Delivery),
     /// Kill a node. The messages that it has already written are sent; those that it has not read are lost.

@@ -1,6 +1,6 @@
 //! What a fault does to the nodes and to the network. Upgrades, lost disks, joining and leaving count as faults.
 
-use super::{Cluster, HostAction};
+use super::{BackendAction, Cluster};
 use crate::{
     base::layout::NodeChange,
     harness::{
@@ -13,7 +13,7 @@ use crate::{
 
 impl Cluster<'_> {
     /// Makes a step of the nemesis, and records it.
-    pub(crate) fn inject(&mut self, step: &FaultStep, actions: &mut Vec<HostAction>) {
+    pub(crate) fn inject(&mut self, step: &FaultStep, actions: &mut Vec<BackendAction>) {
         let elapsed = self.main_elapsed();
         let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
         self.faults.note(step, &self.nodes.roster, &self.transport, &self.recording.run, has_idled);
@@ -24,7 +24,7 @@ impl Cluster<'_> {
             FaultStep::End(kind) => self.end_faults(*kind, actions),
             FaultStep::Node(change, node) => self.change_node(*change, *node, actions),
             FaultStep::TimeJump(length) => {
-                actions.push(HostAction::TimeJump(*length));
+                actions.push(BackendAction::TimeJump(*length));
                 self.recording.recorder().time_jumped(*length);
             }
             FaultStep::Message(fault) => {
@@ -42,7 +42,7 @@ impl Cluster<'_> {
         Some(format!("{} {obstacle}", self.config.nodes[node]))
     }
 
-    fn begin_fault(&mut self, mut fault: Fault, actions: &mut Vec<HostAction>) {
+    fn begin_fault(&mut self, mut fault: Fault, actions: &mut Vec<BackendAction>) {
         let kind = fault.kind();
 
         match &mut fault {
@@ -65,7 +65,7 @@ impl Cluster<'_> {
         self.recording.recorder().fault_began(fault);
     }
 
-    fn end_faults(&mut self, kind: FaultKind, actions: &mut Vec<HostAction>) {
+    fn end_faults(&mut self, kind: FaultKind, actions: &mut Vec<BackendAction>) {
         let mut revived = None;
 
         match kind {
@@ -85,7 +85,7 @@ impl Cluster<'_> {
     }
 
     /// Changes a node. That is impossible after shrinking has removed an earlier step, for example.
-    fn change_node(&mut self, change: NodeChange, node: usize, actions: &mut Vec<HostAction>) {
+    fn change_node(&mut self, change: NodeChange, node: usize, actions: &mut Vec<BackendAction>) {
         if !self.nodes.apply(change, node) {
             return self.recording.recorder().node_changed(change, None);
         }
@@ -104,32 +104,32 @@ impl Cluster<'_> {
             }
         }
 
-        actions.push(HostAction::Completed(NodeFault::Change(change, node)));
+        actions.push(BackendAction::Completed(NodeFault::Change(change, node)));
         self.main_phase.workers.follow(&self.nodes.roster);
         self.recording.recorder().node_changed(change, Some(node));
     }
 
     /// A node that is killed stays down, and shows the change when it restarts.
-    fn restart_if_running(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+    fn restart_if_running(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         if self.transport.is_connected(node) {
             self.kill(node, actions);
             self.restart(node, actions);
         }
     }
 
-    fn kill_all(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
+    fn kill_all(&mut self, nodes: &[usize], actions: &mut Vec<BackendAction>) {
         let running = self.transport.connected_among(nodes);
 
         for node in &running {
             self.kill(*node, actions);
         }
         if !running.is_empty() {
-            actions.push(HostAction::Completed(NodeFault::Kill(running)));
+            actions.push(BackendAction::Completed(NodeFault::Kill(running)));
         }
     }
 
     /// Kills a node. It loses its memory and all messages in flight to it; those that it has sent are still delivered.
-    pub(super) fn kill(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+    pub(super) fn kill(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         if !self.transport.is_connected(node) {
             return;
         }
@@ -143,25 +143,25 @@ impl Cluster<'_> {
     }
 
     /// Restarts all killed nodes. Returns them.
-    fn restart_killed(&mut self, actions: &mut Vec<HostAction>) -> Vec<usize> {
+    fn restart_killed(&mut self, actions: &mut Vec<BackendAction>) -> Vec<usize> {
         let killed = self.transport.disconnected_members(self.roster());
 
         for node in &killed {
             self.restart(*node, actions);
         }
         if !killed.is_empty() {
-            actions.push(HostAction::Completed(NodeFault::Restart(killed.clone())));
+            actions.push(BackendAction::Completed(NodeFault::Restart(killed.clone())));
         }
         killed
     }
 
-    pub(super) fn restart(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+    pub(super) fn restart(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         self.start_node(node, actions);
         self.recording.observe_restart(node);
     }
 
     /// Starts a node after the first handshakes.
-    fn start_node(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+    fn start_node(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         self.nodes.start(node, actions);
         self.transport.network.reopen(Address(node));
         self.send_init(node);

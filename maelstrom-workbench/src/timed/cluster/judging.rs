@@ -21,7 +21,7 @@ use crate::{
 };
 
 impl RunRecord {
-    /// Checks a run that has ended, whichever host its nodes had.
+    /// Checks a run that has ended, whichever backend its nodes had.
     pub(crate) fn judge(cluster: Cluster<'_>, checks: &Options) -> Self {
         Self::judge_with_liveness(cluster, checks, &[])
     }

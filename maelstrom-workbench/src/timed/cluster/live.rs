@@ -4,7 +4,7 @@ use std::time::Duration;
 
 pub use super::clients::call::{Call, CallOutcome};
 pub(crate) use super::clients::callers::{Callers, Waiter};
-use super::{Cluster, HostAction, Mistake};
+use super::{BackendAction, Cluster, Mistake};
 use crate::harness::{
     nemesis::{Fault, FaultKind, FaultStep, PartitionKind, separation},
     network::Address,
@@ -76,7 +76,7 @@ impl Cluster<'_> {
     }
 
     /// Takes a node off the network that has ended by itself, so that it can be restarted.
-    pub(crate) fn remove_crashed(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+    pub(crate) fn remove_crashed(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         // A crash excuses a repeated reply as a kill does.
         let kill = FaultStep::Begin(Fault::Kill(vec![node]));
         self.faults.note(&kill, &self.nodes.roster, &self.transport, &self.recording.run, true);
@@ -95,7 +95,7 @@ impl Cluster<'_> {
         self.network().blocked.contains(&(FaultKind::Partition, Address(one), Address(other)))
     }
 
-    pub(crate) fn intervene(&mut self, intervention: &Intervention, actions: &mut Vec<HostAction>) {
+    pub(crate) fn intervene(&mut self, intervention: &Intervention, actions: &mut Vec<BackendAction>) {
         match intervention {
             Intervention::Kill(nodes) => self.kill_running(nodes, actions),
             Intervention::Restart(nodes) => {
@@ -124,7 +124,7 @@ impl Cluster<'_> {
             .chain(self.mistakes.unreadable.unseen_errors())
     }
 
-    fn kill_running(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
+    fn kill_running(&mut self, nodes: &[usize], actions: &mut Vec<BackendAction>) {
         let running = self.transport.connected_among(nodes);
 
         if !running.is_empty() {
@@ -132,7 +132,7 @@ impl Cluster<'_> {
         }
     }
 
-    fn restart_only(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
+    fn restart_only(&mut self, nodes: &[usize], actions: &mut Vec<BackendAction>) {
         for node in nodes {
             self.restart(*node, actions);
             self.recording.recorder().crash_ended(*node);
@@ -147,7 +147,7 @@ impl Cluster<'_> {
         }
     }
 
-    fn heal(&mut self, actions: &mut Vec<HostAction>) {
+    fn heal(&mut self, actions: &mut Vec<BackendAction>) {
         if !self.network().blocked.is_empty() {
             self.inject(&FaultStep::End(FaultKind::Partition), actions);
         }

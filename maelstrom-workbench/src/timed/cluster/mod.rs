@@ -1,7 +1,7 @@
 //! The timed scheduler: a run without its nodes, with its phases, clients and faults on top of the network.
 //!
-//! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
-//! and what nodes have sent. It gets back [`HostAction`]s for its nodes, and the time of the next call.
+//! [`Cluster`] is a state machine that backends drive, simulated ones and those of processes. A backend passes in the time
+//! and what nodes have sent. It gets back [`BackendAction`]s for its nodes, and the time of the next call.
 //!
 //! The cluster consists of parts, one in each folder. A part does not know the cluster, so the parameters of a method show
 //! what else it reads or changes. Plain data is reached directly; a field is private if a method has to keep it consistent.
@@ -50,7 +50,7 @@ use std::{fmt, time::Duration};
 
 pub use self::action::Delivery;
 pub(crate) use self::{
-    action::{Disk, HostAction},
+    action::{BackendAction, Disk},
     mistakes::{InvalidLine, Mistake, Unresponsive},
     text::shown_name,
 };
@@ -88,7 +88,7 @@ pub(crate) struct Cluster<'w> {
     pub(crate) recording: Recording,
 }
 
-/// How a host drives the run.
+/// How a backend drives the run.
 impl<'w> Cluster<'w> {
     /// Creates a run, which [`start`](Self::start) begins.
     pub(crate) fn new(mut config: RunConfig, workload: &'w dyn Workload) -> Self {
@@ -141,7 +141,7 @@ impl<'w> Cluster<'w> {
     }
 
     /// Advances the run to the time `now`. Actions for nodes are appended to `actions`, to be performed in this order.
-    pub(crate) fn advance(&mut self, now: Duration, actions: &mut Vec<HostAction>) {
+    pub(crate) fn advance(&mut self, now: Duration, actions: &mut Vec<BackendAction>) {
         self.recording.now = now;
         while !self.is_done() {
             let has_arrivals = self.handle_arrivals(actions);
@@ -184,7 +184,7 @@ impl<'w> Cluster<'w> {
     }
 }
 
-/// What a host asks about the run.
+/// What a backend asks about the run.
 impl Cluster<'_> {
     /// Returns the run so far. Its schedule lacks the steps of a scenario.
     #[inline]
@@ -256,7 +256,7 @@ impl Cluster<'_> {
     }
 }
 
-/// What a host adds to the record of the run.
+/// What a backend adds to the record of the run.
 impl Cluster<'_> {
     /// Records a mistake, unless one of its kind is known.
     pub(crate) fn mistake(&mut self, mistake: Mistake) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom_check::__private::shortened_with_size;
 
 use super::{
-    Cluster, Delivery, HostAction, InvalidLine,
+    BackendAction, Cluster, Delivery, InvalidLine,
     main_phase::stimulus,
     mistakes::ClientMessage,
     nodes::{EarlyMessage, warn_of_early_message},
@@ -41,7 +41,7 @@ impl Cluster<'_> {
         trigger: Option<Trigger>,
     ) {
         self.recording.now = now;
-        // A host may have read this message before it advanced the cluster.
+        // A backend may have read this message before it advanced the cluster.
         self.start_due_nodes();
 
         let Some(dest) = self.network().find(dest) else {
@@ -186,7 +186,7 @@ impl Cluster<'_> {
     }
 
     /// Handles the messages that have arrived. Returns whether there were any, and `actions` is still empty.
-    pub(super) fn handle_arrivals(&mut self, actions: &mut Vec<HostAction>) -> bool {
+    pub(super) fn handle_arrivals(&mut self, actions: &mut Vec<BackendAction>) -> bool {
         let mut any = false;
         // An action comes before the next message, since the node may reply at once.
         while actions.is_empty() && !self.is_done() {
@@ -205,7 +205,7 @@ impl Cluster<'_> {
         any && actions.is_empty()
     }
 
-    pub(super) fn deliver(&mut self, message: InFlight, actions: &mut Vec<HostAction>) {
+    pub(super) fn deliver(&mut self, message: InFlight, actions: &mut Vec<BackendAction>) {
         self.recording.count_delivered(self.transport.has_client([message.src, message.dest]));
 
         let network = &self.transport.network;
@@ -215,7 +215,7 @@ impl Cluster<'_> {
 
             let InFlight { id, dest, line, .. } = message;
             self.nodes.end_startup_delay(dest.0);
-            actions.push(HostAction::Deliver(Delivery { node: dest.0, id, line }));
+            actions.push(BackendAction::Deliver(Delivery { node: dest.0, id, line }));
         } else if network.service(message.dest).is_some() {
             self.serve(&message);
         } else {

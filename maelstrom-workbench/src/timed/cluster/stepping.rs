@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{
-    Cluster, HostAction,
+    BackendAction, Cluster,
     clients::{RequestHeader, Requester},
     earlier,
     nodes::EarlyMessage,
@@ -56,7 +56,7 @@ impl Cluster<'_> {
     }
 
     /// Performs the next step of the phase, or begins the next phase. Returns whether there was anything to do.
-    pub(super) fn step_phase(&mut self, actions: &mut Vec<HostAction>) -> bool {
+    pub(super) fn step_phase(&mut self, actions: &mut Vec<BackendAction>) -> bool {
         let now = self.now();
 
         match self.phases.current {
@@ -126,7 +126,7 @@ impl Cluster<'_> {
         }
     }
 
-    fn step_main(&mut self, actions: &mut Vec<HostAction>) -> bool {
+    fn step_main(&mut self, actions: &mut Vec<BackendAction>) -> bool {
         let time = self.main_elapsed();
         if let Some(fault) =
             self.main_phase.take_fault(time, &self.nodes.roster).or_else(|| self.take_reaction())
@@ -166,7 +166,7 @@ impl Cluster<'_> {
         is_over
     }
 
-    fn inject_and_schedule(&mut self, fault: FaultStep, actions: &mut Vec<HostAction>) {
+    fn inject_and_schedule(&mut self, fault: FaultStep, actions: &mut Vec<BackendAction>) {
         self.inject(&fault, actions);
         self.recording.record_step(self.main_elapsed(), Scheduled::Fault(fault));
     }
@@ -236,7 +236,7 @@ impl Cluster<'_> {
     }
 
     /// Ends all faults and begins the recovery, if the run needs one.
-    fn end_draining(&mut self, actions: &mut Vec<HostAction>) {
+    fn end_draining(&mut self, actions: &mut Vec<BackendAction>) {
         // Only a recovery shows whether a restarted node ever starts.
         let is_starting = self.clients.requests.has_init() && !self.config.compat;
         let recovers = self.config.recovers
@@ -254,7 +254,7 @@ impl Cluster<'_> {
         self.phases.begin_recovery(self.now(), &self.config, &self.nodes, &self.transport.network);
     }
 
-    fn jump_or_begin_final(&mut self, actions: &mut Vec<HostAction>) {
+    fn jump_or_begin_final(&mut self, actions: &mut Vec<BackendAction>) {
         match self.phases.take_final_jump(self.now(), &self.config, &self.nodes, &self.transport.network) {
             Some(length) => self.inject(&FaultStep::TimeJump(length), actions),
             None => self.phases.begin_final(self.workload, &self.config, &self.recording),

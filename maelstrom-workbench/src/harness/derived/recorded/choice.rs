@@ -227,9 +227,9 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
         |number: usize| Step::Call(Rc::new(Call { number: (1_000 + number) as u64, ..Call::clone(&call) }));
 
     chosen.sort_by_key(|it| it.series.steps.len());
-    for host in chosen.iter_mut().filter(|it| it.series.steps.len() <= MAX_JOINED_STEPS) {
+    for extended in chosen.iter_mut().filter(|it| it.series.steps.len() <= MAX_JOINED_STEPS) {
         // One replay tries the call after each step.
-        let own = &host.series.steps;
+        let own = &extended.series.steps;
         let probed: Vec<Step> =
             own.iter().enumerate().flat_map(|(index, it)| [it.clone(), probe(index)]).collect();
         let mut of_probes = features(subject, SEED, &probed).into_iter().skip(1).step_by(2);
@@ -240,10 +240,10 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
         let mut steps = own.clone();
         steps.insert(index + 1, probe(index));
         let shows_all =
-            |it: &Chosen| it.features.contains(&feature) && it.features.is_superset(&host.features);
+            |it: &Chosen| it.features.contains(&feature) && it.features.is_superset(&extended.features);
 
         if let Some(joined) = Chosen::new(subject, &steps).ok().filter(shows_all) {
-            *host = joined;
+            *extended = joined;
             return true;
         }
     }

@@ -24,7 +24,7 @@ use crate::{
         setup::{MAX_RUNNING, Oracle, Setup},
         trace::Origin,
     },
-    timed::host::CALL_TIMEOUT,
+    timed::backend::CALL_TIMEOUT,
 };
 
 /// The clients of the current scripts.

@@ -13,7 +13,7 @@ use crate::{
         ids::{Address, MessageId, NodeIndex},
         messages::Messages,
     },
-    timed::host::CALL_TIMEOUT,
+    timed::backend::CALL_TIMEOUT,
 };
 
 impl Clients {

@@ -22,7 +22,7 @@ use crate::{
         NodeIndex, TraceRecording, doubt::SearchLimit, ids::MessageId, participant::Failure,
         reductions::Refutation, state_space::recovery::FinalPhase, violation::Defect,
     },
-    timed::host::Prefix,
+    timed::backend::Prefix,
 };
 
 /// The maximum number of generated final operations at each node. They need not take any time here.

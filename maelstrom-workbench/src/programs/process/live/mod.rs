@@ -1,8 +1,8 @@
 //! A cluster of processes that runs until it is stopped, with requests and faults from outside.
 //!
-//! [`remote`] carries those to the host, [`data_folder`] has what outlasts the run, and [`recording`] bounds its files.
+//! [`remote`] carries those to the backend, [`data_folder`] has what outlasts the run, and [`recording`] bounds its files.
 //!
-//! This is the cluster of the command `run`. It is the same `Cluster` in the same host as in a test of processes, and replies
+//! This is the cluster of the command `run`. It is the same `Cluster` in the same backend as in a test of processes, and replies
 //! to its callers pass the same detectors of mistakes. Since it may run for ever, its memory does not grow with the number of
 //! requests, and no checker sees its history. With a data folder, what a service has written is durable before any node hears
 //! of it.
@@ -26,7 +26,7 @@ pub use self::{
 };
 use super::{
     Interrupt, ProcessRun, Programs,
-    host::{Launch, Live, ProcessHost},
+    backend::{Launch, Live, ProcessBackend},
 };
 use crate::{
     Value,
@@ -133,9 +133,9 @@ impl LiveRun {
             process.log_limit = MAX_LOG;
             Ok(process)
         };
-        let mut host = ProcessHost::new(cluster, Box::new(start), &interrupt)?;
-        host.live = Some(&mut live);
-        let (cluster, _, interrupted) = host.run(&processes.stop)?;
+        let mut backend = ProcessBackend::new(cluster, Box::new(start), &interrupt)?;
+        backend.live = Some(&mut live);
+        let (cluster, _, interrupted) = backend.run(&processes.stop)?;
 
         let (requests, has_failed) = (cluster.callers().sent, cluster.is_done());
         // Requests that still wait end now.

@@ -24,7 +24,7 @@ pub struct Remote {
     stop: Arc<AtomicBool>,
 }
 
-/// What the host knows of a node.
+/// What the backend knows of a node.
 #[derive(Debug)]
 pub struct NodeState {
     /// The id of its process, unless it is down.

@@ -33,7 +33,7 @@ use crate::{
 const MAX_OPERATIONS: u64 = 10_000;
 const MAX_BYTES: usize = 4 << 20;
 
-/// Where the host sends the outcome of a call.
+/// Where the backend sends the outcome of a call.
 pub(crate) type Waiter = SyncSender<CallOutcome>;
 
 /// Clients with one request each.
@@ -44,7 +44,7 @@ pub(crate) struct Callers {
     pending: BTreeMap<u64, Pending>,
     /// Only those in the history.
     keyed: KeyedOperations,
-    /// The requests that have ended, for the host to take.
+    /// The requests that have ended, for the backend to take.
     ended: Vec<(Waiter, CallOutcome)>,
     ids: BTreeMap<Address, RequestIds>,
     /// Lower ids belong to earlier runs with the same data.

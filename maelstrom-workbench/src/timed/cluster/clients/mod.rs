@@ -67,7 +67,7 @@ pub(crate) struct RequestHeader {
 
 /// What a message to a client has turned out to be.
 pub(crate) enum Receipt {
-    /// A message for a scenario or a live cluster's caller, which the host takes.
+    /// A message for a scenario or a live cluster's caller, which the backend takes.
     ForHost,
     /// An error that has ended the request of such a caller, with its body.
     ErrorForCaller(Value),

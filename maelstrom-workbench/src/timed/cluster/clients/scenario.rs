@@ -1,4 +1,4 @@
-//! Scenarios: operations and faults that a test performs by itself. The host runs them; here each is one more client.
+//! Scenarios: operations and faults that a test performs by itself. The backend runs them; here each is one more client.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -44,7 +44,7 @@ pub(crate) struct ScenarioClients {
     busy: BTreeSet<u64>,
     /// The types of their messages that were administration.
     unrecorded: BTreeSet<String>,
-    /// The replies that the host has yet to take, each with its scenario.
+    /// The replies that the backend has yet to take, each with its scenario.
     replies: Vec<(usize, Arc<str>)>,
     pub(crate) has_ended: bool,
 }

@@ -14,7 +14,7 @@ use std::{
 use maelstrom::__private::startup_time;
 
 pub(super) use self::early_message::{EarlyMessage, warn_of_early_message};
-use super::{Disk, HostAction};
+use super::{BackendAction, Disk};
 use crate::base::{
     layout::{NodeChange, Roster},
     random::Stream,
@@ -24,7 +24,7 @@ use crate::base::{
 const START_INTERVAL: Duration = Duration::from_millis(10);
 const MAX_START_TIME: Duration = Duration::from_secs(2);
 
-/// The nodes by their indices. A method that changes what a host runs appends the [`HostAction`] for it.
+/// The nodes by their indices. A method that changes what a backend runs appends the [`BackendAction`] for it.
 pub(crate) struct Nodes {
     pub(super) roster: Roster,
     /// The nodes that are not started yet, with their times.
@@ -117,8 +117,8 @@ impl Nodes {
     }
 
     /// Starts a node after the first handshakes.
-    pub(crate) fn start(&mut self, node: usize, actions: &mut Vec<HostAction>) {
-        actions.push(HostAction::Start {
+    pub(crate) fn start(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
+        actions.push(BackendAction::Start {
             node,
             version: self.roster.version(node),
             disk: self.disk_at_start(node),
@@ -126,34 +126,34 @@ impl Nodes {
         self.lost_disks.remove(&node);
     }
 
-    pub(crate) fn kill(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+    pub(crate) fn kill(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         self.up.remove(&node);
         self.paused.retain(|paused| *paused != node);
-        actions.push(HostAction::Kill(node));
+        actions.push(BackendAction::Kill(node));
     }
 
-    pub(crate) fn pause(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
+    pub(crate) fn pause(&mut self, nodes: &[usize], actions: &mut Vec<BackendAction>) {
         self.paused.extend(nodes);
         self.ever_paused.extend(nodes);
-        actions.extend(nodes.iter().map(|node| HostAction::Pause(*node)));
+        actions.extend(nodes.iter().map(|node| BackendAction::Pause(*node)));
     }
 
     /// Resumes all paused nodes. Returns them.
-    pub(crate) fn resume_all(&mut self, actions: &mut Vec<HostAction>) -> Vec<usize> {
-        actions.extend(self.paused.iter().map(|node| HostAction::Resume(*node)));
+    pub(crate) fn resume_all(&mut self, actions: &mut Vec<BackendAction>) -> Vec<usize> {
+        actions.extend(self.paused.iter().map(|node| BackendAction::Resume(*node)));
         mem::take(&mut self.paused)
     }
 
     /// Makes the clock of each of these nodes fast by so many milliseconds.
-    pub(crate) fn skew_clocks(&mut self, clocks: &[(usize, i64)], actions: &mut Vec<HostAction>) {
+    pub(crate) fn skew_clocks(&mut self, clocks: &[(usize, i64)], actions: &mut Vec<BackendAction>) {
         for &(node, ahead_ms) in clocks {
-            actions.push(HostAction::Clock { node, ahead_ms });
+            actions.push(BackendAction::Clock { node, ahead_ms });
             self.wrong_clocks.push(node);
         }
     }
 
-    pub(crate) fn reset_clocks(&mut self, actions: &mut Vec<HostAction>) {
-        actions.extend(self.wrong_clocks.drain(..).map(|node| HostAction::Clock { node, ahead_ms: 0 }));
+    pub(crate) fn reset_clocks(&mut self, actions: &mut Vec<BackendAction>) {
+        actions.extend(self.wrong_clocks.drain(..).map(|node| BackendAction::Clock { node, ahead_ms: 0 }));
     }
 
     /// Changes the version, the disk or the membership of a node. Returns whether that is possible.

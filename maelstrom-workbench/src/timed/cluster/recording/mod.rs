@@ -33,7 +33,7 @@ pub(crate) struct Recording {
     /// The run, whose schedule lacks the steps of a scenario.
     pub(crate) run: RunRecord,
     /// The time since the run began.
-    /// A host sets it before it reports an event such as the failure of a timer. What is due then waits for `Cluster::advance`.
+    /// A backend sets it before it reports an event such as the failure of a timer. What is due then waits for `Cluster::advance`.
     pub(crate) now: Duration,
     observer: Option<Arc<dyn RunObserver>>,
     keeps_journal: bool,

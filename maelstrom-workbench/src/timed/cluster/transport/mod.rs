@@ -40,7 +40,7 @@ pub(crate) struct Transport {
     service_streams: ServiceStreams,
     /// The messages that have arrived, if copies of them can arrive late.
     pub(super) inboxes: Option<Inboxes>,
-    /// In a live cluster, the requests to services that the host has yet to store, each with its service and its answer.
+    /// In a live cluster, the requests to services that the backend has yet to store, each with its service and its answer.
     served: Option<Vec<(Value, &'static str, Answer)>>,
     pub(super) volume: Volume,
     pub(super) circling: CirclingWatch,

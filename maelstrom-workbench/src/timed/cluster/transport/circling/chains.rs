@@ -37,7 +37,7 @@ pub(super) struct Chains {
     last_delivered: Option<(u64, Arc<str>)>,
     /// The number of clients' messages so far.
     pub(super) requests: u32,
-    /// Whether the host has told why a node sent a message.
+    /// Whether the backend has told why a node sent a message.
     pub(super) has_causes: bool,
 }
 

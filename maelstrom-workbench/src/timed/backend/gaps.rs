@@ -2,10 +2,10 @@
 
 use maelstrom::__private::TokioLimitation;
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::harness::record::{Limit, ProblemKind, WarningKind};
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     /// Reports the gaps in a node's output. A run has one warning of each, however many nodes meet it.
     #[cold]
     pub(super) fn report_gaps(&mut self, node: usize) {

@@ -4,13 +4,13 @@ use std::{io, mem, time::Duration};
 
 use maelstrom::engine::Output;
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::harness::{
     node::{NodeInput, NodePast, NodeStart},
     second_start::{check_conversion, converted_data, replace_output, replaces_first},
 };
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     /// Follows the step of an `init`, whose output is taken, and not yet handled. `now` is the node's own time.
     pub(super) fn start_again_if_converted(
         &mut self,
@@ -18,14 +18,14 @@ impl SimulatedHost<'_> {
         now: Duration,
         input: &NodeInput,
     ) -> io::Result<()> {
-        let hosted = &mut self.nodes[node];
-        if mem::take(&mut hosted.is_newly_upgraded) {
-            check_conversion(&hosted.start(node), input, &mut self.start, &mut self.output)?;
+        let slot = &mut self.nodes[node];
+        if mem::take(&mut slot.is_newly_upgraded) {
+            check_conversion(&slot.start(node), input, &mut self.start, &mut self.output)?;
         }
 
-        let Some(stored) = converted_data(hosted.disk.stored(), &self.output) else { return Ok(()) };
+        let Some(stored) = converted_data(slot.disk.stored(), &self.output) else { return Ok(()) };
 
-        let start = NodeStart { restarts: hosted.restarts + 1, stored, ..hosted.start(node) };
+        let start = NodeStart { restarts: slot.restarts + 1, stored, ..slot.start(node) };
         let mut second = (self.start)(start.clone())?;
         let mut output = Output::default();
         second.give(now, input)?;
@@ -36,10 +36,10 @@ impl SimulatedHost<'_> {
         }
 
         replace_output(&mut self.output, output);
-        hosted.node = Some(second);
-        hosted.restarts = start.restarts;
-        hosted.received.drain(..hosted.received.len() - 1);
-        if let Some(past) = &mut hosted.past {
+        slot.node = Some(second);
+        slot.restarts = start.restarts;
+        slot.received.drain(..slot.received.len() - 1);
+        if let Some(past) = &mut slot.past {
             *past = NodePast::new(start);
         }
         Ok(())

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::{
     base::{
         history::{Kind, Process},
@@ -48,7 +48,7 @@ impl HandlerNames {
     }
 }
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     /// Transcribes the step whose output has just been taken.
     #[inline]
     pub(super) fn transcribe_node(&mut self, node: usize, input: &NodeInput) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{HostedNode, MAX_FINAL_READS, ProcessHost};
+use super::{MAX_FINAL_READS, NodeSlot, ProcessBackend};
 use crate::{
     programs::process::{
         envelope::{self, NodeMessage},
@@ -11,13 +11,13 @@ use crate::{
     timed::cluster::{Cluster, InvalidLine, Mistake, shown_name},
 };
 
-impl ProcessHost<'_, '_> {
+impl ProcessBackend<'_, '_> {
     /// Reads a chunk of a node's stdout, and sends the messages in it.
     pub(super) fn read_output(&mut self, node: usize) -> Fill {
         let fill = self.nodes[node].process.read_output();
         // Read after the output, so that a message is not sent before the node wrote it.
         let now = self.start.elapsed();
-        let HostedNode { process, is_within_object, .. } = &mut self.nodes[node];
+        let NodeSlot { process, is_within_object, .. } = &mut self.nodes[node];
         let mut has_sent_to_node = false;
 
         while let Some(line) = process.next_line() {

@@ -26,9 +26,7 @@ use maelstrom::{
 use maelstrom_check::__private::shortened_with_size;
 
 pub use self::scenario::ScenarioError;
-use self::{
-    deadlines::Deadlines, node::HostedNode, recent::Recent, startup::StartupHolds, statuses::Statuses,
-};
+use self::{deadlines::Deadlines, node::NodeSlot, recent::Recent, startup::StartupHolds, statuses::Statuses};
 pub(crate) use self::{
     prefix::Prefix,
     properties::{PropertyChecks, StepHandlers},
@@ -53,7 +51,7 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        cluster::{Cluster, Delivery, Disk, HostAction},
+        cluster::{BackendAction, Cluster, Delivery, Disk},
         config::RunConfig,
         transcript::Transcriber,
     },
@@ -73,7 +71,7 @@ const MAX_STEPS_AT_ONCE: u32 = 100_000;
 pub(crate) type Starter<'h> = Box<dyn FnMut(NodeStart) -> io::Result<Box<dyn SimulatedNode>> + 'h>;
 
 /// A simulated run: the cluster, and its nodes. It has no type parameter, so that it is compiled once and not for each node.
-pub(crate) struct SimulatedHost<'h> {
+pub(crate) struct SimulatedBackend<'h> {
     pub(crate) cluster: Cluster<'h>,
     names: Vec<String>,
     start: Starter<'h>,
@@ -88,7 +86,7 @@ pub(crate) struct SimulatedHost<'h> {
     transcriber: Transcriber,
     /// The number of the history's entries that it has seen.
     transcribed_entries: usize,
-    nodes: Vec<HostedNode>,
+    nodes: Vec<NodeSlot>,
     deadlines: Deadlines,
     output: Output,
     logs: Recent<LogLine>,
@@ -106,16 +104,16 @@ pub(crate) struct SimulatedHost<'h> {
     /// Only in a run for a report.
     statuses: Option<Statuses>,
     now: Duration,
-    /// The jumps of time so far. The cluster's sum is ahead by those that the host has yet to perform.
+    /// The jumps of time so far. The cluster's sum is ahead by those that the backend has yet to perform.
     jumped: Duration,
 }
 
-impl<'h> SimulatedHost<'h> {
+impl<'h> SimulatedBackend<'h> {
     /// Creates a run of nodes that `start` starts.
     pub(crate) fn new(config: RunConfig, workload: &'h dyn Workload, start: Starter<'h>) -> io::Result<Self> {
         let (names, streams) = (config.nodes.clone(), Streams::new(config.seed));
-        let mut host = Self {
-            nodes: names.iter().map(|name| HostedNode::new(name, streams)).collect(),
+        let mut backend = Self {
+            nodes: names.iter().map(|name| NodeSlot::new(name, streams)).collect(),
             redraw: config.experiment.redraw,
             other_seed: None,
             until: Duration::MAX,
@@ -142,10 +140,10 @@ impl<'h> SimulatedHost<'h> {
             now: Duration::ZERO,
             jumped: Duration::ZERO,
         };
-        for node in (0..host.nodes.len()).filter(|node| host.cluster.roster().is_founder(*node)) {
-            host.nodes[node].node = Some((host.start)(host.nodes[node].start(node))?);
+        for node in (0..backend.nodes.len()).filter(|node| backend.cluster.roster().is_founder(*node)) {
+            backend.nodes[node].node = Some((backend.start)(backend.nodes[node].start(node))?);
         }
-        Ok(host)
+        Ok(backend)
     }
 
     /// Runs to the end, and checks the run, unless the transcriber stops it before.
@@ -181,18 +179,18 @@ impl<'h> SimulatedHost<'h> {
 
     /// Runs up to a time, from which a trace or the step debugger continues.
     pub(crate) fn run_until(mut self, time: Duration, transcriber: &mut Transcriber) -> Prefix {
-        for (node, hosted) in self.nodes.iter_mut().enumerate() {
-            hosted.past = Some(NodePast::new(hosted.start(node)));
+        for (node, slot) in self.nodes.iter_mut().enumerate() {
+            slot.past = Some(NodePast::new(slot.start(node)));
         }
         self.until = time;
         let Self { cluster, mut nodes, statuses, properties, .. } = self.run_to_end(transcriber);
 
         // A node that has lost its disk while it was down has nothing left of its past.
-        for (node, hosted) in
+        for (node, slot) in
             nodes.iter_mut().enumerate().filter(|(node, _)| cluster.nodes.disk_at_start(*node) == Disk::Lost)
         {
-            hosted.disk.erase();
-            hosted.past = Some(NodePast::new(hosted.start(node)));
+            slot.disk.erase();
+            slot.past = Some(NodePast::new(slot.start(node)));
         }
 
         let roster = cluster.roster().clone();
@@ -217,15 +215,15 @@ impl<'h> SimulatedHost<'h> {
             memories: properties.map(|properties| properties.memories).unwrap_or_default(),
         };
 
-        for hosted in nodes {
+        for slot in nodes {
             // A node that is paused, or that waits for its disk, goes on.
-            let undelivered = hosted.undelivered.iter().map(|delivery| &*delivery.line);
+            let undelivered = slot.undelivered.iter().map(|delivery| &*delivery.line);
             prefix.in_flight.extend(undelivered.filter_map(NumberedLine::parse));
-            prefix.unsent.extend(hosted.unsent.into_iter().map(|(_, line, _)| line));
+            prefix.unsent.extend(slot.unsent.into_iter().map(|(_, line, _)| line));
 
-            let now = time.saturating_sub(hosted.started_at);
-            let is_down = hosted.node.is_none();
-            prefix.nodes.extend(hosted.past.map(|past| NodePast { now, is_down, ..past }));
+            let now = time.saturating_sub(slot.started_at);
+            let is_down = slot.node.is_none();
+            prefix.nodes.extend(slot.past.map(|past| NodePast { now, is_down, ..past }));
         }
         prefix
     }
@@ -345,31 +343,31 @@ impl<'h> SimulatedHost<'h> {
         self.scenario = Some(scenario);
     }
 
-    fn act(&mut self, action: HostAction) {
+    fn act(&mut self, action: BackendAction) {
         match action {
-            HostAction::Deliver(delivery) => {
+            BackendAction::Deliver(delivery) => {
                 let node = delivery.node;
                 self.deliver(delivery);
                 self.reschedule(node);
             }
-            HostAction::Kill(node) => self.kill(node),
-            HostAction::Start { node, version, disk } => self.restart(node, version, disk),
-            HostAction::Pause(node) => {
+            BackendAction::Kill(node) => self.kill(node),
+            BackendAction::Start { node, version, disk } => self.restart(node, version, disk),
+            BackendAction::Pause(node) => {
                 self.nodes[node].is_paused = true;
                 self.reschedule(node);
             }
-            HostAction::Resume(node) => {
+            BackendAction::Resume(node) => {
                 self.nodes[node].is_paused = false;
                 self.wake(node);
             }
-            HostAction::Clock { node, ahead_ms } => {
+            BackendAction::Clock { node, ahead_ms } => {
                 self.nodes[node].ahead_ms = ahead_ms;
                 let epoch = self.nodes[node].epoch();
                 self.step(node, Cause::Timer, NodeInput::Epoch(epoch));
                 self.reschedule(node);
             }
-            HostAction::TimeJump(length) => self.jump(length),
-            HostAction::Completed(fault) => {
+            BackendAction::TimeJump(length) => self.jump(length),
+            BackendAction::Completed(fault) => {
                 // The disk of a node which is down would otherwise last until its start.
                 if let NodeFault::Change(NodeChange::DiskLoss, node) = fault {
                     self.nodes[node].disk.erase();
@@ -383,12 +381,12 @@ impl<'h> SimulatedHost<'h> {
         self.holds.observe(node, self.now, false);
         self.timers.forget(node);
 
-        let hosted = &mut self.nodes[node];
-        (hosted.node, hosted.is_paused, hosted.sync_end) = (None, false, None);
-        hosted.timer = None;
-        hosted.unsent.clear();
-        hosted.undelivered.clear();
-        if hosted.disk.crash()
+        let slot = &mut self.nodes[node];
+        (slot.node, slot.is_paused, slot.sync_end) = (None, false, None);
+        slot.timer = None;
+        slot.unsent.clear();
+        slot.undelivered.clear();
+        if slot.disk.crash()
             && let Some(checks) = &mut self.properties
         {
             checks.lost_writes.insert(node, self.now);
@@ -400,26 +398,26 @@ impl<'h> SimulatedHost<'h> {
     }
 
     fn restart(&mut self, node: usize, version: usize, disk: Disk) {
-        let hosted = &mut self.nodes[node];
+        let slot = &mut self.nodes[node];
         if disk == Disk::Lost {
-            hosted.disk.erase();
+            slot.disk.erase();
         }
 
-        hosted.is_newly_upgraded |= version > hosted.version;
-        hosted.version = version;
-        hosted.restarts += 1;
-        hosted.received.clear();
-        hosted.started_at = self.now;
-        hosted.missed_jumps = self.jumped;
-        let start = hosted.start(node);
-        if let Some(past) = &mut hosted.past {
+        slot.is_newly_upgraded |= version > slot.version;
+        slot.version = version;
+        slot.restarts += 1;
+        slot.received.clear();
+        slot.started_at = self.now;
+        slot.missed_jumps = self.jumped;
+        let start = slot.start(node);
+        if let Some(past) = &mut slot.past {
             let life = std::mem::replace(past, NodePast::new(start.clone()));
             if let Some(copies) = &mut self.copies {
                 copies.lives.push(life);
             }
         }
         match (self.start)(start) {
-            Ok(started) => hosted.node = Some(started),
+            Ok(started) => slot.node = Some(started),
             Err(error) => self.give_up(node, &error),
         }
         self.reseed(node);
@@ -434,13 +432,13 @@ impl<'h> SimulatedHost<'h> {
     }
 
     fn deliver(&mut self, delivery: Delivery) {
-        let hosted = &mut self.nodes[delivery.node];
-        if hosted.is_waiting() {
-            hosted.undelivered.push_back(delivery);
+        let slot = &mut self.nodes[delivery.node];
+        if slot.is_waiting() {
+            slot.undelivered.push_back(delivery);
             return;
         }
         let Delivery { node, id, line } = delivery;
-        hosted.received.push(id);
+        slot.received.push(id);
         self.step(node, Cause::Message(id), NodeInput::Message(line));
     }
 
@@ -457,11 +455,11 @@ impl<'h> SimulatedHost<'h> {
 
     /// Completes the sync of a node's disk if it is due, and continues with undelivered messages and timers.
     fn wake(&mut self, node: usize) {
-        let hosted = &mut self.nodes[node];
-        if hosted.sync_end.is_some_and(|until| until <= self.now) {
-            hosted.sync_end = None;
-            hosted.disk.sync();
-            for (dest, line, trigger) in hosted.unsent.drain(..) {
+        let slot = &mut self.nodes[node];
+        if slot.sync_end.is_some_and(|until| until <= self.now) {
+            slot.sync_end = None;
+            slot.disk.sync();
+            for (dest, line, trigger) in slot.unsent.drain(..) {
                 self.cluster.sent(self.now, node, &dest, &line, Some(trigger));
             }
             self.observe_sync(node);
@@ -478,24 +476,24 @@ impl<'h> SimulatedHost<'h> {
 
     /// Performs a step of a node, and handles its output.
     fn step(&mut self, node: usize, cause: Cause, input: NodeInput) {
-        let hosted = &mut self.nodes[node];
-        let Some(stepped) = &mut hosted.node else { return };
+        let slot = &mut self.nodes[node];
+        let Some(stepped) = &mut slot.node else { return };
         self.cluster.recording.run.steps += 1;
         let recording = &self.cluster.config.recorded.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
-        let now = self.now.saturating_sub(hosted.started_at);
+        let now = self.now.saturating_sub(slot.started_at);
         if let Some(stopwatch) = &self.stopwatch {
             stopwatch.begin_step();
         }
         let mut done = stepped.give(now, &input);
-        let may_have_converted = hosted.version > 0 && input.is_init();
+        let may_have_converted = slot.version > 0 && input.is_init();
         if may_have_converted {
             stepped.take_output(&mut self.output);
             done = done.and_then(|()| self.start_again_if_converted(node, now, &input));
         }
 
-        let hosted = &mut self.nodes[node];
-        let stepped = hosted.node.as_mut().expect("the node has just made a step");
+        let slot = &mut self.nodes[node];
+        let stepped = slot.node.as_mut().expect("the node has just made a step");
         // A program can fail to show its state, which the first run did not ask for.
         let mut debug_state = || stepped.debug_state().inspect_err(|_| self.transcriber.stop_comparing());
         let state = done.and_then(|()| if is_recorded { debug_state() } else { Ok(None) });
@@ -512,13 +510,13 @@ impl<'h> SimulatedHost<'h> {
         if !may_have_converted {
             stepped.take_output(&mut self.output);
         }
-        hosted.timer = stepped.deadline();
+        slot.timer = stepped.deadline();
         self.holds.observe(node, self.now, stepped.holds_messages());
         self.transcribe_node(node, &input);
 
-        let hosted = &mut self.nodes[node];
+        let slot = &mut self.nodes[node];
         if !self.output.writes.is_empty()
-            && let Err(error) = hosted.disk.write(std::mem::take(&mut self.output.writes))
+            && let Err(error) = slot.disk.write(std::mem::take(&mut self.output.writes))
         {
             return self.give_up(node, &error);
         }
@@ -526,12 +524,12 @@ impl<'h> SimulatedHost<'h> {
             // A timer may have sent this message, which was kept back until the end of the set-up, in this step.
             let cause = if handled.is_none() { Cause::Timer } else { cause };
             let handled =
-                handled.and_then(|number| hosted.received.get(usize::try_from(number).ok()?).copied());
+                handled.and_then(|number| slot.received.get(usize::try_from(number).ok()?).copied());
             let trigger = Trigger { cause, handled: handled.filter(|id| cause != Cause::Message(*id)) };
-            if hosted.disk.is_synced() {
+            if slot.disk.is_synced() {
                 self.cluster.sent(self.now, node, dest, line, Some(trigger));
             } else {
-                hosted.unsent.push((dest.into(), line.to_owned(), trigger));
+                slot.unsent.push((dest.into(), line.to_owned(), trigger));
             }
         }
         if !self.output.logs.is_empty() {
@@ -582,15 +580,15 @@ impl<'h> SimulatedHost<'h> {
 
     /// Begins to sync the disk if there are new writes, and updates the deadline of the node.
     fn reschedule(&mut self, node: usize) {
-        let hosted = &mut self.nodes[node];
-        if !hosted.disk.is_synced() && hosted.sync_end.is_none() {
-            hosted.sync_end = Some(self.now + hosted.disk.sync_time());
-            self.cluster.sync_began(node, hosted.unsent.iter().map(|(_, line, _)| line.as_str()));
+        let slot = &mut self.nodes[node];
+        if !slot.disk.is_synced() && slot.sync_end.is_none() {
+            slot.sync_end = Some(self.now + slot.disk.sync_time());
+            self.cluster.sync_began(node, slot.unsent.iter().map(|(_, line, _)| line.as_str()));
         }
-        let deadline = hosted.next_deadline();
-        if deadline != hosted.deadline {
+        let deadline = slot.next_deadline();
+        if deadline != slot.deadline {
             self.deadlines.set(node, deadline);
-            hosted.deadline = deadline;
+            slot.deadline = deadline;
         }
     }
 

@@ -2,7 +2,7 @@
 
 use maelstrom::__private::{Ending, notice::Notice};
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::{
     base::layout::role_of,
     harness::{
@@ -15,7 +15,7 @@ const PACED_TIMERS: &str = "timers that make up for each period of a jump of tim
                             a longer `.recovery_time(…)` lets more of them run. If a timer is due again at once, check that \
                             it passes a Unix time to `at`, and a delay to `after`";
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     /// Takes the notices from a node's output, to which that may add failures.
     #[cold]
     pub(super) fn take_notices(&mut self, node: usize) {

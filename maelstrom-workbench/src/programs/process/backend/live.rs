@@ -4,17 +4,17 @@ use std::{collections::BTreeSet, io, path::PathBuf};
 
 use maelstrom::__private::http::UNFINISHED_OPENAPI;
 
-use super::{HostedNode, Launch, ProcessHost, State};
+use super::{Launch, NodeSlot, ProcessBackend, State};
 use crate::{
     programs::process::{
         data::directory_of,
         live::{Command, DataFolder, Inbox, News, NodeState, Remote},
         unresponsive,
     },
-    timed::cluster::{HostAction, live::Intervention},
+    timed::cluster::{BackendAction, live::Intervention},
 };
 
-/// The connection of a host to the outside.
+/// The connection of a backend to the outside.
 pub(in crate::programs::process) struct Live {
     pub(super) inbox: Inbox,
     /// It is handed out when all nodes are ready.
@@ -46,7 +46,7 @@ impl Live {
     }
 }
 
-impl ProcessHost<'_, '_> {
+impl ProcessBackend<'_, '_> {
     /// Stores what services have written, and answers calls. It comes before any write to a node.
     pub(super) fn advance_live(&mut self) -> io::Result<()> {
         let Some(live) = self.live.as_mut().filter(|_| !self.cluster.is_done()) else { return Ok(()) };
@@ -97,7 +97,7 @@ impl ProcessHost<'_, '_> {
         let Some(Live { directories: Some(directories), tell, .. }) = self.live.as_deref_mut() else {
             return false;
         };
-        let HostedNode { process, version, init, waiting, is_second_start, .. } = &mut self.nodes[node];
+        let NodeSlot { process, version, init, waiting, is_second_start, .. } = &mut self.nodes[node];
         let (name, version) = (&process.name, *version);
 
         let is_unfinished = directory_of(directories, name).join(UNFINISHED_OPENAPI).exists();
@@ -113,7 +113,7 @@ impl ProcessHost<'_, '_> {
 
         // Nodes get their `init` at different times, so it may be yet to come.
         let (init, waiting) = (init.take(), waiting.take());
-        self.nodes[node] = HostedNode { version, is_second_start: true, ..HostedNode::new(process, waiting) };
+        self.nodes[node] = NodeSlot { version, is_second_start: true, ..NodeSlot::new(process, waiting) };
         if let Some(init) = init {
             self.enqueue(node, &init);
         }
@@ -164,9 +164,9 @@ impl ProcessHost<'_, '_> {
         }
     }
 
-    fn act_live(&mut self, actions: Vec<HostAction>) {
+    fn act_live(&mut self, actions: Vec<BackendAction>) {
         for action in actions {
-            if let HostAction::Kill(node) = action {
+            if let BackendAction::Kill(node) = action {
                 self.cluster.abandon_calls(node);
             }
             self.act(action);
@@ -174,6 +174,6 @@ impl ProcessHost<'_, '_> {
     }
 }
 
-fn process_id(node: &HostedNode) -> Option<i32> {
+fn process_id(node: &NodeSlot) -> Option<i32> {
     node.process.group.filter(|_| node.state == State::Alive).map(|id| id.as_raw_nonzero().get())
 }

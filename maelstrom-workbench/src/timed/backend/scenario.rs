@@ -31,7 +31,7 @@ pub(crate) type Scenario = Arc<dyn Fn(ScenarioControls) -> ScenarioFuture + Send
 /// What a scenario acts through.
 pub(crate) struct ScenarioControls {
     pub(crate) ctx: Context<Participant>,
-    /// The faults that the host has to cause.
+    /// The faults that the backend has to cause.
     pub(crate) faults: Rc<RefCell<Vec<FaultStep>>>,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct ScenarioRun {
     faults: Rc<RefCell<Vec<FaultStep>>>,
     /// The time of the first step.
     started_at: Option<Duration>,
-    /// Only its own steps change it, and the host asks after those of every node.
+    /// Only its own steps change it, and the backend asks after those of every node.
     deadline: Option<Duration>,
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::ProcessHost;
+use super::ProcessBackend;
 use crate::{
     base::journal::summary,
     harness::record::ProblemKind,
@@ -10,7 +10,7 @@ use crate::{
     timed::cluster::{Delivery, shown_name},
 };
 
-impl ProcessHost<'_, '_> {
+impl ProcessBackend<'_, '_> {
     pub(super) fn deliver(&mut self, Delivery { node, line, .. }: Delivery) {
         self.release_if_due(node);
 
@@ -65,14 +65,14 @@ impl ProcessHost<'_, '_> {
     }
 
     pub(super) fn enqueue(&mut self, node: usize, line: &str) {
-        let hosted = &mut self.nodes[node];
+        let slot = &mut self.nodes[node];
         // Messages to a dead node are discarded, as in Maelstrom.
-        if hosted.process.stdin.is_none() || hosted.process.input.push(line) {
+        if slot.process.stdin.is_none() || slot.process.input.push(line) {
             return;
         }
-        hosted.dropped += 1;
-        if hosted.dropped == 1 {
-            let name = &hosted.process.name;
+        slot.dropped += 1;
+        if slot.dropped == 1 {
+            let name = &slot.process.name;
             self.cluster.recording.node_failure(
                 node,
                 ProblemKind::Silence,

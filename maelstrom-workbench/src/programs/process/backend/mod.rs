@@ -29,7 +29,7 @@ use super::{
 use crate::base::clock::{AwakeInstant, MAX_PAUSE, time_suspended};
 use crate::{
     harness::record::{ProblemKind, WarningKind},
-    timed::cluster::{Cluster, HostAction},
+    timed::cluster::{BackendAction, Cluster},
 };
 
 /// Interval between checks whether a node is still running.
@@ -45,9 +45,9 @@ const MAX_FINAL_READS: usize = 64;
 /// Starts the process of a node.
 pub(super) type Starter<'h> = Box<dyn Fn(Launch) -> io::Result<NodeProcess> + 'h>;
 
-pub(super) struct ProcessHost<'w, 'h> {
+pub(super) struct ProcessBackend<'w, 'h> {
     cluster: Cluster<'w>,
-    nodes: Vec<HostedNode>,
+    nodes: Vec<NodeSlot>,
     start_node: Starter<'h>,
     interrupt: &'h Interrupt,
     start: AwakeInstant,
@@ -76,7 +76,7 @@ enum State {
     Examined,
 }
 
-struct HostedNode {
+struct NodeSlot {
     process: NodeProcess,
     state: State,
     /// Number of messages dropped since its queue was full.
@@ -91,7 +91,7 @@ struct HostedNode {
     is_second_start: bool,
 }
 
-impl HostedNode {
+impl NodeSlot {
     fn new(process: NodeProcess, waiting: Option<Waiting>) -> Self {
         Self {
             process,
@@ -110,22 +110,22 @@ impl HostedNode {
     }
 }
 
-impl<'w, 'h> ProcessHost<'w, 'h> {
+impl<'w, 'h> ProcessBackend<'w, 'h> {
     pub(super) fn new(
         cluster: Cluster<'w>,
         start_node: Starter<'h>,
         interrupt: &'h Interrupt,
     ) -> io::Result<Self> {
-        let hosted = |node: usize| {
+        let slot = |node: usize| {
             if !cluster.roster().is_founder(node) {
-                return Ok(HostedNode::spare(&cluster.config.nodes[node]));
+                return Ok(NodeSlot::spare(&cluster.config.nodes[node]));
             }
 
             let waiting = Waiting::unless_compat(&cluster.config, Duration::ZERO);
-            start_node(Launch::first(node)).map(|process| HostedNode::new(process, waiting))
+            start_node(Launch::first(node)).map(|process| NodeSlot::new(process, waiting))
         };
         Ok(Self {
-            nodes: (0..cluster.config.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
+            nodes: (0..cluster.config.nodes.len()).map(slot).collect::<io::Result<_>>()?,
             cluster,
             start_node,
             interrupt,
@@ -186,7 +186,7 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
         Ok((self.cluster, self.crashes, signal))
     }
 
-    /// Notes how late the host is for what was due next, leaving out the time that it has already noted.
+    /// Notes how late the backend is for what was due next, leaving out the time that it has already noted.
     fn measure_lag(&mut self) {
         let now = self.start.elapsed();
         let due = self.deadline().max(self.lag_measured_at);
@@ -207,7 +207,7 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
     }
 
     fn report_lag(&mut self) {
-        for HostedNode { process, .. } in self.nodes.iter().filter(|hosted| hosted.state == State::Alive) {
+        for NodeSlot { process, .. } in self.nodes.iter().filter(|slot| slot.state == State::Alive) {
             self.lag
                 .starved(&process.name, process.group.and_then(time_without_processor).unwrap_or_default());
         }
@@ -219,18 +219,18 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
 
     fn examine_unresponsive_node(&mut self) {
         let Some(unresponsive) = self.cluster.unresponsive_node() else { return };
-        let hosted = &mut self.nodes[unresponsive.node];
-        if hosted.state != State::Alive || hosted.process.stdin.is_none() || hosted.process.stdout.is_none() {
+        let slot = &mut self.nodes[unresponsive.node];
+        if slot.state != State::Alive || slot.process.stdin.is_none() || slot.process.stdout.is_none() {
             return;
         }
 
-        hosted.state = State::Examined;
-        if let Some(mistake) = unresponsive::examine(&mut hosted.process, unresponsive) {
+        slot.state = State::Examined;
+        if let Some(mistake) = unresponsive::examine(&mut slot.process, unresponsive) {
             self.cluster.mistake(mistake);
         }
     }
 
-    /// Returns the time at which the host has to act, even if no node does.
+    /// Returns the time at which the backend has to act, even if no node does.
     fn deadline(&self) -> Duration {
         let of_calls = self.live.as_ref().and_then(|_| self.cluster.callers().deadline());
         self.cluster.deadline().into_iter().chain(of_calls).fold(self.next_exit_check, Duration::min)
@@ -266,16 +266,16 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
         }
     }
 
-    fn act(&mut self, action: HostAction) {
+    fn act(&mut self, action: BackendAction) {
         match action {
-            HostAction::Deliver(delivery) => self.deliver(delivery),
-            HostAction::Kill(node) => self.kill(node),
-            HostAction::Start { node, version, disk } => self.start(node, version, disk),
-            HostAction::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
-            HostAction::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
-            HostAction::Completed(_) => {}
+            BackendAction::Deliver(delivery) => self.deliver(delivery),
+            BackendAction::Kill(node) => self.kill(node),
+            BackendAction::Start { node, version, disk } => self.start(node, version, disk),
+            BackendAction::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
+            BackendAction::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
+            BackendAction::Completed(_) => {}
             // Only a schedule can have this fault.
-            HostAction::Clock { .. } | HostAction::TimeJump(_) => {
+            BackendAction::Clock { .. } | BackendAction::TimeJump(_) => {
                 self.cluster.recording.remark(
                     "faults of clocks had no effect, since processes use the machine's clock".to_owned(),
                 );
@@ -294,7 +294,7 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
             ));
         }
         let (mut pipes, mut polled) = (Vec::new(), Vec::new());
-        for (node, HostedNode { process, .. }) in self.nodes.iter().enumerate() {
+        for (node, NodeSlot { process, .. }) in self.nodes.iter().enumerate() {
             for (pipe, fd) in process.pipes().filter(|(pipe, _)| read_output || *pipe != Pipe::Output) {
                 pipes.push((node, pipe));
                 polled.push(fd);
@@ -325,12 +325,12 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
     }
 
     fn check_exit(&mut self, node: usize) {
-        let hosted = &mut self.nodes[node];
-        if hosted.state != State::Alive {
+        let slot = &mut self.nodes[node];
+        if slot.state != State::Alive {
             return;
         }
-        let Some(exit) = hosted.process.exit() else { return };
-        hosted.state = State::Crashed;
+        let Some(exit) = slot.process.exit() else { return };
+        slot.state = State::Crashed;
         // Its last messages are delivered.
         self.read_remaining_output(node);
         self.nodes[node].process.close();
@@ -374,8 +374,8 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
 
     /// Kills all nodes, and completes their logs.
     fn stop(&mut self) {
-        for hosted in &self.nodes {
-            hosted.process.signal(Signal::KILL);
+        for slot in &self.nodes {
+            slot.process.signal(Signal::KILL);
         }
         for node in 0..self.nodes.len() {
             let process = &mut self.nodes[node].process;
@@ -387,7 +387,7 @@ impl<'w, 'h> ProcessHost<'w, 'h> {
                     break;
                 }
             }
-            let HostedNode { process, state, dropped, .. } = &self.nodes[node];
+            let NodeSlot { process, state, dropped, .. } = &self.nodes[node];
             let alive = *state == State::Alive;
             if alive && process.stdin.is_none() {
                 self.cluster

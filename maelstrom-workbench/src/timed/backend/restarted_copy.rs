@@ -1,18 +1,18 @@
 //! The [restarted copies](crate::harness::restarted_copy) of the only node of a timed run.
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::harness::{
     node::NodePast,
     panics::without_messages,
     restarted_copy::{CreateEngine, Mismatch, RestartedCopies},
 };
 
-impl<'h> SimulatedHost<'h> {
+impl<'h> SimulatedBackend<'h> {
     /// Keeps the inputs of the node, to compare it with copies at the end.
     pub(crate) fn keep_lives(&mut self, create: CreateEngine<'h>) {
-        let hosted = &mut self.nodes[0];
+        let slot = &mut self.nodes[0];
 
-        hosted.past = Some(NodePast::new(hosted.start(0)));
+        slot.past = Some(NodePast::new(slot.start(0)));
         self.copies = Some(RestartedCopies::new(create));
     }
 

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::{
     base::{
         history::{Kind, Process},
@@ -29,7 +29,7 @@ const IN_RECOVERY: &str = "the invariant failed in the recovery, after all opera
 pub(crate) struct PropertyChecks {
     monitor: Monitor,
     pub(super) memories: Vec<Memory>,
-    /// This roster follows the host's actions. The cluster's is ahead by those that the host has yet to perform.
+    /// This roster follows the backend's actions. The cluster's is ahead by those that the backend has yet to perform.
     roster: Roster,
     handlers: Rc<StepHandlers>,
     /// The length of the history when it was last looked at. `None` before the start.
@@ -105,7 +105,7 @@ impl StepHandlers {
     }
 }
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     #[inline]
     pub(super) fn observe_step(&mut self, node: usize, input: &NodeInput) {
         let Some(checks) = &self.properties else { return };

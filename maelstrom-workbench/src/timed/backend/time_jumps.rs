@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::SimulatedHost;
+use super::SimulatedBackend;
 use crate::{base::journal::Cause, harness::node::NodeInput};
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     pub(super) fn jump(&mut self, length: Duration) {
         self.jumped += length;
         if self.cluster.has_made_final_jump() {
@@ -24,9 +24,9 @@ impl SimulatedHost<'_> {
 
     /// Lets a jump count as one before the node's start. Otherwise the calls of `#[init]` would time out, and the start would fail.
     fn move_wall_clock(&mut self, node: usize, length: Duration) {
-        let hosted = &mut self.nodes[node];
-        hosted.missed_jumps += length;
-        if let (None, Some(past)) = (&hosted.node, &mut hosted.past) {
+        let slot = &mut self.nodes[node];
+        slot.missed_jumps += length;
+        if let (None, Some(past)) = (&slot.node, &mut slot.past) {
             past.jumped_while_down += length;
         }
 

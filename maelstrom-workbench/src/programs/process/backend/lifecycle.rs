@@ -4,7 +4,7 @@ use std::{thread, time::Duration};
 
 use rustix::process::Signal;
 
-use super::{HostedNode, ProcessHost, State};
+use super::{NodeSlot, ProcessBackend, State};
 use crate::{
     base::clock::AwakeInstant,
     harness::record::ProblemKind,
@@ -33,7 +33,7 @@ impl Launch {
     }
 }
 
-impl ProcessHost<'_, '_> {
+impl ProcessBackend<'_, '_> {
     /// Kills a node for the nemesis. What it has already written is delivered.
     pub(super) fn kill(&mut self, node: usize) {
         if self.nodes[node].state != State::Alive {
@@ -54,9 +54,9 @@ impl ProcessHost<'_, '_> {
             self.read_remaining_output(node);
         }
 
-        let hosted = &mut self.nodes[node];
-        hosted.state = State::Killed(killed_at);
-        hosted.process.close();
+        let slot = &mut self.nodes[node];
+        slot.state = State::Killed(killed_at);
+        slot.process.close();
     }
 
     /// Restarts a killed node, or starts one that joins.
@@ -89,6 +89,6 @@ impl ProcessHost<'_, '_> {
         }
 
         let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
-        self.nodes[node] = HostedNode { dropped: old.dropped, version, ..HostedNode::new(process, waiting) };
+        self.nodes[node] = NodeSlot { dropped: old.dropped, version, ..NodeSlot::new(process, waiting) };
     }
 }

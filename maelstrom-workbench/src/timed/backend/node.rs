@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// A node with its clock and its disk.
-pub(super) struct HostedNode {
+pub(super) struct NodeSlot {
     /// `None` while it is killed.
     pub(super) node: Option<Box<dyn SimulatedNode>>,
     pub(super) version: usize,
@@ -44,7 +44,7 @@ pub(super) struct HostedNode {
     pub(super) received: Vec<u64>,
 }
 
-impl HostedNode {
+impl NodeSlot {
     /// Creates a node that is not started.
     pub(super) fn new(name: &str, streams: Streams) -> Self {
         Self {

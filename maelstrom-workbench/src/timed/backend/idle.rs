@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use maelstrom::__private::AnyEngine;
 
-use super::{SimulatedHost, node::HostedNode};
+use super::{SimulatedBackend, node::NodeSlot};
 
-impl SimulatedHost<'_> {
+impl SimulatedBackend<'_> {
     /// Moves the deadlines of nodes close to the next event, if that is far away. `next_input` is that of the cluster and the scenario.
     #[inline]
     pub(super) fn skip_upkeep(&mut self, next_input: Duration) {
@@ -15,9 +15,9 @@ impl SimulatedHost<'_> {
         }
         let Some(idle_until) = self.end_of_long_wait(next_input) else { return };
 
-        for (node, hosted) in self.nodes.iter_mut().enumerate() {
-            hosted.deadline = hosted.deadline.map(|deadline| AnyEngine::skip_upkeep(deadline, idle_until));
-            self.deadlines.set(node, hosted.deadline);
+        for (node, slot) in self.nodes.iter_mut().enumerate() {
+            slot.deadline = slot.deadline.map(|deadline| AnyEngine::skip_upkeep(deadline, idle_until));
+            self.deadlines.set(node, slot.deadline);
         }
     }
 
@@ -27,12 +27,12 @@ impl SimulatedHost<'_> {
     }
 
     fn end_of_long_wait(&self, next_input: Duration) -> Option<Duration> {
-        let mut work = self.nodes.iter().filter_map(HostedNode::next_work);
+        let mut work = self.nodes.iter().filter_map(NodeSlot::next_work);
         work.try_fold(next_input, |end, due| (due >= self.now + AnyEngine::LONG_WAIT).then(|| end.min(due)))
     }
 }
 
-impl HostedNode {
+impl NodeSlot {
     fn next_work(&self) -> Option<Duration> {
         if self.is_waiting() {
             return self.deadline;

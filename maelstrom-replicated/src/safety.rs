@@ -28,7 +28,7 @@
 //! latest instance, so `Begin` fences off all earlier instances. The applied batches are therefore the writes of one node that is killed
 //! and restarted at each `Begin`.
 //!
-//! - **Code:** `Member::host` and `Entry::apply_to`.
+//! - **Code:** `Member::run_service` and `Entry::apply_to`.
 //! - **Mistakes:** `InstanceStartsBeforeBegin`, `MisfitBatchCounts`, `DeposedLeaderKeepsInstance`.
 //!
 //! # 2. Replies are linearizable

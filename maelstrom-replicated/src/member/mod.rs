@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `enrolling.rs` | bootstrap a cluster, or join one |
 //! | `forwarding.rs` | take requests to the leader, and replies back |
-//! | `hosting.rs` | as the leader, run the service and commit its output |
+//! | `leading.rs` | as the leader, run the service and commit its output |
 //! | `handover.rs` | as the leader, give way to a better member, with `programs.rs`, `measuring.rs` and `pause.rs` |
 //! | `converting.rs` | with a newer program, find out when the data may be converted |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
@@ -23,7 +23,7 @@ mod enrolling;
 mod fitness;
 mod forwarding;
 mod handover;
-mod hosting;
+mod leading;
 mod measuring;
 mod operating;
 mod pause;

@@ -30,7 +30,7 @@ impl Pause {
         self.is_on() || !self.packets.borrow().is_empty()
     }
 
-    /// Only the task that hosts the service may wait here, because the signal wakes one task.
+    /// Only the task that runs the service may wait here, because the signal wakes one task.
     pub(super) async fn end(&self) {
         while self.is_on() {
             self.ended.wait().await;

@@ -34,7 +34,7 @@ impl Member {
             self.raft.led_term_leaves(None).await;
             let term = self.raft.led_term();
 
-            let duties = join3(self.host(), self.tend_roster(), self.tend_leadership());
+            let duties = join3(self.run_service(), self.tend_roster(), self.tend_leadership());
             select(pin!(self.raft.led_term_leaves(term)), pin!(duties)).await;
 
             self.instance.take();
@@ -53,7 +53,7 @@ impl Member {
     }
 
     /// Runs one instance after the other.
-    async fn host(self: &Rc<Self>) {
+    async fn run_service(self: &Rc<Self>) {
         while self.is_restoring() {
             self.node.sleep(POLL_INTERVAL).await;
         }
@@ -262,7 +262,7 @@ impl Member {
     }
 
     fn with_instance<T>(&self, work: impl FnOnce(&mut Instance) -> T) -> T {
-        work(self.instance.borrow_mut().as_mut().expect("it is hosted"))
+        work(self.instance.borrow_mut().as_mut().expect("an instance runs"))
     }
 }
 

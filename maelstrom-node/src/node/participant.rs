@@ -1,4 +1,4 @@
-//! [`Participant`], through which hosts and tests call nodes in their own types.
+//! [`Participant`], through which drivers and tests call nodes in their own types.
 
 use std::{
     convert::Infallible,
@@ -21,7 +21,7 @@ use crate::{
     shared_state::Backoff,
 };
 
-/// A participant of a cluster that handles no messages, and only calls nodes: for hosts that run the clients of a test.
+/// A participant of a cluster that handles no messages, and only calls nodes: for drivers that run the clients of a test.
 ///
 /// ```
 /// use std::time::Duration;

@@ -32,7 +32,7 @@ pub struct Embedded {
     pub name: &'static str,
     /// Says why it can't run on this thread, if it can't.
     pub check_thread: fn() -> Result<(), &'static str>,
-    /// Starts it, with a seed and the host's waker.
+    /// Starts it, with a seed and the driver's waker.
     pub start: fn(u64, Waker) -> Box<dyn EmbeddedRuntime>,
     /// Makes a future on the node's executor yield like one of the runtime's tasks.
     pub adopt: fn(BoxFuture) -> BoxFuture,

@@ -1,4 +1,4 @@
-//! What a node tells its host besides messages: log lines, failures, and which handler has run.
+//! What a node tells its driver besides messages: log lines, failures, and which handler has run.
 
 use std::{
     any::Any,
@@ -24,14 +24,14 @@ pub(crate) type HandlerObserver = Box<dyn FnMut(&dyn fmt::Display)>;
 pub(crate) struct Log {
     pub(crate) sink: RefCell<Option<LogSink>>,
     pub(crate) after_handler: RefCell<Option<HandlerObserver>>,
-    /// The Unix time at time zero by the host's clock, so that the lines of several nodes can be sorted.
+    /// The Unix time at time zero by the driver's clock, so that the lines of several nodes can be sorted.
     pub(super) host_epoch: Duration,
     /// The second of the last warning about input, and the number of warnings in it.
     pub(crate) warnings: Cell<(u64, u32)>,
 }
 
 impl Runtime {
-    /// Calls the host's observer after a handler has returned or is pending.
+    /// Calls the driver's observer after a handler has returned or is pending.
     pub(crate) fn handler_returned(&self, name: impl fmt::Display) {
         if let Some(observer) = &mut *self.log.after_handler.borrow_mut() {
             observer(&name);

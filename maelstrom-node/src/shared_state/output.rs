@@ -14,7 +14,7 @@ use crate::{
 /// The size of buffers that are kept.
 pub(super) const MAX_KEPT_BYTES: usize = 1 << 20;
 
-/// The output of an [`Engine`](crate::engine::Engine) since its host last took it.
+/// The output of an [`Engine`](crate::engine::Engine) since its driver last took it.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Output {

@@ -109,7 +109,7 @@ pub(crate) fn shutdown_timed_out() -> Result<()> {
     Err(Error::timeout("`#[shutdown]` did not return within 1s"))
 }
 
-/// The task of a pending `async` handler. It calls the host's observer after each poll, and reports a panic while the handler is
+/// The task of a pending `async` handler. It calls the driver's observer after each poll, and reports a panic while the handler is
 /// dropped, which would end the process.
 pub(crate) struct HandlerTask {
     runtime: Rc<Runtime>,

@@ -1,4 +1,4 @@
-//! What a simulation can't do as tokio would. Its host prints that with the verdict.
+//! What a simulation can't do as tokio would. Its driver prints that with the verdict.
 
 use std::{fmt, time::Duration};
 

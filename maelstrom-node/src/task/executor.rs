@@ -38,7 +38,7 @@ pub(crate) struct Executor {
 /// Whether a task is ready to be polled.
 struct Ready {
     is_set: AtomicBool,
-    host: Waker,
+    driver: Waker,
     /// The engine's thread.
     home: ThreadId,
 }
@@ -50,16 +50,16 @@ impl Wake for Ready {
 
     fn wake_by_ref(self: &Arc<Self>) {
         self.is_set.store(true, Ordering::Release);
-        // Woken by another thread, which the host does not know about.
+        // Woken by another thread, which the driver does not know about.
         if THREAD_ID.with(|id| *id != self.home) {
-            (self.host)();
+            (self.driver)();
         }
     }
 }
 
 impl Executor {
-    pub(crate) fn new(host: Waker) -> Self {
-        let ready = Ready { is_set: AtomicBool::new(false), host, home: thread::current().id() };
+    pub(crate) fn new(driver: Waker) -> Self {
+        let ready = Ready { is_set: AtomicBool::new(false), driver, home: thread::current().id() };
         let ready = Arc::new(ready);
         Self { tasks: FuturesUnordered::new(), waker: Arc::clone(&ready).into(), ready }
     }

@@ -46,7 +46,7 @@ pub(crate) trait NodeLog {
     fn write_line(&self, text: &dyn fmt::Display);
 }
 
-/// For hosts: hides the `tracing` events of `work` from the user's subscriber, on this thread only. The events of nodes still reach the
+/// For drivers: hides the `tracing` events of `work` from the user's subscriber, on this thread only. The events of nodes still reach the
 /// nodes' logs. A simulation uses this function when it repeats a failing run.
 pub fn silenced<T>(work: impl FnOnce() -> T) -> T {
     let _silence = inherited::Silence::set(true);

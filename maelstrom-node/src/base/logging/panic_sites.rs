@@ -1,4 +1,4 @@
-//! The places at which the nodes of a test have panicked, so that a host prints each one once.
+//! The places at which the nodes of a test have panicked, so that a driver prints each one once.
 
 use std::{
     cell::RefCell,

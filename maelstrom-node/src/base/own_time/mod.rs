@@ -1,4 +1,4 @@
-//! Times that leave out what a busy machine adds. Hosts measure with them, and the engine never does.
+//! Times that leave out what a busy machine adds. Drivers measure with them, and the engine never does.
 //!
 //! | type | counts | is for |
 //! | --- | --- | --- |

@@ -199,7 +199,7 @@ impl World {
         self.engine.receive_str(self.now.saturating_sub(self.started), &line(&body));
     }
 
-    /// Does a host's work after a step, as far as a kill lets it.
+    /// Does a driver's work after a step, as far as a kill lets it.
     fn settle(&mut self, kill: Option<Kill>, seen: &mut Seen) {
         let mut output = Output::default();
         self.engine.take_output(&mut output);

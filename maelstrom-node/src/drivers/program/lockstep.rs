@@ -63,7 +63,7 @@
 //! `with-state` to the command `state`.
 //!
 //! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of [records](crate::storage::Record)
-//! such as `["put",key,value]`. The simulation acts as the disk, by the rules for hosts in
+//! such as `["put",key,value]`. The simulation acts as the disk, by the rules for drivers in
 //! [`storage`](crate::storage): it delivers the messages of a response only when the batch of that response is durable.
 //! To crash a node, it kills the process. Then it starts another, and passes the durable batches with `stored`, one by
 //! one or joined by [`Snapshot::to_batch`]. `MAELSTROM_DATA` is ignored.

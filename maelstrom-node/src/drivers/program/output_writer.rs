@@ -126,14 +126,14 @@ mod tests {
     }
 
     /// A node with a fake disk, whose messages go to a pipe.
-    struct Host {
+    struct Driver {
         engine: Engine<Counter>,
         writer: OutputWriter<FakeDirectory>,
         directory: FakeDirectory,
         stdout: std::io::PipeReader,
     }
 
-    impl Host {
+    impl Driver {
         /// Returns a node that has handled `init` and one `add`, so that its storage file exists.
         fn ready() -> Self {
             let directory = FakeDirectory::default();
@@ -141,12 +141,13 @@ mod tests {
             let (stdout, mut pipe) = std::io::pipe().unwrap();
             let send = Box::new(move |output: &Output| pipe.write_all(&output.bytes).unwrap());
             let engine = Engine::new((), EngineOptions::new(0));
-            let mut host = Self { engine, writer: OutputWriter::new(Some(storage), send), directory, stdout };
-            host.receive(r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#);
-            host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
-            host.writer.flush(host.engine.any.runtime()).unwrap();
-            host.directory.take_operations();
-            host
+            let mut driver =
+                Self { engine, writer: OutputWriter::new(Some(storage), send), directory, stdout };
+            driver.receive(r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#);
+            driver.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
+            driver.writer.flush(driver.engine.any.runtime()).unwrap();
+            driver.directory.take_operations();
+            driver
         }
 
         fn receive(&mut self, body: &str) {
@@ -165,33 +166,33 @@ mod tests {
 
     #[test]
     fn the_writes_of_a_batch_are_synced_once() {
-        let mut host = Host::ready();
+        let mut driver = Driver::ready();
         for _ in 0..100 {
-            host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
+            driver.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
         }
-        host.writer.flush(host.engine.any.runtime()).unwrap();
-        assert_eq!(host.directory.take_operations(), ["write", "sync"]);
-        assert_eq!(host.written().len(), 102);
+        driver.writer.flush(driver.engine.any.runtime()).unwrap();
+        assert_eq!(driver.directory.take_operations(), ["write", "sync"]);
+        assert_eq!(driver.written().len(), 102);
     }
 
     #[test]
     fn a_batch_without_writes_is_not_synced() {
-        let mut host = Host::ready();
-        host.receive(r#"{"type":"ping","msg_id":2}"#);
-        host.writer.flush(host.engine.any.runtime()).unwrap();
-        assert!(host.directory.take_operations().is_empty());
-        assert_eq!(host.written().len(), 3);
+        let mut driver = Driver::ready();
+        driver.receive(r#"{"type":"ping","msg_id":2}"#);
+        driver.writer.flush(driver.engine.any.runtime()).unwrap();
+        assert!(driver.directory.take_operations().is_empty());
+        assert_eq!(driver.written().len(), 3);
     }
 
     #[test]
     fn no_message_is_written_if_the_storage_fails() {
         for steps in [0, 1] {
-            let mut host = Host::ready();
-            host.directory.fail_after(steps);
-            host.receive(r#"{"type":"ping","msg_id":3}"#);
-            host.receive(r#"{"type":"add","delta":1,"msg_id":4}"#);
-            host.writer.flush(host.engine.any.runtime()).unwrap_err();
-            assert_eq!(host.written().len(), 2, "only those of earlier batches");
+            let mut driver = Driver::ready();
+            driver.directory.fail_after(steps);
+            driver.receive(r#"{"type":"ping","msg_id":3}"#);
+            driver.receive(r#"{"type":"add","delta":1,"msg_id":4}"#);
+            driver.writer.flush(driver.engine.any.runtime()).unwrap_err();
+            assert_eq!(driver.written().len(), 2, "only those of earlier batches");
         }
     }
 }

@@ -277,7 +277,7 @@ impl AnyContext {
         Self::new(&shared, outer.runtime.identity().id.clone(), None)
     }
 
-    /// Notes that a handler of this node or part is about to run, if the host wants to know.
+    /// Notes that a handler of this node or part is about to run, if the driver wants to know.
     #[inline]
     pub(crate) fn handler_runs(&self, method: &str) {
         if let Some(unrun) = &self.shared.runtime.observed.unrun_handlers {

@@ -42,7 +42,7 @@ use crate::{
 /// Handlers take it as `ctx: &Context<Self>`, or `&Context` for short. (So a type alias needs a name other than
 /// `Context`.) Its methods only queue messages and events: none of them runs another handler.
 ///
-/// The host provides the clock and the random generator. A node that uses no other source of time or randomness behaves
+/// The driver provides the clock and the random generator. A node that uses no other source of time or randomness behaves
 /// the same in every run with the same seed.
 ///
 /// ```
@@ -171,7 +171,7 @@ impl<N: Node> Context<N> {
         time
     }
 
-    /// Returns the node's random generator (ChaCha8, seeded by the host) for use with the traits of [`rand`](https://docs.rs/rand):
+    /// Returns the node's random generator (ChaCha8, seeded by the driver) for use with the traits of [`rand`](https://docs.rs/rand):
     /// `use maelstrom::rand::RngExt;` for `ctx.rng().random_range(150..300)`, or
     ///
     /// ```
@@ -352,7 +352,7 @@ pub fn is_same_node<N: Node>(one: &Context<N>, other: &Context<N>) -> bool {
     Rc::ptr_eq(&one.any.shared, &other.any.shared)
 }
 
-/// Brings an event after the input that the host already has, so that one event can serve many requests.
+/// Brings an event after the input that the driver already has, so that one event can serve many requests.
 pub fn in_next_step<N: Node>(ctx: &Context<N>, event: N::Event) {
     ctx.any.shared.set_timer(Due::InNextStep, Box::new(event));
 }

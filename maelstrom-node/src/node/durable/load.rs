@@ -1,6 +1,6 @@
 //! Gives the durable fields of a new node or part their stored values.
 //!
-//! Everything is decoded before the node answers `init`, so unreadable data never shows in the middle of a handler. A host that
+//! Everything is decoded before the node answers `init`, so unreadable data never shows in the middle of a handler. A driver that
 //! has other work meanwhile lets that happen in slices.
 
 use std::{any::Any, cell::OnceCell, future::poll_fn, mem, sync::Arc, task::Poll};
@@ -19,7 +19,7 @@ use crate::{
     storage::{FieldHome, FieldRecords},
 };
 
-/// The entries that are taken from the storage at a time, unless the host has chosen a number.
+/// The entries that are taken from the storage at a time, unless the driver has chosen a number.
 const SLICE_ENTRIES: usize = 1024;
 
 /// The loaded fields of a node or a part, for the [`Registry`].
@@ -191,7 +191,7 @@ fn save_all(field: &mut dyn Field, records: &FieldRecords<'_>) -> Result<()> {
     field.save(records)
 }
 
-/// Returns to the host, whose next step is due at once.
+/// Returns to the driver, whose next step is due at once.
 async fn next_step(runtime: &Runtime) {
     let mut has_waited = false;
 

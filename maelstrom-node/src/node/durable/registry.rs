@@ -46,7 +46,7 @@ pub(crate) struct Registry {
     /// The number of the first record that waiters have not been told of.
     pub(super) first_unwatched: Cell<u64>,
     pub(crate) schedule: Schedule,
-    /// How many entries a start decodes before it returns to the host. By default it decodes all.
+    /// How many entries a start decodes before it returns to the driver. By default it decodes all.
     pub(crate) entries_per_step: Cell<Option<NonZeroUsize>>,
 }
 

@@ -18,7 +18,7 @@ use crate::base::{
 pub struct RunEvidence {
     /// The durable fields that a handler may change before a definite error.
     pub kept_on_error: BTreeSet<String>,
-    /// The host sets it before it drops the engines, which then report the requests that still wait.
+    /// The driver sets it before it drops the engines, which then report the requests that still wait.
     pub ending: Cell<Option<Ending>>,
     /// What the engines have seen so far.
     pub evidence: RefCell<Evidence>,

@@ -1,8 +1,8 @@
-//! Facts that a test has to know, although no message shows them. An engine reports them only if its host asks.
+//! Facts that a test has to know, although no message shows them. An engine reports them only if its driver asks.
 
 use crate::shared_state::{Runtime, output::Output};
 
-/// A fact about a node, for the host of a test.
+/// A fact about a node, for the driver of a test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
     /// Something has happened to the durable timers of an event, which has a name such as `Shop::carts.expire`.
@@ -148,7 +148,7 @@ impl Ownership {
 }
 
 impl Runtime {
-    /// Adds a notice to the output, if the host wants any.
+    /// Adds a notice to the output, if the driver wants any.
     pub(crate) fn notify(&self, notice: Notice) {
         if self.observed.has_notices {
             self.output.borrow_mut().notices.push(notice);

@@ -166,7 +166,7 @@ pub(super) enum Due {
     After(Duration),
     /// In this step, even at the end of a long chain of events.
     AsCallback,
-    /// Without a delay, but after the input that the host already has.
+    /// Without a delay, but after the input that the driver already has.
     InNextStep,
 }
 

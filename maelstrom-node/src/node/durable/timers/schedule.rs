@@ -25,7 +25,7 @@ use crate::{
     storage::{Json, Snapshot},
 };
 
-/// How often a waiting node stores its running time, and looks at the wall clock. No host says when that is set.
+/// How often a waiting node stores its running time, and looks at the wall clock. No driver says when that is set.
 pub(crate) const UPKEEP_INTERVAL: Duration = Duration::from_secs(10);
 /// The pause after a failed event begins at a second, and doubles this often.
 const MAX_DOUBLINGS: u32 = 6;

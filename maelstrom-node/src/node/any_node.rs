@@ -3,7 +3,7 @@
 //! The engine and its drivers know a node only as an [`AnyNode`], so they are compiled once. What is generic here is compiled
 //! again for each type of node: it only restores the type, and calls the node.
 //!
-//! `Engine<N>` and `Context<N>` are thin wrappers that add the node's type again. The code behind `TestNode` is compiled once, too.
+//! `Engine<N>` and `Context<N>` are thin layers that add the node's type again. The code behind `TestNode` is compiled once, too.
 
 use std::{
     any::{Any, type_name},

@@ -25,7 +25,7 @@ mod maybe_borrowed;
 mod message;
 mod node_id;
 pub mod pairs;
-mod pairs_wrapper;
+mod pairs_map;
 mod raw_payload;
 mod scanner;
 mod size_limit;
@@ -43,7 +43,7 @@ pub use self::{
     maybe_borrowed::MaybeBorrowed,
     message::{Body, Message, RawMessage},
     node_id::NodeId,
-    pairs_wrapper::Pairs,
+    pairs_map::Pairs,
     raw_payload::RawPayload,
     text::RAW_VALUE,
 };

@@ -210,7 +210,7 @@ impl AnyContext {
         self.claim.set(self.claim.take().inspect(|claim| claim.set_repeatable(is_repeatable)));
     }
 
-    pub(crate) fn event_wrapper(&self) -> WrapEvent {
+    pub(crate) fn wrap_event(&self) -> WrapEvent {
         Rc::clone(&self.shared.wrap_event)
     }
 
@@ -265,7 +265,7 @@ impl AnyContext {
     /// Returns the own context of a part of this node.
     pub(crate) fn of_part(&self, part: &PartMessages, wrap: WrapEvent) -> Self {
         let outer = &*self.shared;
-        let wrap_outer = self.event_wrapper();
+        let wrap_outer = self.wrap_event();
 
         let (place, location) = (Place::Part(RefCell::default()), outer.location.of_part(part));
         let mut shared = Shared::new(Rc::clone(&outer.whole), place, location);

@@ -332,7 +332,7 @@ impl<N: Node> Context<N> {
     /// assert_eq!(node.state().records, [3, 5]);
     /// ```
     pub fn callback<T: 'static>(&self, event: impl Fn(T) -> N::Event + 'static) -> Box<dyn Fn(T)> {
-        let (timers, wrap) = (Rc::clone(&self.any.whole().timers), self.any.event_wrapper());
+        let (timers, wrap) = (Rc::clone(&self.any.whole().timers), self.any.wrap_event());
         Box::new(move |value| drop(timers.set(Due::AsCallback, wrap(Box::new(event(value))))))
     }
 

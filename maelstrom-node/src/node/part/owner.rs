@@ -98,11 +98,11 @@ fn lent_state<P: Node>(part: &Running<P>) -> PartState {
         lend: Box::new(move |work| {
             <P::State as NodeState<P>>::access(&*cell.upgrade()?, |state| work(state))
         }),
-        wrap_event: part.ctx.any.event_wrapper(),
+        wrap_event: part.ctx.any.wrap_event(),
     }
 }
 
-fn wrapper<Inner: 'static, Outer: Event>(wrap: fn(Inner) -> Outer) -> WrapEvent {
+fn without_types<Inner: 'static, Outer: Event>(wrap: fn(Inner) -> Outer) -> WrapEvent {
     Rc::new(move |event| Box::new(wrap(typed_event(event))))
 }
 
@@ -177,7 +177,7 @@ impl<P: Node> Part<P> {
     /// Returns the part for its owner. `event` makes one of the owner's events.
     #[doc(hidden)]
     pub fn bind<N: Node>(part: &Self, event: fn(P::Event) -> N::Event) -> BoundPart<N> {
-        let binding = Binding { part: Self(Rc::clone(&part.0)), wrap: wrapper(event) };
+        let binding = Binding { part: Self(Rc::clone(&part.0)), wrap: without_types(event) };
         BoundPart(Box::new(binding), PhantomData)
     }
 }

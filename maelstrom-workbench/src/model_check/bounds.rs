@@ -13,8 +13,8 @@ pub(super) const CHANGES: usize = NodeChange::ALL.len();
 /// The bounds of a model check. By default, nothing happens but deliveries, in every order, and one
 /// [upgrade](Self::upgrades) and one [join](Self::joins) if the test declares versions or spare nodes.
 ///
-/// Each number is that of a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
-/// and any time. States multiply with each, so begin with small numbers.
+/// Each bound applies to a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
+/// and any time. Each bound multiplies the number of states, so begin with small numbers.
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Bounds {

@@ -72,8 +72,8 @@ pub(crate) struct Setup {
 pub(crate) enum Oracle {
     /// Operations are calls in the node's own types. A model, if there is one, checks each reply.
     Calls { model: Option<fn() -> Specification>, has_load: bool },
-    /// Operations come from the workload. Its checker gets every history, as that of an interrupted
-    /// run, and final operations follow each trace.
+    /// Operations come from the workload. Its checker judges every history as if the run had been interrupted
+    /// there. Final operations follow each trace.
     EveryHistory,
     /// A person chooses the operations. The workload's checker gets them as a whole run.
     WholeRun,

@@ -17,7 +17,7 @@ use crate::gossip::{
 };
 
 impl Gossiper {
-    /// Makes the links that this node wants now. Each other one stays until its peer does not want it either.
+    /// Opens the links that this node wants now. A link that it no longer wants stays open while the peer still wants it.
     pub(crate) fn choose_links(&mut self, ctx: &Context<Self>) {
         let was_connected = self.memory.search.is_over();
 

@@ -103,7 +103,7 @@ impl Roster {
         nodes.into_iter().map(|node| (node.clone(), self.reports[&node].clone())).collect()
     }
 
-    /// Returns the reports of those of these nodes that were ever forgotten.
+    /// Returns the report of each given node that has ever been forgotten.
     pub(crate) fn terms(&self, nodes: [&NodeId; 2]) -> Reports {
         let has_term = |node: &&NodeId| self.report(node).is_some_and(|report| report.term > 0);
         self.reports(nodes.into_iter().filter(has_term).cloned())

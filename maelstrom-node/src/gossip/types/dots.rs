@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::sealed::{Sealed, SealedUpdates};
 use crate::gossip::Replica;
 
-/// The name of one insertion: its replica, and its number among those of that replica.
+/// The name of one insertion: the replica that made it, and its number among that replica's insertions.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Dot {
     pub(super) replica: Replica,

@@ -214,7 +214,7 @@ fn forward(request: &Request, token: &str, questions: &Sender<Question>) -> Resp
     response.recv().unwrap_or_else(|_| Response::error("500 Internal Server Error", "the cluster has ended"))
 }
 
-/// Returns the file of a branch, given that of the first.
+/// Returns the file of a branch. `steps` is the file of the first branch.
 fn file_of(steps: &Path, branch: BranchId) -> PathBuf {
     if branch == BranchId::FIRST {
         return steps.to_owned();

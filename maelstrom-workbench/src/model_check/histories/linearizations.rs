@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// Shared, since most histories have those of the one before.
+/// The ways in which a model explains a history. The list is shared, since most steps of a history leave it unchanged.
 #[derive(Clone, Hash)]
 pub(super) struct Linearizations(Rc<Vec<Linearization>>);
 
@@ -36,7 +36,7 @@ struct Promise {
 }
 
 impl Linearizations {
-    /// Returns those of the empty history.
+    /// Returns the only linearization of the empty history.
     pub(super) fn new() -> Self {
         Self(Rc::new(vec![Linearization::default()]))
     }

@@ -41,7 +41,7 @@ pub(super) enum Tracking {
 }
 
 pub(super) struct Histories {
-    /// Those of the first clients. The others send what the search or a person chooses.
+    /// A script for each of the first clients. The clients without a script send what the search or a person chooses.
     scripts: Vec<LocalSteps>,
     /// The number of the last scripts that are scenarios.
     scenarios: usize,
@@ -53,7 +53,7 @@ pub(super) struct Histories {
     all: Vec<Entry>,
     ids: FastMap<Rc<History>, HistoryId>,
     summaries: Option<Summaries>,
-    /// Those of all histories, also of those for which another stands.
+    /// Every request with its reply, from all histories. That includes a history that was dropped for an equivalent one.
     exchanges: BTreeSet<Exchange>,
     after_addition: FastMap<(HistoryId, MessageId), HistoryId>,
     after_request: FastMap<(HistoryId, MessageId), HistoryId>,

@@ -88,7 +88,7 @@ impl Histories {
         let step = script.step(from, timeout, messages);
         let gives_up = matches!(script.state(step.to).failure.as_deref(), Some(Failure::ScenarioGaveUp(_)));
 
-        // The end of a scenario is evidence, and that of a load is not.
+        // A scenario that runs to its end shows something about the nodes. A load that ends shows nothing.
         !script.sent(step).is_empty() || is_scenario && !gives_up
     }
 }

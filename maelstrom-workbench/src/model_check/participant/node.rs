@@ -49,12 +49,12 @@ pub(crate) struct RunningNode {
     seed: PinnedHash,
     report: StepReport,
     unreadable: Option<Unreadable>,
-    /// Those of its last step.
+    /// What the node could not read in its last step.
     findings: Vec<Finding>,
     /// The handlers that timers have run in its last step.
     fired: Vec<String>,
     data_owners: DataOwners,
-    /// Those of its last step.
+    /// The warnings from the node's last step.
     warnings: Vec<String>,
 }
 

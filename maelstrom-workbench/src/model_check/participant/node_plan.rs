@@ -109,7 +109,8 @@ impl NodePlan {
     }
 
     fn check_destination(&self, dest: &str, line: &str) -> Result<(), Failure> {
-        // Any client counts: a replay has more of them than its search, and those of a prefix may be gone.
+        // Any client's name is accepted. A replay has more clients than its search had, and the clients of the simulation
+        // from which the search began may be gone.
         let is_client = dest.strip_prefix('c').is_some_and(|number| number.parse::<u64>().is_ok());
         if is_client || self.servers.iter().any(|server| server == dest) {
             return Ok(());

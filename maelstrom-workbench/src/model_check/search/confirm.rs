@@ -89,8 +89,10 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
     })
 }
 
-/// Whether the trace passes however it is read with one clock. Then a timer fires those of other nodes that are due
-/// before it, so their own steps may be too many. Those for the same time may fire with it, or after it.
+/// Whether the trace passes in every way in which it can run if all nodes share one clock.
+///
+/// With one clock, the step of a timer also fires the earlier timers of other nodes. The trace's own steps for these timers may
+/// then be too many, so it is also tried without them. Timers that are due at the same time may fire in the same step, or later.
 fn passes_with_one_clock(space: &mut StateSpace, choices: &[Choice]) -> bool {
     if space.rules.has_synchronized_clocks || space.servers.nodes.len() == 1 {
         return false;

@@ -32,7 +32,7 @@ impl Rules {
         }
     }
 
-    /// Makes the initial state that of a trace, which is taken to have this version.
+    /// Lets the nodes start as they did in a saved trace. `version` is the format that the trace is taken to have.
     pub(crate) fn start_as(&mut self, trace: &Trace, version: Version) {
         self.version = version;
         self.start_outcomes.clone_from(&trace.settings.start_outcomes);

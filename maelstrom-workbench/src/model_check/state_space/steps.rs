@@ -87,7 +87,7 @@ impl StateSpace {
         self.local_replies(sent).map(|reply| self.messages.get(reply).label().to_string()).collect()
     }
 
-    /// Returns those of a step's messages that reach a client within it.
+    /// Returns the messages that reach a client within the step that sends them.
     pub(super) fn local_replies(&self, sent: &[MessageId]) -> impl Iterator<Item = MessageId> {
         let is_local = self.setup.bounds.clients == ClientPlacement::Local;
         sent.iter().copied().filter(move |message| is_local && self.messages.get(*message).dest.is_client())

@@ -198,7 +198,7 @@ impl Trace {
 }
 
 impl WarmUp {
-    /// Each node that is rebuilt repeats the warm-up, and no time limit interrupts that of a replay.
+    /// The longest warm-up. It needs a limit because each rebuilt node repeats it, and a replay has no time limit that would end it.
     pub(crate) const MAX_TIME: Duration = Duration::from_secs(600);
 }
 

@@ -70,8 +70,8 @@ impl Clients {
         Ok(Action::Request(messages.request(sender, body, op.as_ref(), Role::First)))
     }
 
-    /// Checks a step that was made. `writes` has those of the steps before it. The debugger lets a person try such
-    /// requests, but a verdict must not rest on them.
+    /// Fails if a step has sent a request that the test can't judge. `writes` has what the earlier steps have written.
+    /// The debugger lets a person try such a request, but a verdict must not rest on it.
     pub(crate) fn check_request(
         &self,
         transition: &Transition,

@@ -472,7 +472,7 @@ impl<'s> FairRun<'s> {
     }
 }
 
-/// Names the step of a violation that is in no trace, as those of a recovery are: a delivery, or a timer.
+/// Adds to a property's violation which delivery or timer has caused it, since no trace shows the steps of a recovery.
 fn with_step(defect: Defect, step: Action, messages: &Messages) -> Defect {
     let Defect::Property(violation) = &defect else { return defect };
 

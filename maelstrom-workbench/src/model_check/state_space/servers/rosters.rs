@@ -15,7 +15,7 @@ use crate::{
 
 pub(crate) struct Rosters {
     bounds: Bounds,
-    /// The first is that of the initial state.
+    /// The first entry is the roster of the initial state.
     all: Vec<Entry>,
     ids: FastMap<Key, RosterId>,
     after_change: FastMap<(RosterId, NodeChange, NodeIndex), RosterId>,

@@ -94,12 +94,15 @@ fn impl_block(
     let mut tokens = block.into_tokens();
     if let Some(model) = model {
         let names = Names::new(&model, &item);
+
+        // Whoever reads the expansion looks for the messages and their dispatch first.
         tokens.extend(payload::expand(&model, &names));
+        tokens.extend(node::expand(&model, &names));
+
         tokens.extend(deserialize::expand(&model, &names));
         tokens.extend(events::expand(&model, &names));
         tokens.extend(durable::event_constructors(&model, &names));
         tokens.extend(client::expand(&model, &names));
-        tokens.extend(node::expand(&model, &names));
         tokens.extend(guards::expand(&model, &names));
 
         if model.reader == Reader::Editor {

@@ -48,26 +48,12 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let shutdown = model.shutdown.as_ref().map(|callee| hooks::shutdown(callee, model, names));
     let status = model.status.as_ref().map(|status| hooks::status(status, model));
     quote! {
-        #declaration
-        #accessors
-        #check
-        #listed
-
         #[automatically_derived]
         #allow_lints
         impl #impl_generics #krate::#trait_ for #self_ty #where_clause {
             type State = #state_ty;
             type Event = #event #ty_generics;
             type Client<'c, #recipients: #krate::Recipients> = #client<'c, #(#arguments,)* #recipients>;
-
-            const MESSAGES: &'static #krate::__private::Messages = #messages;
-
-            #reader
-            #parts
-            #init
-            #debug
-            #status
-            #timers
 
             fn receive(
                 #state: &mut #state_ty,
@@ -79,8 +65,22 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
 
             #handle_event
             #event_name
+
+            const MESSAGES: &'static #krate::__private::Messages = #messages;
+
+            #reader
+            #parts
+            #init
+            #debug
+            #status
+            #timers
             #shutdown
         }
+
+        #declaration
+        #accessors
+        #check
+        #listed
     }
 }
 

@@ -112,110 +112,6 @@ impl<'m> ::core::fmt::Debug for CounterPayload<'m> {
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Counter`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum CounterEvent {
-    /// The timer `refresh`.
-    Refresh,
-    /// The event `arrived`.
-    Arrived {
-        /// The parameter `total`.
-        total: u64,
-    },
-}
-#[automatically_derived]
-impl ::core::fmt::Debug for CounterEvent {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            Self::Refresh { .. } => f.write_str("Refresh"),
-            Self::Arrived { total: field_0 } if f.sign_minus() => {
-                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
-                f.debug_tuple("Arrived")
-                    .field(
-                        &::maelstrom::__private::EventField::new(
-                            &|hasher| {
-                                ::maelstrom::__private::HashIfPossible(field_0)
-                                    .write_to(hasher)
-                            },
-                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
-                        ),
-                    )
-                    .finish()
-            }
-            Self::Arrived { .. } => f.write_str("Arrived"),
-        }
-    }
-}
-/// Sends messages and requests to other `Counter` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct CounterClient<'c, To: ::maelstrom::Recipients>(
-    ::maelstrom::PeerHandle<'c, Counter, To>,
-);
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<'c, To: ::maelstrom::Recipients> CounterClient<'c, To> {
-    /// Sends `gossip`.
-    #[cfg(feature = "gossip")]
-    pub fn gossip(&self, totals: Vec<u64>) {
-        self.0.send(&CounterPayload::Gossip { totals });
-    }
-}
-#[automatically_derived]
-impl<
-    'c,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Counter, To>>
-for CounterClient<'c, To> {
-    fn from(handle: ::maelstrom::PeerHandle<'c, Counter, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for CounterClient<'c, To> {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<To: ::maelstrom::CallTarget> CounterClient<'_, To> {
-    /// Adds to the total, which a service keeps.
-    pub fn add(
-        &self,
-        delta: u64,
-    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &CounterPayload::Add { delta },
-            "add_ok",
-            ::maelstrom::reply::Empty,
-        )
-    }
-    /// Requests `read`.
-    pub fn read(&self) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &CounterPayload::Read,
-            "read_ok",
-            ::maelstrom::reply::Field("value"),
-        )
-    }
-    /// Not `async`: no clone, no task.
-    pub fn cached(
-        &self,
-    ) -> To::Call<BTreeMap<NodeId, u64>, ::maelstrom::reply::Field, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &CounterPayload::Cached,
-            "cached_ok",
-            ::maelstrom::reply::Field("values"),
-        )
-    }
-}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -223,6 +119,114 @@ impl ::maelstrom::Node for Counter {
     type State = ::std::rc::Rc<Self>;
     type Event = CounterEvent;
     type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
+    fn receive(
+        state: &mut ::std::rc::Rc<Self>,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = CounterPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            CounterPayload::Add { delta } => {
+                let node = ::std::rc::Rc::clone(state);
+                ctx.run_async(
+                    "add",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "add");
+                        ::maelstrom::__private::fallible::<
+                            (),
+                            _,
+                        >(Self::add(&node, ctx, delta).await)?;
+                        ctx.send_reply(&CounterPayload::AddOk);
+                        ::core::result::Result::Ok(())
+                    },
+                );
+            }
+            CounterPayload::Read => {
+                let node = ::std::rc::Rc::clone(state);
+                ctx.run_async(
+                    "read",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "read");
+                        let value = ::maelstrom::__private::fallible::<
+                            _,
+                            _,
+                        >(Self::read(&node, ctx).await)?;
+                        ctx.send_reply(&CounterPayload::ReadOk { value });
+                        ::core::result::Result::Ok(())
+                    },
+                );
+            }
+            CounterPayload::Cached => {
+                ::maelstrom::__private::handler_runs(ctx, "cached");
+                let values = Self::cached(state);
+                ctx.send_reply(&CounterPayload::CachedOk { values });
+            }
+            #[cfg(feature = "gossip")]
+            CounterPayload::Gossip { totals } => {
+                let node = ::std::rc::Rc::clone(state);
+                ctx.run_async(
+                    "gossip",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "gossip");
+                        Self::gossip(&node, totals).await;
+                        ::maelstrom::__private::one_way_handled(ctx, "gossip");
+                        ::core::result::Result::Ok(())
+                    },
+                );
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut ::std::rc::Rc<Self>,
+        ctx: &::maelstrom::Context<Self>,
+        event: CounterEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            CounterEvent::Refresh => {
+                let node = ::std::rc::Rc::clone(state);
+                ctx.run_async(
+                    "refresh",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "refresh");
+                        Self::refresh(&node, ctx).await;
+                        ::core::result::Result::Ok(())
+                    },
+                );
+                ::core::result::Result::Ok(())
+            }
+            CounterEvent::Arrived { total } => {
+                let node = ::std::rc::Rc::clone(state);
+                ctx.run_async(
+                    "arrived",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "arrived");
+                        ::maelstrom::__private::fallible::<
+                            (),
+                            _,
+                        >(Self::arrived(&node, total).await)?;
+                        ::core::result::Result::Ok(())
+                    },
+                );
+                ::core::result::Result::Ok(())
+            }
+        }
+    }
+    fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            CounterEvent::Refresh { .. } => {
+                ::maelstrom::__private::EventName::of_method("Refresh", "refresh")
+            }
+            CounterEvent::Arrived { .. } => {
+                ::maelstrom::__private::EventName::of_method("Arrived", "arrived")
+            }
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -476,114 +480,6 @@ impl ::maelstrom::Node for Counter {
             ),
         ])
     }
-    fn receive(
-        state: &mut ::std::rc::Rc<Self>,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = CounterPayload::decode(
-            &message.body.payload,
-        )? else {
-            return ::core::result::Result::Err(message.body.payload.not_supported());
-        };
-        match incoming {
-            CounterPayload::Add { delta } => {
-                let node = ::std::rc::Rc::clone(state);
-                ctx.run_async(
-                    "add",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "add");
-                        ::maelstrom::__private::fallible::<
-                            (),
-                            _,
-                        >(Self::add(&node, ctx, delta).await)?;
-                        ctx.send_reply(&CounterPayload::AddOk);
-                        ::core::result::Result::Ok(())
-                    },
-                );
-            }
-            CounterPayload::Read => {
-                let node = ::std::rc::Rc::clone(state);
-                ctx.run_async(
-                    "read",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "read");
-                        let value = ::maelstrom::__private::fallible::<
-                            _,
-                            _,
-                        >(Self::read(&node, ctx).await)?;
-                        ctx.send_reply(&CounterPayload::ReadOk { value });
-                        ::core::result::Result::Ok(())
-                    },
-                );
-            }
-            CounterPayload::Cached => {
-                ::maelstrom::__private::handler_runs(ctx, "cached");
-                let values = Self::cached(state);
-                ctx.send_reply(&CounterPayload::CachedOk { values });
-            }
-            #[cfg(feature = "gossip")]
-            CounterPayload::Gossip { totals } => {
-                let node = ::std::rc::Rc::clone(state);
-                ctx.run_async(
-                    "gossip",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "gossip");
-                        Self::gossip(&node, totals).await;
-                        ::maelstrom::__private::one_way_handled(ctx, "gossip");
-                        ::core::result::Result::Ok(())
-                    },
-                );
-            }
-            _ => {}
-        }
-        ::core::result::Result::Ok(())
-    }
-    fn event(
-        state: &mut ::std::rc::Rc<Self>,
-        ctx: &::maelstrom::Context<Self>,
-        event: CounterEvent,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            CounterEvent::Refresh => {
-                let node = ::std::rc::Rc::clone(state);
-                ctx.run_async(
-                    "refresh",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "refresh");
-                        Self::refresh(&node, ctx).await;
-                        ::core::result::Result::Ok(())
-                    },
-                );
-                ::core::result::Result::Ok(())
-            }
-            CounterEvent::Arrived { total } => {
-                let node = ::std::rc::Rc::clone(state);
-                ctx.run_async(
-                    "arrived",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "arrived");
-                        ::maelstrom::__private::fallible::<
-                            (),
-                            _,
-                        >(Self::arrived(&node, total).await)?;
-                        ::core::result::Result::Ok(())
-                    },
-                );
-                ::core::result::Result::Ok(())
-            }
-        }
-    }
-    fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
-        match event {
-            CounterEvent::Refresh { .. } => {
-                ::maelstrom::__private::EventName::of_method("Refresh", "refresh")
-            }
-            CounterEvent::Arrived { .. } => {
-                ::maelstrom::__private::EventName::of_method("Arrived", "arrived")
-            }
-        }
-    }
     fn shutdown(
         state: &mut ::std::rc::Rc<Self>,
         ctx: &::maelstrom::Context<Self>,
@@ -595,6 +491,110 @@ impl ::maelstrom::Node for Counter {
                 Self::close(&node, &ctx).await;
                 ::core::result::Result::Ok(())
             }),
+        )
+    }
+}
+/// The events of timers and injectors for `Counter`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum CounterEvent {
+    /// The timer `refresh`.
+    Refresh,
+    /// The event `arrived`.
+    Arrived {
+        /// The parameter `total`.
+        total: u64,
+    },
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for CounterEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::Refresh { .. } => f.write_str("Refresh"),
+            Self::Arrived { total: field_0 } if f.sign_minus() => {
+                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
+                f.debug_tuple("Arrived")
+                    .field(
+                        &::maelstrom::__private::EventField::new(
+                            &|hasher| {
+                                ::maelstrom::__private::HashIfPossible(field_0)
+                                    .write_to(hasher)
+                            },
+                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
+                        ),
+                    )
+                    .finish()
+            }
+            Self::Arrived { .. } => f.write_str("Arrived"),
+        }
+    }
+}
+/// Sends messages and requests to other `Counter` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct CounterClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Counter, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> CounterClient<'c, To> {
+    /// Sends `gossip`.
+    #[cfg(feature = "gossip")]
+    pub fn gossip(&self, totals: Vec<u64>) {
+        self.0.send(&CounterPayload::Gossip { totals });
+    }
+}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Counter, To>>
+for CounterClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Counter, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for CounterClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> CounterClient<'_, To> {
+    /// Adds to the total, which a service keeps.
+    pub fn add(
+        &self,
+        delta: u64,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Add { delta },
+            "add_ok",
+            ::maelstrom::reply::Empty,
+        )
+    }
+    /// Requests `read`.
+    pub fn read(&self) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Read,
+            "read_ok",
+            ::maelstrom::reply::Field("value"),
+        )
+    }
+    /// Not `async`: no clone, no task.
+    pub fn cached(
+        &self,
+    ) -> To::Call<BTreeMap<NodeId, u64>, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Cached,
+            "cached_ok",
+            ::maelstrom::reply::Field("values"),
         )
     }
 }

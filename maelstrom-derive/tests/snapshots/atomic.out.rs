@@ -69,80 +69,6 @@ impl ::core::fmt::Debug for LocksPayload {
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Locks`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum LocksEvent {
-    /// The event `expire`.
-    Expire {
-        /// The parameter `lock`.
-        lock: String,
-    },
-}
-#[automatically_derived]
-impl ::core::fmt::Debug for LocksEvent {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            Self::Expire { lock: field_0 } if f.sign_minus() => {
-                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
-                f.debug_tuple("Expire")
-                    .field(
-                        &::maelstrom::__private::EventField::new(
-                            &|hasher| {
-                                ::maelstrom::__private::HashIfPossible(field_0)
-                                    .write_to(hasher)
-                            },
-                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
-                        ),
-                    )
-                    .finish()
-            }
-            Self::Expire { .. } => f.write_str("Expire"),
-        }
-    }
-}
-/// Sends messages and requests to other `Locks` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct LocksClient<'c, To: ::maelstrom::Recipients>(
-    ::maelstrom::PeerHandle<'c, Locks, To>,
-);
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<'c, To: ::maelstrom::Recipients> LocksClient<'c, To> {}
-#[automatically_derived]
-impl<
-    'c,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Locks, To>> for LocksClient<'c, To> {
-    fn from(handle: ::maelstrom::PeerHandle<'c, Locks, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for LocksClient<'c, To> {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<To: ::maelstrom::CallTarget> LocksClient<'_, To> {
-    /// Requests `is_held`.
-    pub fn is_held(
-        &self,
-        lock: String,
-    ) -> To::Call<bool, ::maelstrom::reply::Field, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &LocksPayload::IsHeld { lock },
-            "is_held_ok",
-            ::maelstrom::reply::Field("is_held"),
-        )
-    }
-}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -150,6 +76,46 @@ impl ::maelstrom::Node for Locks {
     type State = Self;
     type Event = LocksEvent;
     type Client<'c, To: ::maelstrom::Recipients> = LocksClient<'c, To>;
+    fn receive(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = LocksPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            LocksPayload::IsHeld { lock } => {
+                ::maelstrom::__private::handler_runs(ctx, "is_held");
+                let is_held = Self::is_held(state, lock);
+                ctx.send_reply(&LocksPayload::IsHeldOk { is_held });
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        event: LocksEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            LocksEvent::Expire { lock } => {
+                ::maelstrom::__private::handler_runs(ctx, "expire");
+                Self::expire(state, lock);
+                ::core::result::Result::Ok(())
+            }
+        }
+    }
+    fn __event_name(event: &LocksEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            LocksEvent::Expire { .. } => {
+                ::maelstrom::__private::EventName::of_method("Expire", "expire")
+            }
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -292,45 +258,79 @@ impl ::maelstrom::Node for Locks {
         >(::core::borrow::Borrow::borrow(state))
             .write_to(hasher)
     }
-    fn receive(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = LocksPayload::decode(
-            &message.body.payload,
-        )? else {
-            return ::core::result::Result::Err(message.body.payload.not_supported());
-        };
-        match incoming {
-            LocksPayload::IsHeld { lock } => {
-                ::maelstrom::__private::handler_runs(ctx, "is_held");
-                let is_held = Self::is_held(state, lock);
-                ctx.send_reply(&LocksPayload::IsHeldOk { is_held });
+}
+/// The events of timers and injectors for `Locks`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum LocksEvent {
+    /// The event `expire`.
+    Expire {
+        /// The parameter `lock`.
+        lock: String,
+    },
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for LocksEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::Expire { lock: field_0 } if f.sign_minus() => {
+                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
+                f.debug_tuple("Expire")
+                    .field(
+                        &::maelstrom::__private::EventField::new(
+                            &|hasher| {
+                                ::maelstrom::__private::HashIfPossible(field_0)
+                                    .write_to(hasher)
+                            },
+                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
+                        ),
+                    )
+                    .finish()
             }
-            _ => {}
+            Self::Expire { .. } => f.write_str("Expire"),
         }
-        ::core::result::Result::Ok(())
     }
-    fn event(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        event: LocksEvent,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            LocksEvent::Expire { lock } => {
-                ::maelstrom::__private::handler_runs(ctx, "expire");
-                Self::expire(state, lock);
-                ::core::result::Result::Ok(())
-            }
-        }
+}
+/// Sends messages and requests to other `Locks` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct LocksClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Locks, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> LocksClient<'c, To> {}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Locks, To>> for LocksClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Locks, To>) -> Self {
+        Self(handle)
     }
-    fn __event_name(event: &LocksEvent) -> ::maelstrom::__private::EventName {
-        match event {
-            LocksEvent::Expire { .. } => {
-                ::maelstrom::__private::EventName::of_method("Expire", "expire")
-            }
-        }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for LocksClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> LocksClient<'_, To> {
+    /// Requests `is_held`.
+    pub fn is_held(
+        &self,
+        lock: String,
+    ) -> To::Call<bool, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &LocksPayload::IsHeld { lock },
+            "is_held_ok",
+            ::maelstrom::reply::Field("is_held"),
+        )
     }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]

@@ -116,101 +116,6 @@ impl<'m> ::core::fmt::Debug for BroadcastPayload<'m> {
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Broadcast`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum BroadcastEvent {
-    /// The timer `spread`.
-    Spread,
-}
-#[automatically_derived]
-impl ::core::fmt::Debug for BroadcastEvent {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            Self::Spread { .. } => f.write_str("Spread"),
-        }
-    }
-}
-/// Sends messages and requests to other `Broadcast` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct BroadcastClient<'c, To: ::maelstrom::Recipients>(
-    ::maelstrom::PeerHandle<'c, Broadcast, To>,
-);
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<'c, To: ::maelstrom::Recipients> BroadcastClient<'c, To> {
-    /// Node to node, no reply.
-    pub fn gossip(&self, seen: &[u64]) {
-        self.0
-            .send(
-                &BroadcastPayload::Gossip {
-                    seen: ::maelstrom::MaybeBorrowed::Borrowed(seen),
-                },
-            );
-    }
-}
-#[automatically_derived]
-impl<
-    'c,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Broadcast, To>>
-for BroadcastClient<'c, To> {
-    fn from(handle: ::maelstrom::PeerHandle<'c, Broadcast, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for BroadcastClient<'c, To> {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<To: ::maelstrom::CallTarget> BroadcastClient<'_, To> {
-    /// `{"type": "broadcast", "message": 7}` → `{"type": "broadcast_ok"}`
-    pub fn broadcast(
-        &self,
-        message: u64,
-    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &BroadcastPayload::Broadcast {
-                message,
-            },
-            "broadcast_ok",
-            ::maelstrom::reply::Empty,
-        )
-    }
-    /// The value goes under `messages`; a reference is serialised where it lies, nothing is cloned.
-    pub fn read(
-        &self,
-    ) -> To::Call<BTreeSet<u64>, ::maelstrom::reply::Field, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &BroadcastPayload::Read,
-            "read_ok",
-            ::maelstrom::reply::Field("messages"),
-        )
-    }
-    /// Requests `topology`.
-    pub fn topology(
-        &self,
-        topology: HashMap<NodeId, Vec<NodeId>>,
-    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &BroadcastPayload::Topology {
-                topology,
-            },
-            "topology_ok",
-            ::maelstrom::reply::Empty,
-        )
-    }
-}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -218,6 +123,65 @@ impl ::maelstrom::Node for Broadcast {
     type State = Self;
     type Event = BroadcastEvent;
     type Client<'c, To: ::maelstrom::Recipients> = BroadcastClient<'c, To>;
+    fn receive(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = BroadcastPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            BroadcastPayload::Broadcast { message } => {
+                ::maelstrom::__private::handler_runs(ctx, "broadcast");
+                Self::broadcast(state, message);
+                ctx.send_reply(&BroadcastPayload::BroadcastOk);
+            }
+            BroadcastPayload::Read => {
+                ::maelstrom::__private::handler_runs(ctx, "read");
+                let messages = Self::read(state);
+                ctx.send_reply(
+                    &BroadcastPayload::ReadOk {
+                        messages,
+                    },
+                );
+            }
+            BroadcastPayload::Topology { topology } => {
+                ::maelstrom::__private::handler_runs(ctx, "topology");
+                Self::topology(state, ctx, topology);
+                ctx.send_reply(&BroadcastPayload::TopologyOk);
+            }
+            BroadcastPayload::Gossip { seen } => {
+                ::maelstrom::__private::handler_runs(ctx, "gossip");
+                Self::gossip(state, ctx, &seen);
+                ::maelstrom::__private::one_way_handled(ctx, "gossip");
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        event: BroadcastEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            BroadcastEvent::Spread => {
+                ::maelstrom::__private::handler_runs(ctx, "spread");
+                Self::spread(state, ctx);
+                ::core::result::Result::Ok(())
+            }
+        }
+    }
+    fn __event_name(event: &BroadcastEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            BroadcastEvent::Spread { .. } => {
+                ::maelstrom::__private::EventName::of_method("Spread", "spread")
+            }
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -453,64 +417,100 @@ impl ::maelstrom::Node for Broadcast {
                 .jitter(X),
         ])
     }
-    fn receive(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = BroadcastPayload::decode(
-            &message.body.payload,
-        )? else {
-            return ::core::result::Result::Err(message.body.payload.not_supported());
-        };
-        match incoming {
-            BroadcastPayload::Broadcast { message } => {
-                ::maelstrom::__private::handler_runs(ctx, "broadcast");
-                Self::broadcast(state, message);
-                ctx.send_reply(&BroadcastPayload::BroadcastOk);
-            }
-            BroadcastPayload::Read => {
-                ::maelstrom::__private::handler_runs(ctx, "read");
-                let messages = Self::read(state);
-                ctx.send_reply(
-                    &BroadcastPayload::ReadOk {
-                        messages,
-                    },
-                );
-            }
-            BroadcastPayload::Topology { topology } => {
-                ::maelstrom::__private::handler_runs(ctx, "topology");
-                Self::topology(state, ctx, topology);
-                ctx.send_reply(&BroadcastPayload::TopologyOk);
-            }
-            BroadcastPayload::Gossip { seen } => {
-                ::maelstrom::__private::handler_runs(ctx, "gossip");
-                Self::gossip(state, ctx, &seen);
-                ::maelstrom::__private::one_way_handled(ctx, "gossip");
-            }
-            _ => {}
-        }
-        ::core::result::Result::Ok(())
-    }
-    fn event(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        event: BroadcastEvent,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            BroadcastEvent::Spread => {
-                ::maelstrom::__private::handler_runs(ctx, "spread");
-                Self::spread(state, ctx);
-                ::core::result::Result::Ok(())
-            }
+}
+/// The events of timers and injectors for `Broadcast`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum BroadcastEvent {
+    /// The timer `spread`.
+    Spread,
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for BroadcastEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::Spread { .. } => f.write_str("Spread"),
         }
     }
-    fn __event_name(event: &BroadcastEvent) -> ::maelstrom::__private::EventName {
-        match event {
-            BroadcastEvent::Spread { .. } => {
-                ::maelstrom::__private::EventName::of_method("Spread", "spread")
-            }
-        }
+}
+/// Sends messages and requests to other `Broadcast` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct BroadcastClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Broadcast, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> BroadcastClient<'c, To> {
+    /// Node to node, no reply.
+    pub fn gossip(&self, seen: &[u64]) {
+        self.0
+            .send(
+                &BroadcastPayload::Gossip {
+                    seen: ::maelstrom::MaybeBorrowed::Borrowed(seen),
+                },
+            );
+    }
+}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Broadcast, To>>
+for BroadcastClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Broadcast, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for BroadcastClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> BroadcastClient<'_, To> {
+    /// `{"type": "broadcast", "message": 7}` → `{"type": "broadcast_ok"}`
+    pub fn broadcast(
+        &self,
+        message: u64,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BroadcastPayload::Broadcast {
+                message,
+            },
+            "broadcast_ok",
+            ::maelstrom::reply::Empty,
+        )
+    }
+    /// The value goes under `messages`; a reference is serialised where it lies, nothing is cloned.
+    pub fn read(
+        &self,
+    ) -> To::Call<BTreeSet<u64>, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BroadcastPayload::Read,
+            "read_ok",
+            ::maelstrom::reply::Field("messages"),
+        )
+    }
+    /// Requests `topology`.
+    pub fn topology(
+        &self,
+        topology: HashMap<NodeId, Vec<NodeId>>,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BroadcastPayload::Topology {
+                topology,
+            },
+            "topology_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]

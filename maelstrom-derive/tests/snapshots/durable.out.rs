@@ -64,63 +64,6 @@ impl ::core::fmt::Debug for ShopPayload {
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Shop`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum ShopEvent {
-    #[doc(hidden)]
-    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> ()>),
-}
-#[automatically_derived]
-impl ::core::fmt::Debug for ShopEvent {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            Self::__Parameters(never, _) => match *never {}
-        }
-    }
-}
-/// Sends messages and requests to other `Shop` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct ShopClient<'c, To: ::maelstrom::Recipients>(
-    ::maelstrom::PeerHandle<'c, Shop, To>,
-);
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<'c, To: ::maelstrom::Recipients> ShopClient<'c, To> {}
-#[automatically_derived]
-impl<
-    'c,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Shop, To>> for ShopClient<'c, To> {
-    fn from(handle: ::maelstrom::PeerHandle<'c, Shop, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for ShopClient<'c, To> {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<To: ::maelstrom::CallTarget> ShopClient<'_, To> {
-    /// Requests `restock`.
-    pub fn restock(
-        &self,
-        item_name: String,
-    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &ShopPayload::Restock { item_name },
-            "restock_ok",
-            ::maelstrom::reply::Empty,
-        )
-    }
-}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -128,6 +71,40 @@ impl ::maelstrom::Node for Shop {
     type State = Self;
     type Event = ShopEvent;
     type Client<'c, To: ::maelstrom::Recipients> = ShopClient<'c, To>;
+    fn receive(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = ShopPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            ShopPayload::Restock { item_name } => {
+                ::maelstrom::__private::handler_runs(ctx, "restock");
+                Self::restock(state, item_name);
+                ctx.send_reply(&ShopPayload::RestockOk);
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        event: ShopEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            ShopEvent::__Parameters(never, _) => match never {}
+        }
+    }
+    fn __event_name(event: &ShopEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            ShopEvent::__Parameters(never, _) => match *never {}
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -262,39 +239,62 @@ impl ::maelstrom::Node for Shop {
         >(::core::borrow::Borrow::borrow(state))
             .write_to(hasher)
     }
-    fn receive(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = ShopPayload::decode(
-            &message.body.payload,
-        )? else {
-            return ::core::result::Result::Err(message.body.payload.not_supported());
-        };
-        match incoming {
-            ShopPayload::Restock { item_name } => {
-                ::maelstrom::__private::handler_runs(ctx, "restock");
-                Self::restock(state, item_name);
-                ctx.send_reply(&ShopPayload::RestockOk);
-            }
-            _ => {}
-        }
-        ::core::result::Result::Ok(())
-    }
-    fn event(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        event: ShopEvent,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            ShopEvent::__Parameters(never, _) => match never {}
+}
+/// The events of timers and injectors for `Shop`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum ShopEvent {
+    #[doc(hidden)]
+    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> ()>),
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for ShopEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::__Parameters(never, _) => match *never {}
         }
     }
-    fn __event_name(event: &ShopEvent) -> ::maelstrom::__private::EventName {
-        match event {
-            ShopEvent::__Parameters(never, _) => match *never {}
-        }
+}
+/// Sends messages and requests to other `Shop` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct ShopClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Shop, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> ShopClient<'c, To> {}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Shop, To>> for ShopClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Shop, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for ShopClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> ShopClient<'_, To> {
+    /// Requests `restock`.
+    pub fn restock(
+        &self,
+        item_name: String,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &ShopPayload::Restock { item_name },
+            "restock_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]

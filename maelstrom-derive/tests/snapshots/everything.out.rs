@@ -201,215 +201,6 @@ where
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Everything`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum EverythingEvent<K: Key + 'static, const N: usize>
-where
-    K: 'static,
-{
-    /// The timer `tick`.
-    Tick,
-    /// The time is up.
-    Timeout {
-        /// The parameter `term`.
-        term: u64,
-    },
-    #[doc(hidden)]
-    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> (K,)>),
-}
-#[automatically_derived]
-impl<K: Key + 'static, const N: usize> ::core::fmt::Debug for EverythingEvent<K, N>
-where
-    K: 'static,
-{
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            Self::Tick { .. } => f.write_str("Tick"),
-            Self::Timeout { term: field_0 } if f.sign_minus() => {
-                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
-                f.debug_tuple("Timeout")
-                    .field(
-                        &::maelstrom::__private::EventField::new(
-                            &|hasher| {
-                                ::maelstrom::__private::HashIfPossible(field_0)
-                                    .write_to(hasher)
-                            },
-                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
-                        ),
-                    )
-                    .finish()
-            }
-            Self::Timeout { .. } => f.write_str("Timeout"),
-            Self::__Parameters(never, _) => match *never {}
-        }
-    }
-}
-/// Sends messages and requests to other `Everything` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct EverythingClient<
-    'c,
-    K: Key + 'static,
-    const N: usize,
-    To: ::maelstrom::Recipients,
->(
-    ::maelstrom::PeerHandle<'c, Everything<K, N>, To>,
-)
-where
-    K: 'static;
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<
-    'c,
-    K: Key + 'static,
-    const N: usize,
-    To: ::maelstrom::Recipients,
-> EverythingClient<'c, K, N, To>
-where
-    K: 'static,
-{
-    /// Sends `merge`.
-    #[cfg(feature = "merge")]
-    pub fn merge(&self, entries: &[(K, u64)], state: &Clock) {
-        self.0
-            .send::<
-                EverythingPayload<'_, K, N>,
-            >(
-                &EverythingPayload::Merge {
-                    entries: ::maelstrom::MaybeBorrowed::Borrowed(entries),
-                    state: ::maelstrom::MaybeBorrowed::Borrowed(state),
-                },
-            );
-    }
-}
-#[automatically_derived]
-impl<
-    'c,
-    K: Key + 'static,
-    const N: usize,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Everything<K, N>, To>>
-for EverythingClient<'c, K, N, To>
-where
-    K: 'static,
-{
-    fn from(handle: ::maelstrom::PeerHandle<'c, Everything<K, N>, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<
-    'c,
-    K: Key + 'static,
-    const N: usize,
-    To: ::maelstrom::Recipients,
-> ::core::fmt::Debug for EverythingClient<'c, K, N, To>
-where
-    K: 'static,
-{
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<
-    K: Key + 'static,
-    const N: usize,
-    To: ::maelstrom::CallTarget,
-> EverythingClient<'_, K, N, To>
-where
-    K: 'static,
-{
-    /// Two fields from a tuple; the second is a guard.
-    pub fn get_all(
-        &self,
-    ) -> To::Call<
-        (u64, BTreeMap<K, u64>),
-        ::maelstrom::reply::Fields<2>,
-        ::maelstrom::Error,
-    > {
-        To::call::<
-            EverythingPayload<'_, K, N>,
-            _,
-            _,
-            _,
-        >(
-            &self.0,
-            &EverythingPayload::GetAll,
-            "all",
-            ::maelstrom::reply::Fields(["version", "entries"]),
-        )
-    }
-    /// Requests `status`.
-    pub fn status(
-        &self,
-        depth: u8,
-    ) -> To::Call<Status<'static>, ::maelstrom::reply::Flat, ::maelstrom::Error> {
-        To::call::<
-            EverythingPayload<'_, K, N>,
-            _,
-            _,
-            _,
-        >(
-            &self.0,
-            &EverythingPayload::Status { depth },
-            "status_ok",
-            ::maelstrom::reply::Flat,
-        )
-    }
-    /// Requests `get`.
-    pub fn get(
-        &self,
-        key: K,
-    ) -> To::Call<
-        <Everything<K, N>>::Value,
-        ::maelstrom::reply::Field,
-        ::maelstrom::Error,
-    > {
-        To::call::<
-            EverythingPayload<'_, K, N>,
-            _,
-            _,
-            _,
-        >(
-            &self.0,
-            &EverythingPayload::Get { key },
-            "get_ok",
-            ::maelstrom::reply::Field("value"),
-        )
-    }
-    /// Requests `echo`.
-    pub fn echo(
-        &self,
-        echo: &'_ RawValue,
-        prefix: Cow<'_, str>,
-        r#in: &str,
-    ) -> To::Call<
-        ::std::boxed::Box<RawValue>,
-        ::maelstrom::reply::Field,
-        ::maelstrom::Error,
-    > {
-        To::call::<
-            EverythingPayload<'_, K, N>,
-            _,
-            _,
-            _,
-        >(
-            &self.0,
-            &EverythingPayload::Echo {
-                echo,
-                prefix,
-                r#in: ::std::borrow::Cow::Borrowed(r#in),
-            },
-            "echo_ok",
-            ::maelstrom::reply::Field("echo"),
-        )
-    }
-}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -420,6 +211,120 @@ where
     type State = Self;
     type Event = EverythingEvent<K, N>;
     type Client<'c, To: ::maelstrom::Recipients> = EverythingClient<'c, K, N, To>;
+    fn receive(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = EverythingPayload::<
+            K,
+            N,
+        >::decode(&message.body.payload)? else {
+            ::maelstrom::__private::handler_runs(ctx, "other");
+            Self::other(state, ctx, message);
+            return ::core::result::Result::Ok(());
+        };
+        match incoming {
+            EverythingPayload::GetAll => {
+                ::maelstrom::__private::handler_runs(ctx, "get_all");
+                let (version, entries) = ::maelstrom::__private::fallible::<
+                    _,
+                    _,
+                >(Self::get_all(state))?;
+                ctx.send_reply::<
+                        EverythingPayload<'_, K, N>,
+                    >(
+                    &EverythingPayload::All {
+                        version,
+                        entries,
+                    },
+                );
+            }
+            EverythingPayload::Status { depth } => {
+                ::maelstrom::__private::handler_runs(ctx, "status");
+                {
+                    use ::maelstrom::__private::Otherwise as _;
+                    ::maelstrom::__private::require_plain_value::<
+                        _,
+                    >(::maelstrom::__private::Probe::<Status<'_>>::KIND);
+                }
+                let reply = Self::status(state, depth);
+                ctx.send_reply::<
+                        EverythingPayload<'_, K, N>,
+                    >(&EverythingPayload::StatusOk(reply));
+            }
+            EverythingPayload::Get { key } => {
+                ::maelstrom::__private::handler_runs(ctx, "get");
+                {
+                    use ::maelstrom::__private::Otherwise as _;
+                    ::maelstrom::__private::require_plain_value::<
+                        _,
+                    >(::maelstrom::__private::Probe::<<Everything<K, N>>::Value>::KIND);
+                }
+                ctx.try_reply_later::<
+                        _,
+                        EverythingPayload<'_, K, N>,
+                    >(
+                    Self::get(state, ctx, key),
+                    |reply| {
+                        let value = reply;
+                        ::core::result::Result::Ok(EverythingPayload::GetOk { value })
+                    },
+                );
+            }
+            EverythingPayload::Echo { echo, prefix, r#in } => {
+                ::maelstrom::__private::handler_runs(ctx, "echo");
+                let echo = Self::echo(state, echo, prefix, &r#in);
+                ctx.send_reply::<
+                        EverythingPayload<'_, K, N>,
+                    >(&EverythingPayload::EchoOk { echo });
+            }
+            #[cfg(feature = "merge")]
+            EverythingPayload::Merge { entries, state } => {
+                ::maelstrom::__private::handler_runs(ctx, "merge");
+                ::maelstrom::__private::fallible::<
+                    (),
+                    _,
+                >(Self::merge(state, &entries, &state))?;
+                ::maelstrom::__private::one_way_handled(ctx, "merge");
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        event: EverythingEvent<K, N>,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            EverythingEvent::Tick => {
+                ::maelstrom::__private::handler_runs(ctx, "tick");
+                Self::tick(state);
+                ::core::result::Result::Ok(())
+            }
+            EverythingEvent::Timeout { term } => {
+                ::maelstrom::__private::handler_runs(ctx, "timeout");
+                ::maelstrom::__private::fallible::<
+                    (),
+                    _,
+                >(Self::timeout(state, ctx, term))?;
+                ::core::result::Result::Ok(())
+            }
+            EverythingEvent::__Parameters(never, _) => match never {}
+        }
+    }
+    fn __event_name(event: &EverythingEvent<K, N>) -> ::maelstrom::__private::EventName {
+        match event {
+            EverythingEvent::Tick { .. } => {
+                ::maelstrom::__private::EventName::of_method("Tick", "tick")
+            }
+            EverythingEvent::Timeout { .. } => {
+                ::maelstrom::__private::EventName::of_method("Timeout", "timeout")
+            }
+            EverythingEvent::__Parameters(never, _) => match *never {}
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -845,126 +750,221 @@ where
                 .jitter(::core::time::Duration::from_millis(50u64)),
         ])
     }
-    fn receive(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = EverythingPayload::<
-            K,
-            N,
-        >::decode(&message.body.payload)? else {
-            ::maelstrom::__private::handler_runs(ctx, "other");
-            Self::other(state, ctx, message);
-            return ::core::result::Result::Ok(());
-        };
-        match incoming {
-            EverythingPayload::GetAll => {
-                ::maelstrom::__private::handler_runs(ctx, "get_all");
-                let (version, entries) = ::maelstrom::__private::fallible::<
-                    _,
-                    _,
-                >(Self::get_all(state))?;
-                ctx.send_reply::<
-                        EverythingPayload<'_, K, N>,
-                    >(
-                    &EverythingPayload::All {
-                        version,
-                        entries,
-                    },
-                );
-            }
-            EverythingPayload::Status { depth } => {
-                ::maelstrom::__private::handler_runs(ctx, "status");
-                {
-                    use ::maelstrom::__private::Otherwise as _;
-                    ::maelstrom::__private::require_plain_value::<
-                        _,
-                    >(::maelstrom::__private::Probe::<Status<'_>>::KIND);
-                }
-                let reply = Self::status(state, depth);
-                ctx.send_reply::<
-                        EverythingPayload<'_, K, N>,
-                    >(&EverythingPayload::StatusOk(reply));
-            }
-            EverythingPayload::Get { key } => {
-                ::maelstrom::__private::handler_runs(ctx, "get");
-                {
-                    use ::maelstrom::__private::Otherwise as _;
-                    ::maelstrom::__private::require_plain_value::<
-                        _,
-                    >(::maelstrom::__private::Probe::<<Everything<K, N>>::Value>::KIND);
-                }
-                ctx.try_reply_later::<
-                        _,
-                        EverythingPayload<'_, K, N>,
-                    >(
-                    Self::get(state, ctx, key),
-                    |reply| {
-                        let value = reply;
-                        ::core::result::Result::Ok(EverythingPayload::GetOk { value })
-                    },
-                );
-            }
-            EverythingPayload::Echo { echo, prefix, r#in } => {
-                ::maelstrom::__private::handler_runs(ctx, "echo");
-                let echo = Self::echo(state, echo, prefix, &r#in);
-                ctx.send_reply::<
-                        EverythingPayload<'_, K, N>,
-                    >(&EverythingPayload::EchoOk { echo });
-            }
-            #[cfg(feature = "merge")]
-            EverythingPayload::Merge { entries, state } => {
-                ::maelstrom::__private::handler_runs(ctx, "merge");
-                ::maelstrom::__private::fallible::<
-                    (),
-                    _,
-                >(Self::merge(state, &entries, &state))?;
-                ::maelstrom::__private::one_way_handled(ctx, "merge");
-            }
-            _ => {}
-        }
-        ::core::result::Result::Ok(())
-    }
-    fn event(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        event: EverythingEvent<K, N>,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            EverythingEvent::Tick => {
-                ::maelstrom::__private::handler_runs(ctx, "tick");
-                Self::tick(state);
-                ::core::result::Result::Ok(())
-            }
-            EverythingEvent::Timeout { term } => {
-                ::maelstrom::__private::handler_runs(ctx, "timeout");
-                ::maelstrom::__private::fallible::<
-                    (),
-                    _,
-                >(Self::timeout(state, ctx, term))?;
-                ::core::result::Result::Ok(())
-            }
-            EverythingEvent::__Parameters(never, _) => match never {}
-        }
-    }
-    fn __event_name(event: &EverythingEvent<K, N>) -> ::maelstrom::__private::EventName {
-        match event {
-            EverythingEvent::Tick { .. } => {
-                ::maelstrom::__private::EventName::of_method("Tick", "tick")
-            }
-            EverythingEvent::Timeout { .. } => {
-                ::maelstrom::__private::EventName::of_method("Timeout", "timeout")
-            }
-            EverythingEvent::__Parameters(never, _) => match *never {}
-        }
-    }
     fn shutdown(
         state: &mut Self,
         ctx: &::maelstrom::Context<Self>,
     ) -> ::maelstrom::MaybeFuture<()> {
         Self::close(state);
         ::maelstrom::MaybeFuture::Ready(::core::result::Result::Ok(()))
+    }
+}
+/// The events of timers and injectors for `Everything`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum EverythingEvent<K: Key + 'static, const N: usize>
+where
+    K: 'static,
+{
+    /// The timer `tick`.
+    Tick,
+    /// The time is up.
+    Timeout {
+        /// The parameter `term`.
+        term: u64,
+    },
+    #[doc(hidden)]
+    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> (K,)>),
+}
+#[automatically_derived]
+impl<K: Key + 'static, const N: usize> ::core::fmt::Debug for EverythingEvent<K, N>
+where
+    K: 'static,
+{
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::Tick { .. } => f.write_str("Tick"),
+            Self::Timeout { term: field_0 } if f.sign_minus() => {
+                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
+                f.debug_tuple("Timeout")
+                    .field(
+                        &::maelstrom::__private::EventField::new(
+                            &|hasher| {
+                                ::maelstrom::__private::HashIfPossible(field_0)
+                                    .write_to(hasher)
+                            },
+                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
+                        ),
+                    )
+                    .finish()
+            }
+            Self::Timeout { .. } => f.write_str("Timeout"),
+            Self::__Parameters(never, _) => match *never {}
+        }
+    }
+}
+/// Sends messages and requests to other `Everything` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct EverythingClient<
+    'c,
+    K: Key + 'static,
+    const N: usize,
+    To: ::maelstrom::Recipients,
+>(
+    ::maelstrom::PeerHandle<'c, Everything<K, N>, To>,
+)
+where
+    K: 'static;
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<
+    'c,
+    K: Key + 'static,
+    const N: usize,
+    To: ::maelstrom::Recipients,
+> EverythingClient<'c, K, N, To>
+where
+    K: 'static,
+{
+    /// Sends `merge`.
+    #[cfg(feature = "merge")]
+    pub fn merge(&self, entries: &[(K, u64)], state: &Clock) {
+        self.0
+            .send::<
+                EverythingPayload<'_, K, N>,
+            >(
+                &EverythingPayload::Merge {
+                    entries: ::maelstrom::MaybeBorrowed::Borrowed(entries),
+                    state: ::maelstrom::MaybeBorrowed::Borrowed(state),
+                },
+            );
+    }
+}
+#[automatically_derived]
+impl<
+    'c,
+    K: Key + 'static,
+    const N: usize,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Everything<K, N>, To>>
+for EverythingClient<'c, K, N, To>
+where
+    K: 'static,
+{
+    fn from(handle: ::maelstrom::PeerHandle<'c, Everything<K, N>, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<
+    'c,
+    K: Key + 'static,
+    const N: usize,
+    To: ::maelstrom::Recipients,
+> ::core::fmt::Debug for EverythingClient<'c, K, N, To>
+where
+    K: 'static,
+{
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<
+    K: Key + 'static,
+    const N: usize,
+    To: ::maelstrom::CallTarget,
+> EverythingClient<'_, K, N, To>
+where
+    K: 'static,
+{
+    /// Two fields from a tuple; the second is a guard.
+    pub fn get_all(
+        &self,
+    ) -> To::Call<
+        (u64, BTreeMap<K, u64>),
+        ::maelstrom::reply::Fields<2>,
+        ::maelstrom::Error,
+    > {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::GetAll,
+            "all",
+            ::maelstrom::reply::Fields(["version", "entries"]),
+        )
+    }
+    /// Requests `status`.
+    pub fn status(
+        &self,
+        depth: u8,
+    ) -> To::Call<Status<'static>, ::maelstrom::reply::Flat, ::maelstrom::Error> {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::Status { depth },
+            "status_ok",
+            ::maelstrom::reply::Flat,
+        )
+    }
+    /// Requests `get`.
+    pub fn get(
+        &self,
+        key: K,
+    ) -> To::Call<
+        <Everything<K, N>>::Value,
+        ::maelstrom::reply::Field,
+        ::maelstrom::Error,
+    > {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::Get { key },
+            "get_ok",
+            ::maelstrom::reply::Field("value"),
+        )
+    }
+    /// Requests `echo`.
+    pub fn echo(
+        &self,
+        echo: &'_ RawValue,
+        prefix: Cow<'_, str>,
+        r#in: &str,
+    ) -> To::Call<
+        ::std::boxed::Box<RawValue>,
+        ::maelstrom::reply::Field,
+        ::maelstrom::Error,
+    > {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::Echo {
+                echo,
+                prefix,
+                r#in: ::std::borrow::Cow::Borrowed(r#in),
+            },
+            "echo_ok",
+            ::maelstrom::reply::Field("echo"),
+        )
     }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]

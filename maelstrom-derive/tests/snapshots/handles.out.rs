@@ -78,73 +78,6 @@ impl ::core::fmt::Debug for CounterPayload {
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Counter`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum CounterEvent {
-    #[doc(hidden)]
-    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> ()>),
-}
-#[automatically_derived]
-impl ::core::fmt::Debug for CounterEvent {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            Self::__Parameters(never, _) => match *never {}
-        }
-    }
-}
-/// Sends messages and requests to other `Counter` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct CounterClient<'c, To: ::maelstrom::Recipients>(
-    ::maelstrom::PeerHandle<'c, Counter, To>,
-);
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<'c, To: ::maelstrom::Recipients> CounterClient<'c, To> {}
-#[automatically_derived]
-impl<
-    'c,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Counter, To>>
-for CounterClient<'c, To> {
-    fn from(handle: ::maelstrom::PeerHandle<'c, Counter, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for CounterClient<'c, To> {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<To: ::maelstrom::CallTarget> CounterClient<'_, To> {
-    /// Requests `take`.
-    pub fn take(&self) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &CounterPayload::Take,
-            "take_ok",
-            ::maelstrom::reply::Field("total"),
-        )
-    }
-    /// Requests `collect`.
-    pub fn collect(
-        &self,
-        from: NodeId,
-    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &CounterPayload::Collect { from },
-            "collect_ok",
-            ::maelstrom::reply::Empty,
-        )
-    }
-}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -152,6 +85,62 @@ impl ::maelstrom::Node for Counter {
     type State = Self;
     type Event = CounterEvent;
     type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
+    fn receive(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = CounterPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            CounterPayload::Take => {
+                ::maelstrom::__private::handler_runs(ctx, "take");
+                let total = Self::take(state);
+                ctx.send_reply(&CounterPayload::TakeOk { total });
+            }
+            CounterPayload::Collect { from } => {
+                ::maelstrom::__private::run_with_handle(
+                    ctx,
+                    "collect",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "collect");
+                        ::maelstrom::__private::fallible::<
+                            (),
+                            _,
+                        >(
+                            Self::collect(
+                                    &::maelstrom::__private::handle(&ctx),
+                                    ctx,
+                                    from,
+                                )
+                                .await,
+                        )?;
+                        ctx.send_reply(&CounterPayload::CollectOk);
+                        ::core::result::Result::Ok(())
+                    },
+                );
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        event: CounterEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            CounterEvent::__Parameters(never, _) => match never {}
+        }
+    }
+    fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            CounterEvent::__Parameters(never, _) => match *never {}
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -292,61 +281,72 @@ impl ::maelstrom::Node for Counter {
         >(::core::borrow::Borrow::borrow(state))
             .write_to(hasher)
     }
-    fn receive(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = CounterPayload::decode(
-            &message.body.payload,
-        )? else {
-            return ::core::result::Result::Err(message.body.payload.not_supported());
-        };
-        match incoming {
-            CounterPayload::Take => {
-                ::maelstrom::__private::handler_runs(ctx, "take");
-                let total = Self::take(state);
-                ctx.send_reply(&CounterPayload::TakeOk { total });
-            }
-            CounterPayload::Collect { from } => {
-                ::maelstrom::__private::run_with_handle(
-                    ctx,
-                    "collect",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "collect");
-                        ::maelstrom::__private::fallible::<
-                            (),
-                            _,
-                        >(
-                            Self::collect(
-                                    &::maelstrom::__private::handle(&ctx),
-                                    ctx,
-                                    from,
-                                )
-                                .await,
-                        )?;
-                        ctx.send_reply(&CounterPayload::CollectOk);
-                        ::core::result::Result::Ok(())
-                    },
-                );
-            }
-            _ => {}
-        }
-        ::core::result::Result::Ok(())
-    }
-    fn event(
-        state: &mut Self,
-        ctx: &::maelstrom::Context<Self>,
-        event: CounterEvent,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            CounterEvent::__Parameters(never, _) => match never {}
+}
+/// The events of timers and injectors for `Counter`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum CounterEvent {
+    #[doc(hidden)]
+    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> ()>),
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for CounterEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::__Parameters(never, _) => match *never {}
         }
     }
-    fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
-        match event {
-            CounterEvent::__Parameters(never, _) => match *never {}
-        }
+}
+/// Sends messages and requests to other `Counter` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct CounterClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Counter, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> CounterClient<'c, To> {}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Counter, To>>
+for CounterClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Counter, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for CounterClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> CounterClient<'_, To> {
+    /// Requests `take`.
+    pub fn take(&self) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Take,
+            "take_ok",
+            ::maelstrom::reply::Field("total"),
+        )
+    }
+    /// Requests `collect`.
+    pub fn collect(
+        &self,
+        from: NodeId,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Collect { from },
+            "collect_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]

@@ -72,96 +72,6 @@ impl ::core::fmt::Debug for BankPayload {
         ::maelstrom::__private::debug_payload(self, f)
     }
 }
-/// The events of timers and injectors for `Bank`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub enum BankEvent {
-    /// An event of the part `raft`.
-    Raft(<Raft<Accounts> as ::maelstrom::Node>::Event),
-    /// An event of the part `detector`.
-    Detector(<Detector as ::maelstrom::Node>::Event),
-}
-#[automatically_derived]
-impl ::core::fmt::Debug for BankEvent {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        match self {
-            BankEvent::Raft(__event) => f.debug_tuple("Raft").field(__event).finish(),
-            BankEvent::Detector(__event) => {
-                f.debug_tuple("Detector").field(__event).finish()
-            }
-        }
-    }
-}
-/// Sends messages and requests to other `Bank` nodes. Made by `ctx.peers` and `ctx.peer`.
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-pub struct BankClient<'c, To: ::maelstrom::Recipients>(
-    ::maelstrom::PeerHandle<'c, Bank, To>,
-);
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<'c, To: ::maelstrom::Recipients> BankClient<'c, To> {
-    /// Returns the client of the part `raft`.
-    pub fn raft(&self) -> <Raft<Accounts> as ::maelstrom::Node>::Client<'c, To> {
-        ::core::convert::From::from(self.0.part::<Raft<Accounts>>("raft."))
-    }
-    /// Returns the client of the part `detector`.
-    pub fn detector(&self) -> <Detector as ::maelstrom::Node>::Client<'c, To> {
-        ::core::convert::From::from(self.0.part::<Detector>(""))
-    }
-}
-#[automatically_derived]
-impl<
-    'c,
-    To: ::maelstrom::Recipients,
-> ::core::convert::From<::maelstrom::PeerHandle<'c, Bank, To>> for BankClient<'c, To> {
-    fn from(handle: ::maelstrom::PeerHandle<'c, Bank, To>) -> Self {
-        Self(handle)
-    }
-}
-#[automatically_derived]
-impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for BankClient<'c, To> {
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-        ::core::fmt::Debug::fmt(&self.0, f)
-    }
-}
-#[automatically_derived]
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-impl<To: ::maelstrom::CallTarget> BankClient<'_, To> {
-    /// Requests `transfer`.
-    pub fn transfer(
-        &self,
-        from: String,
-        to: String,
-        amount: u64,
-    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
-        To::call(
-            &self.0,
-            &BankPayload::Transfer {
-                from,
-                to,
-                amount,
-            },
-            "transfer_ok",
-            ::maelstrom::reply::Empty,
-        )
-    }
-}
-#[doc(hidden)]
-impl Bank {
-    fn __raft(&self) -> &::maelstrom::__private::PartOf<Raft<Accounts>> {
-        &self.raft
-    }
-    fn __detector(&self) -> &::maelstrom::__private::PartOf<Detector> {
-        &self.detector
-    }
-}
-const _: () = {
-    <Bank as ::maelstrom::Node>::MESSAGES.check_part(0);
-    <Bank as ::maelstrom::Node>::MESSAGES.check_part(1);
-};
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -169,6 +79,62 @@ impl ::maelstrom::Node for Bank {
     type State = ::std::rc::Rc<Self>;
     type Event = BankEvent;
     type Client<'c, To: ::maelstrom::Recipients> = BankClient<'c, To>;
+    fn receive(
+        state: &mut ::std::rc::Rc<Self>,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = BankPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            BankPayload::Transfer { from, to, amount } => {
+                let node = ::std::rc::Rc::clone(state);
+                ctx.run_async(
+                    "transfer",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "transfer");
+                        ::maelstrom::__private::fallible::<
+                            (),
+                            _,
+                        >(Self::transfer(&node, from, to, amount).await)?;
+                        ctx.send_reply(&BankPayload::TransferOk);
+                        ::core::result::Result::Ok(())
+                    },
+                );
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut ::std::rc::Rc<Self>,
+        ctx: &::maelstrom::Context<Self>,
+        event: BankEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            BankEvent::Raft(__event) => {
+                ::maelstrom::Part::event(Self::__raft(state), ctx, __event)
+            }
+            BankEvent::Detector(__event) => {
+                ::maelstrom::Part::event(Self::__detector(state), ctx, __event)
+            }
+        }
+    }
+    fn __event_name(event: &BankEvent) -> ::maelstrom::__private::EventName {
+        match event {
+            BankEvent::Raft(__event) => {
+                <Raft<Accounts> as ::maelstrom::Node>::__event_name(__event)
+                    .in_part("Raft", "raft")
+            }
+            BankEvent::Detector(__event) => {
+                <Detector as ::maelstrom::Node>::__event_name(__event)
+                    .in_part("Detector", "detector")
+            }
+        }
+    }
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
         use ::maelstrom::__private::declared::AnyType as _;
@@ -364,61 +330,95 @@ impl ::maelstrom::Node for Bank {
         >(::core::borrow::Borrow::borrow(state))
             .write_to(hasher)
     }
-    fn receive(
-        state: &mut ::std::rc::Rc<Self>,
-        ctx: &::maelstrom::Context<Self>,
-        message: &::maelstrom::RawMessage<'_>,
-    ) -> ::maelstrom::Result<()> {
-        let ::core::option::Option::Some(incoming) = BankPayload::decode(
-            &message.body.payload,
-        )? else {
-            return ::core::result::Result::Err(message.body.payload.not_supported());
-        };
-        match incoming {
-            BankPayload::Transfer { from, to, amount } => {
-                let node = ::std::rc::Rc::clone(state);
-                ctx.run_async(
-                    "transfer",
-                    async move |ctx: &::maelstrom::Context<Self>| {
-                        ::maelstrom::__private::handler_runs(ctx, "transfer");
-                        ::maelstrom::__private::fallible::<
-                            (),
-                            _,
-                        >(Self::transfer(&node, from, to, amount).await)?;
-                        ctx.send_reply(&BankPayload::TransferOk);
-                        ::core::result::Result::Ok(())
-                    },
-                );
-            }
-            _ => {}
-        }
-        ::core::result::Result::Ok(())
+}
+#[doc(hidden)]
+impl Bank {
+    fn __raft(&self) -> &::maelstrom::__private::PartOf<Raft<Accounts>> {
+        &self.raft
     }
-    fn event(
-        state: &mut ::std::rc::Rc<Self>,
-        ctx: &::maelstrom::Context<Self>,
-        event: BankEvent,
-    ) -> ::maelstrom::Result<()> {
-        match event {
-            BankEvent::Raft(__event) => {
-                ::maelstrom::Part::event(Self::__raft(state), ctx, __event)
-            }
+    fn __detector(&self) -> &::maelstrom::__private::PartOf<Detector> {
+        &self.detector
+    }
+}
+const _: () = {
+    <Bank as ::maelstrom::Node>::MESSAGES.check_part(0);
+    <Bank as ::maelstrom::Node>::MESSAGES.check_part(1);
+};
+/// The events of timers and injectors for `Bank`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum BankEvent {
+    /// An event of the part `raft`.
+    Raft(<Raft<Accounts> as ::maelstrom::Node>::Event),
+    /// An event of the part `detector`.
+    Detector(<Detector as ::maelstrom::Node>::Event),
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for BankEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            BankEvent::Raft(__event) => f.debug_tuple("Raft").field(__event).finish(),
             BankEvent::Detector(__event) => {
-                ::maelstrom::Part::event(Self::__detector(state), ctx, __event)
+                f.debug_tuple("Detector").field(__event).finish()
             }
         }
     }
-    fn __event_name(event: &BankEvent) -> ::maelstrom::__private::EventName {
-        match event {
-            BankEvent::Raft(__event) => {
-                <Raft<Accounts> as ::maelstrom::Node>::__event_name(__event)
-                    .in_part("Raft", "raft")
-            }
-            BankEvent::Detector(__event) => {
-                <Detector as ::maelstrom::Node>::__event_name(__event)
-                    .in_part("Detector", "detector")
-            }
-        }
+}
+/// Sends messages and requests to other `Bank` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct BankClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Bank, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> BankClient<'c, To> {
+    /// Returns the client of the part `raft`.
+    pub fn raft(&self) -> <Raft<Accounts> as ::maelstrom::Node>::Client<'c, To> {
+        ::core::convert::From::from(self.0.part::<Raft<Accounts>>("raft."))
+    }
+    /// Returns the client of the part `detector`.
+    pub fn detector(&self) -> <Detector as ::maelstrom::Node>::Client<'c, To> {
+        ::core::convert::From::from(self.0.part::<Detector>(""))
+    }
+}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Bank, To>> for BankClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Bank, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for BankClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> BankClient<'_, To> {
+    /// Requests `transfer`.
+    pub fn transfer(
+        &self,
+        from: String,
+        to: String,
+        amount: u64,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BankPayload::Transfer {
+                from,
+                to,
+                amount,
+            },
+            "transfer_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
 }
 #[allow(unused_imports, clippy::wildcard_imports)]

@@ -1,25 +1,16 @@
-//! The timed scheduler: a run without its nodes, with its phases, clients and faults on top of the network.
+//! The options of a test of programs, and some parts of a [`Run`].
 //!
-//! [`Cluster`] is a state machine that backends drive, simulated ones and those of processes. A backend passes in the time
-//! and what nodes have sent. It gets back [`Action`]s for its nodes, and the time of the next call.
+//! A test with a [`Simulation`](crate::Simulation) rarely needs this module.
 
 use std::{collections::BTreeSet, fmt, time::Duration};
 
-pub use super::{
-    options::ClusterOptions,
-    run::{Problem, Run},
-};
 #[doc(hidden)]
-pub use crate::timed::config::clients;
+pub use super::run::Run;
+pub use super::{options::ClusterOptions, run::Problem};
 pub use crate::{
     base::layout::{Layout, role_of},
-    harness::{
-        observer::RunObserver,
-        possible_cause::{PossibleCause, StaleAnswer},
-        record::{NodeState, Traffic},
-        recovery::FINAL_PHASE_LIMIT,
-    },
-    timed::{cluster::Delivery, config::RunLimits},
+    harness::{record::Traffic, recovery::FINAL_PHASE_LIMIT},
+    timed::config::RunLimits,
 };
 use crate::{
     base::{history::History, journal::Trigger},
@@ -34,9 +25,19 @@ use crate::{
         config::RunConfig,
     },
 };
+#[doc(hidden)]
+pub use crate::{
+    harness::{
+        observer::RunObserver,
+        possible_cause::{PossibleCause, StaleAnswer},
+        record::NodeState,
+    },
+    timed::{cluster::Delivery, config::clients},
+};
 
 /// An instruction to the backend of the nodes, which are given by their indices.
 #[derive(Clone, Debug)]
+#[doc(hidden)]
 pub enum Action {
     /// Deliver a message.
     Deliver(Delivery),
@@ -57,7 +58,11 @@ pub enum Action {
     },
 }
 
-/// A run in progress.
+/// A run in progress, without its nodes: its phases, clients and faults on top of the network.
+///
+/// It is a state machine. A backend passes in the time and what nodes have sent. It gets back [`Action`]s for its nodes, and the
+/// time of the next call.
+#[doc(hidden)]
 pub struct Cluster<'w> {
     inner: inner::Cluster<'w>,
     problems: Vec<Problem>,
@@ -215,6 +220,7 @@ impl<'w> Cluster<'w> {
 
 impl Run {
     /// Checks a run that has ended, whichever backend its nodes had.
+    #[doc(hidden)]
     pub fn judge(cluster: Cluster<'_>, options: &Options) -> Self {
         RunRecord::judge(cluster.inner, options).into()
     }

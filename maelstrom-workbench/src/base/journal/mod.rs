@@ -76,6 +76,7 @@ pub enum Cause {
 
 /// Why a message was sent, with the handler that sent it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Trigger {
     /// See [`Event::cause`].
     pub cause: Cause,

@@ -140,8 +140,8 @@ pub mod wrapper {
         chunks, deployment, halt, handled_types, has_storage_file, inner_jumps, inner_options,
         inner_unix_time, is_reliable, is_upgraded, mark_handler_error, moved_fields, nested_snapshot,
         nested_version, notify, outer, part_bytes, pass_on, pending_bytes, program_fields, program_versions,
-        raw_batch, read_directory, refuse_client, refuse_marked, reply, stored, undelivered, version_set_by,
-        wake_at_jumps, warn,
+        raw_batch, read_directory, refuse_client, refuse_marked, reply, stored, undelivered, unused_bytes,
+        version_set_by, wake_at_jumps, warn,
     };
 }
 

@@ -268,9 +268,13 @@ fn an_incomplete_write_is_removed_and_logged() {
     added(&mut node, 2);
     kill(node);
     let file = data.join("storage.wal");
-    let whole = fs::metadata(&file).unwrap().len();
-    let torn = fs::OpenOptions::new().write(true).open(&file).unwrap();
-    torn.set_len(whole - 1).unwrap();
+
+    // The last newline is still unused space.
+    let mut bytes = fs::read(&file).unwrap();
+    let newline = bytes.iter().rposition(|byte| *byte == b'\n').unwrap();
+    bytes[newline] = bytes[newline + 1];
+    fs::write(&file, bytes).unwrap();
+
     let mut node = start(&data);
     assert_eq!(look(&mut node)["log"], json!([1]));
     added(&mut node, 2);
@@ -454,9 +458,9 @@ fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {
     assert_eq!(look(&mut node)["last"], answered, "the incomplete write must be removed");
 }
 
-/// Adds numbers, and returns whether the file has shrunk meanwhile. A few hundred are enough for a compaction.
+/// Adds numbers, and returns whether the file's lines have shrunk meanwhile. A few hundred are enough for a compaction.
 fn is_compacted_while_adding(node: &mut Running, file: &Path, count: u64) -> bool {
-    let length = || fs::metadata(file).unwrap().len();
+    let length = || fs::read(file).unwrap().iter().rposition(|byte| *byte == b'\n');
 
     (1..=count).any(|number| {
         let before = length();

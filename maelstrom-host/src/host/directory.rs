@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom::Result;
+use maelstrom::{__private::wrapper, Result};
 use rustix::{fs::statvfs, process::Pid};
 use tokio::task::{JoinHandle, spawn_blocking};
 use tracing::warn;
@@ -81,9 +81,12 @@ impl Directory {
         Ok((directory, Contents { has_storage, identity, is_replaced: replacement_mark(path).exists() }))
     }
 
+    /// Returns the size of all files, without the space that the storage has not used yet.
     pub(super) fn bytes(&self) -> u64 {
         let files = fs::read_dir(&self.path).into_iter().flatten();
-        files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum()
+        let lengths: u64 = files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum();
+
+        lengths.saturating_sub(wrapper::unused_bytes(&self.path).unwrap_or(0))
     }
 
     pub(super) fn space(&self) -> Option<Space> {

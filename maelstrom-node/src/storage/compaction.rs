@@ -82,7 +82,7 @@ impl<F: DataFile> Compaction<F> {
         }
 
         // The checkpoint's own line may not be durable, so it is written again.
-        let mut file = LogFile { file, length: lines.position(), lines: checkpoint.line };
+        let mut file = LogFile::new(file, lines.position(), checkpoint.line);
         file.append(&checkpoint_batch)?;
         file.file.truncate(file.length)?;
 

@@ -2,18 +2,31 @@
 
 use std::io::{self, BufRead};
 
-use super::{directory::DataFile, wal_format};
+use super::{
+    directory::DataFile,
+    unused_space::{FILLER, Growth},
+    wal_format::{self, CHECKSUM_LEN, MAX_PREFIX_LEN},
+};
 
 /// A file, and where its next line goes.
 pub(super) struct LogFile<F> {
     pub(super) file: F,
-    /// In bytes.
+    /// In bytes, without the unused space.
     pub(super) length: u64,
     /// The number of lines after the header.
     pub(super) lines: u64,
+    /// The bytes of [unused space](super::unused_space), all of which are synced.
+    pub(super) unused: u64,
+    /// After a growth has failed, the next one waits until the file has this length.
+    pub(super) next_growth: u64,
 }
 
 impl<F: DataFile> LogFile<F> {
+    /// Takes a file that ends with its last line.
+    pub(super) fn new(file: F, length: u64, lines: u64) -> Self {
+        Self { file, length, lines, unused: 0, next_growth: 0 }
+    }
+
     /// Takes the text of a batch. After an error, the next line goes to the same place.
     pub(super) fn append(&mut self, batch: &str) -> io::Result<()> {
         assert!(!batch.contains('\n'), "a batch is one line");
@@ -21,9 +34,48 @@ impl<F: DataFile> LogFile<F> {
         let mut line = Vec::new();
         wal_format::write_line(&mut line, self.lines, batch);
 
-        self.write(&line)?;
+        if self.unused > line.len() as u64 {
+            // Without the first digit of its number, a line states no length.
+            let (beginning, rest) = line.split_at(CHECKSUM_LEN + 1);
+            self.file.write_at(self.length + beginning.len() as u64, rest)?;
+            self.file.write_at(self.length, beginning)?;
+            self.advance(line.len());
+        } else {
+            self.write(&line)?;
+        }
+
         self.lines += 1;
         Ok(())
+    }
+
+    /// Adds unused space if a small batch needs it. Without that space, as on a full disk, the batch is appended.
+    pub(super) fn make_room(&mut self, batch: &str, growth: Growth) -> io::Result<()> {
+        let fits = self.unused >= (batch.len() + MAX_PREFIX_LEN) as u64;
+        if fits || batch.len() > growth.max_batch_bytes || self.length < self.next_growth {
+            return Ok(());
+        }
+
+        let end = self.length + self.unused;
+
+        if self.file.write_at(end, &vec![FILLER; growth.step_bytes]).is_ok() {
+            self.unused += growth.step_bytes as u64;
+        } else {
+            self.file.truncate(end)?;
+            self.next_growth = end + growth.step_bytes as u64;
+        }
+
+        // If the line shared this sync, a power loss could leave zeros after it, which are damage.
+        self.file.sync()
+    }
+
+    /// Cuts the unused space off.
+    pub(super) fn trim(&mut self) -> io::Result<()> {
+        if std::mem::take(&mut self.unused) == 0 {
+            return Ok(());
+        }
+
+        self.file.truncate(self.length)?;
+        self.file.sync()
     }
 
     /// Copies this number of lines from another file.
@@ -49,8 +101,13 @@ impl<F: DataFile> LogFile<F> {
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.file.write_at(self.length, bytes)?;
-        self.length += bytes.len() as u64;
+        self.advance(bytes.len());
         Ok(())
+    }
+
+    fn advance(&mut self, bytes: usize) {
+        self.length += bytes as u64;
+        self.unused = self.unused.saturating_sub(bytes as u64);
     }
 
     pub(super) fn sync(&mut self) -> io::Result<()> {

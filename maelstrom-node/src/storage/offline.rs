@@ -1,9 +1,12 @@
-//! Reads the directory of a stopped node, and changes nothing in it.
+//! Reads the directory of a node from another process, and changes nothing in it.
 
-use std::path::Path;
+use std::{
+    io::{self, Seek, SeekFrom},
+    path::Path,
+};
 
 use super::{
-    Snapshot, directory,
+    Snapshot, directory, unused_space,
     write_ahead_log::{FILE, read_contents},
 };
 use crate::base::error::{Error, Result};
@@ -33,4 +36,15 @@ pub fn read_directory(path: &Path) -> Result<StoredData> {
     })?;
 
     Ok(StoredData { snapshot: contents.snapshot, incomplete_bytes: contents.incomplete })
+}
+
+/// Returns how many bytes at the end of the directory's file are not used yet. A node may be running on it.
+///
+/// # Errors
+/// If the file can't be read.
+pub fn unused_bytes(path: &Path) -> io::Result<u64> {
+    let Some(mut file) = directory::read_file(&path.join(FILE))? else { return Ok(0) };
+
+    let length = file.seek(SeekFrom::End(0))?;
+    Ok(length.saturating_sub(unused_space::find_start(&mut file)?))
 }

@@ -16,7 +16,8 @@
 //! last one can be incomplete. An invalid line before the seal, or before a valid line, is damage. A copy of a file ends
 //! with a seal too, so there may be several. A compaction also writes checkpoints, which are ordinary batches without an effect.
 //!
-//! JSON on one line contains no newline, so the next valid line can be found after any invalid one.
+//! JSON on one line contains no newline, so the next valid line can be found after any invalid one. The last line may be followed by
+//! [unused space](super::unused_space).
 //!
 //! A file is read line by line, since it may be four times as large as its data. A stated length only limits how much
 //! of a line is kept, so that neither a wrong length nor a long run of garbage takes memory.
@@ -32,7 +33,7 @@ use std::{
     io::{self, BufRead, Read, Seek, SeekFrom, Write as _},
 };
 
-use super::{Batch, Snapshot};
+use super::{Batch, Snapshot, unused_space};
 
 const MAGIC: &str = "maelstrom storage ";
 
@@ -43,10 +44,10 @@ const VERSION: u64 = 2;
 pub(super) const SEAL: &str = "[]";
 
 /// The length of a checksum and the space after it.
-const CHECKSUM_LEN: usize = 9;
+pub(super) const CHECKSUM_LEN: usize = 9;
 
 /// More than the length of the checksum, the number and the length of a line.
-const MAX_PREFIX_LEN: usize = 64;
+pub(super) const MAX_PREFIX_LEN: usize = 64;
 
 /// More than the length of a header, whose node has at most 4 KiB before it is escaped.
 const MAX_HEADER_LEN: usize = 64 << 10;
@@ -67,7 +68,7 @@ pub(super) struct Contents {
     pub(super) last_batch: Option<u64>,
     /// The position after the last valid line.
     pub(super) end: u64,
-    /// The length of the incomplete line after it, or 0.
+    /// The length of the incomplete write after it, without unused space, or 0.
     pub(super) incomplete: u64,
 }
 
@@ -187,11 +188,15 @@ pub(super) fn read(
                 let reason = format!("expected batch {}, found batch {number}", contents.lines);
                 return damage(contents.end, &reason);
             }
-            None if sealed && is_incomplete(&mut file, contents.end)? => {
-                contents.incomplete = file.seek(SeekFrom::End(0))? - contents.end;
+            None => {
+                let written = unused_space::find_start(&mut file)?.saturating_sub(contents.end);
+                if !sealed || !is_incomplete(&mut file, contents.end, written)? {
+                    return damage(contents.end, "invalid checksum or length");
+                }
+
+                contents.incomplete = written;
                 return Ok(contents);
             }
-            None => return damage(contents.end, "invalid checksum or length"),
         }
     }
     if sealed { Ok(contents) } else { damage(contents.end, "the file is incomplete") }
@@ -297,11 +302,9 @@ fn split_line(bytes: &[u8]) -> Option<(u64, usize, &[u8])> {
     Some((number, length, words.next()?))
 }
 
-/// Returns whether the invalid line at `start` is the last one: nothing follows its stated length, and no valid line
-/// follows a newline.
-fn is_incomplete(file: &mut (impl BufRead + Seek), start: u64) -> io::Result<bool> {
-    let rest = file.seek(SeekFrom::End(0))? - start;
-
+/// Returns whether the invalid line at `start` is the last one: only unused space follows its stated length, and no valid line
+/// follows a newline. `rest` is the number of bytes from `start` to the unused space.
+fn is_incomplete(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io::Result<bool> {
     // Not only up to a newline, which may be the wrong byte.
     let mut line = Vec::new();
     file.seek(SeekFrom::Start(start))?;

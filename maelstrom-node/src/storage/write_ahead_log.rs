@@ -15,7 +15,9 @@
 //! | a batch | that line, and the length | in place, before the data is served |
 //! | a seal | its name: a power loss may bring back the file that it has replaced, or none | by a copy, before the next batch |
 //!
-//! That copy needs disk space. It can wait, because a new file always has the same data as the one that it replaces. And it is rare,
+//! The file grows ahead of its lines, by [unused space](super::unused_space). That is a change like any other, and a start removes it.
+//!
+//! The copy needs disk space. It can wait, because a new file always has the same data as the one that it replaces. And it is rare,
 //! because a compaction appends a [checkpoint](super::checkpoint) as soon as the new name is durable.
 
 mod compacting;
@@ -34,6 +36,7 @@ use super::{
     directory::{DataFile, Directory},
     failed_compactions::FailedCompactions,
     log_file::LogFile,
+    unused_space::Growth,
     wal_format::{self, Contents, Unreadable},
 };
 use crate::base::error::{Error, Result};
@@ -62,10 +65,12 @@ pub(super) struct Limits {
     pub(super) min_file_bytes: u64,
     /// The least that one step of a compaction writes.
     pub(super) step_bytes: usize,
+    pub(super) growth: Growth,
 }
 
 impl Limits {
-    pub(super) const USUAL: Self = Self { min_file_bytes: 64 << 10, step_bytes: 256 << 10 };
+    pub(super) const USUAL: Self =
+        Self { min_file_bytes: 64 << 10, step_bytes: 256 << 10, growth: Growth::USUAL };
 }
 
 /// The real time that storing a batch has taken.
@@ -107,7 +112,7 @@ pub(crate) struct Recovered {
 }
 
 impl<D: Directory> WriteAheadLog<D> {
-    /// Opens the log of a directory, removes an incomplete last line, and makes the rest durable. No file grows, so that
+    /// Opens the log of a directory, removes an incomplete last line and unused space, and makes the rest durable. No file grows, so that
     /// a node can be restarted on a full disk. An unfinished compaction is resumed. A damaged or newer file is an error, and leaves
     /// the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
@@ -178,6 +183,10 @@ impl<D: Directory> WriteAheadLog<D> {
         // Before a compaction, which must not change the data.
         let began = Instant::now();
         let (start, text) = (file.length, batch.to_string());
+        file.make_room(&text, self.limits.growth).map_err(|error| {
+            self.discard_copy();
+            self.error("writing", FILE, error)
+        })?;
         self.append_durably(&mut file, &text)?;
         times.sync = began.elapsed();
 
@@ -186,6 +195,13 @@ impl<D: Directory> WriteAheadLog<D> {
         times.compaction += began.elapsed();
 
         Ok(times)
+    }
+
+    /// Cuts the unused space off, so that the file of a stopped node has only its lines. If that fails, the next start does it.
+    pub(crate) fn close(mut self) {
+        if let State::Durable(file) = &mut self.state {
+            file.trim().ok();
+        }
     }
 
     /// After an error, no copy is left that could take space from the next process.
@@ -255,7 +271,7 @@ impl<D: Directory> WriteAheadLog<D> {
             let is_sealed = contents.last_batch.is_none();
             return Ok(State::NeedsCopy(Lines { bytes, count: contents.lines, is_sealed }));
         }
-        Ok(State::Durable(LogFile { file, length: contents.end, lines: contents.lines }))
+        Ok(State::Durable(LogFile::new(file, contents.end, contents.lines)))
     }
 
     /// Reads a valid line again.
@@ -328,7 +344,7 @@ impl<D: Directory> WriteAheadLog<D> {
     fn create_new_file(&self, node: &str) -> Result<LogFile<D::File>> {
         let writing = |error| self.error("writing", NEW_FILE, error);
         let file = self.directory.create(NEW_FILE, FILE).map_err(writing)?;
-        let mut file = LogFile { file, length: 0, lines: 0 };
+        let mut file = LogFile::new(file, 0, 0);
 
         file.write(wal_format::header(node).as_bytes()).map_err(writing)?;
         Ok(file)

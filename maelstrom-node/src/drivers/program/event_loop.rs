@@ -76,6 +76,7 @@ impl EventLoop {
     pub(crate) fn run(mut self, input: &mut dyn Input) -> Result<()> {
         loop {
             if let Some(outcome) = self.engine.outcome() {
+                self.writer.close();
                 return outcome.clone();
             }
 

@@ -91,6 +91,12 @@ impl<D: Directory> OutputWriter<D> {
         Ok(())
     }
 
+    pub(super) fn close(self) {
+        if let Some(storage) = self.storage {
+            storage.close();
+        }
+    }
+
     /// Returns when another [`flush`](Self::flush) has a compaction to continue, even without new output.
     pub(super) fn time_until_step(&self) -> Option<Duration> {
         let is_compacting = self.storage.as_ref().is_some_and(WriteAheadLog::is_compacting);
@@ -171,7 +177,7 @@ mod tests {
             driver.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
         }
         driver.writer.flush(driver.engine.any.runtime()).unwrap();
-        assert_eq!(driver.directory.take_operations(), ["write", "sync"]);
+        assert_eq!(driver.directory.take_operations(), ["overwrite", "overwrite", "sync"]);
         assert_eq!(driver.written().len(), 102);
     }
 

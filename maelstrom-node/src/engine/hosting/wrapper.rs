@@ -32,7 +32,7 @@ pub use crate::{
     storage::{
         chunks::Chunks,
         nested::{Nested, chunks, nested_snapshot, part_bytes},
-        offline::{StoredData, read_directory},
+        offline::{StoredData, read_directory, unused_bytes},
     },
 };
 

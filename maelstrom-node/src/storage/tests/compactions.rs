@@ -5,12 +5,13 @@ use std::collections::HashSet;
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 
 use super::{
-    Batch, FILE, FakeDirectory, Limits, NEW_FILE, Snapshot, Stored, WriteAheadLog, file_of,
+    APPENDING, Batch, FILE, FakeDirectory, Limits, NEW_FILE, Snapshot, Stored, TINY_GROWTH, WriteAheadLog,
+    file_of,
     modelled_disk::{Disk, Fault, Operation, Process, Survivors},
     wal_format,
 };
 
-const SMALL_STEPS: Limits = Limits { step_bytes: 50, ..Limits::USUAL };
+const SMALL_STEPS: Limits = Limits { step_bytes: 50, ..APPENDING };
 
 /// Its append shows if it is lost, repeated or out of order.
 fn random_batch(random: &mut ChaCha8Rng, number: u64, keys: u32) -> Batch {
@@ -29,7 +30,7 @@ fn write(process: &Process, seed: u64) -> ([Snapshot; 2], usize) {
     let [mut acknowledged, mut attempted] = [Snapshot::default(), Snapshot::default()];
     let mut overlaps = 0;
 
-    let limits = Limits { min_file_bytes: 0, step_bytes: random.random_range(1..30) };
+    let limits = Limits { min_file_bytes: 0, step_bytes: random.random_range(1..30), growth: TINY_GROWTH };
     let Ok((mut log, _)) = WriteAheadLog::open_with(process.clone(), limits) else {
         return ([acknowledged, attempted], 0);
     };
@@ -88,7 +89,7 @@ fn no_kill_error_or_power_loss_at_any_step_loses_a_write() {
 /// Returns the data that the next run may find, and whether this run has resumed a compaction.
 fn run_briefly(process: &Process, allowed: &[Snapshot], seed: u64) -> (Vec<Snapshot>, bool) {
     let random = &mut ChaCha8Rng::seed_from_u64(seed);
-    let limits = Limits { min_file_bytes: 0, step_bytes: 20 };
+    let limits = Limits { min_file_bytes: 0, step_bytes: 20, growth: TINY_GROWTH };
     let Ok((mut log, found)) = WriteAheadLog::open_with(process.clone(), limits) else {
         return (allowed.to_vec(), false);
     };
@@ -153,7 +154,7 @@ fn no_faults_in_short_runs_lose_a_write_of_a_resumed_compaction() {
 /// Returns whether all writes have succeeded, and the log's warning.
 fn store_batches(process: &Process, writes: u64) -> (bool, Option<String>) {
     let random = &mut ChaCha8Rng::seed_from_u64(0);
-    let limits = Limits { min_file_bytes: 0, step_bytes: 20 };
+    let limits = Limits { min_file_bytes: 0, step_bytes: 20, ..APPENDING };
     let (mut log, _) = WriteAheadLog::open_with(process.clone(), limits).unwrap();
     let mut data = Snapshot::default();
 

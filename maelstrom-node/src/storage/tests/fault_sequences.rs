@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use proptest::{prelude::*, sample::Index};
 
 use super::{
-    Batch, Limits, Snapshot, WriteAheadLog, file_of,
+    Batch, Growth, Limits, Snapshot, WriteAheadLog, file_of,
     modelled_disk::{Disk, Fault, Process, Survivors},
     wal_format,
 };
@@ -14,7 +14,9 @@ use super::{
 /// The number of batches that a process tries to store. With a kill it stores fewer.
 const BATCHES_PER_PROCESS: usize = 2;
 
-const LIMITS: Limits = Limits { min_file_bytes: 0, ..Limits::USUAL };
+/// The short batches get unused space, and the long ones are appended or reach beyond it.
+const GROWTH: Growth = Growth { step_bytes: 40, max_batch_bytes: 30 };
+const LIMITS: Limits = Limits { min_file_bytes: 0, growth: GROWTH, ..Limits::USUAL };
 
 const SEAL: &str = "[]";
 const OLD_BATCH: &str = r#"[["put","key","old"]]"#;

@@ -2,9 +2,9 @@
 
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 
-use super::{Batch, FILE, FakeDirectory, Limits, NEW_FILE, Stored};
+use super::{Batch, FILE, FakeDirectory, Limits, NEW_FILE, Stored, TINY_GROWTH};
 
-const LIMITS: Limits = Limits { min_file_bytes: 0, step_bytes: 1_000 };
+const LIMITS: Limits = Limits { min_file_bytes: 0, step_bytes: 1_000, growth: TINY_GROWTH };
 const KEYS: u32 = 200;
 const WRITES: usize = 1_200;
 
@@ -146,6 +146,8 @@ fn a_write_takes_the_space_of_the_copy_and_the_compaction_succeeds_later() {
             node.write();
         }
 
+        // A start removes the unused space, in which the write would fit.
+        node.stored = Stored::open_with(&node.directory, LIMITS).unwrap();
         node.directory.set_capacity(node.length(FILE) + node.length(NEW_FILE) + 3);
         let batch = node.put(0);
         node.stored.store_batch(&batch).unwrap();

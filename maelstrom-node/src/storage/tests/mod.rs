@@ -7,15 +7,23 @@ mod fault_sequences;
 mod full_disks;
 mod modelled_disk;
 mod rewrites;
+mod unused_space;
 
 use proptest::prelude::*;
 
 use self::fake_directory::{FakeDirectory, Unsynced};
-use super::{Batch, Json, Record, Snapshot, WriteAheadLog, wal_format, write_ahead_log::Limits};
+use super::{
+    Batch, Json, Record, Snapshot, WriteAheadLog, unused_space::Growth, wal_format, write_ahead_log::Limits,
+};
 use crate::base::error::Result;
 
 const FILE: &str = "storage.wal";
 const NEW_FILE: &str = "storage.wal.new";
+
+/// For the tests that look at a file's lines or its length.
+const APPENDING: Limits = Limits { growth: Growth { step_bytes: 0, max_batch_bytes: 0 }, ..Limits::USUAL };
+/// The space has room for about three of the tests' batches, and the longest of them are appended.
+const TINY_GROWTH: Growth = Growth { step_bytes: 200, max_batch_bytes: 70 };
 
 /// A log with the data that is stored in it.
 struct Stored {
@@ -26,7 +34,7 @@ struct Stored {
 
 impl Stored {
     fn open(directory: &FakeDirectory) -> Result<Self> {
-        Self::open_with(directory, Limits::USUAL)
+        Self::open_with(directory, APPENDING)
     }
 
     fn open_with(directory: &FakeDirectory, limits: Limits) -> Result<Self> {

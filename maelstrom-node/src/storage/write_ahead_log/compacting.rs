@@ -152,7 +152,7 @@ impl<D: Directory> WriteAheadLog<D> {
     }
 
     fn replace_by_copy(&mut self, old: LogFile<D::File>) -> Result<LogFile<D::File>> {
-        let LogFile { file, length, lines } = old;
+        let LogFile { file, length, lines, unused, next_growth } = old;
 
         // Windows may refuse to replace a file that is open. Elsewhere, the rename of a closed one would wait for its removal.
         let file = cfg!(unix).then_some(file);
@@ -163,11 +163,12 @@ impl<D: Directory> WriteAheadLog<D> {
             self.give_up(error.clone(), length);
 
             // A rename may fail after it has taken effect, and a write to the old file would then be lost.
-            if copy_length == Some(length) || self.length_of(FILE) != Some(length) {
+            let whole_length = Some(length + unused);
+            if copy_length == whole_length || self.length_of(FILE) != whole_length {
                 return Err(error);
             }
             let file = file.or_else(|| self.directory.open(FILE).ok()).ok_or(error)?;
-            return Ok(LogFile { file, length, lines });
+            return Ok(LogFile { file, length, lines, unused, next_growth });
         }
 
         let compaction = self.compaction.take().expect("only a compaction has a copy");

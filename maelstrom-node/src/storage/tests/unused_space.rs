@@ -1,0 +1,284 @@
+//! Files with unused space: after any subset of their unsynced sectors has reached the disk, after damage, and if they can't grow.
+
+use std::{
+    cell::RefCell,
+    io::{self, Cursor},
+    rc::Rc,
+};
+
+use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
+
+use super::{
+    BATCHES, FILE, FakeDirectory, Limits, Snapshot, Stored, TINY_GROWTH, file_of, open, sample, snapshot_of,
+    wal_format,
+};
+use crate::storage::{
+    directory::DataFile,
+    log_file::LogFile,
+    unused_space::{FILLER, find_start},
+};
+
+const LIMITS: Limits = Limits { growth: TINY_GROWTH, ..Limits::USUAL };
+
+/// A file that notes each content which a kill or a power loss could leave.
+struct Crashing {
+    sector_bytes: usize,
+    synced: Vec<u8>,
+    cached: Vec<u8>,
+    /// A write beyond it stores what fits, and fails.
+    capacity: usize,
+    crashes: Rc<RefCell<Crashes>>,
+}
+
+#[derive(Default)]
+struct Crashes {
+    kills: Vec<Vec<u8>>,
+    power_losses: Vec<Vec<u8>>,
+}
+
+impl Crashing {
+    /// Returns the content for each subset of the changed sectors, and for each length that the file may have had.
+    fn after_power_losses(&self) -> Vec<Vec<u8>> {
+        let longest = self.cached.len().max(self.synced.len());
+        let [old, new] =
+            [&self.synced, &self.cached].map(|bytes| [bytes, &vec![0; longest - bytes.len()][..]].concat());
+
+        let sector = |start: usize| start..longest.min(start + self.sector_bytes);
+        let changed: Vec<_> = (0..longest)
+            .step_by(self.sector_bytes)
+            .map(sector)
+            .filter(|it| old[it.clone()] != new[it.clone()])
+            .collect();
+
+        let shortest = self.cached.len().min(self.synced.len());
+        let lengths = (shortest..=longest)
+            .filter(|it| [shortest, longest].contains(it) || it.is_multiple_of(self.sector_bytes));
+
+        let mut contents = Vec::new();
+        for subset in 0..1_u32 << changed.len() {
+            let mut bytes = old.clone();
+            for (_, sector) in changed.iter().enumerate().filter(|(index, _)| subset & (1 << index) != 0) {
+                bytes[sector.clone()].copy_from_slice(&new[sector.clone()]);
+            }
+            contents.extend(lengths.clone().map(|length| bytes[..length].to_vec()));
+        }
+        contents
+    }
+}
+
+impl DataFile for Crashing {
+    fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()> {
+        for (position, byte) in (usize::try_from(position).unwrap()..).zip(bytes) {
+            if position.is_multiple_of(self.sector_bytes) {
+                self.crashes.borrow_mut().kills.push(self.cached.clone());
+            }
+            if position >= self.capacity {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
+
+            self.cached.resize(self.cached.len().max(position + 1), 0);
+            self.cached[position] = *byte;
+        }
+
+        self.crashes.borrow_mut().kills.push(self.cached.clone());
+        Ok(())
+    }
+
+    fn truncate(&mut self, length: u64) -> io::Result<()> {
+        self.crashes.borrow_mut().power_losses.extend(self.after_power_losses());
+        self.cached.truncate(usize::try_from(length).unwrap());
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        self.crashes.borrow_mut().power_losses.extend(self.after_power_losses());
+        self.synced.clone_from(&self.cached);
+        Ok(())
+    }
+}
+
+/// Writes generated batches, and passes on the crashes of each, with the data before and after it.
+fn for_each_write(seed: u64, mut check: impl FnMut(Crashes, [&Snapshot; 2])) {
+    let random = &mut ChaCha8Rng::seed_from_u64(seed);
+    let bytes = file_of(&wal_format::header("n1"), &[wal_format::SEAL]);
+    let (length, crashes) = (bytes.len() as u64, Rc::default());
+
+    let file = Crashing {
+        sector_bytes: random.random_range(28..48),
+        synced: bytes.clone(),
+        cached: bytes,
+        capacity: usize::MAX,
+        crashes: Rc::clone(&crashes),
+    };
+    let (mut log, mut data) = (LogFile::new(file, length, 1), Snapshot::default());
+
+    for number in 0..16 {
+        // Digits and blanks could pass for the beginning of a line.
+        let value: String =
+            (0..random.random_range(0..100)).map(|_| ['1', ' ', 'x'][random.random_range(0..3)]).collect();
+        let batch = format!(r#"[["put","{number}","{value}"]]"#);
+
+        let is_nearly_full = random.random_bool(0.2);
+        log.file.capacity = if is_nearly_full { log.file.cached.len() + 150 } else { usize::MAX };
+
+        log.make_room(&batch, TINY_GROWTH).unwrap();
+        log.append(&batch).unwrap();
+        log.sync().unwrap();
+
+        let before = data.clone();
+        data.apply(&batch.parse().unwrap());
+        check(crashes.take(), [&before, &data]);
+    }
+
+    log.trim().unwrap();
+    check(crashes.take(), [&data, &data]);
+}
+
+fn read(bytes: &[u8]) -> Result<wal_format::Contents, wal_format::Unreadable> {
+    wal_format::read(Cursor::new(bytes), |_, _, _| {})
+}
+
+#[test]
+fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
+    let (mut incomplete, mut with_zeros) = (0, 0);
+
+    for seed in 0..12 {
+        for_each_write(seed, |crashes, allowed| {
+            for bytes in crashes.power_losses.iter().chain(&crashes.kills) {
+                let text = String::from_utf8_lossy(bytes);
+                let contents = read(bytes).unwrap_or_else(|error| panic!("seed {seed}: {error}: {text:?}"));
+                let rest = &bytes[usize::try_from(contents.end).unwrap()..];
+
+                assert!(allowed.contains(&&contents.snapshot), "seed {seed}: {text:?}");
+                assert_eq!(
+                    contents.incomplete == 0,
+                    rest.iter().all(|byte| *byte == FILLER),
+                    "seed {seed}: {text:?}"
+                );
+
+                incomplete += usize::from(contents.incomplete > 0);
+                with_zeros += usize::from(rest.contains(&0));
+            }
+        });
+    }
+    assert!(incomplete > 5_000 && with_zeros > 5_000, "{incomplete} {with_zeros}");
+}
+
+/// Those releases know no filler, so to them it is like any other byte that no line has.
+#[test]
+fn the_rule_of_earlier_releases_accepts_what_a_kill_leaves() {
+    let mut within_space = 0;
+
+    for seed in 0..12 {
+        for_each_write(seed, |crashes, allowed| {
+            for bytes in crashes.kills {
+                let unknown: Vec<u8> =
+                    bytes.iter().map(|byte| if *byte == FILLER { 1 } else { *byte }).collect();
+                let contents = read(&unknown).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+
+                assert!(allowed.contains(&&contents.snapshot), "seed {seed}");
+                within_space +=
+                    usize::from(bytes.ends_with(&[FILLER]) && read(&bytes).unwrap().incomplete > 0);
+            }
+        });
+    }
+    assert!(within_space > 100, "{within_space}");
+}
+
+/// So unused space hides no damage, whether zeros or any other.
+#[test]
+fn a_damaged_file_is_judged_as_it_is_without_unused_space() {
+    let (bytes, starts) = sample();
+    let judge =
+        |bytes: &[u8]| read(bytes).map(|it| (it.snapshot, it.incomplete)).map_err(|error| error.to_string());
+
+    for from in starts[3]..bytes.len() {
+        for to in from + 1..=bytes.len() {
+            let mut damaged = bytes.clone();
+            damaged[from..to].fill(0);
+
+            assert_eq!(
+                judge(&[&damaged, &[FILLER; 40][..]].concat()),
+                judge(&damaged),
+                "zeros in {from}..{to}"
+            );
+        }
+    }
+}
+
+#[test]
+fn zeros_from_an_acknowledged_batch_into_the_unused_space_are_damage() {
+    let (bytes, starts) = sample();
+
+    // From the batch of a line on, and so after its stated length.
+    for from in starts[3] + 15..starts[4] {
+        let mut damaged = [&bytes, &[FILLER; 40][..]].concat();
+        damaged[from..bytes.len() + 20].fill(0);
+
+        let error = open(damaged).err().unwrap_or_else(|| panic!("zeros from {from} were accepted"));
+        assert!(error.text().contains(&format!("is damaged at byte {}", starts[3])), "{error}");
+    }
+}
+
+#[test]
+fn a_restart_removes_the_unused_space_without_a_notice() {
+    let directory = FakeDirectory::default();
+    let mut stored = Stored::open_with(&directory, Limits::USUAL).unwrap();
+    for batch in BATCHES {
+        stored.store(batch).unwrap();
+    }
+    assert!(directory.bytes(FILE).unwrap().len() > 64 << 10);
+
+    let restarted = Stored::open(&directory).unwrap();
+    assert_eq!((restarted.snapshot, restarted.notice), (snapshot_of(4), None));
+    assert!(directory.bytes(FILE).unwrap().ends_with(b"]\n"));
+}
+
+#[test]
+fn a_log_that_is_closed_has_only_its_lines() {
+    let directory = FakeDirectory::default();
+    let mut stored = Stored::open_with(&directory, LIMITS).unwrap();
+    stored.store(BATCHES[0]).unwrap();
+    stored.log.close();
+
+    assert_eq!(directory.bytes(FILE), Some(file_of(&wal_format::header("n1"), &["[]", BATCHES[0]])));
+}
+
+#[test]
+fn few_syncs_of_small_batches_change_the_length() {
+    let directory = FakeDirectory::default();
+    let mut stored = Stored::open_with(&directory, Limits::USUAL).unwrap();
+    stored.store(BATCHES[0]).unwrap();
+    directory.take_operations();
+
+    for number in 0..2_000 {
+        stored.store(&format!(r#"[["append","{number:060}"]]"#)).unwrap();
+    }
+
+    let operations = directory.take_operations();
+    let count = |name| operations.iter().filter(|operation| **operation == name).count();
+    assert_eq!((count("write"), count("sync")), (2, 2_002));
+}
+
+#[test]
+fn a_nearly_full_disk_takes_appends_until_it_is_full() {
+    let directory = FakeDirectory::default();
+    directory.set_capacity(10_000);
+    let mut stored = Stored::open_with(&directory, Limits::USUAL).unwrap();
+
+    let acknowledged =
+        (0..).find(|number| stored.store(&format!(r#"[["append",{number}]]"#)).is_err()).unwrap();
+    let attempts = directory.take_operations().iter().filter(|operation| **operation == "truncate").count();
+    assert_eq!((directory.bytes(FILE).unwrap().len(), attempts), (10_000, 1));
+
+    let restarted = Stored::open_with(&directory, Limits::USUAL).unwrap();
+    assert!(acknowledged > 300 && restarted.snapshot.log_len() == acknowledged);
+}
+
+#[test]
+fn the_start_of_the_space_is_found_across_blocks() {
+    for (used, unused) in [(0, 0), (0, 9_000), (5, 0), (1, 8_192), (8_192, 8_191), (9_000, 20_000)] {
+        let bytes = [vec![b'x'; used], vec![FILLER; unused]].concat();
+        assert_eq!(find_start(&mut Cursor::new(bytes)).unwrap(), used as u64);
+    }
+}

@@ -1,0 +1,67 @@
+//! Space at the end of a [log](super::WriteAheadLog)'s file, which is written and synced before any line needs it.
+//!
+//! A sync of an appended line also has to store the file's new length, which on most file systems commits their journal. A sync of a line
+//! within the file stores only that line.
+//!
+//! # Why recovery is as safe as without it
+//!
+//! The space holds [`FILLER`], which no line has, and not zeros. Zeros are what a failing disk leaves of acknowledged lines, and must
+//! not pass for the end of the log. For the same reason the space is written, and not only allocated.
+//!
+//! The file grows by a write with a sync of its own. So when the power fails, at most one of three changes is not synced, and any subset of
+//! its sectors may have reached the disk. A sector that has not reached it keeps its filler, or has zeros if it is beyond the synced length.
+//!
+//! | The change | After the last valid line, the file has |
+//! | --- | --- |
+//! | growth | filler and zeros |
+//! | a line within the space | parts of that line between filler, and only filler after its end |
+//! | a line that makes the file longer | parts of that line between filler and zeros, and nothing after its end |
+//!
+//! A line's number and length can be read only if they are whole, since neither filler nor zero is a digit or a blank. So after a crash,
+//! only filler follows the length that an invalid line states, and no valid line follows at all. Anything else is damage. Without unused
+//! space, this is the rule that nothing follows. Filler alone is no incomplete write.
+//!
+//! A start cuts off all that follows the last valid line, and syncs that. So no remains of a line or of a failed growth are ever reused.
+//!
+//! Like any log, this one can't tell if a device reports a sync and then drops all its writes.
+//!
+//! # Earlier releases
+//!
+//! They take the filler for an incomplete write, and remove it. But they take a stated length with bytes after it for damage. A kill can
+//! end a write between two pages, so a line's beginning is [written last](super::log_file::LogFile::append). After a power loss, they may
+//! refuse the file until this release has opened it.
+
+use std::io::{self, Read, Seek, SeekFrom};
+
+/// The control character SUB. JSON has it only in an escaped form, and the file stays text.
+pub(super) const FILLER: u8 = 0x1a;
+
+/// When a file gets unused space, and how much.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Growth {
+    pub(super) step_bytes: usize,
+    /// A longer batch is appended if it does not fit. It has so many bytes that writing them twice would cost more than the journal does.
+    pub(super) max_batch_bytes: usize,
+}
+
+impl Growth {
+    pub(super) const USUAL: Self = Self { step_bytes: 64 << 10, max_batch_bytes: 4 << 10 };
+}
+
+/// Returns the position at which a file's unused space begins, or else its length.
+pub(super) fn find_start(file: &mut (impl Read + Seek)) -> io::Result<u64> {
+    let mut block = [0; 8 << 10];
+    let mut end = file.seek(SeekFrom::End(0))?;
+
+    while end > 0 {
+        let length = block.len().min(usize::try_from(end).unwrap_or(usize::MAX));
+        let start = file.seek(SeekFrom::Start(end - length as u64))?;
+        file.read_exact(&mut block[..length])?;
+
+        if let Some(last) = block[..length].iter().rposition(|byte| *byte != FILLER) {
+            return Ok(start + last as u64 + 1);
+        }
+        end = start;
+    }
+    Ok(0)
+}

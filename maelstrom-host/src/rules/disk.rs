@@ -1,7 +1,7 @@
 //! Whether a node's disk has room for its storage.
 //!
-//! The file grows to four times the stored size, and by that size again during a compaction, whose copy takes up to twice that size. So
-//! a node needs seven times its stored size, and room for its largest batches. A member's stored size can double while a member catches up.
+//! The file grows to twice the stored size, and by half that size during a compaction, whose copy takes up to 1.5 times that size. So
+//! a node needs four times its stored size, and room for its largest batches. A member's stored size can double while a member catches up.
 //!
 //! `status`, the log and the alerts take their figures from this file, and a test compares the manual with it.
 
@@ -11,13 +11,16 @@ use serde::{Deserialize, Serialize};
 
 use super::{Reports, findings::Note, report::Report};
 
-/// With less room, a disk is running out. It is the same for a member, whose stored size may have doubled already.
-const LEAST_ROOM: Room = Room { times_stored: 8, further_bytes: 10_000_000 };
-/// The advice for a node that is not replicated.
-const NODE_ROOM: Room = Room { times_stored: 10, further_bytes: 20_000_000 };
-/// The advice for a member, which counts as a node with twice the stored size.
-const MEMBER_ROOM: Room = Room { times_stored: 2 * NODE_ROOM.times_stored, ..NODE_ROOM };
-/// A file is usually no longer than this many times the stored size.
+const NEED: Need = Need {
+    least: Room { halves_of_stored: 9, further_bytes: 10_000_000 },
+    advised: Room { halves_of_stored: 10, further_bytes: 20_000_000 },
+};
+/// The programs of earlier releases compact later and more slowly, and so take up to seven times their stored size.
+const EARLIER_NEED: Need = Need {
+    least: Room { halves_of_stored: 16, ..NEED.least },
+    advised: Room { halves_of_stored: 20, ..NEED.advised },
+};
+/// The file of such a program is usually no longer than this many times the stored size.
 const FILE_TIMES_STORED: u64 = 4;
 
 /// What a host sees of its disk.
@@ -34,6 +37,9 @@ pub(crate) struct StorageState {
     /// The size of its file right after a compaction.
     pub(crate) stored_bytes: u64,
     pub(crate) compaction_error: Option<String>,
+    /// False for a program of an earlier release.
+    #[serde(default)]
+    pub(crate) compacts_early: bool,
 }
 
 /// The room that a node has on its disk, and what it stores there.
@@ -42,13 +48,24 @@ pub(crate) struct DiskUse {
     room_bytes: u64,
     stored_bytes: u64,
     is_member: bool,
+    need: Need,
 }
 
 /// A number of bytes, as people read it.
 pub(crate) struct Size(pub(crate) u64);
 
+/// The room that a node needs.
+#[derive(Clone, Copy, Debug)]
+struct Need {
+    /// With less, a disk is running out. It is the same for a member, whose stored size may have doubled already.
+    least: Room,
+    /// A member counts as a node with twice the stored size.
+    advised: Room,
+}
+
+#[derive(Clone, Copy, Debug)]
 struct Room {
-    times_stored: u64,
+    halves_of_stored: u64,
     further_bytes: u64,
 }
 
@@ -61,14 +78,20 @@ impl DiskUse {
         let stored_bytes = storage.map_or(space.file_bytes / FILE_TIMES_STORED, |state| state.stored_bytes);
         let room_bytes = space.free_bytes.saturating_add(space.file_bytes);
 
-        (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes, is_member: report.is_replicated() })
+        let need = if storage.is_some_and(|state| state.compacts_early) { NEED } else { EARLIER_NEED };
+        (space.file_bytes > 0).then_some(Self {
+            room_bytes,
+            stored_bytes,
+            is_member: report.is_replicated(),
+            need,
+        })
     }
 
     /// It is negative if the disk is running out. It does not change while the file grows and is compacted.
     pub(crate) fn spare_bytes(self) -> i64 {
         let signed = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
 
-        signed(self.room_bytes) - signed(LEAST_ROOM.bytes(self.stored_bytes))
+        signed(self.room_bytes) - signed(self.need.least.bytes(self.stored_bytes))
     }
 
     pub(crate) fn is_running_out(self) -> bool {
@@ -77,8 +100,12 @@ impl DiskUse {
 }
 
 impl Room {
-    fn bytes(&self, stored_bytes: u64) -> u64 {
-        stored_bytes.saturating_mul(self.times_stored).saturating_add(self.further_bytes)
+    fn doubled(self) -> Self {
+        Self { halves_of_stored: 2 * self.halves_of_stored, ..self }
+    }
+
+    fn bytes(self, stored_bytes: u64) -> u64 {
+        stored_bytes.div_ceil(2).saturating_mul(self.halves_of_stored).saturating_add(self.further_bytes)
     }
 }
 
@@ -99,7 +126,7 @@ pub(super) fn notes(reports: &Reports) -> Vec<Note> {
 /// A sentence without its subject.
 impl fmt::Display for DiskUse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let advice = if self.is_member { MEMBER_ROOM } else { NODE_ROOM };
+        let advice = if self.is_member { self.need.advised.doubled() } else { self.need.advised };
         let (room, advised) = (Size(self.room_bytes), Size(advice.bytes(self.stored_bytes)));
 
         write!(
@@ -138,7 +165,11 @@ mod tests {
 
     fn disk_of(is_member: bool, space: Space, stored_bytes: Option<u64>) -> Option<DiskUse> {
         let cluster = is_member.then(|| json!({"id": 1, "generation": 1, "is_restored": false}));
-        let storage = stored_bytes.map(|stored_bytes| StorageState { stored_bytes, compaction_error: None });
+        let storage = stored_bytes.map(|stored_bytes| StorageState {
+            stored_bytes,
+            compaction_error: None,
+            compacts_early: true,
+        });
 
         let report = json!({
             "node": "n1", "node_ids": ["n1"], "host": "1", "started": 0, "state": "running", "restarts": 0,
@@ -150,11 +181,11 @@ mod tests {
 
     #[test]
     fn the_warning_comes_before_a_compaction_can_fail_however_long_the_file_is_now() {
-        for file in [100 * MB, 400 * MB, 700 * MB] {
+        for file in [100 * MB, 250 * MB, 400 * MB] {
             let is_running_out =
                 |room: u64| disk(room - file, file, Some(100 * MB)).unwrap().is_running_out();
 
-            assert!(is_running_out(810 * MB - 1) && !is_running_out(810 * MB), "{file}");
+            assert!(is_running_out(460 * MB - 1) && !is_running_out(460 * MB), "{file}");
         }
     }
 
@@ -162,7 +193,7 @@ mod tests {
     fn the_warning_names_the_size_for_a_node_or_for_a_member() {
         let space = Space { free_bytes: 50 * MB, file_bytes: 150 * MB };
 
-        for (is_member, size) in [(false, "1020.0 MB"), (true, "2020.0 MB")] {
+        for (is_member, size) in [(false, "520.0 MB"), (true, "1020.0 MB")] {
             let text = disk_of(is_member, space, Some(100 * MB)).unwrap().to_string();
             assert!(text.contains(&format!("has room for 200.0 MB, and should have {size}")), "{text}");
         }
@@ -171,15 +202,21 @@ mod tests {
     #[test]
     fn a_member_with_the_advised_disk_gets_no_warning_during_a_catch_up() {
         for stored in [1, MB, 100 * MB, 10_000 * MB] {
-            let space = Space { free_bytes: MEMBER_ROOM.bytes(stored) - stored, file_bytes: stored };
+            let space =
+                Space { free_bytes: NEED.advised.doubled().bytes(stored) - stored, file_bytes: stored };
             assert!(!disk_of(true, space, Some(2 * stored)).unwrap().is_running_out(), "{stored}");
         }
     }
 
     #[test]
     fn the_manual_has_the_same_figures() {
-        let [node, member, least] = [NODE_ROOM, MEMBER_ROOM, LEAST_ROOM].map(|room| {
-            format!("{} times its stored size, plus {} MB", room.times_stored, room.further_bytes / MB)
+        let [node, member, least] = [NEED.advised, NEED.advised.doubled(), NEED.least].map(|room| {
+            let half = if room.halves_of_stored % 2 == 1 { ".5" } else { "" };
+            format!(
+                "{}{half} times its stored size, plus {} MB",
+                room.halves_of_stored / 2,
+                room.further_bytes / MB
+            )
         });
 
         for (page, phrase) in [
@@ -201,6 +238,20 @@ mod tests {
     fn a_node_that_does_not_tell_is_judged_by_its_file() {
         assert_eq!(disk(0, 400 * MB, None).unwrap().spare_bytes(), -410_000_000);
         assert!(disk(0, 0, None).is_none());
+    }
+
+    #[test]
+    fn a_program_of_an_earlier_release_keeps_its_larger_figures() {
+        let report = json!({
+            "node": "n1", "node_ids": ["n1"], "host": "1", "started": 0, "state": "running", "restarts": 0, "disk_bytes": 0,
+            "takes_requests": true, "claim": {"cluster": null, "is_verified": true, "has_served": true},
+            "space": {"free_bytes": 500 * MB, "file_bytes": 200 * MB},
+            "storage": {"stored_bytes": 100 * MB, "compaction_error": null},
+        });
+        let disk = DiskUse::of(&serde_json::from_str(&report.to_string()).unwrap()).unwrap();
+
+        assert_eq!(disk.spare_bytes(), -110_000_000);
+        assert!(disk.to_string().contains("should have 1020.0 MB"), "{disk}");
     }
 
     #[test]

@@ -3,8 +3,9 @@
 //! It gets the data as of its beginning, and then the batches that were stored since. Each of those is durable in the old file first, so
 //! nothing relies on the copy before it has the log's name.
 //!
-//! Before a batch is acknowledged, the copy has grown by twice the batch's size, up to a [checkpoint](super::checkpoint). A later process
-//! resumes there. So the compaction ends before the old file has grown by the size of the data, however often the node is restarted.
+//! Before a batch is acknowledged, the copy has grown by [`PACE`] times the batch's size, up to a [checkpoint](super::checkpoint). A later
+//! process resumes there. So the compaction ends before the old file has grown by half the data, however often the node is restarted. With a
+//! start at twice the data, the old file reaches 2.5 times the data, and the copy 1.5 times. `maelstrom-host` derives its advice from that sum.
 
 use std::{
     collections::VecDeque,
@@ -19,6 +20,9 @@ use super::{
     log_file::LogFile,
     wal_format::{Lines, SEAL},
 };
+
+/// A higher pace would save little space, and a large write would wait longer for its share.
+const PACE: u64 = 3;
 
 /// The copy is synced after the bytes of this many steps. A single sync at the end would wait for all data.
 const STEPS_PER_SYNC: u64 = 16;
@@ -96,7 +100,7 @@ impl<F: DataFile> Compaction<F> {
 
     /// Notes that the old file has grown. Returns whether a step is due before that write is acknowledged.
     pub(super) fn keep_pace_with(&mut self, line_bytes: u64) -> bool {
-        self.required_bytes += 2 * line_bytes;
+        self.required_bytes += PACE * line_bytes;
         self.is_behind()
     }
 

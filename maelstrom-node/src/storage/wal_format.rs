@@ -19,7 +19,7 @@
 //! JSON on one line contains no newline, so the next valid line can be found after any invalid one. The last line may be followed by
 //! [unused space](super::unused_space).
 //!
-//! A file is read line by line, since it may be four times as large as its data. A stated length only limits how much
+//! A file is read line by line, since it may be several times as large as its data. A stated length only limits how much
 //! of a line is kept, so that neither a wrong length nor a long run of garbage takes memory.
 //!
 //! The log is text, so that a learner can read it. Storage crates hold opaque bytes, and would leave most of the work

@@ -45,7 +45,7 @@ pub(super) const FILE: &str = "storage.wal";
 /// The next file, until it is complete.
 const NEW_FILE: &str = "storage.wal.new";
 
-/// Appends batches to a file, and compacts it when most of it is outdated.
+/// Appends batches to a file, and compacts it when much of it is outdated.
 pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
     state: State<D::File>,
@@ -63,14 +63,20 @@ pub(crate) struct WriteAheadLog<D: Directory> {
 pub(super) struct Limits {
     /// Only a longer file is compacted.
     pub(super) min_file_bytes: u64,
+    /// The most by which a file may be longer than twice its data, before it is compacted.
+    pub(super) allowance_bytes: u64,
     /// The least that one step of a compaction writes.
     pub(super) step_bytes: usize,
     pub(super) growth: Growth,
 }
 
 impl Limits {
-    pub(super) const USUAL: Self =
-        Self { min_file_bytes: 64 << 10, step_bytes: 256 << 10, growth: Growth::USUAL };
+    pub(super) const USUAL: Self = Self {
+        min_file_bytes: 64 << 10,
+        allowance_bytes: 2 << 20,
+        step_bytes: 256 << 10,
+        growth: Growth::USUAL,
+    };
 }
 
 /// The real time that storing a batch has taken.

@@ -26,8 +26,8 @@ impl StorageState {
             return;
         }
 
-        let state =
-            json!({"stored_bytes": present.stored_bytes, "compaction_error": present.compaction_error});
+        // The last member tells the host that this program needs less room than those of earlier releases.
+        let state = json!({"stored_bytes": present.stored_bytes, "compaction_error": present.compaction_error, "compacts_early": true});
 
         supervisor.note_storage(format!("{state}\n").as_bytes());
         *self = present;

@@ -30,7 +30,12 @@ fn write(process: &Process, seed: u64) -> ([Snapshot; 2], usize) {
     let [mut acknowledged, mut attempted] = [Snapshot::default(), Snapshot::default()];
     let mut overlaps = 0;
 
-    let limits = Limits { min_file_bytes: 0, step_bytes: random.random_range(1..30), growth: TINY_GROWTH };
+    let limits = Limits {
+        min_file_bytes: 0,
+        step_bytes: random.random_range(1..30),
+        growth: TINY_GROWTH,
+        ..APPENDING
+    };
     let Ok((mut log, _)) = WriteAheadLog::open_with(process.clone(), limits) else {
         return ([acknowledged, attempted], 0);
     };
@@ -89,7 +94,7 @@ fn no_kill_error_or_power_loss_at_any_step_loses_a_write() {
 /// Returns the data that the next run may find, and whether this run has resumed a compaction.
 fn run_briefly(process: &Process, allowed: &[Snapshot], seed: u64) -> (Vec<Snapshot>, bool) {
     let random = &mut ChaCha8Rng::seed_from_u64(seed);
-    let limits = Limits { min_file_bytes: 0, step_bytes: 20, growth: TINY_GROWTH };
+    let limits = Limits { min_file_bytes: 0, step_bytes: 20, growth: TINY_GROWTH, ..APPENDING };
     let Ok((mut log, found)) = WriteAheadLog::open_with(process.clone(), limits) else {
         return (allowed.to_vec(), false);
     };
@@ -230,7 +235,7 @@ fn steps_are_short_and_overtake_any_writes() {
             }
 
             assert!((0..800).contains(&(new_length() - before)), "seed {seed}");
-            assert!(written_bytes <= data_bytes, "seed {seed}");
+            assert!(written_bytes <= data_bytes / 2, "seed {seed}");
         }
 
         assert_eq!(directory.bytes(NEW_FILE), None);

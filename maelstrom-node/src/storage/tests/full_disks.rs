@@ -4,9 +4,10 @@ use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 
 use super::{Batch, FILE, FakeDirectory, Limits, NEW_FILE, Stored, TINY_GROWTH};
 
-const LIMITS: Limits = Limits { min_file_bytes: 0, step_bytes: 1_000, growth: TINY_GROWTH };
+const LIMITS: Limits =
+    Limits { min_file_bytes: 0, allowance_bytes: 0, step_bytes: 1_000, growth: TINY_GROWTH };
 const KEYS: u32 = 200;
-const WRITES: usize = 1_200;
+const WRITES: usize = 600;
 
 /// A node that overwrites its entries, and is restarted at random.
 struct Node {
@@ -37,6 +38,11 @@ impl Node {
         for key in 0..KEYS {
             let batch = node.put(key);
             node.stored.store_batch(&batch).unwrap();
+        }
+
+        // Lines of single entries are much longer than their data, so the first compaction may be overdue.
+        while node.stored.log.is_compacting() {
+            node.stored.log.continue_compaction().unwrap();
         }
 
         node.directory.take_operations();
@@ -94,7 +100,7 @@ fn however_short_the_runs_are_the_file_is_bounded_and_no_write_copies_it() {
 
             assert!(before_write - at_first < 2_000, "seed {seed}");
             assert!(node.directory.written_bytes() - before_write < 2_000, "seed {seed}");
-            assert!(node.length(FILE) <= node.largest_data * 51 / 10, "seed {seed}");
+            assert!(node.length(FILE) <= node.largest_data * 26 / 10 + TINY_GROWTH.step_bytes, "seed {seed}");
         }
         assert!(node.largest_data > 5_000 && node.renames() >= 2, "seed {seed}");
     }
@@ -104,7 +110,7 @@ fn however_short_the_runs_are_the_file_is_bounded_and_no_write_copies_it() {
 fn a_disk_that_gets_no_warning_has_room_for_each_compaction() {
     for seed in 0..12 {
         let mut node = Node::new(seed);
-        node.directory.set_capacity(8 * node.stored.snapshot.size());
+        node.directory.set_capacity(node.stored.snapshot.size() * 9 / 2);
 
         for _ in 0..WRITES {
             node.write();
@@ -119,7 +125,7 @@ fn a_write_fails_only_if_the_file_alone_fills_the_disk() {
     for seed in 0..18 {
         let mut node = Node::new(seed);
         let data = node.stored.snapshot.size();
-        let capacity = node.random.random_range(data * 42 / 10..data * 5);
+        let capacity = node.random.random_range(data * 23 / 10..data * 3);
         node.directory.set_capacity(capacity);
 
         let mut has_warned = false;

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{FILE, NEW_FILE, State, WriteAheadLog, WriteTimes};
+use super::{FILE, Limits, NEW_FILE, State, WriteAheadLog, WriteTimes};
 use crate::{
     base::error::{Error, Result},
     storage::{
@@ -22,8 +22,13 @@ use crate::{
     },
 };
 
-/// A file is compacted when it is this many times as long as a snapshot, so that compactions are only a part of all writes.
-const COMPACTION_RATIO: u64 = 4;
+/// Returns the length beyond which a file with so much data is compacted.
+///
+/// That is twice the data. A small file may grow to four times, since there the syncs of a compaction cost more than its bytes.
+fn longest_file(data_bytes: u64, limits: Limits) -> u64 {
+    let allowance = limits.allowance_bytes.min(2 * data_bytes);
+    limits.min_file_bytes.max(2 * data_bytes + allowance)
+}
 
 impl<D: Directory> WriteAheadLog<D> {
     pub(crate) fn is_compacting(&self) -> bool {
@@ -108,7 +113,7 @@ impl<D: Directory> WriteAheadLog<D> {
 
     /// Judges the file by its length before the last batch.
     fn begin_if_due(&mut self, node: &str, file: &LogFile<D::File>, length: u64, snapshot: &Snapshot) {
-        if length <= self.limits.min_file_bytes.max(COMPACTION_RATIO * snapshot.size() as u64) {
+        if length <= longest_file(snapshot.size() as u64, self.limits) {
             self.failures = None;
             return;
         }
@@ -194,8 +199,8 @@ impl<D: Directory> WriteAheadLog<D> {
             self.close_removed(copy.file, copy.length);
         }
 
-        // By then, the writes since this attempt have cost about as much as another attempt does.
-        let retry_length = file_length + file_length / COMPACTION_RATIO;
+        // By then, the writes since this attempt have cost a good part of what another attempt does.
+        let retry_length = file_length + file_length / 4;
         let warning = FailedCompactions::add(&mut self.failures, error, Instant::now(), retry_length);
         self.warning = warning.or(self.warning.take());
     }

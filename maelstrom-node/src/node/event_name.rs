@@ -7,7 +7,7 @@ use smol_str::{SmolStr, SmolStrBuilder, format_smolstr};
 /// The name of an event's handler. The macro supplies it, since a variant does not tell its method: `Phase2` may be
 /// `phase_2` or `phase2`.
 ///
-/// Its `Display` is for observers, and has the [path](Self::path) in the alternate form: `` the event `election.time_out` ``.
+/// Its `Display` is for observers, and has the path in the alternate form: `` the event `election.time_out` ``.
 /// The plain form has the variant of the node's own enum: `` the event `Election` ``.
 #[derive(Debug)]
 pub struct EventName {

@@ -84,7 +84,7 @@ fn attribute(module: &TokenStream, brackets: &Group) -> TokenStream {
         match name {
             "rpc" | "message" | FIELD => tokens.extend(import(&module, &entries(&list.tokens))),
             "every" => {
-                tokens.extend(after_interval(&list.tokens).map(|rest| import(&module, &entries(&rest))))
+                tokens.extend(after_interval(&list.tokens).map(|rest| import(&module, &entries(&rest))));
             }
             _ => {}
         }

@@ -28,12 +28,12 @@
 //!
 //! | Option | Meaning |
 //! | --- | --- |
-//! | [`reliable`](reliable) | resends the message until it is acknowledged |
-//! | [`optional`](optional) | lets a node without a handler ignore the message |
+//! | [`reliable`] | resends the message until it is acknowledged |
+//! | [`optional`] | lets a node without a handler ignore the message |
 //! | [`name = "…"`](name) | sets the `type` of the message |
 //! | [`alias = "…"`](alias) | also handles this `type` |
-//! | [`peers_only`](peers_only) | refuses clients |
-//! | [`deny_unknown_fields`](deny_unknown_fields) | refuses fields that no parameter reads |
+//! | [`peers_only`] | refuses clients |
+//! | [`deny_unknown_fields`] | refuses fields that no parameter reads |
 //! | [`overrides = part`](overrides) | handles a message in place of a part |
 
 pub use super::rpc::{alias, deny_unknown_fields, name, overrides, peers_only};

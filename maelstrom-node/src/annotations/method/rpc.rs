@@ -32,9 +32,9 @@
 //! | [`reply = "…"`](reply) | sets the `type` of the reply |
 //! | [`name = "…"`](name) | sets the `type` of the request |
 //! | [`alias = "…"`](alias) | also handles this `type` |
-//! | [`typed_error`](typed_error) | passes your own error type to the caller |
-//! | [`peers_only`](peers_only) | refuses clients |
-//! | [`deny_unknown_fields`](deny_unknown_fields) | refuses fields that no parameter reads |
+//! | [`typed_error`] | passes your own error type to the caller |
+//! | [`peers_only`] | refuses clients |
+//! | [`deny_unknown_fields`] | refuses fields that no parameter reads |
 //! | [`overrides = part`](overrides) | handles a message in place of a part |
 
 /// `name = "…"` sets the `type` of the message, which is otherwise the method's name. With it, you can rename a method and keep its

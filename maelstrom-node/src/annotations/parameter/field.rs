@@ -22,7 +22,7 @@
 //! | [`alias = "…"`](alias) | another name that is read |
 //! | [`default`, `default = path`](default) | the value of an absent field |
 //! | [`skip_serializing_if = path`](skip_serializing_if) | when the field is left out |
-//! | [`flatten`](flatten) | the value's own fields are fields of the message |
+//! | [`flatten`] | the value's own fields are fields of the message |
 //! | [`with = module`](with) | an encoding of your own |
 //! | [`serialize_with = path`](serialize_with) | a function that writes the field |
 //! | [`deserialize_with = path`](deserialize_with) | a function that reads the field |

@@ -20,9 +20,9 @@
 //! | --- | --- |
 //! | [`interval = 150ms`](interval) | the least time between two batches of new changes |
 //! | [`peers = Peers::Hub`](peers) | who talks to whom |
-//! | [`durable`](durable) | the state is stored |
+//! | [`durable`] | the state is stored |
 //! | [`on_change = method`](on_change) | an `#[event]` that gets each change |
-//! | [`same_role`](same_role) | only the nodes of this node's role take part |
+//! | [`same_role`] | only the nodes of this node's role take part |
 //! | [`timeout = 1s`](timeout) | how long a batch waits for its acknowledgement |
 //! | [`message_bytes = N`](message_bytes) | the most bytes of changes in one message |
 //! | [`buffer_bytes = N`](buffer_bytes) | the memory for recent changes |

@@ -1,6 +1,6 @@
 //! What `status` and the metrics say of a node's disk.
 
-use std::fs;
+use std::{cell::Cell, fs, time::Duration};
 
 use serde_json::Value;
 
@@ -9,7 +9,11 @@ use crate::{
     support::{Host, assert_says, http, until},
 };
 
-trials![a_members_files_fit_the_size_that_the_manual_asks_for, a_failing_compaction_shows_until_one_succeeds];
+trials![
+    a_members_files_fit_the_size_that_the_manual_asks_for,
+    the_files_of_all_members_fit_that_size_during_a_catch_up,
+    a_failing_compaction_shows_until_one_succeeds
+];
 
 /// They are so small that a member's file is mostly syntax.
 const ROWS: u64 = 10_000;
@@ -51,6 +55,51 @@ async fn a_members_files_fit_the_size_that_the_manual_asks_for() {
     for name in ["stored_bytes", "disk_free_bytes", "disk_spare_bytes"] {
         assert!(metric(&host, name).await > Some(0), "{name}");
     }
+}
+
+async fn the_files_of_all_members_fit_that_size_during_a_catch_up() {
+    let (service, [first, _second, third]) = Service::replicating("replicated-rows").await;
+    for _ in 0..3 {
+        first.add(3 * ROWS).await;
+    }
+    third.stop().await;
+
+    let most_bytes = Cell::new(0);
+    let measure = async {
+        loop {
+            for member in ["n1", "n2", "n3"] {
+                let length =
+                    |name| fs::metadata(service.path(member).join(name)).map_or(0, |file| file.len());
+                most_bytes
+                    .set(most_bytes.get().max(length("data/storage.wal") + length("data/storage.wal.new")));
+            }
+            tokio::time::sleep(Duration::from_millis(2)).await;
+        }
+    };
+
+    // Each round writes more than the members keep of their log, so n3 needs a copy of the data.
+    let write_round = async || {
+        for _ in 0..8 {
+            first.add(ROWS).await;
+        }
+    };
+    let catch_up = async {
+        write_round().await;
+        let third = service.start("n3", "replicated-rows");
+
+        write_round().await;
+        service.until_healthy().await;
+        write_round().await;
+        third
+    };
+
+    let _third = tokio::select! {
+        third = catch_up => third,
+        () = measure => unreachable!("it never ends"),
+    };
+
+    let (stored, most_bytes) = (figure(&service, "stored_bytes").await, most_bytes.get());
+    assert!((2 * stored..10 * stored).contains(&most_bytes), "{most_bytes} bytes for {stored}");
 }
 
 async fn a_failing_compaction_shows_until_one_succeeds() {

@@ -5,7 +5,7 @@ use std::io::{self, BufRead};
 use super::{
     directory::DataFile,
     unused_space::{FILLER, Growth},
-    wal_format::{self, CHECKSUM_LEN, MAX_PREFIX_LEN},
+    wal_format::{self, CHECKSUM_LEN, Contents, MAX_PREFIX_LEN},
 };
 
 /// A file, and where its next line goes.
@@ -25,6 +25,30 @@ impl<F: DataFile> LogFile<F> {
     /// Takes a file that ends with its last line.
     pub(super) fn new(file: F, length: u64, lines: u64) -> Self {
         Self { file, length, lines, unused: 0, next_growth: 0 }
+    }
+
+    /// Takes the file of an earlier process. It writes the last line again, if that is a batch, cuts off what follows, and syncs.
+    pub(super) fn recover(mut file: F, contents: &Contents, last_line: Option<&[u8]>) -> io::Result<Self> {
+        let write_again = |file: &mut F| match last_line {
+            Some(line) => file.write_at(contents.end - line.len() as u64, line),
+            None => Ok(()),
+        };
+
+        // A truncation may store zeros before it stores the length. Those must not follow an invalid line that states its length.
+        if contents.has_unused_space {
+            write_again(&mut file)?;
+            if contents.incomplete > CHECKSUM_LEN as u64 {
+                file.write_at(contents.end + CHECKSUM_LEN as u64, &[FILLER])?;
+            }
+            file.sync()?;
+        }
+
+        // Also if nothing is cut off: an earlier process may have done that, and failed to sync it.
+        file.truncate(contents.end)?;
+        write_again(&mut file)?;
+        file.sync()?;
+
+        Ok(Self::new(file, contents.end, contents.lines))
     }
 
     /// Takes the text of a batch. After an error, the next line goes to the same place.

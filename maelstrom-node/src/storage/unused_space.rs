@@ -8,7 +8,7 @@
 //! The space holds [`FILLER`], which no line has, and not zeros. Zeros are what a failing disk leaves of acknowledged lines, and must
 //! not pass for the end of the log. For the same reason the space is written, and not only allocated.
 //!
-//! The file grows by a write with a sync of its own. So when the power fails, at most one of three changes is not synced, and any subset of
+//! The file grows by a write with a sync of its own. So when the power fails, at most one of four changes is not synced, and any subset of
 //! its sectors may have reached the disk. A sector that has not reached it keeps its filler, or has zeros if it is beyond the synced length.
 //!
 //! | The change | After the last valid line, the file has |
@@ -16,12 +16,14 @@
 //! | growth | filler and zeros |
 //! | a line within the space | parts of that line between filler, and only filler after its end |
 //! | a line that makes the file longer | parts of that line between filler and zeros, and nothing after its end |
+//! | a truncation | zeros, filler, and parts of a line that states no length |
 //!
 //! A line's number and length can be read only if they are whole, since neither filler nor zero is a digit or a blank. So after a crash,
 //! only filler follows the length that an invalid line states, and no valid line follows at all. Anything else is damage. Without unused
 //! space, this is the rule that nothing follows. Filler alone is no incomplete write.
 //!
 //! A start cuts off all that follows the last valid line, and syncs that. So no remains of a line or of a failed growth are ever reused.
+//! Before it cuts, it makes the last valid line durable, and [erases the number](super::log_file::LogFile::recover) of an incomplete one.
 //!
 //! Like any log, this one can't tell if a device reports a sync and then drops all its writes.
 //!

@@ -70,6 +70,7 @@ pub(super) struct Contents {
     pub(super) end: u64,
     /// The length of the incomplete write after it, without unused space, or 0.
     pub(super) incomplete: u64,
+    pub(super) has_unused_space: bool,
 }
 
 /// The lines of a file up to the first invalid one, whose batches are not decoded.
@@ -161,8 +162,16 @@ pub(super) fn read(
 
     let start = line.len() as u64;
     let snapshot = Snapshot::default();
-    let mut contents =
-        Contents { node, snapshot, lines: 0, start, last_batch: None, end: start, incomplete: 0 };
+    let mut contents = Contents {
+        node,
+        snapshot,
+        lines: 0,
+        start,
+        last_batch: None,
+        end: start,
+        incomplete: 0,
+        has_unused_space: false,
+    };
     let mut sealed = false;
     while next_line(&mut file, &mut line)? {
         match parse_line(&line) {
@@ -195,6 +204,7 @@ pub(super) fn read(
                 }
 
                 contents.incomplete = written;
+                contents.has_unused_space = file.seek(SeekFrom::End(0))? > contents.end + written;
                 return Ok(contents);
             }
         }

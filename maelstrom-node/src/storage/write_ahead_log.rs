@@ -33,7 +33,7 @@ use std::{
 use super::{
     Batch, Owner, Snapshot,
     compaction::{Backlog, Compaction},
-    directory::{DataFile, Directory},
+    directory::Directory,
     failed_compactions::FailedCompactions,
     log_file::LogFile,
     unused_space::Growth,
@@ -260,14 +260,9 @@ impl<D: Directory> WriteAheadLog<D> {
 
     /// Repeats the last change to the content of the existing file, and syncs it.
     fn reopen(&self, contents: &Contents) -> io::Result<State<D::File>> {
-        let mut file = self.directory.open(FILE)?;
-
-        // Also if nothing is cut off: an earlier process may have done that, and failed to sync it.
-        file.truncate(contents.end)?;
-        if let Some(start) = contents.last_batch {
-            file.write_at(start, &self.read_line(start..contents.end)?)?;
-        }
-        file.sync()?;
+        let file = self.directory.open(FILE)?;
+        let last_line = contents.last_batch.map(|start| self.read_line(start..contents.end)).transpose()?;
+        let file = LogFile::recover(file, contents, last_line.as_deref())?;
 
         // In a file of an earlier release, the last rewrite may have added data.
         self.directory.sync()?;
@@ -277,7 +272,7 @@ impl<D: Directory> WriteAheadLog<D> {
             let is_sealed = contents.last_batch.is_none();
             return Ok(State::NeedsCopy(Lines { bytes, count: contents.lines, is_sealed }));
         }
-        Ok(State::Durable(LogFile::new(file, contents.end, contents.lines)))
+        Ok(State::Durable(file))
     }
 
     /// Reads a valid line again.

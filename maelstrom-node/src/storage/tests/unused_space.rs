@@ -34,6 +34,8 @@ struct Crashing {
 struct Crashes {
     kills: Vec<Vec<u8>>,
     power_losses: Vec<Vec<u8>>,
+    /// The synced and the cached content before the last sync.
+    unsynced: [Vec<u8>; 2],
 }
 
 impl Crashing {
@@ -92,6 +94,7 @@ impl DataFile for Crashing {
 
     fn sync(&mut self) -> io::Result<()> {
         self.crashes.borrow_mut().power_losses.extend(self.after_power_losses());
+        self.crashes.borrow_mut().unsynced = [self.synced.clone(), self.cached.clone()];
         self.synced.clone_from(&self.cached);
         Ok(())
     }
@@ -162,6 +165,46 @@ fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
         });
     }
     assert!(incomplete > 5_000 && with_zeros > 5_000, "{incomplete} {with_zeros}");
+}
+
+#[test]
+fn a_second_power_loss_during_the_start_leaves_no_damage() {
+    let mut checked = 0;
+
+    for seed in 0..2 {
+        for_each_write(seed, |crashes, allowed| {
+            // The start follows a kill before the sync, or a power loss that has kept the beginning of the line.
+            let is_torn = |bytes: &&Vec<u8>| {
+                let contents = read(bytes).unwrap();
+                contents.incomplete > 20 && bytes[usize::try_from(contents.end).unwrap()].is_ascii_hexdigit()
+            };
+            let torn = crashes.power_losses.iter().rfind(is_torn).map(|bytes| [bytes.clone(), bytes.clone()]);
+
+            for [synced, cached] in torn.into_iter().chain([crashes.unsynced]) {
+                let contents = read(&cached).unwrap();
+                let [start, end] = [contents.last_batch.unwrap_or(contents.end), contents.end]
+                    .map(|it| usize::try_from(it).unwrap());
+                let last_line = cached[start..end].to_vec();
+
+                let later = Rc::<RefCell<Crashes>>::default();
+                let file = Crashing {
+                    sector_bytes: 48,
+                    synced,
+                    cached,
+                    capacity: usize::MAX,
+                    crashes: Rc::clone(&later),
+                };
+                LogFile::recover(file, &contents, Some(&last_line)).unwrap();
+
+                for bytes in later.take().power_losses {
+                    let contents = read(&bytes).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+                    assert!(allowed.contains(&&contents.snapshot), "seed {seed}");
+                    checked += 1;
+                }
+            }
+        });
+    }
+    assert!(checked > 1_000, "{checked}");
 }
 
 /// Those releases know no filler, so to them it is like any other byte that no line has.

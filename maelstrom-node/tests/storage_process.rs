@@ -310,10 +310,17 @@ fn a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset() {
     assert_eq!(fs::read(&file).unwrap(), bytes, "a damaged file must not be changed");
 }
 
-/// Asserts that n2 refuses the data of n1, answers no request, and leaves the file as it is.
+/// Returns a file without the unused space at its end.
+fn lines_of(file: &Path) -> Vec<u8> {
+    let mut bytes = fs::read(file).unwrap();
+    bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').unwrap() + 1);
+    bytes
+}
+
+/// Asserts that n2 refuses the data of n1, answers no request, and leaves the file's lines as they are.
 fn assert_refused_by_n2(data: &Path) {
     let file = data.join("storage.wal");
-    let before = fs::read(&file).unwrap();
+    let before = lines_of(&file);
 
     let mut node = Running::start(&mut ledger(data));
     node.write(&add(9));
@@ -460,7 +467,7 @@ fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {
 
 /// Adds numbers, and returns whether the file's lines have shrunk meanwhile. A few hundred are enough for a compaction.
 fn is_compacted_while_adding(node: &mut Running, file: &Path, count: u64) -> bool {
-    let length = || fs::read(file).unwrap().iter().rposition(|byte| *byte == b'\n');
+    let length = || lines_of(file).len();
 
     (1..=count).any(|number| {
         let before = length();
@@ -650,7 +657,7 @@ fn kill_again_and_again(half: u64) -> u64 {
         }
         sent = load.join().unwrap();
     }
-    let length = fs::metadata(data.join("storage.wal")).unwrap().len();
+    let length = lines_of(&data.join("storage.wal")).len();
     assert!(
         length < 200 << 10 && acknowledged * 300 > 1 << 20,
         "the file must have been rewritten many times, but has {length} bytes"

@@ -9,7 +9,11 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Reports, findings::Note, report::Report};
+use super::{
+    Reports,
+    findings::Note,
+    report::{NodeState, Report},
+};
 
 const NEED: Need = Need {
     least: Room { halves_of_stored: 9, further_bytes: 10_000_000 },
@@ -78,7 +82,10 @@ impl DiskUse {
         let stored_bytes = storage.map_or(space.file_bytes / FILE_TIMES_STORED, |state| state.stored_bytes);
         let room_bytes = space.free_bytes.saturating_add(space.file_bytes);
 
-        let need = if storage.is_some_and(|state| state.compacts_early) { NEED } else { EARLIER_NEED };
+        // The larger figures would be a false alarm at each restart during a compaction.
+        let compacts_early = storage.map_or(report.state != NodeState::Running, |state| state.compacts_early);
+        let need = if compacts_early { NEED } else { EARLIER_NEED };
+
         (space.file_bytes > 0).then_some(Self {
             room_bytes,
             stored_bytes,

@@ -196,8 +196,8 @@ impl Fault {
             ),
             Self::LostDirectory { is_replicated: false } => {
                 "has lost its directory: if that was moved, move it back; otherwise copy the deleted `storage.wal` from the \
-                 node process's /proc/PID/fd into a new directory, and only then restart its host with that directory, since a restart \
-                 destroys the last copy"
+                 node process's /proc/PID/fd into a new directory, check that copy with `backup FILE --directory`, and only then restart its \
+                 host with that directory, since a restart destroys the last copy"
             }
             Self::Diverged => {
                 "has diverged from another member: start all members; if the others then elect a leader without this one, stop its \

@@ -4,10 +4,12 @@ use futures_util::future::LocalBoxFuture;
 use serde_json::{Value, json};
 
 use crate::{
-    System, hosts, json_api,
+    System,
+    disk::empty_directory,
+    hosts, json_api,
     load::{Access, Figures, Load, Operation},
     programs::{Syncs, output},
-    support::{Program, append_to, command, empty_directory, free_port},
+    support::{Program, append_to, command, free_port},
 };
 
 pub(crate) struct Cluster {

@@ -12,10 +12,12 @@ use h2::client::SendRequest;
 use serde_json::{Value, json};
 
 use crate::{
-    System, json_api,
+    System,
+    disk::empty_directory,
+    json_api,
     load::{Access, Figures, Load, Operation, VALUE_BYTES},
     programs::Syncs,
-    support::{Program, append_to, empty_directory, free_port, until},
+    support::{Program, append_to, free_port, until},
 };
 
 pub(crate) struct Cluster {

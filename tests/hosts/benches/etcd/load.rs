@@ -40,6 +40,7 @@ pub(crate) struct Load {
 pub(crate) struct Figures {
     pub(crate) calls: u32,
     pub(crate) per_second: f64,
+    pub(crate) median: Duration,
     pub(crate) p99: Duration,
     pub(crate) longest: Duration,
 }
@@ -76,6 +77,7 @@ impl Load {
         Figures {
             calls,
             per_second: f64::from(calls) / elapsed.as_secs_f64(),
+            median: latencies[latencies.len() / 2],
             p99: latencies[latencies.len() * 99 / 100],
             longest: latencies[latencies.len() - 1],
         }

@@ -1,11 +1,16 @@
 //! A replicated key-value store beside etcd and beside an earlier release, each with three members on loopback and with synced disks:
 //! `cargo bench -p host-tests --bench etcd`. With the argument `endurance`, ours and etcd are under full load for five minutes instead.
 //!
+//! `DIRECTORY` is where the clusters keep their data, in a folder `maelstrom-benchmark`. If it is on a block device, the figures for
+//! a single writer include that device's flushes and written bytes, so nothing else should write to it. `BASELINE` is the hash of
+//! another commit to compare with.
+//!
 //! It needs Linux, a C compiler, and `nats-server` in the `PATH`. `.ci/etcd` fetches etcd. As a test, it only shows that it runs.
 
 #![allow(clippy::unwrap_used)]
 
 mod direct;
+mod disk;
 mod endurance;
 mod etcd;
 mod hosts;
@@ -23,16 +28,14 @@ use std::{collections::BTreeMap, env, fs, time::Duration};
 use futures_util::future::LocalBoxFuture;
 
 use crate::{
+    disk::Counters,
     load::{Access, Figures, Load, Operation},
-    programs::{BASELINE, Programs, Syncs},
+    programs::{Programs, Syncs, baseline_commit},
 };
 
 const CALLERS: usize = 64;
 const WRITE_ALL_KEYS: Load =
     Load { operation: Operation::Write, access: Access::SharedClient, callers: CALLERS, time: None };
-
-/// The rows of a table, in the order in which `start_all` returns the systems.
-const NAMES: [&str; 4] = ["etcd", BASELINE, "maelstrom-host", "maelstrom-nats"];
 
 /// A running cluster.
 trait System {
@@ -47,9 +50,11 @@ struct Turn {
     figures: Figures,
     /// Of the servers, for one call.
     cpu_micros: f64,
+    /// For all calls. Only a single writer's turn has them.
+    device: Option<Counters>,
 }
 
-/// A turn for each system, by its position in `NAMES`.
+/// A turn for each system, by its position in `names`.
 type Round = BTreeMap<usize, Turn>;
 
 fn main() {
@@ -58,6 +63,8 @@ fn main() {
     let is_long = env::args().any(|argument| argument == "endurance");
     let (repeats, time) =
         if is_tiny { (1, Duration::from_millis(100)) } else { (3, Duration::from_millis(500)) };
+
+    println!("data in {}", disk::directory().display());
 
     let programs = Programs::build(if is_tiny { "dev" } else { "release" });
     println!("{}", programs.etcd_version());
@@ -87,12 +94,17 @@ async fn compare(programs: &Programs, syncs: Syncs, repeats: usize, time: Durati
         }
     }
 
-    for (Load { operation, access, callers, .. }, rounds) in results {
+    for (load, rounds) in results {
+        let Load { operation, access, callers, .. } = load;
         println!(
             "{operation:?}, {access:?}, {callers} callers, {syncs:?} syncs (medians of {} rounds)",
             rounds.len()
         );
-        print(&rounds);
+
+        print_rates(&rounds);
+        if is_single_writer(load) {
+            print_single_writes(&rounds);
+        }
     }
 }
 
@@ -107,6 +119,15 @@ fn loads(syncs: Syncs, time: Duration) -> impl Iterator<Item = Load> {
     });
 
     all.filter(move |load| syncs == Syncs::Plain || (load.operation, load.access) == (Write, SharedClient))
+}
+
+fn is_single_writer(load: Load) -> bool {
+    load.operation == Operation::Write && load.callers == 1
+}
+
+/// Returns the rows of a table, in the order in which `start_all` returns the systems.
+fn names() -> [String; 4] {
+    ["etcd", &baseline_commit(), "maelstrom-host", "maelstrom-nats"].map(str::to_owned)
 }
 
 async fn start_all(programs: &Programs, syncs: Syncs) -> Vec<Box<dyn System>> {
@@ -132,41 +153,90 @@ async fn take_turns(systems: &[Box<dyn System>], load: Load) -> Round {
 
     let mut round = Round::new();
     for (position, system) in order {
-        let processes = system.processes();
-        let before = cpu_seconds(&processes);
-
-        if let Some(figures) = system.measure(load).await {
-            let cpu_micros = (cpu_seconds(&processes) - before) * 1e6 / f64::from(figures.calls);
-            round.insert(position, Turn { figures, cpu_micros });
+        if let Some(turn) = take_turn(system.as_ref(), load).await {
+            round.insert(position, turn);
         }
     }
     round
 }
 
-fn print(rounds: &[Round]) {
-    let quartiles = |figure: &dyn Fn(&Round) -> f64| {
-        let mut values: Vec<f64> = rounds.iter().map(figure).collect();
+async fn take_turn(system: &dyn System, load: Load) -> Option<Turn> {
+    let processes = system.processes();
+    let device_before = if is_single_writer(load) { Counters::read().await } else { None };
+    let cpu_before = cpu_seconds(&processes);
 
-        values.sort_by(f64::total_cmp);
-        [1, 2, 3].map(|quarter| values[rounds.len() * quarter / 4])
+    let figures = system.measure(load).await?;
+
+    let cpu_micros = (cpu_seconds(&processes) - cpu_before) * 1e6 / f64::from(figures.calls);
+    let device = match device_before {
+        Some(before) => Counters::read().await.map(|after| after.since(before)),
+        None => None,
     };
+    Some(Turn { figures, cpu_micros, device })
+}
+
+fn print_rates(rounds: &[Round]) {
+    for system in rounds[0].keys() {
+        let [_, rate, _] = quartiles(rounds, |round| round[system].figures.per_second);
+        let [_, p99, _] = quartiles(rounds, |round| round[system].figures.p99.as_secs_f64() * 1e3);
+        let [_, cpu, _] = quartiles(rounds, |round| round[system].cpu_micros);
+
+        let name = &names()[*system];
+        let ratios = ratios(rounds, *system, |figures| figures.per_second);
+        println!("  {name:14} {rate:6.0} per s, {ratios}; p99 {p99:4.1} ms; CPU {cpu:4.0} µs each");
+    }
+}
+
+fn print_single_writes(rounds: &[Round]) {
+    let millis = |figures: &Figures| figures.median.as_secs_f64() * 1e3;
+    println!("  for one write:");
 
     for system in rounds[0].keys() {
-        let [_, rate, _] = quartiles(&|round| round[system].figures.per_second);
-        let [_, p99, _] = quartiles(&|round| round[system].figures.p99.as_secs_f64() * 1e3);
-        let [_, cpu, _] = quartiles(&|round| round[system].cpu_micros);
+        let [_, median, _] = quartiles(rounds, |round| millis(&round[system].figures));
 
-        let [to_etcd, to_baseline] = [0, 1].map(|other| {
-            let [low, ratio, high] =
-                quartiles(&|round| round[system].figures.per_second / round[&other].figures.per_second);
-            format!("{ratio:.2} times {} ({low:.2} to {high:.2})", NAMES[other])
-        });
-
-        let name = NAMES[*system];
-        println!(
-            "  {name:14} {rate:6.0} per s, {to_etcd}, {to_baseline}; p99 {p99:4.1} ms; CPU {cpu:4.0} µs each"
-        );
+        let name = &names()[*system];
+        let ratios = ratios(rounds, *system, millis);
+        let device = device_per_write(rounds, *system)
+            .map(|Counters { flushes, kilobytes }| format!("; {flushes:.2} flushes, {kilobytes:.1} kB"))
+            .unwrap_or_default();
+        println!("  {name:14} {median:6.2} ms, {ratios}{device}");
     }
+}
+
+/// Returns the mean of all rounds, since a median would leave out rare work, such as growing a file.
+fn device_per_write(rounds: &[Round], system: usize) -> Option<Counters> {
+    let mut writes = 0.0;
+    let mut flushes = 0.0;
+    let mut kilobytes = 0.0;
+
+    for round in rounds {
+        let turn = &round[&system];
+        let device = turn.device?;
+
+        // The client's first call is not timed, but it writes too.
+        writes += f64::from(turn.figures.calls + 1);
+        flushes += device.flushes;
+        kilobytes += device.kilobytes;
+    }
+    Some(Counters { flushes: flushes / writes, kilobytes: kilobytes / writes })
+}
+
+/// Compares a system's figure with etcd's and with the baseline's.
+fn ratios(rounds: &[Round], system: usize, figure: impl Fn(&Figures) -> f64) -> String {
+    let ratio_to = |other: usize| {
+        let [low, ratio, high] =
+            quartiles(rounds, |round| figure(&round[&system].figures) / figure(&round[&other].figures));
+
+        format!("{ratio:.2} times {} ({low:.2} to {high:.2})", names()[other])
+    };
+    [0, 1].map(ratio_to).join(", ")
+}
+
+fn quartiles(rounds: &[Round], figure: impl Fn(&Round) -> f64) -> [f64; 3] {
+    let mut values: Vec<f64> = rounds.iter().map(figure).collect();
+
+    values.sort_by(f64::total_cmp);
+    [1, 2, 3].map(|quarter| values[rounds.len() * quarter / 4])
 }
 
 /// Returns the user and system time of all threads of some processes.

@@ -4,12 +4,14 @@ use futures_util::future::LocalBoxFuture;
 use maelstrom_nats::{Client, Options};
 
 use crate::{
-    System, hosts,
+    System,
+    disk::empty_directory,
+    hosts,
     load::{Access, Figures, Load},
     store::{self, Store},
     support::{
         CLIENT_PASSWORD, CONFIGURATION, NODE_PASSWORD, OPERATOR_PASSWORD, PROGRAM, Program, Server,
-        append_to, command, empty_directory, free_port,
+        append_to, command, free_port,
     },
 };
 
@@ -22,7 +24,7 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Each host has its own server, as on three machines. The client uses the leader's, as etcd's does.
     pub(crate) async fn start(node: &str) -> Self {
-        let directory = empty_directory("benchmark");
+        let directory = empty_directory("nats");
         let ports: Vec<u16> = (0..3).map(|_| free_port()).collect();
         let routes =
             ports.iter().map(|port| format!("\"nats://127.0.0.1:{port}\"")).collect::<Vec<_>>().join(", ");

@@ -1,10 +1,11 @@
 //! Builds and fetches the programs that are measured.
 
-use std::process::{Command, Stdio};
+use std::{
+    env,
+    process::{Command, Stdio},
+};
 
 use crate::support::command;
-
-pub(crate) const BASELINE: &str = "cd1ec5b1";
 
 const PACKAGE: &str = env!("CARGO_MANIFEST_DIR");
 const SLOW_SYNCS: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/slow_syncs");
@@ -20,14 +21,18 @@ impl Programs {
     pub(crate) fn build(profile: &str) -> Self {
         output("cc", &["-O2", "-pthread", "-o", SLOW_SYNCS, &format!("{PACKAGE}/benches/etcd/slow_syncs.c")]);
 
-        let node = |commit| output(&format!("{PACKAGE}/benches/build"), &["etcd", commit, profile]);
+        let node = |commit: &str| output(&format!("{PACKAGE}/benches/build"), &["etcd", commit, profile]);
         let etcd = output(&format!("{PACKAGE}/../../.ci/etcd"), &[]) + "/etcd";
-        Self { etcd, baseline: node(BASELINE), current: node("current") }
+        Self { etcd, baseline: node(&baseline_commit()), current: node("current") }
     }
 
     pub(crate) fn etcd_version(&self) -> String {
         output(&self.etcd, &["--version"]).lines().next().unwrap().to_owned()
     }
+}
+
+pub(crate) fn baseline_commit() -> String {
+    env::var("BASELINE").unwrap_or_else(|_| "cd1ec5b1".to_owned())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -92,11 +92,7 @@ fn test_all(
     workers: usize,
     test: &(dyn Fn(&Path, &Case) -> io::Result<Outcome> + Sync),
 ) -> Result<usize, Box<dyn Error>> {
-    writeln!(
-        io::stderr(),
-        "Building and testing {} examples, {workers} at a time. The first build takes minutes.",
-        jobs.len()
-    )?;
+    writeln!(io::stderr(), "Building and testing {} examples, {workers} at a time.", jobs.len())?;
     let next = AtomicUsize::new(0);
 
     thread::scope(|scope| {

@@ -23,6 +23,7 @@ use std::{
 const PROFILES: &str =
     concat!(include_str!("../src/new/profiles.toml"), include_str!("../src/new/real_time.toml"));
 const MAIN: &str = "fn main() -> std::process::ExitCode {\n    maelstrom_cli::__private::main()\n}\n";
+const QUIET: (&str, &str) = ("CARGO_TERM_QUIET", "true");
 
 #[cfg(not(unix))]
 fn main() -> ExitCode {
@@ -50,7 +51,14 @@ fn launch() -> io::Result<Infallible> {
 
     let arguments = Arguments::parse();
     let manifest = workspace.join("Cargo.toml");
+
+    let built = workspace.join(if arguments.is_release() { "built-release" } else { "built-debug" });
+    if !built.exists() && !arguments.is_quiet() {
+        eprintln!("Building the workbench. The first build takes minutes, and later commands reuse it.");
+    }
+
     let path = build(&clone, &manifest, &arguments)?;
+    update(&built, "")?;
 
     let mut program = Command::new(&path);
     program.args(arguments.for_program).envs(arguments.variables);
@@ -77,7 +85,7 @@ impl Arguments {
         while let Some(word) = words.next() {
             match word.to_str().unwrap_or_default() {
                 "--release" => parsed.for_cargo.push(word),
-                "--quiet" | "-q" => parsed.variables.push(("CARGO_TERM_QUIET", "true")),
+                "--quiet" | "-q" => parsed.variables.push(QUIET),
                 "--offline" => parsed.variables.push(("CARGO_NET_OFFLINE", "true")),
                 "--config" => parsed.add_config(words.next().unwrap_or_default()),
                 flag if flag.starts_with("--config=") => parsed.add_config(flag["--config=".len()..].into()),
@@ -88,6 +96,14 @@ impl Arguments {
             }
         }
         parsed
+    }
+
+    fn is_release(&self) -> bool {
+        self.for_cargo.iter().any(|flag| flag == "--release")
+    }
+
+    fn is_quiet(&self) -> bool {
+        self.variables.contains(&QUIET)
     }
 
     fn add_config(&mut self, value: OsString) {

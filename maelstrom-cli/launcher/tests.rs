@@ -70,6 +70,10 @@ fn cargo_gets_the_first_flags_in_the_clone_and_the_program_the_rest_where_the_us
     let clone = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap().replace(here.to_str().unwrap(), "HERE");
 
+    // Only the first build of a profile is announced.
+    target.launch(&[]);
+    target.launch(&["--release"]);
+
     for (arguments, variables, for_cargo, for_program) in [
         (&["new", "a b", "--release"][..], ",", "", "new|a b|--release|"),
         (&["--release", "--offline", "demo"], ",true", "--release|", "demo|"),
@@ -86,6 +90,23 @@ fn cargo_gets_the_first_flags_in_the_clone_and_the_program_the_rest_where_the_us
         );
         assert_eq!(text(output.stdout), format!("HERE|{MANIFEST}|{for_program}"));
     }
+}
+
+#[test]
+fn the_first_build_of_each_profile_is_announced_before_it_begins() {
+    let is_announced = |target: &Target, arguments: &[&str]| {
+        target.launch(arguments).stderr.starts_with(b"Building the workbench. The first build takes minutes")
+    };
+    let target = Target::new();
+
+    assert!(is_announced(&target, &["--config", "wrong"]));
+    assert!(is_announced(&target, &[]), "the build before has failed");
+    assert!(!is_announced(&target, &[]));
+
+    assert!(is_announced(&target, &["--release"]));
+    assert!(!is_announced(&target, &["--release"]));
+
+    assert!(!is_announced(&Target::new(), &["--quiet"]));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::{
     env,
     path::{Path, PathBuf},
+    sync::OnceLock,
 };
 
 use crate::{
@@ -36,6 +37,22 @@ impl Invocation {
             Self::Installed(program) => quoted(&program.to_string_lossy()).into_owned(),
         }
     }
+}
+
+/// Returns how a command begins that runs this program again, in the same directory.
+pub(crate) fn own_command() -> &'static str {
+    static COMMAND: OnceLock<String> = OnceLock::new();
+
+    COMMAND.get_or_init(|| {
+        let program = env::current_exe().and_then(|program| program.canonicalize());
+
+        match program.map(|program| Invocation::of(&program)) {
+            // Unless cargo has started the program, this directory may have no alias.
+            Ok(Invocation::Alias(_)) if env::var_os("CARGO").is_none() => PROGRAM_NAME.to_owned(),
+            Ok(invocation) => invocation.command(),
+            Err(_) => PROGRAM_NAME.to_owned(),
+        }
+    })
 }
 
 /// Whether a shell finds the program with this canonical path by its name.

@@ -1,6 +1,6 @@
 //! Command lines that repeat a test, with Maelstrom or with the workbench.
 
-use std::{borrow::Cow, collections::BTreeSet, env, path::Path, slice};
+use std::{borrow::Cow, collections::BTreeSet, path::Path, slice};
 
 use maelstrom_workbench::{
     __private::options::{InMaelstrom, Mode, TestOption, Use},
@@ -13,6 +13,7 @@ use super::{
     faults::{self, NEVER},
     plan::Source,
 };
+use crate::invocation::own_command;
 
 /// Returns the command that runs the same test with Maelstrom, and with as many clients as the run had.
 pub(crate) fn for_maelstrom(plan: &Plan, clients: Option<usize>) -> String {
@@ -41,7 +42,7 @@ pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
         options.extend(["--find", "1"].map(str::to_owned));
     }
     options.extend(["--seed".to_owned(), seed.to_string()]);
-    command(workbench(), plan, options)
+    command(own_command(), plan, options)
 }
 
 /// Returns the command that makes the test with a range of seeds.
@@ -49,7 +50,7 @@ pub(crate) fn for_seeds(plan: &Plan, seeds: &str) -> String {
     let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
 
     options.extend(["--seeds", seeds].map(str::to_owned));
-    command(workbench(), plan, options)
+    command(own_command(), plan, options)
 }
 
 /// Returns the command that simulates a challenge with the test's program and store.
@@ -60,19 +61,14 @@ pub(crate) fn for_simulated_challenge(plan: &Plan, name: &str) -> String {
     let mut options =
         words(&flags, |option| option.flags.contains(&"--bin") || option.flags.contains(&"--store"));
     options.push("--simulate".to_owned());
-    format!("{} challenge {name} {}", workbench(), with_node_args(&plan.test, options))
+    format!("{} challenge {name} {}", own_command(), with_node_args(&plan.test, options))
 }
 
 /// Returns the command that replays the trace in a file.
 pub(crate) fn for_trace(plan: &Plan, file: &Path) -> String {
     let mut options = words(&flags_of_run(plan), |option| option.use_in(Mode::EveryOrder) == Use::Used);
     options.extend(["--in-order".to_owned(), file.display().to_string()]);
-    command(workbench(), plan, options)
-}
-
-/// In a clone, and in crates made by `new`, cargo runs this program.
-fn workbench() -> &'static str {
-    if env::var_os("CARGO").is_some() { "cargo workbench" } else { "maelstrom-workbench" }
+    command(own_command(), plan, options)
 }
 
 /// Returns the arguments, with what a search, shrinking or a schedule has changed.

@@ -199,6 +199,16 @@ Run its tests, which simulate a cluster:
 }
 
 fn next_steps_of_service(files: &Files<'_>, directory: &str, node: &str) -> String {
+    const TUTORIAL: &str = "docs/service-tutorial.md";
+
+    // `.ci/package` sets the repository. Whoever has a published program may have no clone.
+    let tutorial = match files.origin {
+        Origin::Registry { .. } => {
+            format!("{}/blob/v{}/{TUTORIAL}", env!("CARGO_PKG_REPOSITORY"), env!("CARGO_PKG_VERSION"))
+        }
+        Origin::Clone(_) | Origin::Git { .. } => TUTORIAL.to_owned(),
+    };
+
     format!(
         r#"Created the crate `{name}`, a replicated service. Go there:
 
@@ -216,7 +226,7 @@ Run its tests, which simulate partitions and kills:
 
   cargo test
 
-To add a timer, find a bug and run it on three machines, follow docs/service-tutorial.md.
+To add a timer, find a bug and run it on three machines, follow {tutorial}.
 "#,
         name = files.name,
         directory = quoted(directory),

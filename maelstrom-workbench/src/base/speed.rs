@@ -1,6 +1,6 @@
 //! What a build without optimisation changes.
 
-use std::{sync::Once, time::Duration};
+use std::{env, sync::Once, time::Duration};
 
 use maelstrom::__private::own_time::process_cpu_time;
 
@@ -18,10 +18,13 @@ pub fn suggest_release() {
 
     if cfg!(unoptimised) && process_cpu_time() >= LONG {
         SUGGESTION.call_once(|| {
-            write_to_terminal(
-                "note: this build is not optimised, and `--release` gives full speed: `cargo test --release` for \
-                 tests, `cargo workbench --release …` for the program",
-            );
+            // Only the alias sets this variable, and an installed program has no alias.
+            let is_alias = env::var_os("WORKBENCH_MANIFEST").is_some();
+            let example = if is_alias { "cargo workbench --release …" } else { "cargo test --release" };
+
+            write_to_terminal(&format!(
+                "note: this build is not optimised, and `--release` gives full speed, as in `{example}`"
+            ));
         });
     }
 }

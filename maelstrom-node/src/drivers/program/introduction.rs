@@ -28,7 +28,8 @@ pub(super) fn introduce(messages: &'static Messages) {
         let _ = writeln!(
             io::stderr(),
             "This is a Maelstrom node. It waits for JSON messages on stdin, one in each line, beginning with `init`:\n  {INIT}\n\
-             To run a cluster that you can call, press Ctrl-C and use:\n  cargo workbench run --bin {}",
+             To run a cluster that you can call, press Ctrl-C and use:\n  cargo workbench run --bin {}\n\
+             If you have installed the workbench, write `maelstrom-workbench` in place of `cargo workbench`.",
             program.display()
         );
     }

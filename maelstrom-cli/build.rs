@@ -13,12 +13,12 @@ fn main() {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo runs this script"));
     let repository = package.parent().filter(|parent| parent.join("maelstrom-node").is_dir());
 
-    let origin = match repository {
+    // `.ci/package` gives each package the registry's prefix, and `.ci/archive` builds in such a copy of the repository.
+    let name = env::var("CARGO_PKG_NAME").expect("cargo runs this script");
+    let prefix = name.strip_suffix("-cli").expect("only the prefix of the name changes");
+
+    let origin = match repository.filter(|_| prefix == "maelstrom") {
         None => {
-            println!("cargo::rerun-if-changed=Cargo.toml");
-            let manifest = fs::read_to_string(package.join("Cargo.toml")).expect("cargo has read this file");
-            // The runtime's package is named by the prefix alone.
-            let prefix = renamed_runtime(&manifest).unwrap_or("maelstrom");
             println!("cargo::rustc-env=WORKBENCH_REGISTRY_PREFIX={prefix}");
             "registry"
         }
@@ -31,15 +31,6 @@ fn main() {
         Some(_) => "clone",
     };
     println!("cargo::rustc-env=WORKBENCH_ORIGIN={origin}");
-}
-
-/// Returns the package that stands for `maelstrom` in a manifest that `cargo package` has written, with a table for
-/// each dependency.
-fn renamed_runtime(manifest: &str) -> Option<&str> {
-    let (_, rest) = manifest.split_once("[dependencies.maelstrom]")?;
-    let mut table = rest.lines().take_while(|line| !line.starts_with('['));
-
-    table.find_map(|line| line.strip_prefix("package = \"")?.strip_suffix('"'))
 }
 
 /// Returns the URL behind a checkout: `git/checkouts/NAME/REVISION` is a clone of `git/db/NAME`, which cargo

@@ -12,7 +12,7 @@ pub(crate) enum Origin {
     Clone(PathBuf),
     /// A commit that `cargo install --git` fetched.
     Git { url: String, revision: String },
-    /// A published package. In the registry, `prefix` replaces `maelstrom` in the name of each package.
+    /// A published package, also as a prebuilt program. In the registry, `prefix` replaces `maelstrom` in the name of each package.
     Registry { prefix: String },
 }
 

@@ -155,6 +155,8 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
         if let Err(error) = record.write(outcome.store.path()) {
             eprintln!("{}: the figures can't be saved ({error})", outcome.store.path().display());
         }
+        crate::demo::mark_if_replaceable(&outcome);
+
         assessments.push(assess_correctness(label, &outcome));
         stopped = Some(outcome.status).filter(|status| !matches!(status, Status::Judged(_)));
         if stopped.is_none() {

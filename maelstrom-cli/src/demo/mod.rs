@@ -1,5 +1,7 @@
 //! `demo`: tests the example nodes of this repository.
 
+mod runs;
+
 use std::{
     env,
     path::{Path, PathBuf},
@@ -15,6 +17,8 @@ use crate::{
     arguments::command_line::quoted,
     invocation::Invocation,
     origin::{self, Origin},
+    style::warn,
+    test::Outcome,
 };
 
 /// The profile with which an installed program builds the examples.
@@ -52,7 +56,16 @@ pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
     // With this program's own profile and workspace, the dependencies of the examples are already compiled.
     let profile = origin::build_profile(&workbench).unwrap_or(DEFAULT_PROFILE);
     let manifest = origin::launched_manifest().unwrap_or_else(|| clone.join("Cargo.toml"));
+
+    // `cargo workbench` has built the libraries, and said so before it began.
+    if origin::launched_manifest().is_none() {
+        eprintln!("Building the examples. The first build takes minutes.");
+    }
     let runner = build_runner(&manifest, profile)?;
+
+    if let Err(error) = runs::remove_marked(&demo.store) {
+        warn(format_args!("{}: the previous demo's runs can't be removed ({error})", demo.store.display()));
+    }
 
     let examples = match (demo.all, demo.processes) {
         (true, _) => "all",
@@ -80,6 +93,14 @@ pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
 /// Whether `demo` has started this program.
 pub(crate) fn is_running() -> bool {
     env::var_os(IN_DEMO).is_some()
+}
+
+/// Lets the next demo replace a valid run of this one. Call it after the run's last file is written.
+pub(crate) fn mark_if_replaceable(outcome: &Outcome) {
+    if is_running() && outcome.status == Status::Judged(Verdict::Valid) {
+        // A run without the mark only stays in the store.
+        let _ = runs::mark(outcome.store.path());
+    }
 }
 
 fn next_steps(program: &str, store: &Path) -> String {
@@ -133,5 +154,8 @@ fn outside_of_clone(workbench: &Path) -> String {
         Ok(Origin::Registry { .. }) => format!(" (`git clone {}`)", quoted(env!("CARGO_PKG_REPOSITORY"))),
         Err(_) => String::new(),
     };
-    format!("`demo` works only in a clone of the repository{hint}; `test` tests your own program")
+    format!(
+        "`demo` works only in a clone of the repository{hint}, and needs Rust to compile the examples there; \
+         `challenge` and `test` test your own program"
+    )
 }

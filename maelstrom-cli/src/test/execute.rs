@@ -161,7 +161,9 @@ pub(super) fn execute_with(
         run.warnings.insert(0, store::loss(&store, &error));
     }
 
-    Ok(Outcome { run, status, diagnosis, store, crashes, transcript })
+    let outcome = Outcome { run, status, diagnosis, store, crashes, transcript };
+    crate::demo::mark_if_replaceable(&outcome);
+    Ok(outcome)
 }
 
 /// Diagnoses a failing simulation, unless it is `known` not to repeat. Returns also whether the run itself was stored.

@@ -7,7 +7,7 @@ use std::{
 };
 
 use tempfile::TempDir;
-use test_support::sandbox::{self, Outcome};
+use test_support::sandbox::{self, Outcome, Sandbox};
 
 #[test]
 fn a_new_crate_uses_the_installed_program() {
@@ -20,6 +20,64 @@ fn a_new_crate_uses_the_installed_program() {
     let elsewhere = succeed(&mut machine.workbench("new two"));
     let command = format!("cargo build && {} challenge 1", machine.path(PROGRAM).display());
     assert!(elsewhere.contains(&command), "{elsewhere}");
+}
+
+#[test]
+fn suggested_commands_name_the_installed_program_also_under_cargo() {
+    let machine = Machine::with_program();
+    let node = echo_node("$text");
+    let test = format!("test -w echo --time-limit 1 --simulate --bin {}", node.path().join("node").display());
+
+    let by_path = format!("{} ", machine.path(PROGRAM).display());
+    let with_program = format!("{}:/usr/bin:/bin", machine.path("bin").display());
+
+    for (path, expected) in [("/usr/bin:/bin", by_path.as_str()), (&with_program, "maelstrom-workbench ")] {
+        succeed(machine.workbench(&test).env("PATH", path).env("CARGO", env!("CARGO")));
+
+        let header = fs::read_to_string(machine.path("store/latest/run.json")).unwrap();
+        assert!(header.contains(&format!("\"{expected}test -w echo ")), "{header}");
+    }
+}
+
+#[test]
+fn a_demo_replaces_only_the_unchanged_valid_runs_of_earlier_demos() {
+    let machine = Machine::with_program();
+    machine.write_clone();
+    let store = machine.path("clone/store");
+
+    let run = |command: &str, echo: &str, is_of_demo: bool| {
+        let node = echo_node(echo);
+        let mut workbench = machine.workbench(&format!("{command} --simulate --seed 0 --store clone/store"));
+        workbench.arg("--bin").arg(node.path().join("node"));
+        workbench.envs(is_of_demo.then_some(("WORKBENCH_DEMO", "1")));
+
+        sandbox::run(&mut workbench, "");
+        store.join("latest").canonicalize().unwrap()
+    };
+    let test = "test -w echo --time-limit 1";
+
+    let of_user = run(test, "$text", false);
+    let invalid = run(test, "wrong", true);
+
+    let with_notes = run(test, "$text", true);
+    fs::write(with_notes.join("notes.txt"), "").unwrap();
+
+    let renamed = store.join("echo/renamed");
+    fs::rename(run(test, "$text", true), &renamed).unwrap();
+
+    let replaced = [run(test, "$text", true), run("challenge 1", "$text", true)];
+    let copy = store.join("echo/copy");
+    succeed(machine.command("cp", "-R").arg(&replaced[0]).arg(&copy));
+
+    succeed(machine.workbench("demo").current_dir(machine.path("clone")));
+
+    for kept in [of_user, invalid, with_notes, renamed, copy] {
+        assert!(kept.join("results.json").exists(), "{} is gone", kept.display());
+    }
+    for gone in replaced.into_iter().chain(["latest", "current", "echo/latest"].map(|link| store.join(link)))
+    {
+        assert!(gone.symlink_metadata().is_err(), "{} is still there", gone.display());
+    }
 }
 
 #[test]
@@ -90,16 +148,26 @@ fn a_program_from_a_clone_notices_that_the_clone_has_moved() {
 #[test]
 fn a_program_from_the_registry_knows_the_published_name_of_the_runtime() {
     let machine = Machine::new();
-    machine.write_package(&[("maelstrom", "free-name")]);
+    machine.write_package("free-name-cli");
 
     succeed(&mut machine.install("--path package"));
     assert_eq!(succeed(&mut machine.origin()), r#"Ok(Registry { prefix: "free-name" })"#);
 }
 
 #[test]
+fn a_program_from_a_renamed_copy_of_the_repository_counts_as_published() {
+    let machine = Machine::new();
+    machine.write_clone();
+    machine.write("clone/maelstrom-cli/Cargo.toml", &manifest_of_program("free-name-cli"));
+
+    succeed(&mut machine.install("--path clone/maelstrom-cli"));
+    assert_eq!(succeed(&mut machine.origin()), r#"Ok(Registry { prefix: "free-name" })"#);
+}
+
+#[test]
 fn a_program_that_was_packaged_with_the_name_maelstrom_says_how_to_install_another() {
     let machine = Machine::new();
-    machine.write_package(&[("maelstrom", "maelstrom"), ("other", "renamed-other")]);
+    machine.write_package("maelstrom-cli");
 
     succeed(&mut machine.install("--path package"));
     let origin = succeed(&mut machine.origin());
@@ -147,23 +215,11 @@ impl Machine {
         );
     }
 
-    /// Writes the program of the miniature without the repository. Each dependency has a key and a package, in a table
-    /// like those of `cargo package`.
-    fn write_package(&self, dependencies: &[(&str, &str)]) {
+    /// Writes the program of the miniature without the repository, as a package with this name.
+    fn write_package(&self, name: &str) {
         self.write_clone();
         fs::rename(self.path("clone/maelstrom-cli"), self.path("package")).unwrap();
-
-        let mut lines = vec![miniature_manifest("maelstrom-cli")];
-        for (key, package) in dependencies {
-            self.write(&format!("{package}/Cargo.toml"), &miniature_manifest(package));
-            self.write(&format!("{package}/src/lib.rs"), "");
-
-            lines.push(format!("[dependencies.{key}]\npath = '../{package}'"));
-            if key != package {
-                lines.push(format!("package = {package:?}"));
-            }
-        }
-        self.write("package/Cargo.toml", &lines.join("\n"));
+        self.write("package/Cargo.toml", &manifest_of_program(name));
     }
 
     fn workbench(&self, args: &str) -> Command {
@@ -206,8 +262,19 @@ impl Machine {
     }
 }
 
+/// Returns a directory with the program `node`, which replies with this text.
+fn echo_node(echo: &str) -> Sandbox {
+    let sandbox = Sandbox::new(env!("CARGO_BIN_EXE_maelstrom-workbench"));
+    sandbox.node(echo);
+    sandbox
+}
+
 fn miniature_manifest(name: &str) -> String {
     format!("[package]\nname = '{name}'\nversion = '0.1.0'\nedition = '2024'")
+}
+
+fn manifest_of_program(package: &str) -> String {
+    format!("{}\n[[bin]]\nname = 'maelstrom-cli'\npath = 'src/main.rs'", miniature_manifest(package))
 }
 
 /// Runs a command that has to succeed, and returns its output.

@@ -1,0 +1,66 @@
+//! The valid runs of a demo, which the next demo replaces: together they take hundreds of megabytes.
+//!
+//! Such a run has a file that names its folder and the other files there. A run is removed only while that file is true. So a run
+//! stays if the user has made it, renamed it, copied it or added a file to it.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+const MARK: &str = "demo.txt";
+
+/// Lets the next demo remove this run, as it is now.
+pub(super) fn mark(run: &Path) -> io::Result<()> {
+    fs::write(run.join(MARK), description(run)?)
+}
+
+/// Removes the marked runs of a store, and the links to them.
+pub(super) fn remove_marked(store: &Path) -> io::Result<()> {
+    for workload in folders_in(store) {
+        for run in folders_in(&workload).filter(|run| is_marked(run)) {
+            remove_links_to(&run, [store.join("latest"), store.join("current"), workload.join("latest")])?;
+            fs::remove_dir_all(&run)?;
+        }
+    }
+    Ok(())
+}
+
+fn is_marked(run: &Path) -> bool {
+    let Ok(mark) = fs::read_to_string(run.join(MARK)) else { return false };
+    description(run).is_ok_and(|description| description == mark)
+}
+
+fn description(run: &Path) -> io::Result<String> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(run)? {
+        files.push(entry?.file_name().to_string_lossy().into_owned());
+    }
+
+    // Finder leaves a file in any folder that it shows.
+    files.retain(|file| file != MARK && file != ".DS_Store");
+    files.sort();
+
+    Ok(format!(
+        "The next `demo` removes the run {}. To keep it, delete this file.\n\n{}\n",
+        run.canonicalize()?.display(),
+        files.join("\n")
+    ))
+}
+
+fn remove_links_to(run: &Path, links: [PathBuf; 3]) -> io::Result<()> {
+    let run = run.canonicalize()?;
+
+    for link in links {
+        if link.is_symlink() && link.canonicalize().is_ok_and(|target| target == run) {
+            fs::remove_file(link)?;
+        }
+    }
+    Ok(())
+}
+
+/// Leaves out links, which could lead out of the store.
+fn folders_in(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())).map(|entry| entry.path())
+}

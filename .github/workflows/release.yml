@@ -11,16 +11,47 @@ permissions:
 concurrency: release
 
 jobs:
-  # Its job `install` builds and runs the packages that the next job uploads.
+  ready:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - run: .ci/publish --check "$GITHUB_REF_NAME"
+
+  # Its job `archives` builds and runs the programs, and its job `install` the packages.
   ci:
+    needs: ready
     uses: ./.github/workflows/ci.yml
 
-  publish:
+  # This job can be repeated, so it comes first. After it, one command of `.ci/publish` finishes any release.
+  attach:
     needs: ci
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: archives-*
+          merge-multiple: true
+          path: target/archives
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-path: target/archives/*.tar.gz
+      - run: .ci/attach "$GITHUB_REF_NAME" target/archives
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  publish:
+    needs: attach
     runs-on: ubuntu-24.04
     environment: crates-io
     # A first release waits an hour for the registry's rate limit.
-    timeout-minutes: 150
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
       - run: .ci/publish "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"

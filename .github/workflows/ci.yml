@@ -1,3 +1,5 @@
+# A release waits for all of these jobs. So that none fails first at a tag, each runs only `.ci/run` or a part of `.ci/soak`, unless
+# it needs another platform or the internet. `tests/release` checks that.
 name: CI
 
 on:
@@ -47,17 +49,40 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-      - run: cargo workbench demo --all
+      - run: .ci/soak demo
 
   # The program as users install it. That is an optimised build and several others, so it is not in `.ci/run`.
   install:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         # Cargo can't fetch from a shallow repository.
         with: { fetch-depth: 0 }
-      - run: .ci/install
+      - run: .ci/soak install
+
+  # The prebuilt programs, each tested on its own platform. `release.yml` attaches these very files.
+  archives:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, ubuntu-24.04-arm, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    env:
+      # The linker is pinned too, and a new compiler may pass it flags that it does not know.
+      RUSTUP_TOOLCHAIN: "1.95.0"
+      REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: .ci/soak archives
+      - uses: actions/upload-artifact@v4
+        with:
+          name: archives-${{ matrix.os }}
+          path: target/archives
+          if-no-files-found: error
+          overwrite: true
 
   # Published consensus libraries as nodes. They are a build of their own, so they are not in `.ci/run`.
   libraries:
@@ -72,10 +97,7 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
       - uses: Swatinem/rust-cache@v2
         with: { workspaces: examples/libraries }
-      - run: cargo fmt --check && cargo clippy --all-targets --locked -- -D warnings
-        working-directory: examples/libraries
-      - run: cargo test --locked -- --show-output
-        working-directory: examples/libraries
+      - run: .ci/soak integrations
 
   # Renders the manual. Its examples and links are checked by `cargo test`, so `.ci/run` needs no mdBook.
   book:
@@ -83,8 +105,7 @@ jobs:
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v5
-      - run: cargo install mdbook --version 0.5.2 --locked
-      - run: mdbook build docs
+      - run: .ci/soak book
       - uses: actions/upload-artifact@v4
         with: { name: manual, path: target/book }
 
@@ -93,20 +114,22 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-      - name: Check with the `rust-version` of Cargo.toml
-        run: |
-          version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-          rustup toolchain install "$version" --profile minimal
-          cargo "+$version" check --workspace --locked
-          # Cargo finds its compiler flag only in its folder.
-          cd maelstrom-tokio
-          cargo "+$version" check --locked
+      - run: .ci/soak oldest
 
-  dependencies:
+  workflows:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - run: .ci/soak workflows
+
+  # The database of advisories needs the internet. `.ci/run` has the other checks of `cargo deny`.
+  advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
       - uses: EmbarkStudios/cargo-deny-action@v2
+        with: { command: check advisories }
       - uses: EmbarkStudios/cargo-deny-action@v2
-        with: { manifest-path: maelstrom-tokio/Cargo.toml }
+        with: { command: check advisories, manifest-path: maelstrom-tokio/Cargo.toml }

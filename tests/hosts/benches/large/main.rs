@@ -1,4 +1,4 @@
-//! A service with a million entries, beside a release and etcd: `cargo bench -p host-tests --bench large [current|cd1ec5b1|etcd]…`.
+//! A service with a million entries, beside a release and etcd: `cargo bench -p host-tests --bench large [current|COMMIT|etcd]…`.
 //!
 //! `ENTRIES` sets another number. It needs Linux, the repository's history, and `etcd` in the `PATH`. As a test, it only shows that it runs.
 
@@ -59,11 +59,13 @@ fn main() {
     let (usual, profile) = if is_tiny { (5_000, "dev") } else { (1_000_000, "release") };
     let entries = env::var("ENTRIES").map_or(usual, |entries| entries.parse().unwrap());
 
-    let chosen: Vec<String> = env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
-    let is_chosen = |name: &&str| chosen.is_empty() || chosen.iter().any(|chosen| chosen == name);
-    let mut first = None;
+    let mut names: Vec<String> = env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
+    if names.is_empty() {
+        names = [BASELINE, "current", "etcd"].map(str::to_owned).into();
+    }
 
-    for name in [BASELINE, "current", "etcd"].into_iter().filter(is_chosen) {
+    let mut first = None;
+    for name in names.iter().map(String::as_str) {
         let figures = match name {
             "etcd" => measure(&etcd::Cluster::new(), entries),
             _ => measure(&hosts::Cluster::new(name, profile), entries),

@@ -1,11 +1,12 @@
 //! The valid runs of a demo, which the next demo replaces: together they take hundreds of megabytes.
 //!
-//! Such a run has a file that names its folder and the other files there. A run is removed only while that file is true. So a run
-//! stays if the user has made it, renamed it, copied it or added a file to it.
+//! Such a run has a file that describes its folder and the other files there. A run is removed only while that file is true. So a run
+//! stays if the user has made it, renamed it, copied it, or changed any file in it.
 
 use std::{
     fs, io,
     path::{Path, PathBuf},
+    time::UNIX_EPOCH,
 };
 
 const MARK: &str = "demo.txt";
@@ -32,13 +33,7 @@ fn is_marked(run: &Path) -> bool {
 }
 
 fn description(run: &Path) -> io::Result<String> {
-    let mut files = Vec::new();
-    for entry in fs::read_dir(run)? {
-        files.push(entry?.file_name().to_string_lossy().into_owned());
-    }
-
-    // Finder leaves a file in any folder that it shows.
-    files.retain(|file| file != MARK && file != ".DS_Store");
+    let mut files = describe_files(run, Path::new(""))?;
     files.sort();
 
     Ok(format!(
@@ -46,6 +41,30 @@ fn description(run: &Path) -> io::Result<String> {
         run.canonicalize()?.display(),
         files.join("\n")
     ))
+}
+
+/// Returns a line for each file below a folder of the run, with its size and the time of its last change.
+fn describe_files(run: &Path, folder: &Path) -> io::Result<Vec<String>> {
+    let mut lines = Vec::new();
+
+    for entry in fs::read_dir(run.join(folder))? {
+        let entry = entry?;
+        let path = folder.join(entry.file_name());
+        let metadata = entry.metadata()?;
+
+        // Finder leaves a file in any folder that it shows.
+        if path == Path::new(MARK) || path.ends_with(".DS_Store") {
+            continue;
+        }
+
+        if metadata.is_dir() {
+            lines.extend(describe_files(run, &path)?);
+        } else {
+            let changed = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+            lines.push(format!("{} {} {}", path.display(), metadata.len(), changed.as_nanos()));
+        }
+    }
+    Ok(lines)
 }
 
 fn remove_links_to(run: &Path, links: [PathBuf; 3]) -> io::Result<()> {

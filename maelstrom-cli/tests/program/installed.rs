@@ -60,7 +60,10 @@ fn a_demo_replaces_only_the_unchanged_valid_runs_of_earlier_demos() {
     let invalid = run(test, "wrong", true);
 
     let with_notes = run(test, "$text", true);
-    fs::write(with_notes.join("notes.txt"), "").unwrap();
+    fs::write(with_notes.join("node-logs/notes.txt"), "").unwrap();
+
+    let edited = run(test, "$text", true);
+    fs::write(edited.join("history.jsonl"), "").unwrap();
 
     let renamed = store.join("echo/renamed");
     fs::rename(run(test, "$text", true), &renamed).unwrap();
@@ -71,7 +74,7 @@ fn a_demo_replaces_only_the_unchanged_valid_runs_of_earlier_demos() {
 
     succeed(machine.workbench("demo").current_dir(machine.path("clone")));
 
-    for kept in [of_user, invalid, with_notes, renamed, copy] {
+    for kept in [of_user, invalid, with_notes, edited, renamed, copy] {
         assert!(kept.join("results.json").exists(), "{} is gone", kept.display());
     }
     for gone in replaced.into_iter().chain(["latest", "current", "echo/latest"].map(|link| store.join(link)))

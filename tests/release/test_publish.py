@@ -72,7 +72,7 @@ class PublishTest(ReleaseTest):
                 self.assertEqual(self.uploads(), self.names)
 
     def test_the_rate_limit_and_one_more_error_for_each_package_stop_nothing(self):
-        self.set_faults(["refused", "refused", "lost"] * len(self.names))
+        self.set_faults(["none"] + ["refused", "refused", "lost"] * len(self.names))
 
         self.succeed(PUBLISH)
         self.assertEqual(self.uploads(), self.names)

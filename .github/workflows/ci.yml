@@ -55,10 +55,14 @@ jobs:
   install:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    env:
+      # As for `archives`, which this also builds.
+      RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v5
         # Cargo can't fetch from a shallow repository.
         with: { fetch-depth: 0 }
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: .ci/soak install
 
   # The prebuilt programs, each tested on its own platform. `release.yml` attaches these very files.
@@ -77,7 +81,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: .ci/soak archives
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: archives-${{ matrix.os }}
           path: target/archives
@@ -106,7 +110,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: .ci/soak book
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with: { name: manual, path: target/book }
 
   oldest-compiler:

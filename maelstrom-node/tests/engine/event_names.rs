@@ -1,6 +1,11 @@
 //! The name by which a warning, a notice or a host knows an event is the name that the options of a test accept.
 
-#![allow(non_snake_case, clippy::unused_self, reason = "the handlers have nothing but odd names")]
+#![allow(
+    non_snake_case,
+    clippy::unused_self,
+    clippy::used_underscore_binding,
+    reason = "the handlers have nothing but odd names"
+)]
 
 use std::{cell::RefCell, collections::BTreeSet, marker::PhantomData, rc::Rc, time::Duration};
 

@@ -15,7 +15,9 @@ impl Answers {
     fn plain() {}
 
     #[rpc]
-    async fn asynchronous() {}
+    async fn asynchronous() {
+        std::future::ready(()).await;
+    }
 
     #[rpc]
     fn failing() -> Result<()> {

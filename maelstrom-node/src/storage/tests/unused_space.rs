@@ -310,7 +310,7 @@ fn a_nearly_full_disk_takes_appends_until_it_is_full() {
     let mut stored = Stored::open_with(&directory, Limits::USUAL).unwrap();
 
     let acknowledged =
-        (0..).find(|number| stored.store(&format!(r#"[["append",{number}]]"#)).is_err()).unwrap();
+        (0..10_000).find(|number| stored.store(&format!(r#"[["append",{number}]]"#)).is_err()).unwrap();
     let attempts = directory.take_operations().iter().filter(|operation| **operation == "truncate").count();
     assert_eq!((directory.bytes(FILE).unwrap().len(), attempts), (10_000, 1));
 

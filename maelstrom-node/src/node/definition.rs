@@ -124,8 +124,8 @@ pub trait Node: Sized + 'static {
     /// An error is logged.
     fn event(state: &mut Self::State, ctx: &Context<Self>, event: Self::Event) -> Result<()>;
 
-    /// Returns the name of an event's handler. The macro implements it.
-    #[doc(hidden)]
+    /// Returns the name of an event's handler. The macro implements it. A node that is written by hand keeps the default, since
+    /// `EventName` is not part of the public interface.
     fn __event_name(event: &Self::Event) -> EventName {
         EventName::by_hand(event)
     }

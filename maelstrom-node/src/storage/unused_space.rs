@@ -52,7 +52,9 @@ impl Growth {
 
 /// Returns the position at which a file's unused space begins, or else its length.
 pub(super) fn find_start(file: &mut (impl Read + Seek)) -> io::Result<u64> {
-    let mut block = [0; 8 << 10];
+    const UNUSED: [u8; 8 << 10] = [FILLER; _];
+
+    let mut block = UNUSED;
     let mut end = file.seek(SeekFrom::End(0))?;
 
     while end > 0 {
@@ -60,7 +62,10 @@ pub(super) fn find_start(file: &mut (impl Read + Seek)) -> io::Result<u64> {
         let start = file.seek(SeekFrom::Start(end - length as u64))?;
         file.read_exact(&mut block[..length])?;
 
-        if let Some(last) = block[..length].iter().rposition(|byte| *byte != FILLER) {
+        // A host asks ten times a second, and comparing a block is much faster than searching it.
+        if block[..length] != UNUSED[..length]
+            && let Some(last) = block[..length].iter().rposition(|byte| *byte != FILLER)
+        {
             return Ok(start + last as u64 + 1);
         }
         end = start;

@@ -34,6 +34,7 @@ use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, options::DEFAULT_WORKLOAD},
     help,
+    style::warn,
     summary::{self, Suggestions},
 };
 
@@ -80,6 +81,32 @@ impl Arguments {
         self.find.search_time.map(Duration::from_secs)
     }
 
+    /// Reports the options of a mode that is not chosen. Clap lets them pass if that mode conflicts with a given option.
+    fn check_options_of_modes(&self) -> Result<(), Failure> {
+        let Self { find, sweep, .. } = self;
+        let (lacks_find, lacks_seeds) = (find.find.is_none(), sweep.seeds.is_none());
+
+        // A pass would seem to cover these faults.
+        if lacks_find && find.survives.is_some() {
+            return Err(Failure::bad_argument(
+                "--survives needs --find: in other tests, name faults with --nemesis",
+            ));
+        }
+
+        let options = [
+            ("--max-delay", "--find", lacks_find && find.max_delay.is_some()),
+            ("--strategy", "--find", lacks_find && find.strategy.is_some()),
+            ("--shard", "--seeds", lacks_seeds && sweep.shard.is_some()),
+            ("--output", "--seeds", lacks_seeds && sweep.output.is_some()),
+        ];
+        for (option, mode, is_ignored) in options {
+            if is_ignored {
+                warn(format_args!("{option} has no effect without {mode}"));
+            }
+        }
+        Ok(())
+    }
+
     fn mode(&self) -> Mode<'_> {
         if self.sweep.seeds.is_some() || self.sweep.table.is_some() {
             Mode::Sweep
@@ -97,6 +124,7 @@ impl Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     let test = &arguments.test;
+    arguments.check_options_of_modes()?;
 
     match arguments.mode() {
         Mode::Run => run_tests(plan(test)?, Diagnosing::with(BRIEF), None),

@@ -32,15 +32,15 @@ pub(super) struct SearchOptions {
 
     /// Further faults that the nodes tolerate, and that --find may inject
     #[arg(long, value_name = "F1,F2", requires = "find", help_heading = help::SEARCH)]
-    survives: Option<String>,
+    pub(super) survives: Option<String>,
 
     /// Longest delay that --find adds to a message, in ms; 0 for none [default: 20000]
     #[arg(long, value_name = "MS", requires = "find", help_heading = help::SEARCH)]
-    max_delay: Option<u32>,
+    pub(super) max_delay: Option<u32>,
 
     /// The only strategy of --find. With a seed, it identifies a run
     #[arg(long, value_name = "NAME", requires = "find", help_heading = help::SEARCH)]
-    strategy: Option<String>,
+    pub(super) strategy: Option<String>,
 
     /// Time limit of --find, --every-order, --seeds or --shrink.
     ///

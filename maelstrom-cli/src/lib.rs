@@ -118,7 +118,7 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Create a crate with a node to start from
+    /// Create a Rust crate with a node to start from
     #[command(after_help = help::example("new my-node -w broadcast"))]
     New(new::New),
     /// Run a cluster to play with.

@@ -45,11 +45,16 @@ pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
     command(own_command(), plan, options)
 }
 
-/// Returns the command that makes the test with a range of seeds.
-pub(crate) fn for_seeds(plan: &Plan, seeds: &str) -> String {
-    let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
+/// Returns the command that makes the test with several seeds. Its time limit suffices for one run at a time, in real time.
+pub(crate) fn for_seeds(plan: &Plan, runs: u64) -> String {
+    /// A run also starts its nodes, lets them recover, and checks its history.
+    const EXTRA_SECONDS: u64 = 30;
 
-    options.extend(["--seeds", seeds].map(str::to_owned));
+    let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
+    let seconds = runs * (plan.cluster.time_limit.as_secs() + EXTRA_SECONDS);
+
+    options.extend(["--search-time".to_owned(), seconds.to_string()]);
+    options.extend(["--seeds".to_owned(), format!("0..{runs}")]);
     command(own_command(), plan, options)
 }
 

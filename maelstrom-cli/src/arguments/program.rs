@@ -1,6 +1,7 @@
 //! The program that `--bin` or another option names, with hints for the user if it can't be started.
 
 use std::{
+    env,
     io::{self, ErrorKind},
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
@@ -8,6 +9,9 @@ use std::{
 };
 
 use serde::Deserialize;
+
+/// The extensions of other languages whose source code is compiled, so that `chmod` would not help.
+const COMPILED: [&str; 4] = ["go", "java", "c", "cpp"];
 
 /// Returns the absolute path of a program, since nodes run in another directory. The error says how to correct it.
 pub(crate) fn find(program: &Path) -> io::Result<PathBuf> {
@@ -20,7 +24,8 @@ pub(super) fn find_for(option: &str, program: &Path) -> io::Result<PathBuf> {
         ErrorKind::NotFound => {
             let hint = Package::current().and_then(|package| package.hint_for_missing(option, program));
             // Such a value looks like a command of a shell.
-            let is_command = option != "--bin" && program.parent() == Some(Path::new(""));
+            let is_bare_name = program.parent() == Some(Path::new(""));
+            let is_command = is_bare_name && (option != "--bin" || hint.is_none() && is_in_path(program));
             let by_path = is_command.then(|| "name it by its path, as `PATH` is not searched".to_owned());
             let hint =
                 [by_path, hint].into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
@@ -36,6 +41,11 @@ pub(super) fn find_for(option: &str, program: &Path) -> io::Result<PathBuf> {
     .map_err(|error| io::Error::other(format!("{option} {}: {error}", program.display())))
 }
 
+fn is_in_path(name: &Path) -> bool {
+    let path = env::var_os("PATH").unwrap_or_default();
+    env::split_paths(&path).any(|directory| directory.join(name).is_file())
+}
+
 /// Returns why a file can't be started, as far as can be seen.
 fn defect(option: &str, program: &Path, path: &Path) -> io::Result<Option<String>> {
     let metadata = path.metadata()?;
@@ -48,6 +58,9 @@ fn defect(option: &str, program: &Path, path: &Path) -> io::Result<Option<String
         return Ok(Some(format!("this is source code: {hint}")));
     }
     if metadata.permissions().mode() & 0o111 == 0 {
+        if path.extension().is_some_and(|extension| COMPILED.iter().any(|compiled| extension == *compiled)) {
+            return Ok(Some("this is source code: build it, and name the program".to_owned()));
+        }
         return Ok(Some(format!("the file is not executable: run `chmod +x {}`", program.display())));
     }
     Ok(None)
@@ -106,7 +119,7 @@ impl Package {
     fn hint(&self, option: &str, name: &str, given: &Path) -> String {
         let path = |profile: &str| {
             let path = self.target_directory.join(profile).join(name);
-            let current = std::env::current_dir().unwrap_or_default();
+            let current = env::current_dir().unwrap_or_default();
             path.strip_prefix(current).map_or(path.clone(), Path::to_owned)
         };
         let [release, debug] = ["release", "debug"].map(path);

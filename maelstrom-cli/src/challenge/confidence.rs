@@ -19,8 +19,8 @@ use crate::{
 
 const LABEL: &str = "further runs";
 
-/// The seeds that are suggested for a program that runs only in real time.
-const REAL_TIME_SEEDS: &str = "0..10";
+/// The number of runs that is suggested for a program that runs only in real time.
+const REAL_TIME_RUNS: u64 = 10;
 
 /// Assesses a solution that has passed fly.io's test with this plan. Also returns a signal that has interrupted the work.
 pub(super) fn assess(challenge: &Challenge, passed: &Plan) -> io::Result<(Assessment, Option<i32>)> {
@@ -62,7 +62,7 @@ fn command_for_more(challenge: &Challenge, passed: &Plan) -> io::Result<String> 
     } else {
         let test = further_runs::with_latency(challenge, &passed.test);
         let plan = Plan::new(&test).expect("the options of a challenge are valid");
-        command_line::for_seeds(&plan, REAL_TIME_SEEDS)
+        command_line::for_seeds(&plan, REAL_TIME_RUNS)
     };
     Ok(format!("for more, run {command}"))
 }

@@ -156,6 +156,13 @@ fn a_program_that_can_not_be_started_gets_a_hint() {
         outcome.stderr
     };
     assert_eq!(error("gossip"), "--bin gossip: there is no such program\n");
+    assert_eq!(
+        error("sh"),
+        "--bin sh: there is no such program: name it by its path, as `PATH` is not searched\n"
+    );
+
+    write("main.go", "package main\n");
+    assert_eq!(error("main.go"), "--bin main.go: this is source code: build it, and name the program\n");
 
     write("Cargo.toml", "[package]\nname = \"gossip\"\nedition = \"2024\"\n[workspace]\n");
     write("src/main.rs", "fn main() {}\n");

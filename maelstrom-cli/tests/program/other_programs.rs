@@ -64,6 +64,42 @@ fn each_mode_refuses_an_ordinary_node_in_one_sentence() {
 }
 
 #[test]
+fn no_mode_ignores_an_option_of_another_mode_silently() {
+    let sandbox = sandbox!();
+    let options = [
+        ("--survives", "kill", "--find"),
+        ("--max-delay", "5", "--find"),
+        ("--strategy", "swarm", "--find"),
+        ("--shard", "1/2", "--seeds"),
+        ("--output", "runs.jsonl", "--seeds"),
+    ];
+    let modes = "--simulate,--seed 1,--seeds 0..2,--find 1,--shrink,--every-order,--in-order file,--schedule file,--table file";
+
+    for (option, value, needed) in options {
+        for mode in modes.split(',').filter(|mode| !mode.starts_with(needed)) {
+            let outcome = sandbox.run(&format!("test -w echo --bin missing {option} {value} {mode}"));
+
+            let is_refused = outcome.status == 254 && outcome.stderr.contains(needed);
+            let has_warning = outcome.stderr.contains(&format!("{option} has no effect without {needed}"));
+            assert!(
+                is_refused || has_warning && option != "--survives",
+                "{option} {mode}: {}",
+                outcome.stderr
+            );
+        }
+    }
+}
+
+#[test]
+fn the_further_runs_that_a_challenge_suggests_have_time_to_end() {
+    let sandbox = sandbox!();
+    sandbox.ordinary_node("$text", "");
+
+    let outcome = sandbox.run("challenge 1 --bin ./node");
+    assert!(outcome.stdout.contains(" --search-time 400 --seeds 0..10\n"), "{}", outcome.stdout);
+}
+
+#[test]
 fn an_ordinary_node_is_recognised_whatever_it_does_with_a_command() {
     let reactions = [
         "continue",

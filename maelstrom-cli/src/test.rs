@@ -81,19 +81,14 @@ impl Arguments {
         self.find.search_time.map(Duration::from_secs)
     }
 
-    /// Reports the options of a mode that is not chosen. Clap lets them pass if that mode conflicts with a given option.
-    fn check_options_of_modes(&self) -> Result<(), Failure> {
+    /// Warns of the options of a mode that is not chosen. Clap lets them pass if that mode conflicts with a given option, and
+    /// scripts may rely on that.
+    fn warn_of_ignored_options(&self) {
         let Self { find, sweep, .. } = self;
         let (lacks_find, lacks_seeds) = (find.find.is_none(), sweep.seeds.is_none());
 
-        // A pass would seem to cover these faults.
-        if lacks_find && find.survives.is_some() {
-            return Err(Failure::bad_argument(
-                "--survives needs --find: in other tests, name faults with --nemesis",
-            ));
-        }
-
         let options = [
+            ("--survives", "--find", lacks_find && find.survives.is_some()),
             ("--max-delay", "--find", lacks_find && find.max_delay.is_some()),
             ("--strategy", "--find", lacks_find && find.strategy.is_some()),
             ("--shard", "--seeds", lacks_seeds && sweep.shard.is_some()),
@@ -104,7 +99,6 @@ impl Arguments {
                 warn(format_args!("{option} has no effect without {mode}"));
             }
         }
-        Ok(())
     }
 
     fn mode(&self) -> Mode<'_> {
@@ -124,7 +118,7 @@ impl Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     let test = &arguments.test;
-    arguments.check_options_of_modes()?;
+    arguments.warn_of_ignored_options();
 
     match arguments.mode() {
         Mode::Run => run_tests(plan(test)?, Diagnosing::with(BRIEF), None),

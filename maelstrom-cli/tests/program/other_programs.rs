@@ -81,13 +81,19 @@ fn no_mode_ignores_an_option_of_another_mode_silently() {
 
             let is_refused = outcome.status == 254 && outcome.stderr.contains(needed);
             let has_warning = outcome.stderr.contains(&format!("{option} has no effect without {needed}"));
-            assert!(
-                is_refused || has_warning && option != "--survives",
-                "{option} {mode}: {}",
-                outcome.stderr
-            );
+            assert!(is_refused || has_warning, "{option} {mode}: {}", outcome.stderr);
         }
     }
+}
+
+#[test]
+fn a_sweep_with_an_option_of_a_search_still_runs() {
+    let sandbox = sandbox!();
+    sandbox.ordinary_node("$text", "");
+
+    let outcome = sandbox.run("test -w echo --bin ./node --time-limit 1 --seeds 0..2 --survives kill");
+    assert_eq!(outcome.status, 0, "{}", outcome.stderr);
+    assert!(outcome.stderr.contains("--survives has no effect without --find"), "{}", outcome.stderr);
 }
 
 #[test]

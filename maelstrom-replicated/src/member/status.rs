@@ -134,7 +134,8 @@ impl Member {
             _ if self.has_diverged() => Role::Diverged,
             _ if !self.is_wanted(self.node.id()) => Role::NotAMember,
             _ if self.disk.is_recovering() => Role::Recovering,
-            Role::Follower if !self.has_vote(self.link.id) => Role::Joining,
+            // A replaced disk that returns can lead, until it knows that its removal is committed.
+            Role::Leader | Role::Follower if !self.has_vote(self.link.id) => Role::Joining,
             role => role,
         }
     }

@@ -246,17 +246,25 @@ impl Day {
     }
 }
 
+fn check(case: u64) {
+    let mut day = Day::new(case);
+
+    day.await_health();
+    for _ in 0..3 {
+        day.round();
+        day.draw_speeds();
+    }
+    day.check_end();
+}
+
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_cluster_loses_nothing_and_serves_again() {
-    for case in cases(40) {
-        let mut day = Day::new(case);
+    cases(40).for_each(check);
+}
 
-        day.await_health();
-        for _ in 0..3 {
-            day.round();
-            day.draw_speeds();
-        }
-        day.check_end();
-    }
+/// In this case, n0 gets its replaced disk back, and wins an election before it knows that its removal is committed.
+#[test]
+fn a_leader_without_a_vote_does_not_seem_whole() {
+    check(4743);
 }

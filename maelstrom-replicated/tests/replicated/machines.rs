@@ -176,8 +176,17 @@ impl Machines {
         self.running[name].engine.node().unwrap().downcast_ref::<Replicated<Ledger>>().unwrap().stored()
     }
 
+    /// An operator takes a leader or a follower as whole, and goes on to the next disk. So these roles need a vote.
     pub(crate) fn status(&mut self, name: Name) -> Status {
-        serde_json::from_value(self.call(name, json!({"type": "$replicated.status"}))).unwrap()
+        let reply = self.call(name, json!({"type": "$replicated.status"}));
+        let status: Status = serde_json::from_value(reply).unwrap();
+
+        let votes = status.votes.as_ref().unwrap();
+        let has_vote = votes.voters.iter().any(|voters| voters.contains(&votes.own));
+        let seems_whole = matches!(status.role, Role::Leader | Role::Follower);
+        assert!(has_vote || !seems_whole, "{name} is a {} without a vote", status.role);
+
+        status
     }
 
     /// Returns the running members, the leader first.

@@ -102,6 +102,7 @@ fn tours_and_traces_are_replayed_to_their_end() {
         ("cd1ec5b1", "20270102T064712.002Z"),
         ("79932753", "20270102T210943.055Z"),
         ("d564fcce", "20270103T110128.129Z"),
+        ("4d3c36ea", "20270104T133148.622Z"),
     ] {
         let trace = format!("{release}/store/broadcast/{run}/steps.txt");
         assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
@@ -159,7 +160,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 fn maelstrom_data_names_the_storage_of_any_release() {
     for release in [
         "bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1",
-        "79932753", "d564fcce",
+        "79932753", "d564fcce", "4d3c36ea",
     ] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
@@ -167,6 +168,26 @@ fn maelstrom_data_names_the_storage_of_any_release() {
         let input = format!("{INIT}\n{READ}\n");
         let outcome = sandbox::run(folder.command([]).env("MAELSTROM_DATA", folder.path()), &input);
         assert!(outcome.stdout.contains(r#""value":42"#), "{}{}", outcome.stdout, outcome.stderr);
+    }
+}
+
+#[test]
+fn the_unused_space_of_a_killed_node_is_no_incomplete_write() {
+    let folder = Sandbox::new(COUNTER);
+    let mut tar = Command::new("tar");
+    tar.arg("-xzf").arg(data("4d3c36ea/killed/data.tar.gz")).arg("-C").arg(folder.path());
+    assert!(tar.status().unwrap().success());
+
+    // The second start finds whatever the first has rewritten.
+    for _ in 0..2 {
+        let mut node = folder.command([]);
+        node.env("MAELSTROM_DATA", folder.path().join("killed"));
+
+        let outcome = sandbox::run(&mut node, &format!("{INIT}\n{READ}\n"));
+        let value = outcome.stdout.split(r#""value":"#).nth(1).and_then(|rest| rest.split([',', '}']).next());
+
+        assert_eq!(value, Some("42"), "{}{}", outcome.stdout, outcome.stderr);
+        assert!(!outcome.stderr.contains("incomplete write"), "{}", outcome.stderr);
     }
 }
 

@@ -128,4 +128,25 @@ mod tests {
         fs::write(file, newer).unwrap();
         assert_eq!(latest("5b", false).unwrap().0, figures(1.0));
     }
+
+    #[test]
+    fn released_figures_are_read_whole() {
+        let store =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data/4d3c36ea/challenge");
+
+        for (workload, challenge, run, messages, latency) in [
+            ("echo", "1", "20270104T133148.827Z", 0.0, 0.921_007),
+            ("kafka", "5b", "20270104T133243.678Z", 6.379_011_155_488_225, 3.113_262),
+        ] {
+            let mut test = Test::parse(&format!("-w {workload} --simulate"));
+            test.store.clone_from(&store);
+
+            let figures = Figures {
+                messages_per_op: Some(messages),
+                operation_latency_ms: Some(latency),
+                ..Figures::default()
+            };
+            assert_eq!(Figures::latest(&test, challenge), Some((figures, store.join(workload).join(run))));
+        }
+    }
 }

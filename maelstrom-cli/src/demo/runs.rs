@@ -83,3 +83,34 @@ fn folders_in(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())).map(|entry| entry.path())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::{fs::File, time::Duration};
+
+    use super::*;
+
+    #[test]
+    fn a_run_with_a_released_mark_is_removed() {
+        let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data");
+        let mark = fs::read_to_string(data.join("4d3c36ea/challenge/demo.txt")).unwrap();
+
+        let folder = tempfile::tempdir().unwrap();
+        let store = folder.path().canonicalize().unwrap();
+        let run = store.join("echo/20270104T133257.837Z");
+        fs::create_dir_all(run.join("node-logs")).unwrap();
+
+        // Git keeps no times, so the files are made as the mark describes them.
+        for line in mark.lines().skip(2) {
+            let words: Vec<&str> = line.split(' ').collect();
+            let file = File::create(run.join(words[0])).unwrap();
+
+            file.set_len(words[1].parse().unwrap()).unwrap();
+            file.set_modified(UNIX_EPOCH + Duration::from_nanos(words[2].parse().unwrap())).unwrap();
+        }
+        fs::write(run.join("demo.txt"), mark.replace("STORE", store.to_str().unwrap())).unwrap();
+
+        remove_marked(&store).unwrap();
+        assert!(!run.exists());
+    }
+}

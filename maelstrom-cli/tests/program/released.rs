@@ -29,9 +29,11 @@ const FIFTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T210942.678Z";
 const EIGHTH_TRACE_RUN: &str = "store/broadcast/20270102T210943.055Z";
 const SIXTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270103T110127.227Z";
 const NINTH_TRACE_RUN: &str = "store/broadcast/20270103T110128.129Z";
+const SEVENTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270104T133147.396Z";
+const TENTH_TRACE_RUN: &str = "store/broadcast/20270104T133148.622Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 19] = [
+const RUNS: [(&str, &str, &str); 21] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
@@ -51,6 +53,8 @@ const RUNS: [(&str, &str, &str); 19] = [
     ("79932753", EIGHTH_TRACE_RUN, "invalid"),
     ("d564fcce", SIXTH_RUN_WITH_KILLS, "valid"),
     ("d564fcce", NINTH_TRACE_RUN, "invalid"),
+    ("4d3c36ea", SEVENTH_RUN_WITH_KILLS, "valid"),
+    ("4d3c36ea", TENTH_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -244,6 +248,7 @@ fn aborted_runs_have_a_report_and_their_command() {
         ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "1"),
         ("79932753", FIFTH_RUN_WITH_KILLS, "1"),
         ("d564fcce", SIXTH_RUN_WITH_KILLS, "1"),
+        ("4d3c36ea", SEVENTH_RUN_WITH_KILLS, "1"),
     ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
@@ -273,6 +278,19 @@ fn runs_are_served_on_the_same_routes() {
 }
 
 #[test]
+fn the_run_of_a_challenge_is_checked_and_keeps_its_figures() {
+    let sandbox = sandbox_of("4d3c36ea");
+    let run = "challenge/echo/20270104T133148.827Z";
+    let figures = || sandbox.read(&format!("{run}/challenge.json"));
+    let before = figures();
+
+    let outcome = sandbox.run(&format!("check {run}"));
+
+    assert_eq!(outcome.status, 0, "{}{}", outcome.stdout, outcome.stderr);
+    assert_eq!(figures(), before);
+}
+
+#[test]
 fn sweeps_give_their_table() {
     for (release, messages) in [("bb78a97", 4.87), ("34b5fda", 5.07), ("a8dd321f", 5.07)] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
@@ -290,6 +308,7 @@ fn a_sweep_with_bytes_gives_its_table() {
         ("cd1ec5b1", 546),
         ("79932753", 546),
         ("d564fcce", 546),
+        ("4d3c36ea", 546),
     ] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();

@@ -11,7 +11,8 @@ use test_support::{
 
 use crate::{assert_has, overview, sandbox_with, start};
 
-const RELEASES: [&str; 6] = ["a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce"];
+const RELEASES: [&str; 7] =
+    ["a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce", "4d3c36ea"];
 
 /// Each one waits for a leader, which a busy machine may take long to elect.
 const MAX_ATTEMPTS: usize = 200;

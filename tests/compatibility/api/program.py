@@ -1,5 +1,6 @@
 """Writes, for each library, Rust that compiles only as long as its public API is kept."""
 
+import re
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Sequence
@@ -10,6 +11,13 @@ from printer import Generics, Printer, Unnameable, angled, applied, declared, wh
 
 # Traits that a stable program can't name, or has no use for as a bound.
 IGNORED_TRAITS = {"Drop", "Freeze", "StructuralPartialEq", "TrivialClone", "UnsafeUnpin"}
+
+KEYWORDS = re.findall(
+    r"\w+",
+    """abstract as async await become box break const continue do dyn else enum extern false final fn for gen if impl in
+    let loop macro match mod move mut override priv pub ref return static struct trait true try type typeof unsafe
+    unsized use virtual where while yield""",
+)
 
 
 def programs(crates: Sequence[Crate]) -> dict[str, list[str]]:
@@ -23,6 +31,11 @@ def programs(crates: Sequence[Crate]) -> dict[str, list[str]]:
     return {crate.name: Program(crate, first_paths).checks for crate in crates}
 
 
+def with_raw_names(path: str) -> str:
+    """Rustdoc leaves out the `r#` of a name that is a keyword."""
+    return "::".join(f"r#{name}" if name in KEYWORDS else name for name in path.split("::"))
+
+
 class Program:
     """The frozen program of one library: a check for each use of an item. No check depends on another."""
 
@@ -32,7 +45,7 @@ class Program:
         self.seen_impls: set[Item] = set()
 
         for export in crate.exports:
-            self.checks.append(f"use {export.path} as _;")
+            self.checks.append(f"use {with_raw_names(export.path)} as _;")
             if not export.item:
                 continue
 

@@ -50,6 +50,11 @@ class Freezing(unittest.TestCase):
 
         self.assertEqual(added, {"a_api.rs": ["use a::g as _;", "fn g() { a::g() }"], "paths.txt": ["a::g"]})
 
+    def test_a_module_that_is_named_like_a_keyword_is_imported_by_its_raw_name(self) -> None:
+        added = added_by(FIRST + "pub mod r#async {}")
+
+        self.assertEqual(added, {"a_api.rs": ["use a::r#async as _;"], "paths.txt": ["a::async"]})
+
     def test_a_more_general_signature_is_added(self) -> None:
         added = added_by(FIRST.replace("_: u8", "_: impl Into<u8>"))
 

@@ -6,6 +6,7 @@
 mod r084aa5e1;
 mod r34b5fda;
 mod r4a5c8abb;
+mod r4d3c36ea;
 mod r79932753;
 mod r895d0435;
 mod ra4f57fb6;

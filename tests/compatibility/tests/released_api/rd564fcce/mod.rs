@@ -1,6 +1,7 @@
 //! Release d564fcce.
 
 mod annotations;
+#[path = "../shared/compaction.rs"]
 mod compaction;
 #[path = "../shared/derived.rs"]
 mod derived;
@@ -13,7 +14,12 @@ mod gossip;
 mod maelstrom_api;
 #[rustfmt::skip]
 mod maelstrom_workbench_api;
+#[path = "../shared/record.rs"]
 mod record;
 
 /// The stream of the reliable message that waits in this release's `gossip/storage`.
 const RELIABLE_STREAM: u64 = 258_352_727_806_421;
+
+/// The numbers of the last `put` in each directory of this release's `compaction`.
+const STOPPED: i64 = 160;
+const FINISHED: i64 = 163;

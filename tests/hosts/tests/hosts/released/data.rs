@@ -16,7 +16,7 @@ use crate::{
     support::until_logged,
 };
 
-const RELEASES: [&str; 5] = ["4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce"];
+const RELEASES: [&str; 6] = ["4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce", "4d3c36ea"];
 
 trials![
     directories_are_served_in_place: both,

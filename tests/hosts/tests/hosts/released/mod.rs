@@ -13,6 +13,7 @@ mod store;
 mod commands;
 mod data;
 mod r084aa5e1;
+mod r4d3c36ea;
 mod r79932753;
 mod rcd1ec5b1;
 mod rd564fcce;
@@ -45,7 +46,11 @@ pub(crate) fn trials() -> Vec<Trial> {
     if let Ok(release) = env::var(NODE_VARIABLE) {
         match release.as_str() {
             RELEASE => maelstrom::run::<Replicated<store::Store>>().unwrap(),
-            r084aa5e1::RELEASE | rcd1ec5b1::RELEASE | r79932753::RELEASE | rd564fcce::RELEASE => {
+            r084aa5e1::RELEASE
+            | rcd1ec5b1::RELEASE
+            | r79932753::RELEASE
+            | rd564fcce::RELEASE
+            | r4d3c36ea::RELEASE => {
                 maelstrom::run::<Replicated<r084aa5e1::store::Store>>().unwrap();
             }
             rd564fcce::DEPOT => maelstrom::run::<Replicated<rd564fcce::depot::Depot>>().unwrap(),
@@ -62,6 +67,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         rcd1ec5b1::trials(),
         r79932753::trials(),
         rd564fcce::trials(),
+        r4d3c36ea::trials(),
     ]
     .into_iter()
     .flatten()
@@ -78,7 +84,7 @@ fn released_file(release: &str, name: &str) -> PathBuf {
 
 /// Whether `maelstrom-host` wrote the data of this release.
 fn is_of_direct_host(release: &str) -> bool {
-    [rcd1ec5b1::RELEASE, r79932753::RELEASE, rd564fcce::RELEASE].contains(&release)
+    [rcd1ec5b1::RELEASE, r79932753::RELEASE, rd564fcce::RELEASE, r4d3c36ea::RELEASE].contains(&release)
 }
 
 fn deployment(test: &str) -> (Server, Service) {

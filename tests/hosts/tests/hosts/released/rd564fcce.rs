@@ -36,14 +36,22 @@ trials![
 ];
 
 async fn the_export_is_imported_and_served() {
-    let shell = Shell(empty_directory("released-import"));
+    assert_imported_and_served(RELEASE).await;
+}
+
+pub(super) async fn assert_imported_and_served(release: &str) {
+    let shell = Shell(empty_directory(&format!("released-{release}-import")));
     let program = env::current_exe().unwrap();
 
     let mut import = shell.command("import");
-    import.arg(table_file("export")).args(["backup", "--program"]).arg(&program).args(["--", "--quiet"]);
+    import
+        .arg(table_file(release, "export"))
+        .args(["backup", "--program"])
+        .arg(&program)
+        .args(["--", "--quiet"]);
     let output = import.env(NODE_VARIABLE, DEPOT).output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    assert_eq!(read(shell.0.join("backup")), read(table_file("depot.backup")));
+    assert_eq!(read(shell.0.join("backup")), read(table_file(release, "depot.backup")));
 
     let [port, http] = [(); 2].map(|()| free_port());
     shell.run(&format!("setup keys n1=127.0.0.1:{port}"));
@@ -55,20 +63,27 @@ async fn the_export_is_imported_and_served() {
     shell.run("--operator keys/operator restore backup");
 
     let reply: Value = until_served(http, "/read", &["--data", "{}"]).await.parse().unwrap();
-    assert_has(&reply, read(table_file("expected.txt")).parse().unwrap());
+    assert_has(&reply, read(table_file(release, "expected.txt")).parse().unwrap());
 }
 
 async fn the_backup_is_exported_under_the_same_names() {
-    let shell = Shell(empty_directory("released-export"));
+    assert_exported_under_the_same_names(RELEASE);
+}
+
+pub(super) fn assert_exported_under_the_same_names(release: &str) {
+    let shell = Shell(empty_directory(&format!("released-{release}-export")));
 
     let mut export = shell.command("export - tables");
-    let output = export.stdin(File::open(table_file("depot.backup")).unwrap()).output().unwrap();
+    let output = export.stdin(File::open(table_file(release, "depot.backup")).unwrap()).output().unwrap();
     assert!(output.status.success(), "{output:?}");
 
     // Users' queries read these files. The manifest may gain members.
-    for name in fs::read_dir(table_file("export")).unwrap().map(|file| file.unwrap().file_name()) {
+    for name in fs::read_dir(table_file(release, "export")).unwrap().map(|file| file.unwrap().file_name()) {
         if name != "runtime.records" {
-            assert_eq!(read(shell.0.join("tables").join(&name)), read(table_file("export").join(&name)));
+            assert_eq!(
+                read(shell.0.join("tables").join(&name)),
+                read(table_file(release, "export").join(&name))
+            );
         }
     }
 }
@@ -158,10 +173,10 @@ async fn a_compose_project_keeps_its_volumes_and_ports() {
     }
 }
 
-fn table_file(name: &str) -> PathBuf {
-    released_file(RELEASE, "../tables").join(name)
+pub(super) fn table_file(release: &str, name: &str) -> PathBuf {
+    released_file(release, "../tables").join(name)
 }
 
-fn read(file: impl AsRef<Path>) -> String {
+pub(super) fn read(file: impl AsRef<Path>) -> String {
     fs::read_to_string(file).unwrap()
 }

@@ -1,4 +1,6 @@
-//! The node that wrote `data/d564fcce/record`, with a random id, a durable timer, a plain field, an error and a one-way message.
+//! The node that wrote a release's `data/COMMIT/record`, with a random id, a durable timer, a plain field, an error and a one-way message.
+//!
+//! Each release with such data includes this file as a module.
 
 use std::{
     env, fs,
@@ -102,12 +104,12 @@ fn a_difference_fails_until_the_variable_accepts_it() {
     }
 }
 
-fn released() -> String {
+pub(super) fn released() -> String {
     fs::read_to_string(data("record/lockers.record")).unwrap()
 }
 
 /// In a child process, it compares the node with the record.
-fn is_child() -> bool {
+pub(super) fn is_child() -> bool {
     let Some(record) = env::var_os(RECORD_VARIABLE) else { return false };
 
     Simulation::<Lockers>::derived().assert_recorded(record);
@@ -115,7 +117,7 @@ fn is_child() -> bool {
 }
 
 /// Runs the calling test in a child process, with this value of `MAELSTROM_RECORD`.
-fn run_child(record: &Path, value: &str) -> Output {
+pub(super) fn run_child(record: &Path, value: &str) -> Output {
     let mut child = Command::new(env::current_exe().unwrap());
 
     child.args(["--exact", thread::current().name().unwrap()]);

@@ -1,16 +1,14 @@
-//! The directories in `data/d564fcce/compaction`, which were saved during and after a compaction that a restart continues.
+//! The directories in a release's `data/COMMIT/compaction`, which were saved during and after a compaction that a restart continues.
+//!
+//! Each release with such data includes this file as a module.
 
 use std::{collections::BTreeMap, path::Path, process::Command};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::{durable::Till, files::data};
+use super::{FINISHED, STOPPED, durable::Till, files::data};
 use crate::r4a5c8abb::hosts::Hosts;
-
-/// The numbers of the last `put` in each directory.
-const STOPPED: i64 = 160;
-const FINISHED: i64 = 163;
 
 #[test]
 fn both_directories_have_all_data() {

@@ -5,7 +5,7 @@ use std::io::{self, BufRead};
 use super::{
     directory::DataFile,
     unused_space::{FILLER, Growth},
-    wal_format::{self, CHECKSUM_LEN, Contents, MAX_PREFIX_LEN},
+    wal_format::{self, CHECKSUM_LEN, Contents, ERASED_LEN, MAX_PREFIX_LEN},
 };
 
 /// A file, and where its next line goes.
@@ -34,11 +34,13 @@ impl<F: DataFile> LogFile<F> {
             None => Ok(()),
         };
 
-        // A truncation may store zeros before it stores the length. Those must not follow an invalid line that states its length.
-        if contents.has_unused_space {
+        // A truncation may store zeros before it stores the length. After the beginning of a line, those would be damage.
+        // The disk may still have unused space that an unsynced line covers in the cache.
+        if contents.has_unused_space || contents.incomplete > 0 {
             write_again(&mut file)?;
-            if contents.incomplete > CHECKSUM_LEN as u64 {
-                file.write_at(contents.end + CHECKSUM_LEN as u64, &[FILLER])?;
+            if contents.incomplete > 0 {
+                let length = ERASED_LEN.min(usize::try_from(contents.incomplete).unwrap_or(usize::MAX));
+                file.write_at(contents.end, &[FILLER; ERASED_LEN][..length])?;
             }
             file.sync()?;
         }

@@ -16,16 +16,20 @@
 //! | growth | filler and zeros |
 //! | a line within the space | parts of that line between filler, and only filler after its end |
 //! | a line that makes the file longer | parts of that line between filler and zeros, and nothing after its end |
-//! | a truncation | zeros, filler, and parts of a line that states no length |
+//! | a truncation | zeros, filler, and parts of a line whose beginning is erased |
 //!
 //! A line's number and length can be read only if they are whole, since neither filler nor zero is a digit or a blank. So after a crash,
-//! only filler follows the length that an invalid line states, and no valid line follows at all. Anything else is damage. Without unused
-//! space, this is the rule that nothing follows. Filler alone is no incomplete write.
+//! only filler follows the length that an invalid line states, and no valid line follows at all. Without unused space, this is the
+//! rule that nothing follows. Filler alone is no incomplete write.
+//!
+//! The third row never ends with filler if it has zeros. So before unused space, a crash leaves parts of at most one line, never all of
+//! them, and no zeros after its beginning. Anything else is damage.
 //!
 //! A start cuts off all that follows the last valid line, and syncs that. So no remains of a line or of a failed growth are ever reused.
-//! Before it cuts, it makes the last valid line durable, and [erases the number](super::log_file::LogFile::recover) of an incomplete one.
+//! Before it cuts, it makes the last valid line durable, and [erases the beginning](super::log_file::LogFile::recover) of an incomplete one.
 //!
-//! Like any log, this one can't tell if a device reports a sync and then drops all its writes.
+//! Like any log, this one can't tell if a device reports a sync and then drops all its writes. Zeros from the very beginning of a line into
+//! the last line look like a growth or a truncation. A file system without a journal may show old blocks in place of zeros, which are damage.
 //!
 //! # Earlier releases
 //!

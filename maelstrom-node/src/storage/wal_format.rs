@@ -33,7 +33,10 @@ use std::{
     io::{self, BufRead, Read, Seek, SeekFrom, Write as _},
 };
 
-use super::{Batch, Snapshot, unused_space};
+use super::{
+    Batch, Snapshot,
+    unused_space::{self, FILLER},
+};
 
 const MAGIC: &str = "maelstrom storage ";
 
@@ -45,6 +48,9 @@ pub(super) const SEAL: &str = "[]";
 
 /// The length of a checksum and the space after it.
 pub(super) const CHECKSUM_LEN: usize = 9;
+
+/// How much of an incomplete line a start erases: the checksum, and the first digit of the number.
+pub(super) const ERASED_LEN: usize = CHECKSUM_LEN + 1;
 
 /// More than the length of the checksum, the number and the length of a line.
 pub(super) const MAX_PREFIX_LEN: usize = 64;
@@ -199,12 +205,15 @@ pub(super) fn read(
             }
             None => {
                 let written = unused_space::find_start(&mut file)?.saturating_sub(contents.end);
-                if !sealed || !is_incomplete(&mut file, contents.end, written)? {
-                    return damage(contents.end, "invalid checksum or length");
-                }
-
                 contents.incomplete = written;
                 contents.has_unused_space = file.seek(SeekFrom::End(0))? > contents.end + written;
+
+                let is_from_crash = sealed
+                    && is_incomplete(&mut file, contents.end, written)?
+                    && (!contents.has_unused_space || is_torn(&mut file, contents.end, written)?);
+                if !is_from_crash {
+                    return damage(contents.end, "invalid checksum or length");
+                }
                 return Ok(contents);
             }
         }
@@ -316,9 +325,7 @@ fn split_line(bytes: &[u8]) -> Option<(u64, usize, &[u8])> {
 /// follows a newline. `rest` is the number of bytes from `start` to the unused space.
 fn is_incomplete(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io::Result<bool> {
     // Not only up to a newline, which may be the wrong byte.
-    let mut line = Vec::new();
-    file.seek(SeekFrom::Start(start))?;
-    file.take(MAX_PREFIX_LEN as u64).read_to_end(&mut line)?;
+    let mut line = read_beginning(file, start)?;
     if stated_length(&line).is_some_and(|length| rest > length as u64) {
         return Ok(false);
     }
@@ -330,4 +337,41 @@ fn is_incomplete(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io:
         }
     }
     Ok(true)
+}
+
+/// Returns whether a crash can leave the `rest` bytes at `start` before [unused space](unused_space).
+fn is_torn(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io::Result<bool> {
+    let beginning = read_beginning(file, start)?;
+    let (mut has_zeros, mut has_filler, mut has_newline) = (false, false, false);
+
+    file.seek(SeekFrom::Start(start))?;
+    for byte in file.take(rest).bytes() {
+        match byte? {
+            0 => has_zeros = true,
+            FILLER => has_filler = true,
+            // Only one line is ever unsynced.
+            _ if has_newline => return Ok(false),
+            byte => has_newline = byte == b'\n',
+        }
+    }
+
+    // Zeros come from a growth, which follows a valid line, or from a truncation, which follows the erasure.
+    if has_zeros {
+        return Ok(
+            beginning.starts_with(&[0]) || beginning.iter().take(ERASED_LEN).any(|byte| *byte == FILLER)
+        );
+    }
+
+    // A line of which every part has reached the disk is valid.
+    let has_end = has_newline || stated_length(&beginning).is_some_and(|length| length as u64 == rest);
+    Ok(has_filler || !has_end)
+}
+
+/// Returns enough bytes at `start` for the checksum, the number and the length of a line.
+fn read_beginning(file: &mut (impl Read + Seek), start: u64) -> io::Result<Vec<u8>> {
+    let mut beginning = Vec::new();
+
+    file.seek(SeekFrom::Start(start))?;
+    file.take(MAX_PREFIX_LEN as u64).read_to_end(&mut beginning)?;
+    Ok(beginning)
 }

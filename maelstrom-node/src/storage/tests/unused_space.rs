@@ -6,7 +6,7 @@ use std::{
     rc::Rc,
 };
 
-use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
+use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::IndexedRandom};
 
 use super::{
     BATCHES, FILE, FakeDirectory, Limits, Snapshot, Stored, TINY_GROWTH, file_of, open, sample, snapshot_of,
@@ -16,6 +16,7 @@ use crate::storage::{
     directory::DataFile,
     log_file::LogFile,
     unused_space::{FILLER, find_start},
+    wal_format::CHECKSUM_LEN,
 };
 
 const LIMITS: Limits = Limits { growth: TINY_GROWTH, ..Limits::USUAL };
@@ -36,6 +37,7 @@ struct Crashes {
     power_losses: Vec<Vec<u8>>,
     /// The synced and the cached content before the last sync.
     unsynced: [Vec<u8>; 2],
+    sector_bytes: usize,
 }
 
 impl Crashing {
@@ -95,6 +97,7 @@ impl DataFile for Crashing {
     fn sync(&mut self) -> io::Result<()> {
         self.crashes.borrow_mut().power_losses.extend(self.after_power_losses());
         self.crashes.borrow_mut().unsynced = [self.synced.clone(), self.cached.clone()];
+        self.crashes.borrow_mut().sector_bytes = self.sector_bytes;
         self.synced.clone_from(&self.cached);
         Ok(())
     }
@@ -167,43 +170,87 @@ fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
     assert!(incomplete > 5_000 && with_zeros > 5_000, "{incomplete} {with_zeros}");
 }
 
-#[test]
-fn a_second_power_loss_during_the_start_leaves_no_damage() {
+/// Checks what a power loss leaves of a start, which follows a kill or a power loss. Returns the number of these images.
+fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> usize {
     let mut checked = 0;
 
     for seed in 0..2 {
         for_each_write(seed, |crashes, allowed| {
-            // The start follows a kill before the sync, or a power loss that has kept the beginning of the line.
+            let random = &mut ChaCha8Rng::seed_from_u64(seed + checked as u64);
+            let [last_synced, _] = &crashes.unsynced;
+
+            // The hardest loss has kept the beginning of the line.
             let is_torn = |bytes: &&Vec<u8>| {
                 let contents = read(bytes).unwrap();
                 contents.incomplete > 20 && bytes[usize::try_from(contents.end).unwrap()].is_ascii_hexdigit()
             };
-            let torn = crashes.power_losses.iter().rfind(is_torn).map(|bytes| [bytes.clone(), bytes.clone()]);
+            let losses = crashes.power_losses.iter().rfind(is_torn).into_iter();
+            let losses = losses.chain(crashes.power_losses.choose(random));
 
-            for [synced, cached] in torn.into_iter().chain([crashes.unsynced]) {
-                let contents = read(&cached).unwrap();
+            // The last kills are within the line, and after it.
+            let kills = crashes.kills.iter().rev().step_by(2).take(2).map(|bytes| [last_synced, bytes]);
+
+            for [synced, cached] in
+                losses.map(|bytes| [bytes, bytes]).chain(kills).chain([crashes.unsynced.each_ref()])
+            {
+                let contents = read(cached).unwrap();
                 let [start, end] = [contents.last_batch.unwrap_or(contents.end), contents.end]
                     .map(|it| usize::try_from(it).unwrap());
-                let last_line = cached[start..end].to_vec();
 
                 let later = Rc::<RefCell<Crashes>>::default();
                 let file = Crashing {
-                    sector_bytes: 48,
-                    synced,
-                    cached,
+                    sector_bytes: crashes.sector_bytes,
+                    synced: synced.clone(),
+                    cached: cached.clone(),
                     capacity: usize::MAX,
                     crashes: Rc::clone(&later),
                 };
-                LogFile::recover(file, &contents, Some(&last_line)).unwrap();
+                recover(file, &contents, &cached[start..end]);
 
-                for bytes in later.take().power_losses {
-                    let contents = read(&bytes).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-                    assert!(allowed.contains(&&contents.snapshot), "seed {seed}");
+                let later = later.take();
+                for bytes in later.power_losses.iter().chain(&later.kills) {
+                    let text = String::from_utf8_lossy(bytes);
+                    let contents =
+                        read(bytes).unwrap_or_else(|error| panic!("seed {seed}: {error}: {text:?}"));
+
+                    assert!(allowed.contains(&&contents.snapshot), "seed {seed}: {text:?}");
                     checked += 1;
                 }
             }
         });
     }
+    checked
+}
+
+#[test]
+fn a_second_crash_during_the_start_leaves_no_damage() {
+    let checked = check_starts(|file, contents, last_line| {
+        LogFile::recover(file, contents, Some(last_line)).unwrap();
+    });
+
+    assert!(checked > 10_000, "{checked}");
+}
+
+/// That release has erased only the number of an incomplete line.
+#[test]
+fn a_second_crash_during_a_start_of_an_earlier_release_leaves_no_damage() {
+    let checked = check_starts(|mut file, contents, _| {
+        let number = usize::try_from(contents.end).unwrap() + CHECKSUM_LEN;
+
+        // If a sector's end splits the checksum, zeros may follow a part of it. That is just what a zeroed block leaves.
+        if number % file.sector_bytes < CHECKSUM_LEN
+            || contents.incomplete <= CHECKSUM_LEN as u64
+            || !contents.has_unused_space
+        {
+            return;
+        }
+
+        file.write_at(number as u64, &[FILLER]).unwrap();
+        file.sync().unwrap();
+        file.truncate(contents.end).unwrap();
+        file.sync().unwrap();
+    });
+
     assert!(checked > 1_000, "{checked}");
 }
 
@@ -228,24 +275,51 @@ fn the_rule_of_earlier_releases_accepts_what_a_kill_leaves() {
     assert!(within_space > 100, "{within_space}");
 }
 
-/// So unused space hides no damage, whether zeros or any other.
-#[test]
-fn a_damaged_file_is_judged_as_it_is_without_unused_space() {
+/// Returns the sample with unused space, where its lines start, and where the last one ends.
+fn sample_with_space() -> (Vec<u8>, Vec<usize>, usize) {
     let (bytes, starts) = sample();
-    let judge =
-        |bytes: &[u8]| read(bytes).map(|it| (it.snapshot, it.incomplete)).map_err(|error| error.to_string());
+    ([&bytes, &[FILLER; 40][..]].concat(), starts, bytes.len())
+}
 
-    for from in starts[3]..bytes.len() {
-        for to in from + 1..=bytes.len() {
+#[test]
+fn zeros_pass_for_a_crash_only_from_the_beginning_of_a_line_into_the_last_line() {
+    let (bytes, starts, end) = sample_with_space();
+    let last_line = bytes[..end - 1].iter().rposition(|byte| *byte == b'\n').unwrap() + 1;
+
+    for from in starts[3]..end {
+        for to in from + 1..end + 20 {
             let mut damaged = bytes.clone();
             damaged[from..to].fill(0);
 
-            assert_eq!(
-                judge(&[&damaged, &[FILLER; 40][..]].concat()),
-                judge(&damaged),
-                "zeros in {from}..{to}"
-            );
+            let is_like_crash = bytes[from - 1] == b'\n' && to >= last_line;
+            assert_eq!(read(&damaged).is_ok(), is_like_crash, "zeros in {from}..{to}");
         }
+    }
+}
+
+#[test]
+fn each_wrong_bit_before_unused_space_is_damage() {
+    let (bytes, starts, end) = sample_with_space();
+
+    for position in starts[3]..end {
+        for bit in 0..8 {
+            let mut damaged = bytes.clone();
+            damaged[position] ^= 1 << bit;
+
+            // A byte that has become filler looks unwritten.
+            assert!(read(&damaged).is_err() || damaged[position] == FILLER, "bit {bit} at {position}");
+        }
+    }
+}
+
+#[test]
+fn noise_before_unused_space_is_damage() {
+    let (bytes, starts, end) = sample_with_space();
+    let random = &mut ChaCha8Rng::seed_from_u64(0);
+
+    for from in starts[3]..end {
+        let noise: Vec<u8> = (0..4_096).map(|_| random.random()).collect();
+        assert!(read(&[&bytes[..from], &noise, &bytes[end..]].concat()).is_err(), "noise from {from}");
     }
 }
 

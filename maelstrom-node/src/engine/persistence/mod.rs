@@ -53,6 +53,8 @@ pub(super) struct Persistence {
     has_fields: bool,
     /// The durable values that the start has made, or taken from their fields.
     noted_by_start: Vec<Noted>,
+    /// Whether the start has converted the data. The store forgets that at its next save, with which each transaction begins.
+    has_converted: bool,
     checkpoint: Checkpoint,
     /// Whether the last durable timer has left no room in its step.
     have_timers_filled_step: bool,
@@ -73,6 +75,7 @@ impl Persistence {
             owner,
             has_fields: messages.is_atomic || messages.has_durable_anywhere(),
             noted_by_start: Vec::new(),
+            has_converted: false,
             checkpoint: Checkpoint::default(),
             have_timers_filled_step: false,
         }
@@ -246,6 +249,7 @@ pub(super) fn end_start(engine: &mut AnyEngine) {
     // The tasks and requests that follow in this step have durable values of their own.
     if engine.persistence.has_fields {
         engine.persistence.noted_by_start.extend(Watch::take_innermost());
+        engine.persistence.has_converted = engine.runtime().store.is_converting.get();
     }
 }
 

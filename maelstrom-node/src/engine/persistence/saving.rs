@@ -77,7 +77,6 @@ impl AnyEngine {
         let runtime = &self.shared.runtime;
         runtime.transactions.fatal.take().map_or(Ok(()), Err)?;
 
-        let is_conversion = runtime.store.is_converting.get();
         let state = self.state.as_mut().map(|node| node.any_state());
         self.shared.whole.durable.save(&runtime.store, state, self.persistence.checkpoint.next_record)?;
 
@@ -95,7 +94,7 @@ impl AnyEngine {
         probes::fields_written(self, self.persistence.checkpoint.next_record);
 
         if !watch.is_empty() || !self.persistence.noted_by_start.is_empty() {
-            self.check_unlisted(watch.take(), is_conversion)?;
+            self.check_unlisted(watch.take())?;
         }
 
         probes::step_saved(self, self.persistence.checkpoint.next_record);
@@ -105,7 +104,7 @@ impl AnyEngine {
 
     /// Fails if the node keeps one of these values outside of its listed fields.
     #[cold]
-    fn check_unlisted(&mut self, mut noted: Vec<Noted>, is_conversion: bool) -> Result<()> {
+    fn check_unlisted(&mut self, mut noted: Vec<Noted>) -> Result<()> {
         // A start is checked as a whole, so the number of its steps, which grows with the data, does not matter.
         if self.persistence.has_fields && self.state.is_none() {
             self.persistence.noted_by_start.retain(Noted::exists);
@@ -117,8 +116,9 @@ impl AnyEngine {
         let of_start = mem::take(&mut self.persistence.noted_by_start);
 
         // A conversion does not run again, so a crash would lose the data that a task has yet to put back.
-        let (lost, others): (Vec<_>, _) =
-            of_start.into_iter().partition(|noted| is_conversion && !noted.is_unchanged_clone());
+        let (lost, others): (Vec<_>, _) = of_start
+            .into_iter()
+            .partition(|noted| self.persistence.has_converted && !noted.is_unchanged_clone());
         refuse_unlisted(runtime, &lost, false)?;
 
         let has_tasks = !self.executor.tasks.is_empty() || !runtime.tasks.spawned.borrow().is_empty();

@@ -2,13 +2,12 @@
 //!
 //! The modules test the promises of `atomic` on generated inputs, both bare and replicated. `CASES` sets the number of cases.
 
-mod conversions;
 mod keys;
 mod late_copies;
 mod polls;
 mod reads;
 mod sending;
-mod service;
+pub(crate) mod service;
 mod timers;
 
 use std::time::Duration;

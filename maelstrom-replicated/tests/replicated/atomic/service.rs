@@ -12,23 +12,23 @@ use crate::{
 };
 
 /// The receiver of the service's own messages. The test answers for it.
-pub(super) const WORKER: &str = "worker0";
+pub(crate) const WORKER: &str = "worker0";
 
-pub(super) struct Service {
-    pub(super) rig: Rig,
-    pub(super) rng: ChaCha8Rng,
-    pub(super) is_replicated: bool,
+pub(crate) struct Service {
+    pub(crate) rig: Rig,
+    pub(crate) rng: ChaCha8Rng,
+    pub(crate) is_replicated: bool,
 }
 
 impl Service {
     /// Returns a bare and a replicated service for each seed.
-    pub(super) fn cases<S: Node<Config: Config>>(count: u64) -> impl Iterator<Item = Self> {
+    pub(crate) fn cases<S: Node<Config: Config>>(count: u64) -> impl Iterator<Item = Self> {
         let count = std::env::var("CASES").map_or(count, |cases| cases.parse().unwrap());
 
         (0..2 * count).map(|case| Self::new::<S>(case / 2, case % 2 == 1))
     }
 
-    pub(super) fn new<S: Node<Config: Config>>(seed: u64, is_replicated: bool) -> Self {
+    pub(crate) fn new<S: Node<Config: Config>>(seed: u64, is_replicated: bool) -> Self {
         println!("seed {seed}, replicated: {is_replicated}");
 
         let mut rig = Rig::with_seed::<S>(&[], seed);
@@ -43,7 +43,7 @@ impl Service {
     }
 
     /// Kills all nodes, and starts this program on their disks.
-    pub(super) fn restart<S: Node<Config: Config>>(&mut self) {
+    pub(crate) fn restart<S: Node<Config: Config>>(&mut self) {
         for name in THREE {
             self.rig.kill(name);
         }
@@ -59,19 +59,19 @@ impl Service {
         self.rig.run(3_000);
     }
 
-    pub(super) fn send(&mut self, request: Value) -> u64 {
+    pub(crate) fn send(&mut self, request: Value) -> u64 {
         let id = self.rig.send("c1", "n0", request);
 
         self.rig.run(1);
         id
     }
 
-    pub(super) fn call(&mut self, request: Value) -> Value {
+    pub(crate) fn call(&mut self, request: Value) -> Value {
         self.rig.call("n0", request)
     }
 
     /// Answers the service's requests until it makes no more. Returns the bodies of all that it has sent, except for replies.
-    pub(super) fn answer_with(&mut self, answer: impl Fn(&Value) -> Value) -> Vec<Value> {
+    pub(crate) fn answer_with(&mut self, answer: impl Fn(&Value) -> Value) -> Vec<Value> {
         let mut bodies = Vec::new();
 
         while let Some(mut message) = self.rig.held.pop() {

@@ -3,6 +3,7 @@
 use maelstrom::{Context, Durable, DurableMap, Part, Result, storage::Snapshot};
 use serde_json::json;
 
+use super::super::task::{spawn_if_wanted, with_and_without_task};
 use crate::support::{Machine, disk, refusal};
 
 #[derive(Default)]
@@ -10,12 +11,14 @@ struct Old {
     stock: DurableMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(stock))]
-impl Old {
-    #[rpc(reply(count))]
-    fn put(&mut self, id: Option<u64>) -> usize {
-        self.stock.extend(id.map(|id| (id, 1)));
-        self.stock.len()
+node! {
+    #[node(durable(stock))]
+    impl Old {
+        #[rpc(reply(count))]
+        fn put(&mut self, id: Option<u64>) -> usize {
+            self.stock.extend(id.map(|id| (id, 1)));
+            self.stock.len()
+        }
     }
 }
 
@@ -31,23 +34,26 @@ struct New<const IN_INIT: bool> {
     items: DurableMap<String, u64>,
 }
 
-#[maelstrom::node(durable(items))]
-impl<const IN_INIT: bool> New<IN_INIT> {
-    #[init]
-    fn start(ctx: &Context<Self>) -> Result<Self> {
-        Ok(if IN_INIT { Self { items: take_stock(ctx)?.into_iter().collect() } } else { Self::default() })
-    }
+node! {
+    #[node(durable(items))]
+    impl<const IN_INIT: bool> New<IN_INIT> {
+        #[init]
+        fn start(ctx: &Context<Self>) -> Result<Self> {
+            Ok(if IN_INIT { Self { items: take_stock(ctx)?.into_iter().collect() } } else { Self::default() })
+        }
 
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        self.items.extend(take_stock(ctx)?);
-        Ok(())
-    }
+        #[loaded]
+        fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+            spawn_if_wanted(ctx);
+            self.items.extend(take_stock(ctx)?);
+            Ok(())
+        }
 
-    #[rpc(reply(count))]
-    fn put(&mut self, id: Option<u64>) -> usize {
-        self.items.extend(id.map(|id| (id.to_string(), 1)));
-        self.items.len()
+        #[rpc(reply(count))]
+        fn put(&mut self, id: Option<u64>) -> usize {
+            self.items.extend(id.map(|id| (id.to_string(), 1)));
+            self.items.len()
+        }
     }
 }
 
@@ -56,8 +62,10 @@ struct InPart {
     shop: Part<New<false>>,
 }
 
-#[maelstrom::node(parts(shop: New<false>))]
-impl InPart {}
+node! {
+    #[node(parts(shop: New<false>))]
+    impl InPart {}
+}
 
 /// It leaves all data of the others alone.
 #[derive(Default)]
@@ -65,10 +73,12 @@ struct Other {
     visits: Durable<u64>,
 }
 
-#[maelstrom::node(durable(visits))]
-impl Other {
-    #[rpc]
-    fn ping() {}
+node! {
+    #[node(durable(visits))]
+    impl Other {
+        #[rpc]
+        fn ping() {}
+    }
 }
 
 /// Starts a version, and lets it add an entry. Returns how many it has then, unless it refuses to start.
@@ -116,35 +126,44 @@ fn check_histories<N: maelstrom::Node<Config = ()>>(converts_only_once: bool) {
 
 #[test]
 fn a_conversion_in_loaded_loses_nothing() {
-    check_histories::<New<false>>(false);
+    with_and_without_task(|| {
+        check_histories::<New<false>>(false);
+    });
 }
 
 #[test]
 fn a_conversion_in_init_is_refused_if_its_result_would_be_dropped() {
-    check_histories::<New<true>>(true);
+    with_and_without_task(|| {
+        check_histories::<New<true>>(true);
+    });
 }
 
 #[test]
 fn a_move_into_a_part_loses_nothing() {
-    check_histories::<InPart>(false);
+    with_and_without_task(|| {
+        check_histories::<InPart>(false);
+    });
 }
 
 #[test]
 fn a_moved_field_is_marked_and_named_in_the_refusal() {
-    let old = disk(r#"[["put","$map/\"stock\"/1",1],["part","$durable",["put","",["stock"]]]]"#);
-    let new = Machine::started::<New<false>>(&old);
-    assert!(new.output.logs.is_empty(), "{:?}", new.output.logs);
+    with_and_without_task(|| {
+        let old = disk(r#"[["put","$map/\"stock\"/1",1],["part","$durable",["put","",["stock"]]]]"#);
+        let new = Machine::started::<New<false>>(&old);
+        assert!(new.output.logs.is_empty(), "{:?}", new.output.logs);
 
-    assert_eq!(
-        new.disk.part("$durable").get("").unwrap().as_str(),
-        r#"{"fields":["items","stock"],"moved_maps":["stock"],"moved_values":[]}"#
-    );
-    assert!(
-        refusal::<Old>(&new.disk).starts_with("loading the durable field `stock`: another version has moved")
-    );
+        assert_eq!(
+            new.disk.part("$durable").get("").unwrap().as_str(),
+            r#"{"fields":["items","stock"],"moved_maps":["stock"],"moved_values":[]}"#
+        );
+        assert!(
+            refusal::<Old>(&new.disk)
+                .starts_with("loading the durable field `stock`: another version has moved")
+        );
 
-    let restarted = Machine::started::<New<false>>(&new.disk);
-    assert!(restarted.output.writes.is_empty() && restarted.output.logs.is_empty());
+        let restarted = Machine::started::<New<false>>(&new.disk);
+        assert!(restarted.output.writes.is_empty() && restarted.output.logs.is_empty());
+    });
 }
 
 /// It deletes the value of [`Other`].
@@ -153,24 +172,29 @@ struct Tidy {
     stock: DurableMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(stock))]
-impl Tidy {
-    #[init]
-    fn new(ctx: &Context<Self>) -> Self {
-        ctx.storage().remove("visits");
-        Self::default()
-    }
+node! {
+    #[node(durable(stock))]
+    impl Tidy {
+        #[init]
+        fn new(ctx: &Context<Self>) -> Self {
+            spawn_if_wanted(ctx);
+            ctx.storage().remove("visits");
+            Self::default()
+        }
 
-    #[rpc]
-    fn ping() {}
+        #[rpc]
+        fn ping() {}
+    }
 }
 
 #[test]
 fn a_deleted_value_keeps_out_only_the_versions_that_have_it() {
-    let mut disk = Machine::started::<Other>(&Snapshot::default()).disk;
-    run::<Old>(&mut disk, Some(1));
-    let mut disk = Machine::started::<Tidy>(&disk).disk;
+    with_and_without_task(|| {
+        let mut disk = Machine::started::<Other>(&Snapshot::default()).disk;
+        run::<Old>(&mut disk, Some(1));
+        let mut disk = Machine::started::<Tidy>(&disk).disk;
 
-    assert!(refusal::<Other>(&disk).contains("`visits`: another version has moved"));
-    assert_eq!(run::<Old>(&mut disk, None), Some(1));
+        assert!(refusal::<Other>(&disk).contains("`visits`: another version has moved"));
+        assert_eq!(run::<Old>(&mut disk, None), Some(1));
+    });
 }

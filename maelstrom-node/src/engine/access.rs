@@ -2,7 +2,7 @@
 
 use std::{any::Any, fmt, time::Duration};
 
-use super::any_engine::AnyEngine;
+use super::any_engine::{AnyEngine, Phase};
 use crate::{
     base::{error::Result, wire::NodeId},
     node::{definition::Node, durable::without_running_times},
@@ -41,7 +41,8 @@ impl AnyEngine {
     }
 
     pub fn outcome(&self) -> Option<&Result<()>> {
-        self.outcome.as_ref()
+        let Phase::Stopped(outcome) = &self.phase else { return None };
+        Some(outcome)
     }
 
     pub fn id(&self) -> Option<&NodeId> {
@@ -78,7 +79,7 @@ impl fmt::Debug for AnyEngine {
             .field("tasks", &self.executor.tasks.len())
             .field("calls", &self.runtime().calls.len())
             .field("sleepers", &self.runtime().sleepers.len())
-            .field("outcome", &self.outcome)
+            .field("outcome", &self.outcome())
             .finish_non_exhaustive()
     }
 }

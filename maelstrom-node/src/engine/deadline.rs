@@ -15,7 +15,7 @@ impl AnyEngine {
     /// Returns the first of all deadlines, given that of the durable timers.
     #[inline]
     pub(super) fn deadline_with(&self, stored_timers: impl FnOnce() -> Option<Duration>) -> Option<Duration> {
-        if self.outcome.is_some() {
+        if self.is_stopped() {
             return None;
         }
         if let Some(until) = enter::busy_until(self) {
@@ -33,7 +33,7 @@ impl AnyEngine {
             Phase::Running => pending.chain(self.timers().deadline()).chain(stored_timers()).min(),
             Phase::ShuttingDown { .. } => pending.chain(self.runtime().tasks.shutdown_deadline.get()).min(),
             Phase::Initializing { .. } => pending.min(),
-            Phase::AwaitingInit(_) | Phase::Stopped => None,
+            Phase::AwaitingInit(_) | Phase::Stopped(_) => None,
         }
     }
 }

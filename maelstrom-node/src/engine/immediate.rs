@@ -48,9 +48,7 @@ impl AnyEngine {
     /// The events of `#[init]` wait for the state. Handlers still reply while the node shuts down, so their events run too.
     #[inline]
     pub(super) fn has_immediate_events(&self) -> bool {
-        self.timers().has_immediate()
-            && self.outcome.is_none()
-            && matches!(self.phase, Phase::Running | Phase::ShuttingDown { .. })
+        self.timers().has_immediate() && matches!(self.phase, Phase::Running | Phase::ShuttingDown { .. })
     }
 
     /// Returns whether an event still belongs to this step.

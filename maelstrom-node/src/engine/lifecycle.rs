@@ -34,7 +34,10 @@ const SHUTDOWN_GRACE_PERIOD: Duration = Duration::from_secs(1);
 impl AnyEngine {
     pub(super) fn handle_init(&mut self, message: &RawMessage<'_>) {
         let Some(identity) = self.runtime().accept_init(message) else { return };
-        let Phase::AwaitingInit(node) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
+        // Each path below sets the next phase.
+        let Phase::AwaitingInit(node) = std::mem::replace(&mut self.phase, Phase::Stopped(Ok(()))) else {
+            return;
+        };
         self.runtime().identify(identity);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
 
@@ -75,7 +78,6 @@ impl AnyEngine {
             }
             Some(Err(error)) => {
                 ctx.send_error(&error);
-                self.phase = Phase::Stopped;
                 self.stop(Err(error.clone().context("`init` failed")));
                 persistence::abandon_start(self, &error);
             }
@@ -85,7 +87,7 @@ impl AnyEngine {
     /// See [`Engine::shutdown`](super::Engine::shutdown).
     pub fn shutdown(&mut self, now: Duration) {
         enter::run(self, now, Cause::Other, |engine| {
-            if engine.outcome.is_none() {
+            if !engine.is_stopped() {
                 engine.step(|engine| engine.end_input(now));
             }
         });
@@ -94,7 +96,7 @@ impl AnyEngine {
     fn end_input(&mut self, now: Duration) {
         self.runtime().finish_startup();
         self.runtime().calls.close();
-        match std::mem::replace(&mut self.phase, Phase::Stopped) {
+        match self.phase {
             Phase::Running => {
                 self.runtime().tasks.shutdown_deadline.set(Some(now + SHUTDOWN_GRACE_PERIOD));
                 let ctx = self.context(self.runtime().identity().id.clone(), None);
@@ -114,8 +116,7 @@ impl AnyEngine {
                 self.runtime().log("the input ended before `init` was handled");
                 self.stop(Ok(()));
             }
-            phase @ Phase::ShuttingDown { .. } => self.phase = phase,
-            Phase::Stopped => self.stop(Ok(())),
+            Phase::ShuttingDown { .. } | Phase::Stopped(_) => {}
         }
     }
 
@@ -134,8 +135,6 @@ impl AnyEngine {
             ));
         }
         self.stop(result);
-        // Tests look at the final state.
-        self.phase = Phase::Running;
     }
 
     /// Runs `#[init]` or `#[shutdown]`, which becomes a task if it is pending.

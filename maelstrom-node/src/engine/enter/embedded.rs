@@ -126,7 +126,7 @@ impl AnyEngine {
     /// Whether a step has yet to enter an embedded runtime.
     #[inline]
     pub(in crate::engine) fn is_outside_embedded(&self) -> bool {
-        self.environment.embedding.is_some() && self.outcome.is_none()
+        self.environment.embedding.is_some() && !self.is_stopped()
     }
 
     /// Performs a step in the embedded runtime. Meanwhile the engine has none.
@@ -178,7 +178,7 @@ impl AnyEngine {
             let has_work = self.has_immediate_events()
                 || self.executor.is_ready()
                 || embedding.deadline(runtime.now()) == Some(runtime.now());
-            if !has_work || self.outcome.is_some() {
+            if !has_work || self.is_stopped() {
                 embedding.busy = Busy::default();
                 return;
             }

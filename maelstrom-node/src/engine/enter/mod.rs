@@ -92,6 +92,6 @@ pub(super) fn busy_until(engine: &AnyEngine) -> Option<Duration> {
 /// Returns when a task of tokio has work.
 #[inline]
 pub(super) fn deadline(engine: &AnyEngine) -> Option<Duration> {
-    let embedding = engine.environment.embedding.as_ref().filter(|_| engine.outcome.is_none())?;
+    let embedding = engine.environment.embedding.as_ref().filter(|_| !engine.is_stopped())?;
     embedding.deadline(engine.runtime().now())
 }

@@ -80,14 +80,12 @@ impl AnyEngine {
         let ctx = AnyContext::new(&self.shared, sender.clone(), Some(msg_id)).with_claim(claim);
         let before = self.effects();
 
-        runtime.input.bytes.set(bytes);
-        let state = self.state.as_deref_mut().expect("a running node has a state");
-        state.receive(ctx, &mut inner);
+        self.dispatch_with(ctx, &mut inner, bytes);
+
+        let runtime = self.runtime();
         runtime.keys.is_reading.set(false);
-        probes::handler_ended(self, &format_args!("`{}`", inner.kind()));
 
         // Only now, so that a handler that replies at once costs one record.
-        let runtime = self.runtime();
         runtime.store_as_begun(&key);
 
         if self.effects() != before.with_reply() {

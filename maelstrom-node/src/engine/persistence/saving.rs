@@ -12,11 +12,7 @@ use std::{
 
 use crate::{
     base::error::{Error, Result},
-    engine::{
-        Failure,
-        any_engine::{AnyEngine, Phase},
-        hosting, probes,
-    },
+    engine::{Failure, any_engine::AnyEngine, hosting, probes},
     node::durable::{Noted, SAVING, Watch, refuse_unlisted},
 };
 
@@ -68,7 +64,6 @@ impl AnyEngine {
             Err(panic) => self.runtime().report_panic(SAVING, panic),
         };
 
-        self.phase = Phase::Stopped;
         self.stop(Err(error.clone()));
         self.discard_step(&error);
     }

@@ -23,7 +23,7 @@ impl AnyEngine {
     /// Returns `None` unless the node runs, and awaits no reply.
     pub fn restart_point(&self) -> Option<RestartPoint> {
         let runtime = self.runtime();
-        let is_idle = self.state.is_some() && self.outcome.is_none() && self.awaited_replies().is_empty();
+        let is_idle = self.state.is_some() && !self.is_stopped() && self.awaited_replies().is_empty();
 
         is_idle.then(|| RestartPoint {
             data: runtime.store.snapshot().clone(),

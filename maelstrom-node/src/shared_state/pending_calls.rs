@@ -4,7 +4,9 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
+    future::poll_fn,
+    pin::Pin,
     rc::Rc,
     time::Duration,
 };
@@ -30,12 +32,22 @@ pub(crate) struct PendingCalls {
     pub(crate) follows_up: Cell<bool>,
     /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
     pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
+    /// The first end of the timeouts around the future that is being polled.
+    present_deadline: Cell<Option<Duration>>,
 }
 
 struct PendingCall {
     to: NodeId,
+    /// The first end of the timeouts within which the reply is awaited. It is noted only for a call to the node itself.
+    deadline: Option<Duration>,
     /// Takes the line of the reply, or an error.
     reply: oneshot::Sender<Result<Box<str>>>,
+}
+
+/// Restores the deadline of the outer timeouts when it is dropped, also after a panic.
+pub(crate) struct TimeoutScope<'c> {
+    calls: &'c PendingCalls,
+    outer: Option<Duration>,
 }
 
 impl Runtime {
@@ -88,6 +100,32 @@ impl PendingCalls {
         self.calls.borrow().contains_key(&msg_id)
     }
 
+    /// Notes that the replies which are polled within the returned scope are awaited only until this time.
+    #[inline]
+    pub(crate) fn enter_timeout(&self, deadline: Duration) -> TimeoutScope<'_> {
+        let outer = self.present_deadline.get();
+
+        self.present_deadline.set(Some(outer.map_or(deadline, |outer| outer.min(deadline))));
+        TimeoutScope { calls: self, outer }
+    }
+
+    /// Returns when a pending call to the node itself times out.
+    pub(crate) fn deadline_of_own(&self, msg_id: u64) -> Option<Duration> {
+        self.calls.borrow().get(&msg_id)?.deadline
+    }
+
+    #[cold]
+    fn note_deadline(&self, msg_id: u64) {
+        if let Some(call) = self.calls.borrow_mut().get_mut(&msg_id) {
+            call.deadline = call.deadline.into_iter().chain(self.present_deadline.get()).min();
+        }
+    }
+
+    /// Returns the nodes whose replies are awaited.
+    pub(crate) fn receivers(&self) -> BTreeSet<NodeId> {
+        self.calls.borrow().values().map(|call| call.to.clone()).collect()
+    }
+
     pub(crate) fn ids(&self) -> Vec<u64> {
         self.calls.borrow().keys().copied().collect()
     }
@@ -99,6 +137,13 @@ impl PendingCalls {
     pub(crate) fn clear(&self) {
         // Not dropped while borrowed: that may wake a task that makes a call.
         drop(self.calls.take());
+    }
+}
+
+impl Drop for TimeoutScope<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        self.calls.present_deadline.set(self.outer);
     }
 }
 
@@ -115,6 +160,7 @@ fn input_ended() -> Error {
 pub(crate) struct ReplyReceiver {
     runtime: Rc<Runtime>,
     msg_id: u64,
+    is_own_call: bool,
     reply: oneshot::Receiver<Result<Box<str>>>,
 }
 
@@ -122,13 +168,23 @@ impl ReplyReceiver {
     /// Registers a call, whose request is then to be sent to this node with this id.
     pub(crate) fn new(runtime: &Rc<Runtime>, to: &NodeId, msg_id: u64) -> Self {
         let (sender, reply) = oneshot::channel();
-        runtime.calls.calls.borrow_mut().insert(msg_id, PendingCall { to: to.clone(), reply: sender });
-        Self { runtime: Rc::clone(runtime), msg_id, reply }
+        let call = PendingCall { to: to.clone(), deadline: None, reply: sender };
+
+        runtime.calls.calls.borrow_mut().insert(msg_id, call);
+        Self { runtime: Rc::clone(runtime), msg_id, is_own_call: runtime.id() == Some(to), reply }
     }
 
     /// Waits for the reply, and returns its line.
     pub(crate) async fn receive(mut self) -> Result<Box<str>> {
-        (&mut self.reply).await.unwrap_or_else(|_| Err(input_ended()))
+        let receiver = &mut self;
+        let reply = poll_fn(move |cx| {
+            if receiver.is_own_call {
+                receiver.runtime.calls.note_deadline(receiver.msg_id);
+            }
+            Pin::new(&mut receiver.reply).poll(cx)
+        });
+
+        reply.await.unwrap_or_else(|_| Err(input_ended()))
     }
 }
 

@@ -26,16 +26,6 @@ impl Sleepers {
         self.wakers.borrow().first_key_value().map(|((deadline, _), _)| *deadline)
     }
 
-    /// Returns how many sleeps have begun so far.
-    pub(crate) fn begun(&self) -> u64 {
-        self.next_id.get()
-    }
-
-    /// Like [`deadline`](Self::deadline), without the first `skipped` sleeps that have begun.
-    pub(crate) fn deadline_after(&self, skipped: u64) -> Option<Duration> {
-        self.wakers.borrow().keys().find(|(_, id)| *id >= skipped).map(|(deadline, _)| *deadline)
-    }
-
     /// Wakes the tasks whose deadline has passed, earliest first.
     pub(crate) fn wake(&self, now: Duration) {
         loop {
@@ -98,6 +88,10 @@ impl Sleep {
     pub(crate) fn new(runtime: &Rc<Runtime>, time: Duration) -> Self {
         let deadline = runtime.deadline_after(runtime.paced_delay(time));
         Self { deadline, runtime: Rc::clone(runtime), id: None }
+    }
+
+    pub(crate) fn deadline(&self) -> Duration {
+        self.deadline
     }
 }
 

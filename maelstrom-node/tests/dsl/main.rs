@@ -17,6 +17,7 @@ mod protocols;
 mod rename_all;
 mod retries;
 mod round_trip;
+mod test_mistakes;
 mod unknown_fields;
 mod versions;
 mod without_self;

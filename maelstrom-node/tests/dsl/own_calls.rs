@@ -213,3 +213,72 @@ fn a_call_gets_its_reply_although_the_client_was_answered_first() {
     node.request(json!({"type": "submit"})).unwrap();
     assert_eq!(node.state().applied, 1);
 }
+
+/// What ends the wait for a call after [`LIMIT`].
+#[derive(Clone, Copy, Debug, Default)]
+enum Limit {
+    #[default]
+    Timeout,
+    Deadline,
+    Within,
+    WithinNested,
+    WithinOfQuorum,
+}
+
+const LIMIT: Duration = Duration::from_millis(200);
+
+/// Its call shares a step with a sleep, another call and a `within`, which all end after `other_ms`.
+#[derive(Default)]
+struct Busy {
+    limit: Limit,
+}
+
+#[maelstrom::node]
+impl Busy {
+    #[rpc(reply(granted))]
+    fn vote() -> bool {
+        true
+    }
+
+    #[rpc(reply(won))]
+    async fn elect(node: &Handle<Self>, ctx: &Context<Self>, other_ms: u64) -> Result<bool> {
+        let other = Duration::from_millis(other_ms);
+        ctx.spawn(async move |_, ctx| {
+            ctx.sleep(other).await;
+            Ok(())
+        });
+        ctx.spawn(async move |_, ctx| {
+            ctx.within(other, ctx.peer("n2").vote().timeout(other).into_future()).await.ok();
+            Ok(())
+        });
+
+        let call = || ctx.peer(ctx.id()).vote();
+        match node.with(|node| node.limit) {
+            Limit::Timeout => call().timeout(LIMIT).await,
+            Limit::Deadline => call().deadline(LIMIT).await,
+            Limit::Within => ctx.within(LIMIT, async { call().await }).await,
+            Limit::WithinNested => ctx.within(LIMIT, ctx.within(2 * LIMIT, async { call().await })).await,
+            Limit::WithinOfQuorum => {
+                ctx.within(LIMIT, async { Ok(ctx.peers(ctx.node_ids()).vote().quorum(1).await?[0].1) }).await
+            }
+        }
+    }
+}
+
+#[test]
+fn only_its_own_deadline_makes_a_call_due() {
+    for limit in [Limit::Timeout, Limit::Deadline, Limit::Within, Limit::WithinNested, Limit::WithinOfQuorum]
+    {
+        for other_ms in [0, 1, 50, 199, 200, 5_000] {
+            let mut node = TestNode::<Busy>::new("n1", ["n1", "n2"]);
+            node.state_mut().limit = limit;
+            let request = node.start_request("c1", json!({"type": "elect", "other_ms": other_ms}));
+
+            node.advance(Duration::from_millis(199));
+            assert!(node.reply(request).is_none(), "{limit:?}, {other_ms}");
+
+            node.advance(Duration::from_millis(1));
+            assert_eq!(node.reply(request).unwrap().unwrap()["won"], true, "{limit:?}, {other_ms}");
+        }
+    }
+}

@@ -1,4 +1,6 @@
 //! What a [`TestNode`](super::TestNode) does, without the type of its node, so that it is compiled once.
+//!
+//! A panic names the line of the test. So each function on the way to one has `#[track_caller]`, and no closure is on that way.
 
 use std::{mem, panic::resume_unwind, task::Poll, time::Duration};
 
@@ -41,8 +43,6 @@ pub(super) struct TestDriver {
     sent: Vec<Message<Value>>,
     replies: Vec<Message<Value>>,
     own_calls: OwnCalls,
-    /// The number of sleeps that had begun when the output was last taken.
-    earlier_sleeps: u64,
     logs: Vec<LogLine>,
     /// `None` if a failure makes the test panic.
     pub(super) failures: Option<Vec<Failure>>,
@@ -57,6 +57,7 @@ struct Caller {
 }
 
 impl TestDriver {
+    #[track_caller]
     pub(super) fn new(node: UnstartedNode, seed: u64) -> Self {
         if let Some(embedded) = node.messages.embedded_anywhere() {
             let remedy = "a `TestNode` can't do that, so use a `Simulation` with a `scenario`";
@@ -73,13 +74,13 @@ impl TestDriver {
             sent: Vec::new(),
             replies: Vec::new(),
             own_calls: OwnCalls::default(),
-            earlier_sleeps: 0,
             logs: Vec::new(),
             failures: None,
             caller: None,
         }
     }
 
+    #[track_caller]
     pub(super) fn restart(&mut self, node: UnstartedNode) {
         self.collect_output();
         let runtime = self.engine.runtime();
@@ -89,12 +90,12 @@ impl TestDriver {
         let options = options(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
         self.engine = engine(node, options);
         self.own_calls = OwnCalls::default();
-        self.earlier_sleeps = 0;
         if let Some((id, node_ids)) = identity {
             self.init(&id, node_ids);
         }
     }
 
+    #[track_caller]
     pub(super) fn init(&mut self, id: &NodeId, node_ids: Vec<NodeId>) {
         if let Err(error) = self.request(json!({"type": "init", "node_id": id, "node_ids": node_ids})) {
             panic!("`init` failed: {error:?}");
@@ -114,6 +115,7 @@ impl TestDriver {
     }
 
     /// Passes messages between that client and the node, and advances the time, until `poll` is ready.
+    #[track_caller]
     pub(super) fn run_caller(&mut self, mut engine: Engine<Participant>, poll: &mut dyn FnMut() -> Poll<()>) {
         let mut output = Output::default();
         self.own_calls.begin_client();
@@ -125,7 +127,9 @@ impl TestDriver {
                 // What the client's last messages cause is left for `sent`.
                 self.caller = None;
             }
-            output.messages().for_each(|(_, line)| self.receive_line(line.as_bytes()));
+            for (_, line) in output.messages() {
+                self.receive_line(line.as_bytes());
+            }
             if is_done {
                 return;
             }
@@ -146,19 +150,26 @@ impl TestDriver {
         }
     }
 
+    #[track_caller]
     pub(super) fn request(&mut self, payload: impl Serialize) -> Result<Value> {
         self.own_calls.begin_client();
         let request = self.start_request(CLIENT.into(), payload);
 
         self.serve_own_calls(|driver, call| !call.is_earlier && driver.position_of_reply(request).is_none());
-        let reply = self.reply(request);
+        if let Some(reply) = self.reply(request) {
+            return reply;
+        }
 
-        if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
+        if let Some(Err(error)) = self.engine.outcome() {
             panic!("the node has stopped, so `restart` it: {error}");
         }
-        reply.expect("no reply yet: use `start_request` and `reply` for a handler that waits, and `send` for a `#[message]`")
+        panic!(
+            "no reply yet: use `start_request` and `reply` for a handler that waits, and `send` for a `#[message]`{}",
+            self.describe_pending_calls()
+        );
     }
 
+    #[track_caller]
     pub(super) fn start_request(&mut self, from: NodeId, payload: impl Serialize) -> RequestId {
         let id = self.next_msg_id;
         self.next_msg_id += 1;
@@ -166,6 +177,7 @@ impl TestDriver {
         RequestId(id)
     }
 
+    #[track_caller]
     pub(super) fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
         let at = self.position_of_reply(request)?;
         let payload = self.replies.remove(at).body.payload;
@@ -176,24 +188,28 @@ impl TestDriver {
         })
     }
 
+    #[track_caller]
     pub(super) fn answer(&mut self, request: &Message<Value>, payload: impl Serialize) {
-        let msg_id = request.body.msg_id.unwrap_or_else(|| {
+        let Some(msg_id) = request.body.msg_id else {
             panic!("`{}` to {} is a one-way message, not a request", request.body.payload, request.dest)
-        });
+        };
         let body = Body { msg_id: None, in_reply_to: Some(msg_id), payload };
         self.deliver_message(&Message { src: request.dest.clone(), dest: request.src.clone(), body });
     }
 
+    #[track_caller]
     pub(super) fn receive_line(&mut self, line: &[u8]) {
         self.engine.receive(self.now(), line);
         self.collect_output();
     }
 
+    #[track_caller]
     pub(super) fn inject(&mut self, event: AnyEvent) {
         self.engine.inject(self.now(), event);
         self.collect_output();
     }
 
+    #[track_caller]
     pub(super) fn advance(&mut self, time: Duration) {
         let end = self.now() + time;
         self.run_until(Some(end));
@@ -201,6 +217,7 @@ impl TestDriver {
         self.collect_output();
     }
 
+    #[track_caller]
     pub(super) fn shutdown(&mut self) -> Result<()> {
         self.engine.shutdown(self.now());
         self.collect_output();
@@ -208,25 +225,40 @@ impl TestDriver {
         self.engine.outcome().cloned().unwrap_or(Ok(()))
     }
 
+    #[track_caller]
     pub(super) fn take_sent(&mut self) -> Vec<Message<Value>> {
         self.collect_output();
         self.own_calls.undelivered.clear();
         mem::take(&mut self.sent)
     }
 
+    #[track_caller]
     pub(super) fn take_writes(&mut self) -> Batch {
         self.collect_output();
         mem::take(&mut self.writes)
     }
 
+    #[track_caller]
     pub(super) fn take_logs(&mut self) -> Vec<String> {
         self.collect_output();
         mem::take(&mut self.logs).into_iter().map(|line| line.text).collect()
     }
 
+    #[track_caller]
     pub(super) fn deliver(&mut self, src: NodeId, msg_id: Option<u64>, payload: impl Serialize) {
         let dest = self.engine.id().cloned().unwrap_or_else(|| NodeId::from("n1"));
         self.deliver_message(&Message { src, dest, body: Body { msg_id, in_reply_to: None, payload } });
+    }
+
+    /// Returns a further sentence that names the nodes whose replies are awaited, or nothing.
+    fn describe_pending_calls(&self) -> String {
+        let receivers = self.engine.runtime().calls.receivers();
+        if receivers.is_empty() {
+            return String::new();
+        }
+
+        let names: Vec<&str> = receivers.iter().map(NodeId::as_str).collect();
+        format!(". The node waits for {}: take the call from `sent`, and `answer` it", names.join(", "))
     }
 
     fn position_of_reply(&self, request: RequestId) -> Option<usize> {
@@ -234,6 +266,7 @@ impl TestDriver {
     }
 
     /// Delivers the node's requests to itself, for as long as some are due.
+    #[track_caller]
     fn serve_own_calls(&mut self, is_due: impl Fn(&Self, &OwnCall) -> bool) {
         for _ in 0..MAX_STEPS_AT_ONE_TIME {
             let mut own_calls = mem::take(&mut self.own_calls);
@@ -263,6 +296,7 @@ impl TestDriver {
     }
 
     /// Advances the engine from deadline to deadline, up to a time or until it has stopped.
+    #[track_caller]
     fn run_until(&mut self, end: Option<Duration>) {
         let mut steps = 0;
         loop {
@@ -284,12 +318,14 @@ impl TestDriver {
         }
     }
 
+    #[track_caller]
     fn deliver_message(&mut self, message: &Message<impl Serialize>) {
         let line = serde_json::to_string(message).expect("the payload serializes as a JSON object");
         self.receive_line(line.as_bytes());
     }
 
     /// A call that was delivered gets its reply, even if no client waits any more.
+    #[track_caller]
     fn collect_output(&mut self) {
         self.sort_output();
 
@@ -301,10 +337,9 @@ impl TestDriver {
         }
     }
 
+    #[track_caller]
     fn sort_output(&mut self) {
         self.engine.take_output(&mut self.output);
-        let sleepers = &self.engine.runtime().sleepers;
-        let earlier_sleeps = mem::replace(&mut self.earlier_sleeps, sleepers.begun());
 
         for (dest, line) in self.output.messages() {
             if let Some(caller) = self.caller.as_mut().filter(|caller| caller.id == *dest) {
@@ -322,7 +357,7 @@ impl TestDriver {
                     (Some(msg_id), None) => self.own_calls.undelivered.push(OwnCall {
                         msg_id,
                         line: line.to_owned(),
-                        deadline: sleepers.deadline_after(earlier_sleeps),
+                        deadline: self.engine.runtime().calls.deadline_of_own(msg_id),
                         is_earlier: false,
                     }),
                     _ => {}

@@ -9,7 +9,8 @@
 //! Otherwise the node gets the call:
 //!
 //! - at once, while [`request`](TestNode::request) or [`run`](TestNode::run) waits;
-//! - during an [`advance`](TestNode::advance) that reaches the call's timeout, so that it does not time out.
+//! - during an [`advance`](TestNode::advance) that reaches the call's timeout, so that it does not time out. Its `deadline` and a
+//!   [`within`](Context::within) around it count too, but a `sleep` does not.
 
 mod driver;
 mod own_calls;
@@ -82,6 +83,7 @@ impl<N: Node<Config = ()>> TestNode<N> {
     ///
     /// # Panics
     /// If `#[init]` fails.
+    #[track_caller]
     pub fn new<I>(id: impl Into<NodeId>, node_ids: I) -> Self
     where
         I: IntoIterator,
@@ -117,6 +119,7 @@ impl<N: Node<Config = ()>> TestNode<N> {
     ///
     /// # Panics
     /// If `#[init]` fails.
+    #[track_caller]
     pub fn restart(&mut self) {
         self.restart_with(());
     }
@@ -127,6 +130,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// If `#[init]` fails.
+    #[track_caller]
     pub fn with_seed<I>(config: N::Config, seed: u64, id: impl Into<NodeId>, node_ids: I) -> Self
     where
         I: IntoIterator,
@@ -141,6 +145,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// If `#[init]` fails.
+    #[track_caller]
     pub fn restart_with(&mut self, config: N::Config) {
         self.driver.restart(UnstartedNode::new::<N>(config));
     }
@@ -149,6 +154,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// If the node runs tokio, which only a simulation can give a virtual clock.
+    #[track_caller]
     pub fn before_handshake(config: N::Config, seed: u64) -> Self {
         Self { driver: TestDriver::new(UnstartedNode::new::<N>(config), seed), node: PhantomData }
     }
@@ -187,6 +193,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// Before `init`, and in a livelock: see [`advance`](Self::advance).
+    #[track_caller]
     pub fn run<T>(&mut self, client: impl AsyncFnOnce(N::Client<'_, NodeId>) -> T) -> T {
         let node = self.driver.engine.id().cloned().expect("`init` has named the node");
         let (engine, ctx) = self.driver.start_caller(&node);
@@ -206,22 +213,26 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// If the node does not reply immediately: use [`start_request`](Self::start_request) for handlers that wait.
+    #[track_caller]
     pub fn request(&mut self, payload: impl Serialize) -> Result<Value> {
         self.driver.request(payload)
     }
 
     /// Sends a request from any node or client. [`reply`](Self::reply) returns its reply.
+    #[track_caller]
     pub fn start_request(&mut self, from: impl Into<NodeId>, payload: impl Serialize) -> RequestId {
         self.driver.start_request(from.into(), payload)
     }
 
     /// Removes and returns the payload of the reply to a request, or an error reply as an `Err`. Returns `None` if
     /// there is no reply yet.
+    #[track_caller]
     pub fn reply(&mut self, request: RequestId) -> Option<Result<Value>> {
         self.driver.reply(request)
     }
 
     /// Sends a one-way message.
+    #[track_caller]
     pub fn send(&mut self, from: impl Into<NodeId>, payload: impl Serialize) {
         self.driver.deliver(from.into(), None, payload);
     }
@@ -230,6 +241,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// If the message is not a request: it has no `msg_id`.
+    #[track_caller]
     pub fn answer(&mut self, request: &Message<Value>, payload: impl Serialize) {
         self.driver.answer(request, payload);
     }
@@ -238,16 +250,19 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// If the message is not a request.
+    #[track_caller]
     pub fn answer_error(&mut self, request: &Message<Value>, error: &Error) {
         self.answer(request, error);
     }
 
     /// Sends a line of input, without its newline.
+    #[track_caller]
     pub fn receive_line(&mut self, line: impl AsRef<[u8]>) {
         self.driver.receive_line(line.as_ref());
     }
 
-    /// Lets the node handle an event.
+    /// Lets the node handle an event, if it is running.
+    #[track_caller]
     pub fn inject(&mut self, event: N::Event) {
         self.driver.inject(Box::new(event));
     }
@@ -257,6 +272,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// In a livelock: the node keeps setting timers without delay, or has a task that never waits.
+    #[track_caller]
     pub fn advance(&mut self, time: Duration) {
         self.driver.advance(time);
     }
@@ -268,11 +284,13 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// See [`advance`](Self::advance).
+    #[track_caller]
     pub fn shutdown(&mut self) -> Result<()> {
         self.driver.shutdown()
     }
 
     /// Removes and returns the messages that the node has sent, except replies to requests of the test.
+    #[track_caller]
     pub fn sent(&mut self) -> Vec<Message<Value>> {
         self.driver.take_sent()
     }
@@ -302,11 +320,13 @@ impl<N: Node> TestNode<N> {
     }
 
     /// Removes and returns the node's writes to its storage, in order.
+    #[track_caller]
     pub fn writes(&mut self) -> Batch {
         self.driver.take_writes()
     }
 
     /// Removes and returns the texts that the node has logged.
+    #[track_caller]
     pub fn logs(&mut self) -> Vec<String> {
         self.driver.take_logs()
     }
@@ -320,6 +340,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// Before `init`.
+    #[track_caller]
     pub fn state(&self) -> &N::State {
         self.driver.engine.state::<N>().expect("`init` has succeeded")
     }
@@ -328,6 +349,7 @@ impl<N: Node> TestNode<N> {
     ///
     /// # Panics
     /// Before `init`.
+    #[track_caller]
     pub fn state_mut(&mut self) -> &mut N::State {
         self.driver.engine.state_mut::<N>().expect("`init` has succeeded")
     }

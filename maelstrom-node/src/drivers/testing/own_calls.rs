@@ -16,7 +16,7 @@ pub(super) struct OwnCalls {
 pub(super) struct OwnCall {
     pub(super) msg_id: u64,
     pub(super) line: String,
-    /// The first end of a sleep that began in the call's step. That covers its timeout, and one that the caller has put around it.
+    /// When it times out: by its `timeout`, by its `deadline`, or by a `within` around it.
     pub(super) deadline: Option<Duration>,
     /// Whether it was sent before the present `request` or `run`.
     pub(super) is_earlier: bool,

@@ -2,16 +2,14 @@
 
 use std::{
     fmt,
+    future::poll_fn,
     pin::{Pin, pin},
     rc::Rc,
+    task::Poll,
     time::Duration,
 };
 
-use futures_util::{
-    FutureExt, StreamExt,
-    future::{Either, LocalBoxFuture, select},
-    stream::FuturesUnordered,
-};
+use futures_util::{FutureExt, StreamExt, future::LocalBoxFuture, stream::FuturesUnordered};
 use serde::Serialize;
 use smol_str::format_smolstr;
 
@@ -333,10 +331,18 @@ pub(crate) async fn timeout<T>(
     runtime: &Rc<Runtime>,
     limit: Duration,
     problem: impl fmt::Display,
-    future: Pin<&mut impl Future<Output = Result<T>>>,
+    mut future: Pin<&mut impl Future<Output = Result<T>>>,
 ) -> Result<T> {
-    match select(future, Sleep::new(runtime, limit.saturating_add(runtime.send_delay()))).await {
-        Either::Left((result, _)) => result,
-        Either::Right(((), _)) => Err(Error::timeout(format_args!("{problem} within {limit:?}"))),
-    }
+    let mut sleep = Sleep::new(runtime, limit.saturating_add(runtime.send_delay()));
+
+    let result = poll_fn(move |cx| {
+        let _scope = runtime.calls.enter_timeout(sleep.deadline());
+
+        match future.as_mut().poll(cx) {
+            Poll::Ready(result) => Poll::Ready(Some(result)),
+            Poll::Pending => sleep.poll_unpin(cx).map(|()| None),
+        }
+    });
+
+    result.await.unwrap_or_else(|| Err(Error::timeout(format_args!("{problem} within {limit:?}"))))
 }

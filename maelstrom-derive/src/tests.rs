@@ -179,6 +179,31 @@ fn constants_stay_as_they_are() {
     }
 }
 
+#[test]
+fn an_inner_attribute_expands_like_an_outer_one() {
+    let blocks = [
+        (Block::Node, "impl Register", "#[rpc] fn read(&self) {}"),
+        (Block::Handlers, "impl Register", "#[rpc] fn read(&self) {}"),
+        (Block::Handlers, "impl Readable for Register", "fn read(&self) {}"),
+        (Block::Protocol, "trait Readable", "#[rpc] fn read(&self);"),
+    ];
+
+    for (kind, header, method) in blocks {
+        let inner = format!("{header} {{ #![doc = \"A value.\"] #![allow(unused)] {method} }}");
+        let outer = format!("#[doc = \"A value.\"] #[allow(unused)] {header} {{ {method} }}");
+
+        for reader in [Reader::Compiler, Reader::Editor] {
+            let [inner, outer] = [&inner, &outer].map(|source| {
+                let (tokens, errors) =
+                    crate::expand::block(kind, reader, TokenStream::new(), source.parse().unwrap());
+                assert!(errors.is_empty(), "{source}");
+                prettyplease::unparse(&syn::parse2(tokens).unwrap())
+            });
+            assert_eq!(inner, outer);
+        }
+    }
+}
+
 /// The body is what editors complete most.
 #[test]
 fn an_unfinished_body_is_no_error_of_the_macro() {

@@ -7,7 +7,7 @@ mod unfinished;
 use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
-    Attribute, FnArg, Ident, ImplItem, ItemImpl, Signature, Token, Visibility, braced,
+    AttrStyle, Attribute, FnArg, Ident, ImplItem, ItemImpl, Signature, Token, Visibility, braced,
     parse::{Parse, ParseStream, Parser, Result, discouraged::Speculative},
     token,
 };
@@ -110,12 +110,15 @@ pub(crate) fn split_body(item: TokenStream) -> (TokenStream, TokenStream) {
     (tokens.into_iter().collect(), body)
 }
 
-/// Parses the braces of an impl or a trait. Their inner attributes are added to `attrs`.
+/// Parses the braces of an impl or a trait. Their inner attributes are added to `attrs` as outer ones, which mean the same, and
+/// can be repeated before any item.
 pub(crate) fn parse_body(body: TokenStream, attrs: &mut Vec<Attribute>, reader: Reader) -> Result<Vec<Item>> {
     let parse = |input: ParseStream<'_>| {
         let content;
         braced!(content in input);
-        attrs.extend(content.call(Attribute::parse_inner)?);
+
+        let inner = content.call(Attribute::parse_inner)?;
+        attrs.extend(inner.into_iter().map(|attr| Attribute { style: AttrStyle::Outer, ..attr }));
 
         let mut items = Vec::new();
         while !content.is_empty() {

@@ -1,3 +1,5 @@
+//! Checkers for the histories of Jepsen and Maelstrom. Start with [`HistoryFile`].
+//!
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]

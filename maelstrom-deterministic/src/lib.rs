@@ -1,3 +1,5 @@
+//! Deterministic clocks and entropy for simulated nodes. Start with [`ClocksAndEntropy`].
+//!
 #![doc = include_str!("../README.md")]
 #![doc = ""]
 #![doc = include_str!("../docs/details.md")]

@@ -1,3 +1,6 @@
+//! Runs [`maelstrom`] nodes as a service, on one machine or several. The program `maelstrom-host` hosts a node and has an operator's commands, and this
+//! library is the typed [`Client`].
+//!
 #![doc = include_str!("../docs/crate.md")]
 #![allow(missing_debug_implementations, reason = "nearly all its items are only for our own crates")]
 #![cfg_attr(

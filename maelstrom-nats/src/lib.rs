@@ -1,3 +1,6 @@
+//! Runs [`maelstrom`] nodes as a service on several machines, over [NATS](https://nats.io). The program `maelstrom-nats` hosts a node and has an
+//! operator's commands, and this library is the typed [`Client`].
+//!
 #![doc = include_str!("../docs/crate.md")]
 #![cfg_attr(
     not(feature = "cli"),

@@ -1,3 +1,6 @@
+//! Makes a [`maelstrom`] node survive the loss of a machine. A cluster of [`Replicated<S>`](Replicated) behaves like one `S` with a disk, and
+//! a failover is a kill and a restart.
+//!
 #![doc = include_str!("../docs/crate.md")]
 
 // A *member* is a node that runs openraft on the node's own executor. While a member leads, it runs an *instance* of the user's

@@ -1,3 +1,5 @@
+//! Deterministic tokio within a node. Its tasks reach the node through a [`Remote`].
+//!
 #![doc = include_str!("../README.md")]
 #![doc = ""]
 #![doc = include_str!("../docs/details.md")]

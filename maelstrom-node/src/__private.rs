@@ -302,7 +302,8 @@ impl<N: Default> Init for N {
     message = "`{Self}` cannot be converted into a `maelstrom::Error`",
     label = "the error of a handler becomes the reply",
     note = "implement `From<{Self}>` for `maelstrom::Error`, which chooses the code of the reply",
-    note = "if the type is from another crate, convert the error in the handler, with `map_err`"
+    note = "if the type is from another crate, convert the error in the handler, with `map_err`",
+    note = "for `anyhow::Error`, enable the feature `anyhow` of the crate `maelstrom` instead"
 )]
 pub trait IntoError {
     fn into_error(self) -> Error;

@@ -1,4 +1,4 @@
-//! Checkers for the histories of Jepsen and Maelstrom. Start with [`HistoryFile`].
+//! Checkers for the histories of Jepsen and Maelstrom. Start with `HistoryFile`.
 //!
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]

@@ -1,4 +1,4 @@
-//! Deterministic tokio within a node. Its tasks reach the node through a [`Remote`].
+//! Deterministic tokio within a node. Its tasks reach the node through a `Remote`.
 //!
 #![doc = include_str!("../README.md")]
 #![doc = ""]

@@ -321,6 +321,41 @@ class Navigation(unittest.TestCase):
                 self.assertEqual({line for line, _ in compiler_errors(source)}, missed)
 
 
+class Rustdoc(unittest.TestCase):
+    SOURCE = """#![forbid(rustdoc::private_intra_doc_links)]
+#[derive(Default)] pub struct Counter;
+#[maelstrom::node(protocols(Register))]
+impl Counter {
+    /// Raises [`Self::total`].
+    #[rpc] pub fn add(&self, #[doc = "Is added to [`Self::total`]."] _delta: u64) {}
+    /// Clears [`Self::total`], at https://example.org.
+    #[event] pub fn reset(&self) {}
+    #[deprecated = "use [`Self::total`]"]
+    #[rpc] pub fn sum(&self) {}
+    pub fn total(&self) {}
+}
+#[maelstrom::protocol]
+pub trait Register {
+    /// Follows [`missing`].
+    #[rpc] fn read(&self);
+}
+#[maelstrom::handlers]
+impl Register for Counter { fn read(&self) {} }
+fn main() {}
+"""
+
+    def test_only_the_original_of_a_comment_is_linted(self):
+        MAIN.write_text(self.SOURCE)
+        self.addCleanup(MAIN.write_text, SOURCE)
+
+        command = ["cargo", "doc", "--quiet", "--no-deps", "--message-format", "json"]
+        output = subprocess.run(command, cwd=CRATE, stdout=subprocess.PIPE, text=True, check=True).stdout
+        messages = [json.loads(line).get("message") for line in output.splitlines()]
+
+        lints = [(it["spans"][0]["line_start"], it["code"]["code"]) for it in messages if it and it["code"]]
+        self.assertCountEqual(lints, [(7, "rustdoc::bare_urls"), (15, "rustdoc::broken_intra_doc_links")])
+
+
 class LimitsOfAllMacros(unittest.TestCase):
     """The guide to handlers names these limits. If a test here fails, a newer rust-analyzer has lifted its limit."""
 

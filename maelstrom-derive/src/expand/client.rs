@@ -6,7 +6,7 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 use syn::{Generics, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols, type_docs};
+use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols, type_docs, unlinted};
 use crate::{
     model::{Block, Callee, Field, Handler, Message, Model, Passing, Stub},
     types,
@@ -139,6 +139,7 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> Method {
         let ty = &ty.client_ty;
         quote!(#ident: #ty)
     });
+    let deprecation = unlinted(quote!(#deprecation));
     let attrs = quote!(#docs #cfg #deprecation);
     let signature = quote!(fn #method(&self, #(#params),*));
     let (message, ty) = (payload_of(message, model, names), payload::type_argument(model, names));

@@ -23,7 +23,7 @@ mod protocol_trait;
 mod protocols;
 mod reply;
 
-use proc_macro2::{Ident, Span, TokenStream, TokenTree};
+use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Attribute;
 
@@ -262,9 +262,28 @@ fn type_docs(text: &str, model: &Model) -> TokenStream {
     quote!(#about #gap #(#of_block)*)
 }
 
-/// Returns a doc comment, or `text` if it is empty.
+/// Returns a copy of a doc comment, or `text` if it is empty.
 fn docs_or(docs: &[Attribute], text: &str) -> TokenStream {
-    if docs.is_empty() { doc(text) } else { quote!(#(#docs)*) }
+    if docs.is_empty() { doc(text) } else { unlinted(quote!(#(#docs)*)) }
+}
+
+/// Marks a copy of the user's text as the macro's output, which rustdoc does not lint. A link in it may be valid only at the original.
+///
+/// An `allow` can't serve, because it is an error in a crate that forbids the lint.
+fn unlinted(copy: TokenStream) -> TokenStream {
+    let mark = |mut token: TokenTree| {
+        let span = token.span().resolved_at(Span::call_site());
+        if let TokenTree::Group(group) = &token {
+            token = Group::new(group.delimiter(), unlinted(group.stream())).into();
+        }
+
+        // A name, such as `$crate`, has to resolve where the user wrote it.
+        if !matches!(token, TokenTree::Ident(_)) {
+            token.set_span(span);
+        }
+        token
+    };
+    copy.into_iter().map(mark).collect()
 }
 
 /// Returns the type of the node's state, which handlers share if an `async` one takes `&self`.

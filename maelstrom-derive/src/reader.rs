@@ -2,6 +2,8 @@
 
 use std::env;
 
+use proc_macro2::Span;
+
 /// An editor gets further code, which connects the user's tokens with documentation and with each other. The compiler never sees that
 /// code, so it takes no build time, and can't change what compiles.
 #[derive(Clone, Copy, PartialEq)]
@@ -19,5 +21,14 @@ impl Reader {
         let name = program.file_name().unwrap_or_default().to_string_lossy();
 
         if name.starts_with("rust-analyzer") { Self::Editor } else { Self::Compiler }
+    }
+
+    /// Returns the position for generated words whose errors belong at a word of the user. An editor would take each of them for a meaning
+    /// of that word, so there they keep the macro's position.
+    pub(crate) fn lent(self, span: Span) -> Span {
+        match self {
+            Self::Compiler => span,
+            Self::Editor => Span::call_site(),
+        }
     }
 }

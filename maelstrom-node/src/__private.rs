@@ -74,7 +74,7 @@ pub use crate::{
         context::{Atomic, ForTasks, Work, run_with_handle},
         definition::NoConfig,
         event_name::EventName,
-        part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
+        part::{BoundPart, Handlers, Messages, OwnedState, PartKind, PartMessages, SameState},
     },
     shared_state::observed::event_fields::EventField,
 };

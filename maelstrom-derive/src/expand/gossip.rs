@@ -52,9 +52,9 @@ pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
 
 /// Generates the part of a field of the local state, to which that field has lent its value.
 pub(super) fn lent_part(part: &Part, model: &Model, names: &Names) -> TokenStream {
-    let (module, state, span) = (module(part, model), &names.state, part.field.span());
+    let (module, state, span) = (module(part, model), &names.state, model.reader.lent(part.field.span()));
 
-    if model.is_shared {
+    if model.is_shared() {
         let field = place(&quote_spanned!(span=> (**#state)), &part.field);
         return quote_spanned!(span=> &#module::SharedField::lend(&#field));
     }
@@ -77,7 +77,7 @@ fn fields(model: &Model) -> impl Iterator<Item = (&Part, &Gossip)> {
 
 fn module(part: &Part, model: &Model) -> TokenStream {
     let krate = &model.krate;
-    at_type(part, quote!(#krate::__private::gossip))
+    at_type(part, model, quote!(#krate::__private::gossip))
 }
 
 fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenStream {
@@ -88,7 +88,7 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
 
     let options = gossip.options.iter().map(|(name, value)| quote!(#name: #value,));
     let on_change = on_change(gossip.on_change.as_ref(), model, names);
-    let call = quote_spanned!(field.span()=> #module::prepare(&mut #this.#field, #ctx, #local, #on_change));
+    let call = quote_spanned!(model.reader.lent(field.span())=> #module::prepare(&mut #this.#field, #ctx, #local, #on_change));
 
     quote! {
         #[allow(clippy::needless_update)]

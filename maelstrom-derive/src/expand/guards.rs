@@ -14,7 +14,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
     let of_block = match model.block {
         Block::Node => [only_block(model), listed_blocks(model, names), atomic(model)].into_iter().collect(),
-        Block::Handlers => unless_listed(model, names),
+        Block::Handlers => [unless_listed(model, names), unless_shared(model, names)].into_iter().collect(),
         Block::Protocol => TokenStream::new(),
     };
 
@@ -138,8 +138,9 @@ fn atomic(model: &Model) -> TokenStream {
     let allow_lints = allow_lints(model);
 
     let check = (model.volatile.is_none() && !model.has_errors).then(|| {
-        let node = relocated(quote!(<#self_ty as #krate::Node>), word.span());
-        quote_spanned!(word.span()=> const _: () = #node::MESSAGES.check_atomic_fields();)
+        let span = model.reader.lent(word.span());
+        let node = relocated(quote!(<#self_ty as #krate::Node>), span);
+        quote_spanned!(span=> const _: () = #node::MESSAGES.check_atomic_fields();)
     });
 
     quote! {
@@ -173,15 +174,36 @@ fn unless_listed(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
-/// Generates a use of the constant of each block that the node lists.
+/// Generates a constant that a node uses if it is not shared. If this block shares it, the constant fails at the handler that does.
+fn unless_shared(model: &Model, names: &Names) -> TokenStream {
+    let (handlers, allow_lints) = (&names.handlers, allow_lints(model));
+    let message = "the node's own block does not share the node, so `async` handlers can't keep `&self` while they wait: take \
+                   `node: &Handle<Self>` in its place, and call `node.with(|node| …)`. Or add `async` to `#[maelstrom::node(…)]`, whose \
+                   handlers then all take `&self`";
+
+    let failure = |first: &Ident| quote_spanned!(model.reader.lent(first.span())=> ::core::panic!(#message));
+    let value = model.first_sharing.as_ref().map_or_else(|| quote!(()), failure);
+
+    quote! {
+        #allow_lints
+        impl #handlers {
+            pub(crate) const DOES_NOT_SHARE_THE_NODE: () = #value;
+        }
+    }
+}
+
+/// Generates a use of the constants of each block that the node lists.
 fn listed_blocks(model: &Model, names: &Names) -> TokenStream {
     let blocks = model.parts.iter().filter(|part| part.kind == PartKind::Module);
 
     let uses = blocks.map(|part| {
-        let (block, listed) = (parts::block_ty(part, names), listed(Span::call_site()));
+        let (block, listed) = (parts::block_ty(part, model, names), listed(Span::call_site()));
+        let unshared = (!model.is_shared()).then(|| quote!(const _: () = <#block>::DOES_NOT_SHARE_THE_NODE;));
+
         quote! {
             #[allow(dead_code)]
             const _: () = <#block>::#listed;
+            #unshared
         }
     });
     uses.collect()

@@ -38,7 +38,7 @@ fn init_body(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
     let config = |_, _| quote!(config);
     if callee.is_async {
         let node = gossip::prepared(tried(callee, model, names, true, config), model, names);
-        let state = if model.is_shared { quote!(::std::rc::Rc::new(#node)) } else { node };
+        let state = if model.is_shared() { quote!(::std::rc::Rc::new(#node)) } else { node };
         return future(model, names, &quote!(::core::result::Result::Ok(#state)));
     }
     let mut result = call(callee, model, names, false, config);
@@ -50,7 +50,7 @@ fn init_body(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
         let prepared = gossip::prepared(quote!(#node), model, names);
         result = quote!(#result.map(|#node| #prepared));
     }
-    let share = model.is_shared.then(|| quote!(.map(::std::rc::Rc::new)));
+    let share = model.is_shared().then(|| quote!(.map(::std::rc::Rc::new)));
     quote!(#krate::MaybeFuture::Ready(#result #share))
 }
 
@@ -69,7 +69,7 @@ fn default_init(model: &Model, names: &Names, cfg: Option<&Cfg>) -> TokenStream 
     let ctx = &names.ctx;
     let ctx = if gossip::has_fields(model) { quote!(#ctx) } else { quote!(_) };
     let node = gossip::prepared(quote!(<#this as #krate::__private::Init>::init()), model, names);
-    let node = if model.is_shared { quote!(::std::rc::Rc::new(#node)) } else { node };
+    let node = if model.is_shared() { quote!(::std::rc::Rc::new(#node)) } else { node };
     let state_ty = state_ty(model);
     quote! {
         #cfg

@@ -4,7 +4,7 @@ use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
 use syn::{Path, ext::IdentExt, spanned::Spanned};
 
-use super::{Names, allow_lints, call, declared, node, protocol_trait, relocated, state_ty};
+use super::{Names, allow_lints, call, declared, node, protocol_trait, relocated, sharing_span, state_ty};
 use crate::{
     model::{Callee, Implementation, Implemented, Model},
     reader::Reader,
@@ -42,7 +42,11 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     };
 
     let state_ty = state_ty(model);
-    let same_state = quote_spanned!(self_ty.span()=> #krate::__private::SameState::<#state_ty>::same(#state));
+    let same_state = quote_spanned! {sharing_span(self_ty.span(), model)=> {
+        // rustc shows the error at the argument, but never at a local variable of the macro.
+        let state = #state;
+        #krate::__private::SameState::<#state_ty>::same(state)
+    }};
 
     // For an editor, the trait has only the user's methods, and `navigation::trait_impl` implements it.
     let (of_trait, receive) = match model.reader {

@@ -288,7 +288,13 @@ fn unlinted(copy: TokenStream) -> TokenStream {
 
 /// Returns the type of the node's state, which handlers share if an `async` one takes `&self`.
 fn state_ty(model: &Model) -> TokenStream {
-    if model.is_shared { quote!(::std::rc::Rc<Self>) } else { quote!(Self) }
+    if model.is_shared() { quote!(::std::rc::Rc<Self>) } else { quote!(Self) }
+}
+
+/// Returns where rustc shows that only one of two blocks shares the node: at this block's handler that does, or else at `span`.
+fn sharing_span(span: Span, model: &Model) -> Span {
+    let handler = model.first_sharing.as_ref().filter(|first| *first != "async");
+    model.reader.lent(handler.map_or(span, Ident::span))
 }
 
 /// Generates the clone of the state for an `async` method that takes `&self`.

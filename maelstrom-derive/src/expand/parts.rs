@@ -4,7 +4,7 @@ use proc_macro2::{Ident, Literal, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::{ext::IdentExt, spanned::Spanned};
 
-use super::{Names, declared, doc, gossip, protocols, relaxed_lints, relocated, state_ty};
+use super::{Names, declared, doc, gossip, protocols, relaxed_lints, relocated, sharing_span, state_ty};
 use crate::model::{Model, Part, PartKind};
 
 /// Generates a function for each part that returns its field, or the state for another block of handlers. Only there rustc
@@ -14,23 +14,29 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
     let (preparation, relaxed_lints) = (gossip::preparation(model, names), relaxed_lints(model));
     let accessors = written(model).map(|part| {
-        let (accessor, Part { field, ty, .. }) = (accessor(part), part);
-        let krate = at_type(part, krate);
+        let (accessor, Part { field, ty, .. }) = (accessor(part, model), part);
+        let (krate, span) = (at_type(part, model, krate), type_span(part, model));
+
         if part.kind == PartKind::Module {
             let (own, other) = (state_ty(model), item(part, model, names, "State"));
-            return quote_spanned! {ty.span()=>
+            let span = sharing_span(span, model);
+            let conversion = Ident::new(if model.is_shared() { "SameState" } else { "OwnedState" }, span);
+
+            return quote_spanned! {span=>
                 fn #accessor(state: &mut #own) -> &mut #other {
-                    #krate::__private::SameState::<#other>::same(state)
+                    #krate::__private::#conversion::<#other>::same(state)
                 }
             };
         }
-        let this = quote_spanned!(field.span()=> self);
-        let field = quote_spanned!(field.span()=> &#this.#field);
+
+        let at_field = model.reader.lent(field.span());
+        let this = quote_spanned!(at_field=> self);
+        let field = quote_spanned!(at_field=> &#this.#field);
 
         // rustc cannot see through `PartOf` if the part is a type parameter.
         let wrapper = if model.generics.params.is_empty() { quote!(PartOf) } else { quote!(PartOfGeneric) };
-        let wrapper = at_type(part, wrapper);
-        quote_spanned! {ty.span()=>
+        let wrapper = at_type(part, model, wrapper);
+        quote_spanned! {span=>
             fn #accessor(&#this) -> &#krate::__private::#wrapper<#ty> { #field }
         }
     });
@@ -54,45 +60,51 @@ fn written(model: &Model) -> impl Iterator<Item = &Part> {
 /// Generates a path of an item of the part's `Node` impl, or of the block's `Handlers` impl.
 pub(super) fn item(part: &Part, model: &Model, names: &Names, item: &str) -> TokenStream {
     let (Model { krate, self_ty, .. }, ty) = (model, &part.ty);
-    let item = Ident::new(item, ty.span());
+    let span = type_span(part, model);
+    let item = Ident::new(item, span);
+
     match part.kind {
-        PartKind::Node => quote_spanned!(ty.span()=> <#ty as #krate::Node>::#item),
+        PartKind::Node => quote_spanned!(span=> <#ty as #krate::Node>::#item),
         PartKind::Module => {
-            let block = block_ty(part, names);
-            quote_spanned!(ty.span()=> <#self_ty as #krate::__private::Handlers<#block>>::#item)
+            let block = block_ty(part, model, names);
+            quote_spanned!(span=> <#self_ty as #krate::__private::Handlers<#block>>::#item)
         }
     }
 }
 
 /// Generates the path of the type by which another block of handlers is found.
-pub(super) fn block_ty(part: &Part, names: &Names) -> TokenStream {
-    let (module, name) = (&part.ty, at_type(part, &names.handlers));
+pub(super) fn block_ty(part: &Part, model: &Model, names: &Names) -> TokenStream {
+    let (module, name) = (&part.ty, at_type(part, model, &names.handlers));
     quote!(#module::#name)
 }
 
 /// Returns tokens as if they stood where the part's type is. If all that depends on its `Node` impl does, rustc reports
 /// only once that there is none.
-pub(super) fn at_type(part: &Part, tokens: impl ToTokens) -> TokenStream {
-    relocated(tokens, part.ty.span())
+pub(super) fn at_type(part: &Part, model: &Model, tokens: impl ToTokens) -> TokenStream {
+    relocated(tokens, type_span(part, model))
 }
 
-fn event_variant(part: &Part, names: &Names) -> TokenStream {
+fn type_span(part: &Part, model: &Model) -> Span {
+    model.reader.lent(part.ty.span())
+}
+
+fn event_variant(part: &Part, model: &Model, names: &Names) -> TokenStream {
     let (event, variant) = (&names.event, &part.variant);
-    at_type(part, quote!(#event::#variant))
+    at_type(part, model, quote!(#event::#variant))
 }
 
-fn local_event(part: &Part) -> Ident {
-    Ident::new("__event", part.ty.span())
+fn local_event(part: &Part, model: &Model) -> Ident {
+    Ident::new("__event", type_span(part, model))
 }
 
 /// Generates the call of the function for a part. `node` is a reference to the node.
-fn access(part: &Part, node: &impl ToTokens) -> TokenStream {
-    let accessor = accessor(part);
-    at_type(part, quote!(Self::#accessor(#node)))
+fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
+    let accessor = accessor(part, model);
+    at_type(part, model, quote!(Self::#accessor(#node)))
 }
 
-fn accessor(part: &Part) -> Ident {
-    format_ident!("__{}", part.field.unraw(), span = part.field.span())
+fn accessor(part: &Part, model: &Model) -> Ident {
+    format_ident!("__{}", part.field.unraw(), span = model.reader.lent(part.field.span()))
 }
 
 /// Generates the `PartMessages` of each part.
@@ -114,18 +126,18 @@ pub(super) fn messages(model: &Model, names: &Names) -> impl Iterator<Item = Tok
 pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
     let krate = &model.krate;
     let parts = model.parts.iter().map(|part| {
-        let event = event_variant(part, names);
+        let event = event_variant(part, model, names);
         match part.kind {
             PartKind::Node => {
                 let field = if part.gossip.is_some() {
                     gossip::part(part, model)
                 } else {
-                    access(part, &quote!(self))
+                    access(part, model, &quote!(self))
                 };
                 quote!(#krate::Part::bind::<Self>(#field, #event))
             }
             PartKind::Module => {
-                let block = block_ty(part, names);
+                let block = block_ty(part, model, names);
                 quote!(#krate::__private::BoundPart::handlers::<#block>(#event))
             }
         }
@@ -170,7 +182,7 @@ fn checks(model: &Model, node: &TokenStream) -> TokenStream {
 
     let checks = names.enumerate().map(|(index, name)| {
         let index = Literal::usize_unsuffixed(index);
-        quote_spanned!(name.span()=> <#node as #krate::Node>::MESSAGES.check_part(#index);)
+        quote_spanned!(model.reader.lent(name.span())=> <#node as #krate::Node>::MESSAGES.check_part(#index);)
     });
     checks.collect()
 }
@@ -181,7 +193,7 @@ fn call(part: &Part, model: &Model, names: &Names, method: &str, argument: &Iden
     let state = if part.gossip.is_some() {
         gossip::lent_part(part, model, names)
     } else {
-        access(part, &names.state)
+        access(part, model, &names.state)
     };
     let method = match part.kind {
         PartKind::Node => {
@@ -220,7 +232,7 @@ fn receive(model: &Model, names: &Names) -> TokenStream {
 /// Generates the match arms that pass events to their parts.
 pub(super) fn event_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     model.parts.iter().map(|part| {
-        let (event, variant) = (local_event(part), event_variant(part, names));
+        let (event, variant) = (local_event(part, model), event_variant(part, model, names));
         let call = call(part, model, names, "event", &event);
         quote!(#variant(#event) => #call,)
     })
@@ -229,7 +241,7 @@ pub(super) fn event_arms(model: &Model, names: &Names) -> impl Iterator<Item = T
 /// Generates the match arms that name the events of parts.
 pub(super) fn name_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     model.parts.iter().map(|part| {
-        let (event, variant) = (local_event(part), event_variant(part, names));
+        let (event, variant) = (local_event(part, model), event_variant(part, model, names));
         let inner_name = item(part, model, names, "__event_name");
         let (spelling, field) = (part.variant.to_string(), part.field.unraw().to_string());
 
@@ -241,7 +253,7 @@ pub(super) fn name_arms(model: &Model, names: &Names) -> impl Iterator<Item = To
 pub(super) fn debug_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     model.parts.iter().map(|part| {
         let (name, event, variant) =
-            (part.variant.to_string(), local_event(part), event_variant(part, names));
+            (part.variant.to_string(), local_event(part, model), event_variant(part, model, names));
         quote!(#variant(#event) => f.debug_tuple(#name).field(#event).finish(),)
     })
 }
@@ -260,7 +272,7 @@ pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = Toke
     written(model).map(move |part| {
         let (client, Part { field, ty, prefix, .. }) = (item(part, model, names, "Client"), part);
         let doc = doc(&format!("Returns the client of the part `{field}`."));
-        let client = quote_spanned!(ty.span()=> #client<'c, #recipients>);
+        let client = quote_spanned!(type_span(part, model)=> #client<'c, #recipients>);
         let node = if part.kind == PartKind::Node { ty } else { &model.self_ty };
         quote! {
             #doc

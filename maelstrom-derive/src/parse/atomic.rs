@@ -2,7 +2,7 @@
 
 use proc_macro2::Ident;
 
-use super::Arguments;
+use super::{Arguments, receiver::USE_WITH};
 use crate::{errors::Errors, model::Volatile, syntax::Impl};
 
 /// `first_sharing` is the handler or the option because of which handlers share the node.
@@ -27,7 +27,8 @@ pub(super) fn check(arguments: &Arguments, first_sharing: Option<&Ident>, errors
     if let Some(first) = first_sharing {
         let fix = if first == "async" { "remove this option, and let them take" } else { "take" };
         let message = format_args!(
-            "the `async` handlers of an `atomic` node can't keep `&self` while they wait: {fix} `node: &Handle<Self>` in its place"
+            "the `async` handlers of an `atomic` node can't keep `&self` while they wait: {fix} `node: &Handle<Self>` in its place, \
+             and {USE_WITH}"
         );
         errors.add(first, message);
     }

@@ -68,6 +68,6 @@ fn begins_with_method(tokens: &[TokenTree], names: &[&str]) -> bool {
     matches!(tokens, [dot, TokenTree::Ident(method), ..] if is_punct(dot, '.') && names.iter().any(|name| method == name))
 }
 
-fn is_punct(token: &TokenTree, expected: char) -> bool {
+pub(super) fn is_punct(token: &TokenTree, expected: char) -> bool {
     matches!(token, TokenTree::Punct(punct) if punct.as_char() == expected)
 }

@@ -3,8 +3,8 @@
 use syn::parse_quote;
 
 use super::{
-    Arguments, empty_model, fields::field_name, first_sharing, method::MethodParser, returned::Expected,
-    signature::Parameter,
+    Arguments, empty_model, fields::field_name, first_sharing, method::MethodParser, receiver,
+    returned::Expected, signature::Parameter,
 };
 use crate::{
     annotation,
@@ -38,6 +38,8 @@ pub(crate) fn implementation(
         errors.add(word, "the protocol names its fields: move `rename_all` to `#[maelstrom::protocol(…)]`");
     }
 
+    receiver::check_option(block, arguments.is_async.as_ref(), errors);
+
     let mut methods = Vec::new();
     for item in &block.items {
         match item {
@@ -48,6 +50,7 @@ pub(crate) fn implementation(
                     generics: &block.header.generics,
                     krate: &model.krate,
                     first_sharing: first_sharing(block, &arguments),
+                    first_changing: receiver::first_changing(block),
                     parts: &[],
                     case: arguments.case(),
                 };

@@ -7,28 +7,56 @@ use super::method::MethodParser;
 use crate::{
     annotation::{INVARIANT, LOADED, STATUS},
     errors::Errors,
-    syntax::Impl,
+    syntax::{Impl, Method},
     types,
 };
 
 /// For these annotations, `async` is reported as an error.
 const NEVER_ASYNC: [&str; 4] = ["fallback", STATUS, LOADED, INVARIANT];
 
+/// What an `async` handler does in place of using `self`.
+pub(super) const USE_WITH: &str = "call `node.with(|node| …)`";
+
+/// Returns the first handler that needs the node for itself. The block's handlers then can't share it, so each that tries to is the
+/// mistake.
+pub(super) fn first_changing(block: &Impl) -> Option<&Ident> {
+    let changes_node = |method: &&Method| {
+        let is_handler = !matches!(block.annotation_of(method), None | Some("init" | STATUS | INVARIANT));
+        let is_exclusive = match method.sig.asyncness {
+            Some(_) => handle(&method.sig).is_some(),
+            None => is_mutable(&method.sig) == Some(true),
+        };
+
+        is_handler && is_exclusive && method.unfinished.is_none()
+    };
+    block.methods().find(changes_node).map(|method| &method.sig.ident)
+}
+
+/// Reports the option `async` in a block whose handlers can't share the node.
+pub(super) fn check_option(block: &Impl, option: Option<&Ident>, errors: &mut Errors) {
+    let (Some(option), Some(changing)) = (option, first_changing(block)) else { return };
+
+    let message = format_args!(
+        "with this option no handler can change the node, but `{changing}` does: remove it, and let all `async` handlers take \
+         `node: &Handle<Self>` in place of `&self`, and {USE_WITH}"
+    );
+    errors.add(option, message);
+}
+
 /// Returns the `async` handler because of which all handlers share the node. Its `cfg` is ignored, because the receivers of other
 /// handlers cannot depend on it.
 pub(super) fn first_sharing(block: &Impl, is_atomic: bool) -> Option<&Ident> {
     let handlers = || block.methods().filter_map(|method| Some((block.annotation_of(method)?, &method.sig)));
-    let mutability = |sig: &Signature| Some(reference(sig.receiver()?, |_| true)?.is_some());
 
     let may_be_async = handlers().filter(|(name, _)| !NEVER_ASYNC.contains(name));
     let mut waiting = may_be_async.filter(|(_, sig)| sig.asyncness.is_some());
-    if let Some((_, sig)) = waiting.clone().find(|(_, sig)| mutability(sig) == Some(false)) {
+    if let Some((_, sig)) = waiting.clone().find(|(_, sig)| is_mutable(sig) == Some(false)) {
         return Some(&sig.ident);
     }
 
     // An `async` `#[init]` needs no sharing, but released programs rely on the `Rc` that it has given them.
     let mut others = handlers().filter(|(name, _)| *name != "init");
-    let changes_node = others.any(|(_, sig)| mutability(sig) == Some(true) || handle(sig).is_some());
+    let changes_node = others.any(|(_, sig)| is_mutable(sig) == Some(true) || handle(sig).is_some());
     waiting.find(|(name, _)| *name == "init" && !changes_node && !is_atomic).map(|(_, sig)| &sig.ident)
 }
 
@@ -46,6 +74,11 @@ fn is_handle(ty: &Type) -> bool {
         types::first_argument(behind, "Handle").is_some_and(|node| types::is_named(node, "Self"));
 
     is_of_self || (matches!(types::peel(ty), Type::Reference(_)) && types::is_named(behind, "Handle"))
+}
+
+/// Returns whether a method takes `&mut self` or `&self`, or `None` if it takes neither.
+fn is_mutable(sig: &Signature) -> Option<bool> {
+    Some(reference(sig.receiver()?, |_| true)?.is_some())
 }
 
 /// Returns the `mut` of a receiver that is a reference to the node, or `None` for another receiver.
@@ -69,19 +102,17 @@ impl MethodParser<'_> {
         let is_status = annotation == STATUS;
         let waits = self.is_async() && !NEVER_ASYNC.contains(&annotation);
 
+        let take_handle = format!("take `node: &Handle<Self>` in place of `self`, and {USE_WITH}");
         let expected = match self.first_sharing {
             _ if is_status => "`#[status]` must take `&self`",
             Some(_) if !waits => "a handler must take `&self`",
             None if !waits => "a handler must take `&self` or `&mut self`",
-            _ => {
-                "an `async` handler cannot keep the node while it waits: take `node: &Handle<Self>` in place of `self`, and \
-                  call `node.with(|node| …)`"
-            }
+            _ => &format!("an `async` handler cannot keep the node while it waits: {take_handle}"),
         };
 
         let Some(receiver) = sig.receiver() else {
-            match handle(sig) {
-                Some(ty) if waits => self.check_handle(ty, errors),
+            match handle(sig).or_else(|| self.borrowed_node()) {
+                Some(ty) if waits => check_handle(ty, errors),
                 Some(ty) => {
                     errors.add(ty, format_args!("only an `async` handler takes a `Handle`: {expected}"));
                 }
@@ -91,12 +122,16 @@ impl MethodParser<'_> {
             return;
         };
 
-        match (reference(receiver, |ty| self.is_node(ty)), self.first_sharing) {
-            (Some(None), _) => {}
-            (Some(Some(_)), None) if !waits && !is_status => {}
-            (Some(Some(token)), Some(first)) if !waits && !is_status => {
-                errors.add(token, shared_because(first));
+        match (reference(receiver, |ty| self.is_node(ty)), self.first_changing) {
+            // A `Handle` after `&self` has an error of its own, with the same fix.
+            (Some(None), Some(changing)) if waits && !self.has_misplaced_handle() => {
+                let message = format_args!(
+                    "this handler cannot keep `&self` while it waits, because `{changing}` changes the node: {take_handle}"
+                );
+                errors.add(receiver, message);
             }
+            (Some(None), _) => {}
+            (Some(Some(_)), _) if !waits && !is_status => {}
             _ => errors.add(receiver, expected),
         }
     }
@@ -106,12 +141,19 @@ impl MethodParser<'_> {
         matches!(receiver.and_then(|receiver| reference(receiver, |ty| self.is_node(ty))), Some(None))
     }
 
-    fn check_handle(&self, ty: &Type, errors: &mut Errors) {
-        if !matches!(types::peel(ty), Type::Reference(reference) if reference.mutability.is_none()) {
-            errors.add(ty, "expected `node: &Handle<Self>`");
-        } else if let Some(first) = self.first_sharing {
-            errors.add(ty, shared_because(first));
-        }
+    fn has_misplaced_handle(&self) -> bool {
+        self.method.sig.inputs.iter().skip(1).any(|input| {
+            matches!(input, FnArg::Typed(parameter) if self.is_handle(&parameter.ty, false, &mut Errors::default()))
+        })
+    }
+
+    /// Returns the type of the first parameter, if an `async` handler has `&Self` or `&mut Self` there. That can't be a field, which it
+    /// would have to own.
+    fn borrowed_node(&self) -> Option<&Type> {
+        let Some(FnArg::Typed(first)) = self.method.sig.inputs.first() else { return None };
+        let Type::Reference(reference) = types::peel(&first.ty) else { return None };
+
+        (self.is_async() && self.is_node(&reference.elem)).then_some(&first.ty)
     }
 
     /// Returns whether a parameter is the node's `Handle`, and reports it if it is not the first.
@@ -120,21 +162,19 @@ impl MethodParser<'_> {
         let can_be_field = !is_first && (!self.is_async() || !matches!(types::peel(ty), Type::Reference(_)));
         let is_handle = is_handle(ty) && !can_be_field;
         if is_handle && !is_first {
-            errors.add(ty, "the `Handle` is the first parameter, in place of `self`");
+            let message = format_args!(
+                "the `Handle` is the first parameter, in place of `self`: move it there, and {USE_WITH}"
+            );
+            errors.add(ty, message);
         }
-        is_handle
+        is_handle || (is_first && self.borrowed_node().is_some())
     }
 }
 
-fn shared_because(first: &Ident) -> String {
-    if first == "async" {
-        return "no handler can change the node, because the block has the option `async`: remove that, and let all `async` \
-                handlers take `node: &Handle<Self>` in place of `&self`"
-            .to_owned();
-    }
+fn check_handle(ty: &Type, errors: &mut Errors) {
+    let is_shared = matches!(types::peel(ty), Type::Reference(reference) if reference.mutability.is_none());
 
-    format!(
-        "no handler can change the node, because `{first}` keeps `&self` while it waits: let all `async` handlers take \
-         `node: &Handle<Self>` in its place"
-    )
+    if !is_shared || !is_handle(ty) {
+        errors.add(ty, format_args!("expected `node: &Handle<Self>`: to reach the node's state, {USE_WITH}"));
+    }
 }

@@ -110,7 +110,10 @@ impl ::maelstrom::__private::protocol::Implements<dyn Switch> for Lamp {
         ctx: &::maelstrom::Context<Self>,
         request: ::maelstrom::__private::protocol::Request<'_>,
     ) -> ::maelstrom::Result<()> {
-        let state = ::maelstrom::__private::SameState::<Self>::same(state);
+        let state = {
+            let state = state;
+            ::maelstrom::__private::SameState::<Self>::same(state)
+        };
         match request.method {
             _ => ::core::unreachable!(),
         }

@@ -539,7 +539,10 @@ impl ::maelstrom::__private::protocol::Implements<dyn Kv> for Store {
         ctx: &::maelstrom::Context<Self>,
         request: ::maelstrom::__private::protocol::Request<'_>,
     ) -> ::maelstrom::Result<()> {
-        let state = ::maelstrom::__private::SameState::<Self>::same(state);
+        let state = {
+            let state = state;
+            ::maelstrom::__private::SameState::<Self>::same(state)
+        };
         match request.method {
             15339932239713171959 => {
                 let ((argument_0,), respond) = request

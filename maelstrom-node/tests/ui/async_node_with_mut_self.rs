@@ -1,4 +1,4 @@
-//! Handlers with `&mut self` in a node with an `async` handler, also if that has a `cfg`.
+//! `async` handlers with `self` in a node whose other handlers take `&mut self`, also if they have a `cfg`.
 
 use maelstrom::{Context, RawMessage, Result};
 

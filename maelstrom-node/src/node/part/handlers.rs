@@ -48,7 +48,7 @@ pub trait Handlers<B>: Node {
 #[diagnostic::on_unimplemented(
     message = "some of the node's `impl` blocks have `async` handlers that take `&self`, and others do not",
     label = "not like the other block",
-    note = "let the `async` handlers take `node: &Handle<Self>` in place of `&self`",
+    note = "let the `async` handlers take `node: &Handle<Self>` in place of `&self`, and call `node.with(|node| …)`",
     note = "or add `async` to the block without: `#[maelstrom::node(async, …)]` or `#[maelstrom::handlers(async)]`. \
             All handlers then take `&self`",
     note = "an `async` `#[init]` counts as such a handler, unless one in its block takes `&mut self` or a `Handle`"
@@ -62,5 +62,24 @@ pub trait SameState<S> {
 impl<S> SameState<S> for S {
     fn same(&mut self) -> &mut S {
         self
+    }
+}
+
+/// The state of a node that is not shared, as the state `S` of another block.
+pub trait OwnedState<S> {
+    /// Returns the state.
+    fn same(&mut self) -> &mut S;
+}
+
+impl<N> OwnedState<N> for N {
+    fn same(&mut self) -> &mut N {
+        self
+    }
+}
+
+/// This is a mistake. The block reports it, because only its macro knows which handler has to change.
+impl<N> OwnedState<std::rc::Rc<N>> for N {
+    fn same(&mut self) -> &mut std::rc::Rc<N> {
+        unreachable!("a constant of the block fails to compile")
     }
 }

@@ -26,7 +26,7 @@ use std::{
 
 use self::unlisted::MadeParts;
 pub use self::{
-    handlers::{Handlers, SameState},
+    handlers::{Handlers, OwnedState, SameState},
     messages::{Messages, PartKind, PartMessages},
     owner::BoundPart,
     state::NodeState,

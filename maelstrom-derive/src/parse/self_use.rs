@@ -1,0 +1,47 @@
+//! Uses of `self` in a handler that takes a `Handle`. rustc would advise adding a receiver, which such a handler can't have.
+//!
+//! The error takes the place of the `self`. So rustc adds none of its own, and code that a `cfg` disables stays valid.
+
+use proc_macro2::{Group, TokenStream, TokenTree};
+use quote::quote_spanned;
+
+use super::{context_use::is_punct, receiver::USE_WITH};
+use crate::types;
+
+/// Replaces the `self` of each `self.` by an error.
+pub(super) fn reject(body: &mut TokenTree) {
+    // An item within the body may have a `self` of its own.
+    if types::find_ident(body, |word| word == "fn" || word == "macro_rules").is_some() {
+        return;
+    }
+
+    if let Some(rejected) = with_errors(body) {
+        *body = rejected;
+    }
+}
+
+/// Returns `None` if there is nothing to replace, because a new group would not have the positions of both its brackets.
+fn with_errors(token: &TokenTree) -> Option<TokenTree> {
+    let TokenTree::Group(group) = token else { return None };
+    let tokens: Vec<TokenTree> = group.stream().into_iter().collect();
+
+    let replacement = |position: usize| match (&tokens[..position], &tokens[position..]) {
+        (_, [TokenTree::Ident(word), dot, ..]) if word == "self" && is_punct(dot, '.') => {
+            let message = format!("a handler that takes a `Handle` has no `self`: {USE_WITH}");
+            Some(quote_spanned!(word.span()=> ::core::compile_error!(#message)))
+        }
+        // A macro or an attribute may give `self` any meaning.
+        ([.., sign], _) if is_punct(sign, '!') || is_punct(sign, '#') => None,
+        _ => with_errors(&tokens[position]).map(TokenStream::from),
+    };
+
+    let replacements: Vec<Option<TokenStream>> = (0..tokens.len()).map(replacement).collect();
+    if replacements.iter().all(Option::is_none) {
+        return None;
+    }
+
+    let stream = replacements.into_iter().zip(tokens).map(|(new, old)| new.unwrap_or_else(|| old.into()));
+    let mut rejected = Group::new(group.delimiter(), stream.collect());
+    rejected.set_span(group.span());
+    Some(rejected.into())
+}

@@ -82,6 +82,9 @@ class Editor:
     def definitions(self, text):
         return self._lines(self._at("definition", text))
 
+    def files_of_definitions(self, text):
+        return {location["uri"] for location in self._at("definition", text) or []}
+
     def implementations(self, text):
         return self._lines(self._at("implementation", text))
 

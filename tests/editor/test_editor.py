@@ -22,6 +22,52 @@ SOURCE = (HERE / "lights.rs").read_text()
 NEW_HANDLER = "// A new handler is typed here."
 ANNOTATIONS = ["rpc", "message", "every", "event", "init", "loaded", "shutdown", "fallback", "status", "invariant"]
 
+OPTIONS = """
+#[derive(Default)]
+struct Library {
+    loans: maelstrom::DurableTimers<u8>,
+    titles: Gossip<BTreeSet<u8>>,
+    lamp: maelstrom::Part<Lamp>,
+    visits: u8,
+}
+
+#[maelstrom::node(
+    durable(loans(on_due = expire)),
+    volatile(visits),
+    gossip(titles(on_change = learn)),
+    parts(lamp: Lamp as "lamp."),
+    peers_only(lamp),
+    handlers(lending),
+    protocols(Catalog),
+)]
+impl Library {
+    #[event]
+    fn expire(&mut self, _key: u8) {}
+
+    #[event]
+    fn learn(&mut self, _titles: Vec<u8>) {}
+}
+
+mod lending {
+    #[maelstrom::handlers]
+    impl super::Library {
+        #[rpc]
+        fn lend(&self) {}
+    }
+}
+
+#[maelstrom::protocol]
+trait Catalog {
+    #[rpc]
+    fn list(&self);
+}
+
+#[maelstrom::handlers]
+impl Catalog for Library {
+    fn list(&self) {}
+}
+"""
+
 editor = None
 
 
@@ -102,6 +148,14 @@ class Hovers(unittest.TestCase):
             with self.subTest(name):
                 *module, last = name.split("::")
                 self.check_explained(SOURCE + f"use {'::'.join(['maelstrom', *module])}::$0{last} as _;")
+
+    def test_each_crate_has_a_text(self):
+        self.assertIn("Main items", editor.hover(at("use $0maelstrom::{")))
+
+        # An editor does not read `include_str!`.
+        for root in CHECKOUT.glob("maelstrom-*/src/lib.rs"):
+            with self.subTest(root):
+                self.assertRegex(root.read_text(), r"^//! \S")
 
     def test_an_implemented_method_shows_its_own_signature_first(self):
         declaration = editor.hover(at("fn $0dim(&mut self, ctx")).partition("---")[0]
@@ -302,6 +356,31 @@ class Navigation(unittest.TestCase):
         for place in declared, implemented, called:
             with self.subTest(place):
                 self.check_finds(editor.references(at(place)), *places)
+
+    def test_the_argument_of_an_option_leads_only_to_the_users_items(self):
+        source = SOURCE + OPTIONS
+
+        for excerpt, item in [
+            ("durable($0loans", "loans: maelstrom::DurableTimers<u8>,"),
+            ("on_due = $0expire", "fn expire(&mut self, _key: u8) {}"),
+            ("volatile($0visits", "visits: u8,"),
+            ("gossip($0titles", "titles: Gossip<BTreeSet<u8>>,"),
+            ("on_change = $0learn", "fn learn(&mut self, _titles: Vec<u8>) {}"),
+            ("parts($0lamp", "lamp: maelstrom::Part<Lamp>,"),
+            ("lamp: $0Lamp as", "struct Lamp {"),
+            ("peers_only($0lamp", "lamp: maelstrom::Part<Lamp>,"),
+            ("handlers($0lending", "mod lending {"),
+            ("protocols($0Catalog", "trait Catalog {"),
+        ]:
+            with self.subTest(excerpt):
+                text = replaced(excerpt.replace("$0", ""), excerpt, source)
+
+                # A method of the client and a variant are declared by the option itself.
+                found = {line for line in editor.definitions(text) if excerpt.replace("$0", "") not in line}
+                self.assertEqual(found, {item})
+                self.assertEqual(editor.files_of_definitions(text), {MAIN.as_uri()})
+
+        self.assertEqual(editor.errors(source), set())
 
     def test_a_rename_is_complete_or_leaves_an_error_at_each_missed_place(self):
         for excerpt, spellings in [

@@ -107,6 +107,7 @@ fn impl_block(
 
         if model.reader == Reader::Editor {
             tokens.extend(navigation::events(&model, &names));
+            tokens.extend(navigation::options(&model));
         }
     }
     tokens.extend(unfinished);

@@ -23,10 +23,11 @@ pub(super) fn listed(model: &Model) -> TokenStream {
 pub(super) fn messages(model: &Model) -> impl Iterator<Item = TokenStream> {
     model.protocols.iter().map(|protocol| {
         let messages = declares(protocol, model, &quote!(DECLARED));
-        let (krate, path) = (relocated(&model.krate, protocol.path.span()), &protocol.path);
-        let signature = model.atomic.is_some().then(|| {
-            quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::signature)
-        });
+        let span = model.reader.lent(protocol.path.span());
+        let (krate, path) = (relocated(&model.krate, span), &protocol.path);
+        let signature = model.atomic.is_some().then(
+            || quote_spanned!(span=> <Self as #krate::__private::protocol::Implements<dyn #path>>::signature),
+        );
 
         declared::part(model, &protocol.name, "", &quote!(Protocol), &messages, signature)
     })
@@ -37,8 +38,9 @@ pub(super) fn calls(model: &Model, names: &Names) -> impl Iterator<Item = TokenS
     let Names { state, ctx, message, .. } = names;
 
     model.protocols.iter().map(move |ListedProtocol { path, .. }| {
-        let krate = relocated(&model.krate, path.span());
-        quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::receive(#state, #ctx, #message))
+        let span = model.reader.lent(path.span());
+        let krate = relocated(&model.krate, span);
+        quote_spanned!(span=> <Self as #krate::__private::protocol::Implements<dyn #path>>::receive(#state, #ctx, #message))
     })
 }
 

@@ -1,4 +1,4 @@
-//! Connects a protocol's methods with their implementations, and an event's method with its variant.
+//! Connects a protocol's methods with their implementations, an event's method with its variant, and options with what they name.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
@@ -6,7 +6,7 @@ use syn::{Path, Signature};
 
 use crate::{
     expand::Names,
-    model::{Implementation, Model},
+    model::{Implementation, Model, PartKind},
     syntax::{Impl, Item, Method},
 };
 
@@ -95,4 +95,24 @@ pub(in crate::expand) fn events(model: &Model, names: &Names) -> TokenStream {
         }
     });
     references.collect()
+}
+
+/// Generates a reference for each name in an option that the macro resolves itself, and so does not repeat.
+pub(in crate::expand) fn options(model: &Model) -> Option<TokenStream> {
+    let on_due = model.durable.iter().filter_map(|field| field.on_due.as_ref());
+    let on_change = model.parts.iter().filter_map(|part| part.gossip.as_ref()?.on_change.as_ref());
+    let events = on_due.chain(on_change).filter_map(|method| {
+        let cfg = &model.event(method)?.callee.cfg;
+        Some(quote!(#cfg let _ = Self::#method;))
+    });
+
+    let is_field =
+        |name: &&Ident| model.parts.iter().any(|part| part.kind == PartKind::Node && part.field == **name);
+    let fields = model.peers_only.listed.iter().filter(is_field).map(|field| quote!(let _ = &self.#field;));
+
+    let references: TokenStream = events.chain(fields).collect();
+    let (self_ty, (impl_generics, _, where_clause)) = (&model.self_ty, model.generics.split_for_impl());
+
+    (!references.is_empty())
+        .then(|| quote!(impl #impl_generics #self_ty #where_clause { fn __options(&self) { #references } }))
 }

@@ -250,8 +250,16 @@ pub mod derive {}
 
 /// Runs the handlers within a tokio runtime, which a simulation controls. So they can use libraries that need tokio.
 ///
-/// Write `#[maelstrom::node(tokio)]`, and an `async` handler can await `tokio::spawn(…)` or `tokio::time::sleep(…)`. This needs the
-/// crate `maelstrom-tokio`, whose documentation has the setup and an example.
+/// This needs the crate `maelstrom-tokio`, whose documentation has the setup.
+///
+/// ```
+/// # #[cfg(any())]
+/// #[maelstrom::node(tokio)]
+/// impl Sleeper {
+///     #[rpc]
+///     async fn nap() { tokio::time::sleep(Duration::from_secs(1)).await }
+/// }
+/// ```
 pub mod tokio {}
 
 /// Needed if a node has several blocks of handlers, and some of them have `async` handlers that take `&self`. Write it on each of the

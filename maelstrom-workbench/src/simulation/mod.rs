@@ -377,9 +377,10 @@ impl<N: Node> Simulation<N> {
 
     /// Sets the maximum number of delivered messages, after which a run ends as invalid. The default is ten million.
     ///
-    /// A run also ends if its messages never stop: if a message multiplies until 400,000 are in flight, or if ever more messages circle until
-    /// they have made 100,000 hops. A limit above the default raises these numbers in proportion. With a limit below the default, only that
-    /// limit applies.
+    /// A run also ends if a message multiplies until 400,000 are in flight. If ever more messages circle, a run ends once it has sent a
+    /// million, provided that its pace would take it beyond the limit.
+    ///
+    /// A limit above the default raises these numbers in proportion. With a limit below the default, only that limit applies.
     ///
     /// ```
     #[doc = include_str!("gossip.txt")]

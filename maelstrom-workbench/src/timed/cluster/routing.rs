@@ -169,9 +169,10 @@ impl Cluster<'_> {
         }
 
         // A live cluster has no end, and no verdict.
+        let elapsed = self.phases.is_main().then(|| self.main_phase.elapsed(now));
         if !self.clients.is_live()
             && let Some(reason) =
-                self.transport.circling.watch(&message, &self.transport.network, &self.config)
+                self.transport.circling.watch(&message, &self.transport.network, &self.config, elapsed)
         {
             self.end_with(Limit::Messages, &reason, "");
         }

@@ -11,6 +11,10 @@ enum Habit {
     Circles,
     /// The same, with a call to a service before each hop.
     CirclesAfterCall,
+    /// Each value goes back and forth between two nodes for ever.
+    Returns,
+    /// Each value makes 3,000 hops, and no field counts them down.
+    Ends,
     /// Two nodes take each other for the owner of the value 0.
     Bounces,
     /// Each node starts this many tokens.
@@ -51,7 +55,13 @@ impl Member {
         let neighbour = next(ctx);
 
         match node.with(|node| node.habit) {
-            Habit::Circles | Habit::CirclesAfterCall | Habit::CirclesSlowly => ctx.peer(neighbour).pass(0),
+            Habit::Circles
+            | Habit::CirclesAfterCall
+            | Habit::CirclesSlowly
+            | Habit::Returns
+            | Habit::Ends => {
+                ctx.peer(neighbour).pass(0);
+            }
             Habit::Bounces if message == 0 => ctx.peer("n0").find_owner().await?,
             Habit::PassesTokensLater if !node.with(|node| std::mem::replace(&mut node.has_token, true)) => {
                 ctx.peer(neighbour).pass(0);
@@ -73,6 +83,11 @@ impl Member {
         match node.with(|node| node.habit) {
             Habit::CirclesAfterCall => ctx.lin_kv().write("hops", hops).await?,
             Habit::CirclesSlowly => ctx.sleep(Duration::from_millis(1)).await,
+            Habit::Ends if hops == 3_000 => return Ok(()),
+            Habit::Returns => {
+                ctx.peer(ctx.sender()).pass(hops + 1);
+                return Ok(());
+            }
             _ => {}
         }
 
@@ -163,12 +178,40 @@ fn tokens_that_the_first_of_many_operations_start_get_none() {
 }
 
 #[test]
-fn chains_that_pile_up_end_the_run() {
-    let run = ring(Habit::Circles).rate(20.0).time_limit(Duration::from_secs(60)).run_seed(0);
-    let text = run.explanations().join("\n");
+fn chains_that_pile_up_end_a_run_that_could_not_finish() {
+    for habit in [Habit::Circles, Habit::Returns] {
+        let run = ring(habit).rate(1000.0).time_limit(Duration::from_secs(60)).run_seed(0);
+        let text = run.explanations().join("\n");
 
-    assert_eq!(run.verdict(), Verdict::Invalid);
-    assert!(text.starts_with("messages never stop: `pass` on the route n"), "{text}");
+        assert_eq!(run.verdict(), Verdict::Invalid, "{habit:?}");
+        assert!(text.starts_with("messages never stop: `pass` on the route n"), "{text}");
+        assert_eq!(run.servers.sent / 100_000, 9, "{habit:?}");
+    }
+}
+
+#[test]
+fn a_high_rate_is_no_excuse_for_chains_that_pile_up() {
+    let test = ring(Habit::Returns).latency(Duration::from_millis(20)).rate(200.0);
+    let run = test.time_limit(Duration::from_secs(2)).recovery_time(Duration::from_secs(1)).run_seed(0);
+
+    assert_eq!((run.verdict(), warnings(&run).len()), (Verdict::Valid, 1));
+}
+
+#[test]
+fn jobs_of_thousands_of_hops_pass() {
+    let run = ring(Habit::Ends).rate(20.0).time_limit(Duration::from_secs(6)).run_seed(0);
+
+    assert_eq!((run.verdict(), warnings(&run)), (Verdict::Valid, Vec::new()));
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_run_that_stays_within_its_limit_finishes_whatever_its_chains_do() {
+    let test = ring(Habit::Circles).rate(20.0).time_limit(Duration::from_secs(12));
+    let run = test.recovery_time(Duration::from_secs(1)).run_seed(0);
+
+    assert!(run.servers.sent > 1_000_000, "{}", run.servers.sent);
+    assert_eq!((run.verdict(), warnings(&run).len()), (Verdict::Valid, 1));
 }
 
 #[test]

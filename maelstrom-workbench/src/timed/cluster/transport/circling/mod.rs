@@ -9,14 +9,18 @@
 //! - A chain *multiplies*: most of its messages are passed on, and on average more than once.
 //! - Chains *pile up*: operations or timers keep beginning new ones, while the old ones go on.
 //!
-//! No finite run proves that a chain would never end. So growth only gives a warning, until it has taken a share of the run's limit of
-//! messages. Payloads matter only as an excuse: a chain whose messages count a field down is going to end.
+//! No finite run proves that a chain would never end. So growth only gives a warning, and **a run is ended for its cost, never for its
+//! shape**: when too many messages are in flight, or when it would exceed its limit of messages anyway. Payloads matter only as an excuse: a
+//! chain whose messages count a field down is going to end.
 //!
 //! Processes in real time don't tell why they send a message. There the number of messages per operation stands in, and only for a warning.
 
 mod chains;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use self::chains::{Chains, Hop, LONG_CHAIN};
 use super::Outgoing;
@@ -33,10 +37,8 @@ use crate::{
 
 /// The messages in flight that a run can afford, as a part of its limit of messages: 400,000 by default.
 const MESSAGES_PER_IN_FLIGHT: u64 = 25;
-/// The same for the hops of circling chains: 100,000 by default. Unlike a message in flight, each hop has run a handler.
-const MESSAGES_PER_HOP: u64 = 100;
-/// The number of hops that a chain needs before it counts towards the end of a run.
-const ENDLESS_CHAIN: u32 = 1_000;
+/// The same for the messages that a run sends before its pace counts: a million by default.
+const MESSAGES_PER_SAMPLED: u64 = 10;
 /// The number of messages between two counts of the chains.
 const COUNT_INTERVAL: u64 = 20_000;
 /// Tokens can explain this many chains, and two for each node.
@@ -55,8 +57,6 @@ pub(crate) struct CirclingWatch {
     /// The ids of the messages from which on each kind of growth is checked again.
     next_multiplying_check: u64,
     next_count: u64,
-    /// The earlier counts of endless chains, each with the sum of their hops.
-    counts: Vec<(usize, u64)>,
 }
 
 /// The circling chains that have a message in flight, oldest first. Chains with the same origin count as one.
@@ -69,12 +69,15 @@ struct Survivors<'w> {
 
 impl CirclingWatch {
     /// Records a message that was just sent. Returns the reason to end the run, if there is one.
+    ///
+    /// `elapsed` is the time since the main phase began, while that phase lasts.
     #[inline]
     pub(crate) fn watch(
         &mut self,
         message: &Outgoing,
         network: &Network,
         config: &RunConfig,
+        elapsed: Option<Duration>,
     ) -> Option<String> {
         let hop = self.chains.add(message, network);
 
@@ -90,8 +93,8 @@ impl CirclingWatch {
         }
 
         // A scenario may start any number of tokens, at any time.
-        if hop.depth >= ENDLESS_CHAIN && hop.id >= self.next_count && !config.scenario {
-            return self.check_piling_up(network, config.nodes.len(), limit / MESSAGES_PER_HOP);
+        if hop.id >= self.next_count.max(limit / MESSAGES_PER_SAMPLED) && !config.scenario {
+            return self.check_piling_up(network, config, elapsed?);
         }
         None
     }
@@ -116,13 +119,18 @@ impl CirclingWatch {
             return self.warning_without_causes(run, network);
         }
 
-        let mut survivors = Survivors::of(&self.chains, network, LONG_CHAIN);
+        let mut survivors = Survivors::of(&self.chains, network);
         if survivors.heads.is_empty() {
             return None;
         }
 
         let nodes = config.nodes.len();
-        if !survivors.are_piling_up(nodes) && (config.scenario || !survivors.follow_operations(nodes)) {
+        if survivors.are_piling_up(nodes) {
+            return survivors.describe();
+        }
+
+        survivors.heads.retain(|(hop, _)| circles_by_itself(&self.chains, hop));
+        if config.scenario || !survivors.follow_operations(nodes) {
             // Even one chain is no token if its client has waited in vain.
             let failed = failed_operations(run);
             survivors.heads.retain(|(hop, _)| {
@@ -173,24 +181,24 @@ impl CirclingWatch {
     }
 
     #[cold]
-    fn check_piling_up(&mut self, network: &Network, nodes: usize, affordable: u64) -> Option<String> {
+    fn check_piling_up(
+        &mut self,
+        network: &Network,
+        config: &RunConfig,
+        elapsed: Duration,
+    ) -> Option<String> {
         self.next_count = network.next_id + COUNT_INTERVAL.max(network.in_flight as u64);
 
-        let survivors = Survivors::of(&self.chains, network, ENDLESS_CHAIN);
-        let count = survivors.heads.len();
-        let hops: u64 = survivors.heads.iter().map(|(hop, _)| u64::from(hop.depth)).sum();
-
-        // At a steady rate of new chains, their number doubles while their hops grow fourfold.
-        let earlier =
-            self.counts.iter().filter(|(_, earlier)| earlier * 4 <= hops).map(|(count, _)| *count).max();
-        let has_grown = earlier.is_some_and(|earlier| count * 2 >= earlier * 3);
-        self.counts.push((count, hops));
-
-        if hops >= affordable && has_grown && survivors.are_piling_up(nodes) {
-            survivors.describe()
-        } else {
-            None
+        // Chains that pile up only get faster, so a run that uses its messages sooner than its time can't finish.
+        let delivered = network.next_id.saturating_sub(network.in_flight as u64);
+        let is_affordable = u128::from(delivered).saturating_mul(config.time_limit.as_nanos())
+            < u128::from(config.limits.messages).saturating_mul(elapsed.as_nanos());
+        if is_affordable {
+            return None;
         }
+
+        let survivors = Survivors::of(&self.chains, network);
+        if survivors.are_piling_up(config.nodes.len()) { survivors.describe() } else { None }
     }
 
     fn warning_without_causes(&self, run: &RunRecord, network: &Network) -> Option<String> {
@@ -216,17 +224,17 @@ impl CirclingWatch {
 }
 
 impl<'w> Survivors<'w> {
-    fn of(chains: &'w Chains, network: &'w Network, min_hops: u32) -> Self {
+    fn of(chains: &'w Chains, network: &'w Network) -> Self {
         let mut heads: BTreeMap<u64, (&Hop, &str)> = BTreeMap::new();
 
         for message in network.messages_in_flight() {
-            let Some(hop) = chains.get(message.id).filter(|hop| hop.depth >= min_hops && !hop.counts_down)
+            let Some(hop) = chains.get(message.id).filter(|hop| hop.depth >= LONG_CHAIN && !hop.counts_down)
             else {
                 continue;
             };
             let is_deepest = heads.get(&hop.origin.id).is_none_or(|(other, _)| other.depth < hop.depth);
 
-            if is_deepest && circles_by_itself(chains, hop) {
+            if is_deepest && chains.cycle_near(hop).is_some() {
                 heads.insert(hop.origin.id, (hop, &*message.line));
             }
         }

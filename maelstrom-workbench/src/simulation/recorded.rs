@@ -159,6 +159,12 @@ impl TestDefinition {
                 "no series of calls gives the same replies and writes with each seed".to_owned(),
             ));
         }
+
+        warnings.extend(file.lack_of_success(subject).map(|lack| {
+            format!(
+                "{lack}, so the test misses changes there: add `.values(…)` with arguments that succeed, or write such a series, or add `.allow_untested(…)`"
+            )
+        }));
         Ok(())
     }
 }

@@ -180,8 +180,7 @@ impl Series {
         file.series.push(Series::new(steps, first.into_only().ok_or(Omission::Unfit)?));
 
         let read = RecordFile::parse(&file.to_string()).ok().and_then(|mut file| file.series.pop());
-        read.filter(|it| it.changed(subject).is_none() && it.unreadable_call(subject).is_none())
-            .ok_or(Omission::Unfit)
+        read.filter(|it| it.changed(subject).is_none() && it.is_readable(subject)).ok_or(Omission::Unfit)
     }
 }
 

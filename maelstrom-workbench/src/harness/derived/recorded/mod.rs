@@ -154,16 +154,24 @@ impl RecordFile {
 
     /// Describes the handlers that no series calls, unless the test accepts that.
     pub(crate) fn lack(&self, subject: &Subject<'_>) -> Option<String> {
-        let load = &subject.load;
-        let called: BTreeSet<&str> = self.series.iter().flat_map(Series::calls).collect();
+        let called = self.called_handlers();
+        let kinds = subject.load.handlers().map(|handler| &handler.kind);
 
-        let kinds = load.handlers().map(|handler| &handler.kind);
-        let lacking: Vec<String> = kinds
-            .filter(|kind| !called.contains(kind.as_str()))
-            .filter(|kind| !load.allowed.contains(&(Allowance::Untested, (*kind).clone())))
-            .map(|kind| format!("`{kind}`"))
-            .collect();
-        (!lacking.is_empty()).then(|| format!("has no call of {}", format::list(&lacking, "or")))
+        let lacking = list_untested(subject, kinds.filter(|kind| !called.contains(kind.as_str())))?;
+        Some(format!("has no call of {lacking}"))
+    }
+
+    /// Describes the handlers whose calls all fail, unless the test accepts that.
+    pub(crate) fn lack_of_success(&self, subject: &Subject<'_>) -> Option<String> {
+        let called = self.called_handlers();
+        let kinds = self.handlers_without_success(subject);
+
+        let lacking = list_untested(subject, kinds.iter().filter(|kind| called.contains(kind.as_str())))?;
+        Some(format!("has no successful call of {lacking}"))
+    }
+
+    fn called_handlers(&self) -> BTreeSet<&str> {
+        self.series.iter().flat_map(Series::calls).collect()
     }
 }
 
@@ -190,6 +198,16 @@ impl Series {
         let renderings = Renderings::of(subject, &self.steps, 0..SEEDS_OF_CHANGE);
         renderings.matching(&self.blocks).map(<[Block]>::to_vec)
     }
+}
+
+/// Lists the handlers that the test does not allow to be untested, if there are any.
+fn list_untested<'k>(subject: &Subject<'_>, kinds: impl Iterator<Item = &'k String>) -> Option<String> {
+    let untested: Vec<String> = kinds
+        .filter(|kind| !subject.load.allowed.contains(&(Allowance::Untested, (*kind).clone())))
+        .map(|kind| format!("`{kind}`"))
+        .collect();
+
+    (!untested.is_empty()).then(|| format::list(&untested, "or"))
 }
 
 /// Returns the lines of each step up to the first that differs, with `-` for what is recorded and `+` for what the node does.

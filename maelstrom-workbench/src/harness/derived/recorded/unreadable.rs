@@ -27,7 +27,7 @@ pub(crate) struct Dropped {
     series: usize,
 }
 
-pub(super) struct UnreadableCall {
+struct UnreadableCall {
     /// The index of its block.
     index: usize,
     kind: String,
@@ -65,7 +65,7 @@ impl RecordFile {
         'series: for mut series in std::mem::take(&mut self.series) {
             let is_draft = series.is_draft() || series.has_new_call(subject);
 
-            while let Some(UnreadableCall { index, kind, cause, is_read }) = series.unreadable_call(subject) {
+            while let Some(UnreadableCall { index, kind, cause, is_read }) = series.lost_call(subject) {
                 if is_draft {
                     return Err(format!("the call `{kind}` in the series at {} {cause}", series.place()));
                 }
@@ -89,12 +89,28 @@ impl RecordFile {
 }
 
 impl Series {
-    /// Returns the first call that does not fit its handler. A value that its type refuses, as recorded, is a test of that type.
-    pub(super) fn unreadable_call(&self, subject: &Subject<'_>) -> Option<UnreadableCall> {
+    /// Whether the node can read all its calls. A search makes no others on purpose.
+    pub(super) fn is_readable(&self, subject: &Subject<'_>) -> bool {
+        self.unreadable_calls(subject).is_empty()
+    }
+
+    /// Returns the first unreadable call whose outcome is not the recorded one. A call that is refused as recorded is a test of that refusal.
+    fn lost_call(&self, subject: &Subject<'_>) -> Option<UnreadableCall> {
+        let is_draft = self.is_draft() || self.has_new_call(subject);
+
+        // A new one-way call has no outcome that could differ.
+        self.unreadable_calls(subject).into_iter().find(|call| {
+            (is_draft && self.blocks[call.index].reply.is_none()) || self.has_changed_at(call.index, subject)
+        })
+    }
+
+    /// Returns the calls that do not fit their handlers. A value that its type refuses, as recorded, is a test of that type.
+    fn unreadable_calls(&self, subject: &Subject<'_>) -> Vec<UnreadableCall> {
         let load = &subject.load;
         let effects = replay(subject, 0, &self.steps);
 
-        self.steps.iter().zip(&effects).skip(1).enumerate().find_map(|(index, (step, effects))| {
+        let steps = self.steps.iter().zip(&effects).skip(1).enumerate();
+        let calls = steps.filter_map(|(index, (step, effects))| {
             let Step::Call(call) = step else { return None };
             let (kind, block) = (call.kind.clone(), &self.blocks[index]);
 
@@ -115,11 +131,7 @@ impl Series {
                 } else {
                     effects.replies.iter().any(is_malformed)
                 };
-            let has_changed = || {
-                let actual = self.changed(subject);
-                !self.is_draft()
-                    && actual.is_some_and(|it| it.get(index).is_some_and(|new| !block.matches(new)))
-            };
+            let has_changed = || !self.is_draft() && self.has_changed_at(index, subject);
 
             let is_read = handler.is_read() && !block.has_details();
             (is_refused || has_changed()).then_some(UnreadableCall {
@@ -128,7 +140,13 @@ impl Series {
                 cause: misfit.text,
                 is_read,
             })
-        })
+        });
+        calls.collect()
+    }
+
+    fn has_changed_at(&self, index: usize, subject: &Subject<'_>) -> bool {
+        let actual = self.changed(subject);
+        actual.is_some_and(|it| it.get(index).is_some_and(|new| !self.blocks[index].matches(new)))
     }
 
     fn is_draft(&self) -> bool {

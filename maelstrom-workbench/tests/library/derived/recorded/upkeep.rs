@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use maelstrom::{DurableMap, Error, Result};
+
 use super::{Cloakroom, EDIT, Edit, File, RECORD, extended, recorded, recording};
 
 const END: &str = "\n# end of the record\n";
@@ -128,4 +130,50 @@ fn a_mistake_in_a_call_that_was_added_to_a_series_is_named_and_the_series_is_kep
         "{}",
         recording.said
     );
+}
+
+#[test]
+fn accepting_keeps_the_calls_that_are_refused_as_recorded() {
+    for call in ["3 pay → error malformed-request", "3 pay {ticket: 7} → error malformed-request"] {
+        let before = format!("{RECORD}{call}\n");
+        let Some(result) = recorded::<Cloakroom>(Some(&before)) else { return };
+
+        assert_eq!(result, (Some(before), true));
+    }
+}
+
+#[derive(Default)]
+struct Garage {
+    cars: DurableMap<String, u8>,
+}
+
+#[maelstrom::node(atomic, durable(cars))]
+impl Garage {
+    #[rpc]
+    fn park(&mut self, plate: String, floor: u8) -> Result<()> {
+        if !plate.split('·').map(str::len).eq([2, 4, 2]) {
+            return Err(Error::malformed_request("this is no plate"));
+        }
+
+        self.cars.insert(plate, floor);
+        Ok(())
+    }
+
+    #[rpc(reply(floor))]
+    fn leave(&mut self, plate: String) -> Result<u8> {
+        self.cars.remove(&plate).ok_or_else(|| Error::key_does_not_exist("no such car"))
+    }
+
+    #[rpc(reply(cars))]
+    fn count(&self) -> usize {
+        self.cars.len()
+    }
+}
+
+#[test]
+fn recording_warns_of_the_handlers_that_never_succeed() {
+    let Some(recording) = recording::<Garage>(None) else { return };
+
+    assert!(recording.has_passed);
+    assert!(recording.said.contains("has no successful call of `leave` or `park`, so"), "{}", recording.said);
 }

@@ -282,3 +282,41 @@ fn only_its_own_deadline_makes_a_call_due() {
         }
     }
 }
+
+/// Only the network paces its loop.
+#[derive(Default)]
+struct Poller {
+    answered: u64,
+    failed: u64,
+}
+
+#[maelstrom::node]
+impl Poller {
+    #[rpc]
+    fn ping() {}
+
+    #[rpc]
+    fn start(ctx: &Context<Self>) {
+        ctx.spawn(async |node, ctx| {
+            while node.with(|node| node.failed == 0) {
+                match ctx.peers(ctx.node_ids()).ping().quorum(1).await {
+                    Ok(_) => node.with(|node| node.answered += 1),
+                    Err(_) => node.with(|node| node.failed += 1),
+                }
+            }
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn an_endless_loop_of_calls_is_paced_by_their_timeouts() {
+    let mut node = TestNode::<Poller>::new("n1", ["n1", "n2"]);
+    node.request(json!({"type": "start"})).unwrap();
+
+    node.advance(Duration::from_secs(3));
+    assert_eq!((node.state().answered, node.state().failed), (10_003, 0));
+
+    node.advance(Duration::from_secs(2));
+    assert_eq!((node.state().answered, node.state().failed), (10_005, 0));
+}

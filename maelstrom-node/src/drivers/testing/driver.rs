@@ -268,19 +268,41 @@ impl TestDriver {
     /// Delivers the node's requests to itself, for as long as some are due.
     #[track_caller]
     fn serve_own_calls(&mut self, is_due: impl Fn(&Self, &OwnCall) -> bool) {
+        assert!(
+            self.try_serve_own_calls(is_due),
+            "livelock at {:?}: the node keeps calling itself",
+            self.now()
+        );
+    }
+
+    /// Like [`serve_own_calls`](Self::serve_own_calls), and returns whether they have come to an end.
+    #[track_caller]
+    fn try_serve_own_calls(&mut self, is_due: impl Fn(&Self, &OwnCall) -> bool) -> bool {
         for _ in 0..MAX_STEPS_AT_ONE_TIME {
             let mut own_calls = mem::take(&mut self.own_calls);
             let due = own_calls.take(|call| is_due(self, call));
             self.own_calls = own_calls;
 
             if due.is_empty() {
-                return;
+                return true;
             }
             for call in due {
                 self.receive_line(call.line.as_bytes());
             }
         }
-        panic!("livelock at {:?}: the node keeps calling itself", self.now());
+        false
+    }
+
+    /// Delivers the node's requests to itself that would time out at the next step, at the last moment before it.
+    #[track_caller]
+    fn serve_own_calls_before(&mut self, next_step: Duration) {
+        let due = self.own_calls.take(|call| call.deadline.is_some_and(|deadline| deadline <= next_step));
+        let last_moment = next_step.saturating_sub(Duration::from_nanos(1)).max(self.now());
+
+        for call in due {
+            self.engine.receive(last_moment, call.line.as_bytes());
+            self.collect_output();
+        }
     }
 
     fn now(&self) -> Duration {
@@ -300,8 +322,9 @@ impl TestDriver {
     fn run_until(&mut self, end: Option<Duration>) {
         let mut steps = 0;
         loop {
-            if let Some(end) = end {
-                self.serve_own_calls(|_, call| call.deadline.is_some_and(|deadline| deadline <= end));
+            if let Some(end) = end.filter(|_| !self.own_calls.are_endless) {
+                self.own_calls.are_endless = !self
+                    .try_serve_own_calls(|_, call| call.deadline.is_some_and(|deadline| deadline <= end));
             }
             let Some(deadline) = self.next_step(end).filter(|next| end.is_none_or(|end| *next <= end)) else {
                 return;
@@ -313,6 +336,10 @@ impl TestDriver {
                 "livelock at {:?}: the node keeps setting timers without delay, or has a task that never waits",
                 self.now()
             );
+
+            if self.own_calls.are_endless && end.is_some() {
+                self.serve_own_calls_before(deadline);
+            }
             self.engine.advance(deadline.max(self.now()));
             self.collect_output();
         }

@@ -10,7 +10,8 @@
 //!
 //! - at once, while [`request`](TestNode::request) or [`run`](TestNode::run) waits;
 //! - during an [`advance`](TestNode::advance) that reaches the call's timeout, so that it does not time out. Its `deadline` and a
-//!   [`within`](Context::within) around it count too, but a `sleep` does not.
+//!   [`within`](Context::within) around it count too, but a `sleep` does not. After 10,000 such calls in a row without a pause, each
+//!   further one arrives just before its timeout, so that time passes.
 
 mod driver;
 mod own_calls;

@@ -11,6 +11,8 @@ pub(super) struct OwnCalls {
     pub(super) undelivered: Vec<OwnCall>,
     pub(super) unanswered: BTreeSet<u64>,
     pub(super) replies: Vec<String>,
+    /// Whether the node has a loop of calls that only the network would pace. Each call then waits for its deadline, so that time passes.
+    pub(super) are_endless: bool,
 }
 
 pub(super) struct OwnCall {

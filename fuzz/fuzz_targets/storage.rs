@@ -12,6 +12,10 @@ use maelstrom::storage::{Batch, Snapshot};
 #[path = "../../maelstrom-node/src/storage/wal_format.rs"]
 mod wal_format;
 
+#[expect(dead_code, reason = "only the runtime lets a file grow")]
+#[path = "../../maelstrom-node/src/storage/unused_space.rs"]
+mod unused_space;
+
 fuzz_target!(|input: &[u8]| {
     open(input.to_vec());
     open(with_checksums(input));
@@ -20,7 +24,12 @@ fuzz_target!(|input: &[u8]| {
 fn open(mut bytes: Vec<u8>) {
     let Ok(found) = wal_format::read(Cursor::new(&bytes), |_, _, _| {}) else { return };
     let batch: Batch = r#"[["append","more"]]"#.parse().expect("this is a batch");
-    assert_eq!(found.end + found.incomplete, bytes.len() as u64);
+    let written = unused_space::find_start(&mut Cursor::new(&bytes)).expect("a vector can be read");
+    assert_eq!(
+        (found.end + found.incomplete, found.has_unused_space),
+        (written, written < bytes.len() as u64)
+    );
+
     bytes.truncate(found.end as usize);
     wal_format::write_line(&mut bytes, found.lines, &batch.to_string());
 

@@ -34,6 +34,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         without_a_directory_storage_is_volatile_and_a_warning_is_logged,
         an_incomplete_write_is_removed_and_logged,
         a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset,
+        zeros_within_a_checksum_name_the_crash_that_can_leave_them,
         the_data_of_another_node_is_refused,
         a_newer_file_is_refused_as_newer_and_nothing_is_changed,
         files_of_earlier_releases_open_whole_and_belong_to_the_first_node_that_writes,
@@ -308,6 +309,31 @@ fn a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset() {
         )
     );
     assert_eq!(fs::read(&file).unwrap(), bytes, "a damaged file must not be changed");
+}
+
+fn zeros_within_a_checksum_name_the_crash_that_can_leave_them() {
+    let data = data("zeros-in-checksum");
+    let mut node = start(&data);
+    added(&mut node, 1);
+    kill(node);
+
+    let file = data.join("storage.wal");
+    let lines = lines_of(&file);
+
+    for kept in [1, 9, 10] {
+        fs::write(&file, [&lines[..], &b"a626a26e 4"[..kept], &[0; 512], &[0x1a; 512]].concat()).unwrap();
+
+        let reason = if kept == 10 {
+            "invalid checksum or length"
+        } else {
+            "zeros follow the first bytes of a line. Only if the power failed while a program of release 4d3c36ea was starting, \
+             no write is lost: start that program once more, and stop it"
+        };
+        assert_eq!(
+            failure(&mut ledger(&data)).1,
+            format!("Error: crash (13): {} is damaged at byte {}: {reason}\n", file.display(), lines.len())
+        );
+    }
 }
 
 /// Returns a file without the unused space at its end.

@@ -52,6 +52,10 @@ pub(super) const CHECKSUM_LEN: usize = 9;
 /// How much of an incomplete line a start erases: the checksum, and the first digit of the number.
 pub(super) const ERASED_LEN: usize = CHECKSUM_LEN + 1;
 
+/// A start of that release leaves an incomplete line's checksum in place while it truncates. A zeroed block looks the same.
+const ZEROS_IN_CHECKSUM: &str = "zeros follow the first bytes of a line. Only if the power failed while a program of release 4d3c36ea was \
+                                 starting, no write is lost: start that program once more, and stop it";
+
 /// More than the length of the checksum, the number and the length of a line.
 pub(super) const MAX_PREFIX_LEN: usize = 64;
 
@@ -212,7 +216,13 @@ pub(super) fn read(
                     && is_incomplete(&mut file, contents.end, written)?
                     && (!contents.has_unused_space || is_torn(&mut file, contents.end, written)?);
                 if !is_from_crash {
-                    return damage(contents.end, "invalid checksum or length");
+                    let is_ambiguous = sealed
+                        && contents.has_unused_space
+                        && has_zeros_in_checksum(&read_beginning(&mut file, contents.end)?)
+                        && is_incomplete(&mut file, contents.end, written)?;
+
+                    let reason = if is_ambiguous { ZEROS_IN_CHECKSUM } else { "invalid checksum or length" };
+                    return damage(contents.end, reason);
                 }
                 return Ok(contents);
             }
@@ -365,6 +375,11 @@ fn is_torn(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io::Resul
     // A line of which every part has reached the disk is valid.
     let has_end = has_newline || stated_length(&beginning).is_some_and(|length| length as u64 == rest);
     Ok(has_filler || !has_end)
+}
+
+/// Returns whether the beginning of a line has no more than its checksum before zeros.
+fn has_zeros_in_checksum(beginning: &[u8]) -> bool {
+    matches!(beginning.iter().position(|byte| *byte == 0), Some(1..ERASED_LEN))
 }
 
 /// Returns enough bytes at `start` for the checksum, the number and the length of a line.

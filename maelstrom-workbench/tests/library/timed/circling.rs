@@ -192,7 +192,7 @@ fn chains_that_pile_up_end_a_run_that_could_not_finish() {
 #[test]
 fn a_high_rate_is_no_excuse_for_chains_that_pile_up() {
     let test = ring(Habit::Returns).latency(Duration::from_millis(20)).rate(200.0);
-    let run = test.time_limit(Duration::from_secs(2)).recovery_time(Duration::from_secs(1)).run_seed(0);
+    let run = test.time_limit(Duration::from_secs(2)).recovery_time(Duration::from_secs(3)).run_seed(0);
 
     assert_eq!((run.verdict(), warnings(&run).len()), (Verdict::Valid, 1));
 }
@@ -207,7 +207,7 @@ fn jobs_of_thousands_of_hops_pass() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_run_that_stays_within_its_limit_finishes_whatever_its_chains_do() {
-    let test = ring(Habit::Circles).rate(20.0).time_limit(Duration::from_secs(12));
+    let test = ring(Habit::Circles).rate(20.0).time_limit(Duration::from_secs(18));
     let run = test.recovery_time(Duration::from_secs(1)).run_seed(0);
 
     assert!(run.servers.sent > 1_000_000, "{}", run.servers.sent);

@@ -129,7 +129,10 @@ impl CirclingWatch {
             return survivors.describe();
         }
 
-        survivors.heads.retain(|(hop, _)| circles_by_itself(&self.chains, hop));
+        // Clients can keep a few exchanges busy, but not more and more of them.
+        if !survivors.outnumber_tokens(nodes) {
+            survivors.heads.retain(|(hop, _)| circles_by_itself(&self.chains, hop));
+        }
         if config.scenario || !survivors.follow_operations(nodes) {
             // Even one chain is no token if its client has waited in vain.
             let failed = failed_operations(run);
@@ -246,7 +249,11 @@ impl<'w> Survivors<'w> {
         let Some(age) = self.age_if_lasting() else { return false };
         let young = self.heads.iter().filter(|(hop, _)| self.age(hop) * 4 < age * 3).count();
 
-        self.heads.len() > MAX_TOKENS.max(2 * nodes) && young * 4 >= self.heads.len()
+        self.outnumber_tokens(nodes) && young * 4 >= self.heads.len()
+    }
+
+    fn outnumber_tokens(&self, nodes: usize) -> bool {
+        self.heads.len() > MAX_TOKENS.max(2 * nodes)
     }
 
     /// Whether operations begin them as a rule, and not only the first one at each node.

@@ -84,6 +84,11 @@ impl Coordinator {
         }
     }
 
+    #[status]
+    fn status(&self) -> String {
+        format!("coordinator, {} undecided, {} committed", self.undecided.len(), self.committed.len())
+    }
+
     fn begin(&mut self, ctx: &Context<Self>) -> TransferId {
         let number = *self.next_number;
         *self.next_number += 1;
@@ -157,6 +162,11 @@ impl Shard {
             return Err(Error::temporarily_unavailable("the account is locked"));
         }
         Ok(self.balances.get(&account).copied().unwrap_or(OPENING_BALANCE))
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        format!("shard, {} locked, {} applied", self.prepared.len(), self.applied.len())
     }
 
     /// Asks for the outcomes that it is waiting for.

@@ -41,6 +41,8 @@ pub(crate) struct Server {
 struct State {
     mistake: Option<Mistake>,
     chain: Chain,
+    /// Its place in the chain, for the status, which has no context.
+    own_place: Option<usize>,
     /// Whether it was removed, and has had no update since.
     is_blank: bool,
     /// It begins with the history of the successor.
@@ -63,6 +65,26 @@ impl Server {
         state.is_blank = ctx.storage().get("is_blank")?.unwrap_or_default();
         state.enter(ctx, ctx.storage().get("chain")?.unwrap_or_else(|| first_chain(ctx)));
         Ok(Self { state: RefCell::new(state) })
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        let state = self.state.borrow();
+        let role = match state.own_place {
+            None => "removed",
+            Some(_) if state.is_blank => "joining",
+            Some(0) if state.chain.servers.len() == 1 => "alone",
+            Some(0) => "head",
+            Some(place) if place + 1 == state.chain.servers.len() => "tail",
+            Some(_) => "middle",
+        };
+
+        format!(
+            "{role}, epoch {}, history {}, stable {}",
+            state.chain.epoch,
+            state.history.len(),
+            state.stable
+        )
     }
 
     #[rpc(reply(value))]
@@ -159,6 +181,7 @@ impl State {
 
     fn enter(&mut self, ctx: &Ctx, chain: Chain) {
         self.chain = chain;
+        self.own_place = self.place(ctx);
         self.sent = self.history.len();
 
         let neighbours = [self.predecessor(ctx), self.successor(ctx)].into_iter().flatten();

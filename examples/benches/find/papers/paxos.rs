@@ -86,6 +86,21 @@ impl Paxos {
         Ok(Self { state: RefCell::new(state) })
     }
 
+    #[status]
+    fn status(&self) -> String {
+        let state = self.state.borrow();
+        let (round, proposer) = state.ballot;
+        let role = match state.role {
+            Role::Follower => "follower".to_owned(),
+            Role::Candidate { .. } => format!("candidate, ballot {round}.{proposer}"),
+            Role::Leader { .. } => format!("leader, ballot {round}.{proposer}"),
+        };
+
+        let (round, proposer) = state.promised;
+        let (accepted, applied) = (state.accepted.len(), state.applied);
+        format!("{role}, promised {round}.{proposer}, accepted {accepted}, applied {applied}")
+    }
+
     #[rpc(reply(value))]
     async fn read(&self, ctx: &Context<Self>, key: u64) -> Result<u64> {
         self.serve(ctx, Command::Read { key }).await

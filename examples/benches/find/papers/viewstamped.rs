@@ -39,6 +39,8 @@ pub(crate) struct Replica {
 struct State {
     mistake: Option<Mistake>,
     view: View,
+    /// Whether the view has this replica as its primary. It is for the status, which has no context.
+    owns_view: bool,
     /// The last view in which its status was normal.
     last_normal: View,
     log: Vec<Command>,
@@ -63,8 +65,23 @@ struct Round {
 #[maelstrom::node]
 impl Replica {
     #[init]
-    fn new(mistake: Option<Mistake>) -> Self {
-        Self { state: RefCell::new(State { mistake, ..State::default() }) }
+    fn new(ctx: &Context<Self>, mistake: Option<Mistake>) -> Self {
+        let owns_view = primary(ctx, 0) == ctx.id();
+        Self { state: RefCell::new(State { mistake, owns_view, ..State::default() }) }
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        let state = self.state.borrow();
+        let role = if state.view > state.last_normal {
+            format!("changing to view {}, last normal {}", state.view, state.last_normal)
+        } else if state.owns_view {
+            format!("primary, view {}", state.view)
+        } else {
+            format!("backup, view {}", state.view)
+        };
+
+        format!("{role}, log {}, commit {}", state.log.len(), state.commit)
     }
 
     #[rpc(reply(value))]
@@ -211,6 +228,7 @@ impl State {
 
     fn enter(&mut self, ctx: &Ctx, view: View) {
         self.view = view;
+        self.owns_view = primary(ctx, view) == ctx.id();
         self.heard = ctx.now();
         self.round = Round::default();
     }

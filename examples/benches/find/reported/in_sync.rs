@@ -85,6 +85,21 @@ impl InSync {
         Ok(Self { mistake, state, is_ticking: Cell::new(false) })
     }
 
+    #[status]
+    fn status(&self) -> String {
+        let state = self.state.borrow();
+        let role = match &state.leadership {
+            Some(Leadership { view, .. }) => {
+                format!("leader, epoch {}, {} in sync", view.epoch, view.in_sync.len())
+            }
+            None => "follower".to_owned(),
+        };
+
+        let (epoch, count) = state.disk.newest.position();
+        let (watermark_epoch, watermark_count) = state.disk.watermark.position();
+        format!("{role}, log {epoch}.{count}, watermark {watermark_epoch}.{watermark_count}")
+    }
+
     #[rpc(reply(value))]
     async fn read(&self, ctx: &Context<Self>, key: u64) -> Result<u64> {
         self.forward(ctx, Command::Read { key }).await

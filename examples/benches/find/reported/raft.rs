@@ -71,6 +71,18 @@ impl Raft {
         Ok(Self(RefCell::new(state)))
     }
 
+    #[status]
+    fn status(&self) -> String {
+        let state = self.0.borrow();
+        let role = match state.role {
+            Role::Follower => "follower",
+            Role::Candidate(_) => "candidate",
+            Role::Leader(_) => "leader",
+        };
+
+        format!("{role}, term {}, log {}, commit {}", state.term, state.log.len(), state.applied)
+    }
+
     #[rpc(reply(value))]
     async fn read(&self, ctx: &Context<Self>, key: u64) -> Result<u64> {
         let leader = self.0.borrow().leader.clone().ok_or_else(no_leader)?;

@@ -32,6 +32,8 @@ struct State {
 ///
 /// ZOOKEEPER-4643: <https://github.com/apache/zookeeper/pull/2028>
 pub(crate) struct Zab {
+    /// For the status, which has no context.
+    id: NodeId,
     wrong: bool,
     state: RefCell<State>,
 }
@@ -41,7 +43,22 @@ impl Zab {
     #[init]
     fn new(ctx: &Context<Self>, wrong: bool) -> Result<Self> {
         let disk = ctx.storage().get("disk")?.unwrap_or_default();
-        Ok(Self { wrong, state: RefCell::new(State { disk, leader: None, election: next_election(ctx) }) })
+        let state = RefCell::new(State { disk, leader: None, election: next_election(ctx) });
+        Ok(Self { id: ctx.id().clone(), wrong, state })
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        let state = self.state.borrow();
+        let role = match &state.leader {
+            None => "looking",
+            Some(leader) if *leader == self.id => "leader",
+            Some(_) => "follower",
+        };
+
+        let Disk { accepted_epoch, current_epoch, history } = &state.disk;
+        let (epoch, count) = history.position();
+        format!("{role}, epoch {current_epoch}, accepted {accepted_epoch}, zxid {epoch}.{count}")
     }
 
     #[rpc(reply(value))]

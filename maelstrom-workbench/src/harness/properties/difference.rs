@@ -23,11 +23,11 @@ struct Comparison<'n> {
 }
 
 /// A text such as `{1, 2}`, `Some(3)` or `Log { entries: [4] }`.
-struct Bracketed<'t> {
+pub(super) struct Bracketed<'t> {
     /// All up to the first item, with the bracket.
-    opening: &'t str,
-    items: Vec<&'t str>,
-    closing: &'t str,
+    pub(super) opening: &'t str,
+    pub(super) items: Vec<&'t str>,
+    pub(super) closing: &'t str,
 }
 
 /// Returns a few short sentences on what one of two nodes has and the other lacks.
@@ -150,7 +150,7 @@ impl Comparison<'_> {
 }
 
 impl<'t> Bracketed<'t> {
-    fn parse(text: &'t str) -> Option<Self> {
+    pub(super) fn parse(text: &'t str) -> Option<Self> {
         let (start, bracket) = outermost(text).find(|(_, sign)| matches!(sign, b'{' | b'[' | b'('))?;
         let closing = match bracket {
             b'{' => "}",
@@ -201,7 +201,7 @@ fn sorted(text: &str, depth: usize) -> String {
 }
 
 /// Splits an item into its key and its value. An element of a set is a key without one.
-fn entry(item: &str) -> (&str, &str) {
+pub(super) fn entry(item: &str) -> (&str, &str) {
     let colon = outermost(item).find(|(at, sign)| *sign == b':' && item[*at..].starts_with(": "));
     colon.map_or((item, ""), |(at, _)| (&item[..at], &item[at + 2..]))
 }

@@ -8,6 +8,7 @@
 //!
 //! After each event that can change a scene, the scheduler evaluates the properties before anything else happens.
 
+mod abridgement;
 mod convergence;
 mod difference;
 mod memory;

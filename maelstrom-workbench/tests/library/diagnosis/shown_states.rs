@@ -21,7 +21,7 @@ impl Journal {
 fn equal_states_share_a_line_and_a_long_list_hides_no_field() {
     const STATES: &str = r#"
 n0, n2: Journal { lines: [], is_full: false }
-n1: Journal { lines: ["a, \"]", "a, \"]", "a, \"]", … 97 more], is_full: true }"#;
+n1: Journal { lines: [… 97 more, "a, \"]", "a, \"]", "a, \"]"], is_full: true }"#;
 
     let test = Simulation::<Journal>::without_model()
         .nodes(3)

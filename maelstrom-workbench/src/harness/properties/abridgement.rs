@@ -1,0 +1,251 @@
+//! The `Debug` texts of several nodes, abridged together.
+//!
+//! The rule: **abridge what nodes share, never what differs.** Entries in which nodes conflict are shown first, and then entries that only
+//! some nodes have. If there are very many of either, the first conflict and the latest entries stand for the rest.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
+
+use maelstrom_check::__private::CompactSort;
+
+use super::difference::{Bracketed, entry};
+use crate::harness::checker::format::truncated;
+
+/// A text of this length is shown whole.
+const MAX_WHOLE_CHARS: usize = 200;
+/// A longer text loses the fields that all nodes share.
+const MAX_CHARS: usize = 500;
+/// This bounds a text even if all of it differs.
+const MAX_DIFFERING_CHARS: usize = 2_000;
+/// The length of a value within a text that is shown whole.
+const MAX_VALUE_CHARS: usize = 60;
+/// The number of entries of a collection that conflict with another node's, and the number of its other entries.
+const MAX_CONFLICTS: usize = 6;
+const MAX_ENTRIES: usize = 3;
+/// The number of brackets that are opened. Each takes a pass over its text.
+const MAX_DEPTH: usize = 16;
+
+#[derive(Clone, Copy)]
+struct Abridger {
+    depth: usize,
+    keeps_shared_fields: bool,
+}
+
+/// A field of a struct, an entry of a map, or an element of a set, a list or a tuple.
+struct Item<'t> {
+    key: Key<'t>,
+    text: &'t str,
+    value: &'t str,
+}
+
+/// What makes items of different nodes counterparts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Key<'t> {
+    Name(&'t str),
+    Position(usize),
+}
+
+/// The values that the other nodes have for each key.
+type Counterparts<'t> = BTreeMap<Key<'t>, Vec<&'t str>>;
+
+/// Abridges the text of one node, beside the texts of the others.
+pub(super) fn abridged(text: &str, others: &[&str]) -> String {
+    if text.len() <= MAX_WHOLE_CHARS {
+        return text.to_owned();
+    }
+
+    let with_shared_fields = Abridger { depth: 0, keeps_shared_fields: true }.value(text, others);
+    if with_shared_fields.len() <= MAX_CHARS {
+        return with_shared_fields;
+    }
+
+    let differing = Abridger { depth: 0, keeps_shared_fields: false }.value(text, others);
+    truncated(&differing, if others.is_empty() { MAX_CHARS } else { MAX_DIFFERING_CHARS })
+}
+
+impl Abridger {
+    fn value(self, text: &str, others: &[&str]) -> String {
+        if text.len() <= MAX_VALUE_CHARS {
+            return text.to_owned();
+        }
+        let Some(own) = Bracketed::parse(text).filter(|_| self.depth < MAX_DEPTH) else {
+            return around_differences(text, others);
+        };
+
+        let alike: Vec<_> = others
+            .iter()
+            .filter_map(|other| Bracketed::parse(other).filter(|other| other.opening == own.opening))
+            .collect();
+        let mut counterparts = Counterparts::new();
+        for item in alike.iter().flat_map(items_of) {
+            counterparts.entry(item.key).or_default().push(item.value);
+        }
+
+        // A struct has its name before its brace.
+        let is_struct = own.opening.ends_with(" {");
+        let items = items_of(&own);
+        let shown = if is_struct && !self.keeps_shared_fields && !alike.is_empty() {
+            (0..items.len()).filter(|at| items[*at].conflicts(&counterparts)).collect()
+        } else if is_struct || own.closing == ")" {
+            (0..items.len()).collect()
+        } else {
+            telling_entries(&items, &counterparts, alike.len())
+        };
+
+        let space = if is_struct { " " } else { "" };
+        [own.opening, space, &self.list(&items, &shown, &counterparts), space, own.closing].concat()
+    }
+
+    /// Lists the items at these positions, and counts the items between them.
+    fn list(self, items: &[Item<'_>], shown: &BTreeSet<usize>, counterparts: &Counterparts<'_>) -> String {
+        let inner = Self { depth: self.depth + 1, ..self };
+        let mut parts = Vec::new();
+        let mut next = 0;
+
+        for position in shown.iter().copied().chain([items.len()]) {
+            if position > next {
+                parts.push(format!("… {} more", position - next));
+            }
+            next = position + 1;
+
+            if let Some(item) = items.get(position) {
+                let label = &item.text[..item.text.len() - item.value.len()];
+                parts.push(format!("{label}{}", inner.value(item.value, item.counterparts(counterparts))));
+            }
+        }
+        parts.join(", ")
+    }
+}
+
+impl<'t> Item<'t> {
+    fn counterparts<'c>(&self, all: &'c Counterparts<'t>) -> &'c [&'t str] {
+        all.get(&self.key).map_or(&[], Vec::as_slice)
+    }
+
+    fn conflicts(&self, all: &Counterparts<'t>) -> bool {
+        self.counterparts(all).iter().any(|other| *other != self.value)
+    }
+}
+
+fn items_of<'t>(text: &Bracketed<'t>) -> Vec<Item<'t>> {
+    let item = |(position, &item): (usize, &&'t str)| match entry(item) {
+        _ if text.closing != "}" => Item { key: Key::Position(position), text: item, value: item },
+        (_, "") => Item { key: Key::Name(item), text: item, value: item },
+        (key, value) => Item { key: Key::Name(key), text: item, value },
+    };
+    text.items.iter().enumerate().map(item).collect()
+}
+
+/// Returns the positions of the entries of a collection that are shown.
+fn telling_entries(items: &[Item<'_>], counterparts: &Counterparts<'_>, others: usize) -> BTreeSet<usize> {
+    if items.len() <= MAX_ENTRIES {
+        return (0..items.len()).collect();
+    }
+
+    let (conflicts, mut rest): (Vec<usize>, Vec<usize>) =
+        (0..items.len()).partition(|at| items[*at].conflicts(counterparts));
+
+    // Logs diverge at their first conflict, and nodes work at their ends.
+    let latest_conflicts = conflicts.iter().rev().take(MAX_CONFLICTS - 1);
+    let mut shown: BTreeSet<usize> = conflicts.first().into_iter().chain(latest_conflicts).copied().collect();
+    shown.insert(items.len() - 1);
+
+    // A node that lags lacks many entries, so an entry says more if fewer nodes have it.
+    let holders = |at: &usize| items[*at].counterparts(counterparts).len();
+    rest.compact_sort_by_key(|at| (holders(at), Reverse(*at)));
+    for (rank, position) in rest.into_iter().take(MAX_ENTRIES).enumerate() {
+        let is_rare = 2 * holders(&position) < others;
+        let is_first_lack = rank == 0 && holders(&position) < others;
+
+        if is_rare || is_first_lack || shown.len() < MAX_ENTRIES {
+            shown.insert(position);
+        }
+    }
+    shown
+}
+
+/// Shortens a text without brackets to the part in which it begins to differ from the others.
+fn around_differences(text: &str, others: &[&str]) -> String {
+    let common =
+        |other: &&str| text.chars().zip(other.chars()).take_while(|(one, other)| one == other).count();
+    let differing = others.iter().filter(|other| **other != text).map(common);
+
+    let skipped = differing.clone().min().unwrap_or(0).saturating_sub(MAX_VALUE_CHARS / 2);
+    let end = differing.max().unwrap_or(0) + MAX_VALUE_CHARS;
+
+    let rest: String = text.chars().skip(skipped).collect();
+    let gap = if skipped > 0 { "…" } else { "" };
+    format!("{gap}{}", truncated(&rest, end - skipped))
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+
+    use super::*;
+    use crate::base::random::Streams;
+
+    #[derive(Clone, Debug)]
+    #[expect(dead_code, reason = "`Debug` reads them")]
+    struct Replica {
+        log: Vec<u64>,
+        index: BTreeMap<usize, String>,
+        seen: BTreeSet<u64>,
+        term: u64,
+    }
+
+    fn replica(length: u64) -> Replica {
+        let index = (0..30).map(|key| (key, "x".repeat(if key == 20 { 300 } else { 1 }))).collect();
+        Replica { log: (100..100 + length).collect(), index, seen: (0..50).collect(), term: 1 }
+    }
+
+    fn together(replicas: &[Replica]) -> Vec<String> {
+        let texts: Vec<String> = replicas.iter().map(|replica| format!("{replica:?}")).collect();
+        let abridge = |text: &String| {
+            let others: Vec<&str> = texts.iter().filter(|other| *other != text).map(String::as_str).collect();
+            abridged(text, &others)
+        };
+        texts.iter().map(abridge).collect()
+    }
+
+    #[test]
+    fn a_node_that_lags_hides_no_conflict() {
+        let mut replicas = [replica(60), replica(61), replica(20)];
+        replicas[1].log[57] = 7;
+        replicas[1].seen.remove(&12);
+
+        expect![[r#""#]].assert_eq(&together(&replicas).join("\n"));
+    }
+
+    #[test]
+    fn a_difference_is_shown_wherever_it_is() {
+        let mut random = Streams::new(0).stream("states");
+
+        for _ in 0..500 {
+            let mut replicas = [replica(60), replica(60), replica(random.below(60))];
+            match random.below(4) {
+                0 => replicas[1].log[random.index(60)] = 777_777,
+                1 => _ = replicas[1].seen.insert(777_777),
+                2 => replicas[1].index.entry(random.index(30)).or_default().push_str("777777"),
+                _ => replicas[1].term = 777_777,
+            }
+
+            let texts = together(&replicas);
+            assert!(texts[1].contains("777777"), "{texts:#?}");
+            assert!(texts.iter().all(|text| text.len() <= MAX_CHARS), "{texts:#?}");
+        }
+    }
+
+    #[test]
+    fn any_text_gets_short() {
+        let pieces = ["{", "}", "[", "]", "(", ")", ", ", ": ", "\"", "'", "\\", "ü", "1", "A ", " "];
+        let mut random = Streams::new(0).stream("texts");
+
+        for _ in 0..2_000 {
+            let mut text = || format!("[{}]", (0..300).map(|_| random.one_of(&pieces)).collect::<String>());
+            assert!(abridged(&text(), &[&text()]).chars().count() <= MAX_DIFFERING_CHARS + 1);
+        }
+    }
+}

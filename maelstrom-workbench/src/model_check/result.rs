@@ -75,6 +75,8 @@ pub struct FailingOrder {
     pub run: RunRecord,
     /// Whether the trace passes if all nodes [share one clock](Bounds::synchronized_clocks).
     pub needs_clock_drift: bool,
+    /// Whether another trace fails in the same way although all nodes share one clock.
+    pub(super) fails_with_one_clock: bool,
     /// Whether it has failed each time that it was run.
     pub(super) does_repeat: bool,
     /// Each step as it was found, with the replies and the handlers of timers that its line lacks.
@@ -111,6 +113,7 @@ impl FailingOrder {
             is_shortest: false,
             run,
             needs_clock_drift: false,
+            fails_with_one_clock: false,
             does_repeat: true,
             effects: trace.steps.iter().map(ToString::to_string).zip(effects).collect(),
             recovery,
@@ -309,7 +312,7 @@ impl Exploration {
         if !failure.does_repeat && self.doubt.is_none() {
             write!(f, "\n  {}", Doubt::Unconfirmed { reason: None })?;
         }
-        if failure.needs_clock_drift {
+        if failure.needs_clock_drift && !failure.fails_with_one_clock {
             f.write_str(
                 "\n  this trace needs the clocks of the nodes to drift apart, or to show the same time: it passes if \
                  all read one clock in turn. If the protocol may rely on that, search with `synchronized_clocks`",

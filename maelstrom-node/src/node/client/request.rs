@@ -22,8 +22,8 @@ use crate::{
     delivery::idempotency::{self, REFUSALS, RETRY_TIME, Session},
     node::part::Messages,
     shared_state::{
-        Backoff, Runtime, Sleep, dropped::Dropped, pending_calls::ReplyReceiver, tasks::BoxFuture,
-        undelivered::is_undelivered,
+        Backoff, Runtime, Sleep, dropped::Dropped, observed::notice::Notice, pending_calls::ReplyReceiver,
+        tasks::BoxFuture, undelivered::is_undelivered,
     },
 };
 
@@ -263,8 +263,7 @@ impl Request {
     async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
         let reply = self.send_attempt(to)?.receive();
         let undelivered_writes = self.runtime.transactions.undelivered_writes.borrow().clone();
-        let outcome =
-            timeout(&self.runtime, self.timeout, format_args!("no reply from {to}"), pin!(reply)).await;
+        let outcome = timeout(&self.runtime, self.timeout, NoReply { request: self, to }, pin!(reply)).await;
 
         if let (Err(error), Some(count)) = (&outcome, undelivered_writes)
             && !self.is_read_only
@@ -291,8 +290,7 @@ impl Request {
             let limit = (1..open.len()).fold(self.timeout, |time, _| (time * 2).min(MAX_ADAPTIVE_TIMEOUT));
             open.push(Box::pin(self.send_attempt(to)?.receive()));
 
-            timeout(&self.runtime, limit, format_args!("no reply from {to}"), pin!(open.select_next_some()))
-                .await
+            timeout(&self.runtime, limit, NoReply { request: self, to }, pin!(open.select_next_some())).await
         })
     }
 
@@ -344,5 +342,28 @@ pub(crate) async fn timeout<T>(
         }
     });
 
-    result.await.unwrap_or_else(|| Err(Error::timeout(format_args!("{problem} within {limit:?}"))))
+    result.await.unwrap_or_else(|| Err(timed_out(runtime, &problem, limit)))
+}
+
+#[cold]
+fn timed_out(runtime: &Runtime, problem: &dyn fmt::Display, limit: Duration) -> Error {
+    if runtime.fingerprints().is_some() {
+        runtime.notify(Notice::TimedOut(format!("{problem:#} within {limit:?}")));
+    }
+    Error::timeout(format_args!("{problem} within {limit:?}"))
+}
+
+/// The problem of a call that times out. The alternate form also names the request.
+struct NoReply<'r> {
+    request: &'r Request,
+    to: &'r NodeId,
+}
+
+impl fmt::Display for NoReply<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "no reply from {}", self.to)?;
+
+        let kind = f.alternate().then(|| self.request.kind()).flatten();
+        kind.map_or(Ok(()), |kind| write!(f, " to `{kind}`"))
+    }
 }

@@ -19,6 +19,8 @@ pub enum Notice {
     PacedTimers,
     /// `#[loaded]` has broken the invariant with this name, which takes `before`.
     BrokenByLoaded(String),
+    /// A call or some other work has reached its time limit. The text is for the step of a trace, so only a model check gets it.
+    TimedOut(String),
 }
 
 /// What has happened to the durable timers of one event.
@@ -86,6 +88,7 @@ impl Notice {
             ["undelayed-test"] => Self::UndelayedTest,
             ["paced-timers"] => Self::PacedTimers,
             ["broken-by-loaded", invariant] => Self::BrokenByLoaded(invariant.to_owned()),
+            ["timed-out", text] => Self::TimedOut(text.to_owned()),
             _ => return None,
         })
     }
@@ -101,6 +104,7 @@ impl Notice {
             Self::UndelayedTest => vec!["undelayed-test"],
             Self::PacedTimers => vec!["paced-timers"],
             Self::BrokenByLoaded(invariant) => vec!["broken-by-loaded", invariant],
+            Self::TimedOut(text) => vec!["timed-out", text],
         }
     }
 }
@@ -173,6 +177,7 @@ mod tests {
         let mut notices =
             vec![Notice::TimersEnded, Notice::MayHaveConverted, Notice::UndelayedTest, Notice::PacedTimers];
         notices.push(Notice::BrokenByLoaded("a.b".to_owned()));
+        notices.push(Notice::TimedOut("no reply from n1".to_owned()));
         notices.extend(changes.map(|change| Notice::Timer("A::b".to_owned(), change)));
         for field in [None, Some("stock")] {
             notices.extend(Ownership::ALL.map(|ownership| Notice::Data(DataName::new("", field), ownership)));

@@ -26,7 +26,11 @@ impl Noticed {
                 Notice::BrokenByLoaded(invariant) => {
                     self.warnings.insert(Warning::broken_by_loaded(invariant));
                 }
-                Notice::TimersEnded | Notice::Data(..) | Notice::MayHaveConverted | Notice::PacedTimers => {}
+                Notice::TimersEnded
+                | Notice::Data(..)
+                | Notice::MayHaveConverted
+                | Notice::PacedTimers
+                | Notice::TimedOut(_) => {}
             }
         }
     }

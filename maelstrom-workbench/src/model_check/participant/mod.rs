@@ -1,6 +1,7 @@
 //! Participants: a node, a client, or Maelstrom's services. Each is a deterministic function of its inputs.
 
 mod client;
+mod fired;
 mod node;
 mod node_plan;
 mod services;
@@ -17,6 +18,7 @@ use maelstrom::{
 
 pub(super) use self::{
     client::RunningClient,
+    fired::Fired,
     node::RunningNode,
     node_plan::{NodePlan, init_of},
     services::RunningServices,
@@ -116,8 +118,7 @@ pub(crate) struct Shown {
     /// Its `Debug` text.
     pub(crate) state: Option<String>,
     pub(crate) status: Option<String>,
-    /// The handlers that timers have run in its last step.
-    pub(crate) fired: Vec<String>,
+    pub(crate) fired: Fired,
 }
 
 /// What happens to a participant in a step.

@@ -7,7 +7,7 @@ use std::{io, rc::Rc, sync::Arc, time::Duration};
 use maelstrom::{__private::StateHash, engine::Output, storage::Snapshot};
 
 use super::{
-    Failure, Fingerprint, Firing, NodePlan, Participant, Shown, StepInput, StepReport, released_seed,
+    Failure, Fingerprint, Fired, Firing, NodePlan, Participant, Shown, StepInput, StepReport, released_seed,
     unreadable::Unreadable,
 };
 use crate::{
@@ -51,8 +51,7 @@ pub(crate) struct RunningNode {
     unreadable: Option<Unreadable>,
     /// What the node could not read in its last step.
     findings: Vec<Finding>,
-    /// The handlers that timers have run in its last step.
-    fired: Vec<String>,
+    fired: Fired,
     data_owners: DataOwners,
     /// The warnings from the node's last step.
     warnings: Vec<String>,
@@ -73,7 +72,7 @@ impl RunningNode {
             init: plan.init.clone(),
             unreadable: Unreadable::new(&plan),
             findings: Vec::new(),
-            fired: Vec::new(),
+            fired: Fired::default(),
             data_owners: DataOwners::default(),
             warnings: Vec::new(),
             plan,
@@ -324,7 +323,7 @@ impl Participant for RunningNode {
         let before = self.unix_time();
         self.plan.setup.handlers.reset(matches!(event, StepInput::Timers(_) | StepInput::Wait(_)));
         let handled = self.handle(Beginning { name, outcome }, event, output);
-        self.fired = self.plan.setup.handlers.take();
+        self.fired = Fired::new(&self.plan.setup.handlers.take(), output);
 
         if let Err(error) = handled {
             self.node = None;

@@ -10,6 +10,7 @@ mod bfs;
 mod confirm;
 mod frontier;
 mod job;
+mod one_clock;
 mod pass;
 mod random_walk;
 mod shrink;
@@ -60,8 +61,9 @@ pub(crate) fn check(plan: Plan<'_>) -> Exploration {
 
     let mut result = search(plan, &watch);
     if result.is_too_large() {
-        result = smaller_bounds::add(result, plan, &watch.in_reserve());
+        result = smaller_bounds::add(result, plan, &watch.clone().in_reserve());
     }
+    one_clock::add(&mut result, plan, watch);
     result.time = start.elapsed();
 
     suggest_release();

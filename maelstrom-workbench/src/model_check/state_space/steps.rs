@@ -11,7 +11,6 @@ use crate::{
         input::{excerpt, listed},
         layout::NodeChange,
     },
-    harness::checker::format,
     model_check::{
         Address, TraceRecording,
         bounds::ClientPlacement,
@@ -76,8 +75,7 @@ impl StateSpace {
 
     /// Returns what the line of a step does not say: which timers have fired, and the replies that clients got in it.
     pub(crate) fn describe_effects(&self, transition: &Transition) -> Vec<String> {
-        let fired = &transition.shown.fired;
-        let timers = (!fired.is_empty()).then(|| format!("it handles {}", format::list(fired, "and")));
+        let timers = transition.shown.fired.describe().map(|fired| format!("it {fired}"));
 
         timers.into_iter().chain(self.describe_local_replies(&transition.sent)).collect()
     }

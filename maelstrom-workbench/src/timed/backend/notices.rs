@@ -33,7 +33,8 @@ impl SimulatedBackend<'_> {
                 Notice::BrokenByLoaded(invariant) => {
                     self.cluster.recording.warn(WarningKind::Gap, Warning::broken_by_loaded(&invariant));
                 }
-                Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest => {}
+                Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest | Notice::TimedOut(_) => {
+                }
             }
         }
     }

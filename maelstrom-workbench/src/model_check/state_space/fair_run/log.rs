@@ -41,7 +41,7 @@ struct LoggedStep {
     action: Action,
     actor: Address,
     /// The handlers that timers have run.
-    fired: Vec<String>,
+    fired: Option<String>,
     /// The replies that have reached clients within it.
     replies: Vec<MessageId>,
     /// The position of the step that has sent its message.
@@ -102,8 +102,10 @@ impl LoggedStep {
         let text = match (self.action.label(messages), self.action) {
             (Some(label), Action::TimeOut(_)) => format!("{label} times out"),
             (Some(label), _) => label.to_string(),
-            (None, _) if self.fired.is_empty() => format!("time passes at {actor}"),
-            (None, _) => format!("{actor} handles {}", format::list(&self.fired, "and")),
+            (None, _) => match &self.fired {
+                Some(fired) => format!("{actor} {fired}"),
+                None => format!("time passes at {actor}"),
+            },
         };
         let replies = self.replies.iter().map(|reply| messages.get(*reply).label().to_string());
 
@@ -129,12 +131,12 @@ impl FairRun<'_> {
         let Some(actor) = action.actor(&space.messages) else { return };
 
         let mut has_changed_state = false;
-        let mut fired = Vec::new();
+        let mut fired = None;
         if let Address::Node(node) = actor {
             let shown = space.servers.show(state, node, &space.messages);
 
             has_changed_state = log.update_state(node, &shown);
-            fired = shown.fired;
+            fired = shown.fired.describe();
         }
 
         let sent = &space.network.last_sent;

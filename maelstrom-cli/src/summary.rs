@@ -62,8 +62,11 @@ fn add_story(lines: &mut Lines, Outcome { run, diagnosis, .. }: &Outcome) {
     } else if let Some(shrunk) = &diagnosis.shrunk {
         lines.row("shrunk", &shrunk.to_string());
         lines.rows("before shrinking", &run.failures_beyond(&shrunk.run));
-    } else if run.verdict() == Verdict::Invalid {
-        lines.row("steps", &run.told_steps(Telling::Excerpt).join("\n"));
+    } else if run.has_story() {
+        lines.row(
+            "steps",
+            &diagnosis.with_statuses.as_ref().unwrap_or(run).told_steps(Telling::Excerpt).join("\n"),
+        );
         lines.rows("because", &run.conclusions(&run.reasons()));
     } else {
         lines.rows("because", &run.reasons());
@@ -85,6 +88,7 @@ fn add_diagnosis(
         return;
     }
 
+    lines.rows("hint", diagnosis.lack_of_statuses().as_slice());
     if let Some(turning_point) = &diagnosis.turning_point {
         lines.row("turning point", &turning_point.to_string());
     }

@@ -74,7 +74,8 @@ impl Diagnosing {
         let limit = plan.diagnosis_time.or(self.time_limit);
 
         Budget {
-            turning_point: effort,
+            reruns: effort,
+            turning_point: Some(effort),
             shrinking: shrinks.then_some(self.shrinking.unwrap_or(effort)),
             deadline: limit.map(Deadline::set_by_user).or_else(by_default),
         }

@@ -81,7 +81,7 @@ impl FirstRun<'_> {
             is_same_failure && run.verdict() == wanted.verdict()
         };
 
-        let (effort, mut reruns, mut steps) = (budget.turning_point, 0, 0);
+        let (effort, mut reruns, mut steps) = (budget.reruns, 0, 0);
         while reruns < effort.runs && steps < effort.steps && !is_past(budget.deadline) {
             let Ok((rerun, difference)) = self.compared_rerun(self.recording(Journal::Missing)) else {
                 break;

@@ -1,9 +1,9 @@
 //! The diagnosis of a failing simulation: one sequence for `cargo test` and the command line.
 //!
 //! 1. [Repeat](mod@repeat) the run.
-//! 2. Search for the [turning point](mod@turning_point).
-//! 3. Rerun with the states of the nodes, and store the run.
-//! 4. [Shrink](mod@shrink) it, and repeat the shrunk run.
+//! 2. Rerun with the states and the statuses of the nodes, and store the run.
+//! 3. [Shrink](mod@shrink) it, and repeat the shrunk run.
+//! 4. Search for the [turning point](mod@turning_point), if the caller wants it. It rarely explains more than a shrunk run.
 //! 5. Rerun the shrunk run with a journal and states, and store that too.
 //!
 //! Each rerun is compared with the run that it repeats. If one differs, all findings are dropped, and only the
@@ -28,7 +28,7 @@ use crate::{
     base::deadline::Deadline,
     diagnosis::{
         repeat::{Divergence, FirstRun, RerunError},
-        shrink::{Effort, Shrunk},
+        shrink::{Candidates, Effort, Shrunk},
         turning_point::turning_point,
     },
     harness::record::{RunRecord, Warning},
@@ -43,14 +43,16 @@ use crate::{
 /// A choice between two orders stays hidden once in 256 times.
 const REPETITIONS: u64 = 8;
 
-/// The repetitions, and then the turning point, each get one of this many parts of the time that is left. A shrunk run explains more.
+/// The repetitions, and at last the turning point, each get one of this many parts of the time that is left. A shrunk run explains more.
 const PARTS_OF_TIME: u32 = 3;
 
 /// The limits of a diagnosis.
 #[derive(Clone, Copy, Debug)]
 pub struct Budget {
-    /// The effort for the turning point. A run that does not repeat has it for a rerun that fails in the same way.
-    pub turning_point: Effort,
+    /// The effort for repeating the run. A run that does not repeat has it for a rerun that fails in the same way.
+    pub reruns: Effort,
+    /// The effort for the turning point, if that is to be searched for.
+    pub turning_point: Option<Effort>,
     /// The effort for shrinking, if the run is to be shrunk.
     pub shrinking: Option<Effort>,
     /// The time after which no search begins a run.
@@ -64,7 +66,9 @@ pub struct Diagnosis {
     pub turning_point: Option<TurningPoint>,
     /// A smaller run that fails in the same way.
     pub shrunk: Option<Shrunk>,
-    /// Whether the deadline or a signal has ended a search.
+    /// The whole run with the statuses of its nodes, if it was repeated to be stored.
+    pub with_statuses: Option<RunRecord>,
+    /// Whether the deadline or a signal has ended the search for a smaller run.
     pub is_cut_short: bool,
     /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
     pub warning: Option<Warning>,
@@ -72,6 +76,17 @@ pub struct Diagnosis {
     pub evidence: Option<Evidence>,
     /// The error that left the destination incomplete.
     pub store_error: Option<StoreError>,
+}
+
+impl Diagnosis {
+    /// Returns the advice to give nodes a status, if the story of a cluster has none to tell.
+    pub fn lack_of_statuses(&self) -> Option<&'static str> {
+        let run = self.with_statuses.as_ref()?;
+        let is_lacking =
+            run.statuses.is_empty() && run.servers.sent > 0 && run.has_story() && !run.set_up_failed;
+
+        is_lacking.then_some("with a `#[status]` method, these steps would also show how each node changed")
+    }
 }
 
 impl FirstRun<'_> {
@@ -103,29 +118,38 @@ impl FirstRun<'_> {
         progress: &Progress,
         destination: Option<&Destination<'_>>,
     ) -> Result<Diagnosis, Divergence> {
-        self.confirm(budget.turning_point, progress.deadline_of_part(PARTS_OF_TIME))?;
-
-        progress.enter(Stage::TurningPoint);
-        let deadline = progress.deadline_of_part(PARTS_OF_TIME);
-        let turning_point = self.turning_point(budget.turning_point, deadline)?;
-        let mut diagnosis =
-            Diagnosis { turning_point, is_cut_short: is_past(deadline), ..Diagnosis::default() };
+        self.confirm(budget.reruns, progress.deadline_of_part(PARTS_OF_TIME))?;
+        let mut diagnosis = Diagnosis::default();
 
         // Shrinking can take minutes. A user who interrupts it still has the whole run.
         if let Some(destination) = destination {
             progress.store(|| destination.write_run(self, &mut diagnosis))?;
         }
 
-        let Some(effort) = budget.shrinking else { return Ok(diagnosis) };
         progress.enter(Stage::Shrinking(None));
-        let shrunk = self.shrink(effort, progress)?;
-        diagnosis.is_cut_short |= progress.is_time_up();
+        let shrunk = match budget.shrinking {
+            Some(effort) => self.shrink(effort, Candidates::AnySeed, progress)?,
+            None => None,
+        };
+        diagnosis.is_cut_short = progress.is_cut_short();
 
-        let Some((shrunk, transcript)) = shrunk else { return Ok(diagnosis) };
+        if let Some(effort) = budget.turning_point {
+            progress.enter(Stage::TurningPoint);
+            diagnosis.turning_point = self.turning_point(effort, progress.deadline_of_part(PARTS_OF_TIME))?;
+        }
+
+        progress.enter(Stage::Storing);
+        if let Some(destination) = destination.filter(|_| diagnosis.turning_point.is_some()) {
+            destination.write_run(self, &mut diagnosis)?;
+        }
+
+        let Some((mut shrunk, transcript)) = shrunk else { return Ok(diagnosis) };
         if let Some(destination) = destination.filter(|_| diagnosis.store_error.is_none()) {
-            progress.enter(Stage::Storing);
             let smaller = self.of_shrunk(&shrunk, &transcript);
-            destination.write_shrunk(&smaller, &shrunk, &mut diagnosis).map_err(Divergence::of_shrunk_run)?;
+            let statuses = destination
+                .write_shrunk(&smaller, &shrunk, &mut diagnosis)
+                .map_err(Divergence::of_shrunk_run)?;
+            shrunk.run.statuses = statuses;
         }
         Ok(Diagnosis { shrunk: Some(shrunk), ..diagnosis })
     }
@@ -167,6 +191,7 @@ impl FirstRun<'_> {
     pub(crate) fn shrink(
         &self,
         effort: Effort,
+        candidates: Candidates,
         progress: &Progress,
     ) -> Result<Option<(Shrunk, Transcript)>, Divergence> {
         if progress.is_time_up() {
@@ -182,8 +207,15 @@ impl FirstRun<'_> {
 
         // Of hundreds of attempts, only the last is worth a journal.
         let config = self.config.clone().with_journal(false);
-        let shrunk =
-            shrink::shrink(self.run, &config, self.simulator.workload(), effort, progress, &mut rerun);
+        let shrunk = shrink::shrink(
+            self.run,
+            &config,
+            self.simulator.workload(),
+            effort,
+            candidates,
+            progress,
+            &mut rerun,
+        );
         let Some((mut shrunk, transcript)) = shrunk else { return Ok(None) };
 
         // Workers of nodes without clients do nothing.
@@ -194,6 +226,13 @@ impl FirstRun<'_> {
         // After the deadline, the rerun for its report still compares it.
         let smaller = self.of_shrunk(&shrunk, &transcript);
         smaller.confirm(effort, progress.deadline_of_part(1)).map_err(Divergence::of_shrunk_run)?;
+
+        // The attempts have not followed their liveness properties.
+        if shrunk.run.has_liveness_problem()
+            && let Ok(rerun) = smaller.with_details(Journal::Recorded)
+        {
+            shrunk.run.take_liveness_texts(&rerun);
+        }
         Ok(Some((shrunk, transcript)))
     }
 
@@ -213,11 +252,16 @@ impl FirstRun<'_> {
 
         let mut config = self.config.clone().with_journal(journal);
         config.recorded.states = Some(self.run.failure_window());
+        config.recorded.lapses = self.run.has_liveness_problem();
         config
     }
 
     /// `rerun` has made the same steps.
-    fn with_details_of(&self, RunRecord { journal, logs, statuses, states, .. }: RunRecord) -> RunRecord {
-        RunRecord { journal, logs, statuses, states, ..RunRecord::clone(self.run) }
+    fn with_details_of(&self, rerun: RunRecord) -> RunRecord {
+        let mut run = self.run.clone();
+        run.take_liveness_texts(&rerun);
+
+        let RunRecord { journal, logs, statuses, states, .. } = rerun;
+        RunRecord { journal, logs, statuses, states, ..run }
     }
 }

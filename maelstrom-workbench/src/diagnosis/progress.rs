@@ -2,7 +2,10 @@
 
 use std::{
     env,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{
+        Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
     time::Duration,
 };
 
@@ -34,6 +37,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 pub(crate) struct Progress {
     deadline: Mutex<Option<Deadline>>,
     stage: Mutex<Stage>,
+    has_refused_run: AtomicBool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -53,7 +57,14 @@ impl Progress {
 
     /// Whether no further search may begin a run.
     pub(super) fn is_time_up(&self) -> bool {
-        is_past(*self.deadline())
+        let is_up = is_past(*self.deadline());
+        self.has_refused_run.fetch_or(is_up, Relaxed);
+        is_up
+    }
+
+    /// Whether a search has wanted another run when the time was up.
+    pub(super) fn is_cut_short(&self) -> bool {
+        self.has_refused_run.load(Relaxed)
     }
 
     /// Returns the deadline of a stage that gets one of this many parts of the time that is left.

@@ -8,9 +8,11 @@ use crate::{
         repeat::{Divergence, FirstRun, RerunError},
         shrink::Shrunk,
     },
-    harness::record::RunRecord,
+    harness::record::{RunRecord, StatusChange, Warning},
     report::{html::RunInfo, results::Store},
 };
+
+const OTHER_RUN: &str = "this was shrunk from another run of the test, which fails in the same way sooner";
 
 /// The place for a diagnosis, and the descriptions of its runs.
 pub struct Destination<'a> {
@@ -55,7 +57,10 @@ impl Destination<'_> {
             Ok(mut run) => {
                 diagnosis.warning = first.real_clock_warning(&run)?;
                 run.warnings.extend(diagnosis.warning.clone());
-                run.write(self.store, None, info)
+                let written = run.write(self.store, None, info);
+
+                diagnosis.with_statuses = Some(RunRecord { journal: Vec::new(), states: Vec::new(), ..run });
+                written
             }
             Err(RerunError::Differs(divergence)) => return Err(divergence),
             Err(RerunError::NotMade(error)) if error.kind() == io::ErrorKind::Interrupted => {
@@ -72,23 +77,26 @@ impl Destination<'_> {
         Ok(())
     }
 
-    /// The same for the shrunk run.
+    /// The same for the shrunk run. Returns the statuses of its nodes.
     pub(super) fn write_shrunk(
         &self,
         smaller: &FirstRun<'_>,
         shrunk: &Shrunk,
         diagnosis: &mut Diagnosis,
-    ) -> Result<(), Divergence> {
-        let write = |mut run: RunRecord| {
+    ) -> Result<Vec<StatusChange>, Divergence> {
+        let mut statuses = Vec::new();
+        let mut write = |mut run: RunRecord| {
+            statuses.clone_from(&run.statuses);
             let (store, whole_run) = self.store.shrunk()?;
             let info = RunInfo {
                 shrunk: Some(shrunk.reduction),
                 whole_run: Some(whole_run),
-                turning_point: diagnosis.turning_point.clone(),
+                turning_point: diagnosis.turning_point.clone().filter(|_| !shrunk.is_of_other_run),
                 ..(self.shrunk_info)(shrunk)
             };
 
             run.warnings.extend(diagnosis.warning.clone());
+            run.warnings.extend(shrunk.is_of_other_run.then(|| Warning::remark(OTHER_RUN)));
             write_with_journal(&run, &store, Journal::Missing, info)
         };
 
@@ -102,7 +110,7 @@ impl Destination<'_> {
         };
 
         diagnosis.store_error = written.err().map(StoreError::Shrunk);
-        Ok(())
+        Ok(statuses)
     }
 
     /// Writes a run that does not repeat, in place of what the folder has. If it is a rerun, `first` is the first run.

@@ -89,7 +89,12 @@ impl FirstRun<'_> {
 impl From<Budget> for inner::Budget {
     fn from(Budget { turning_point, shrinking, deadline }: Budget) -> Self {
         let time = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
-        Self { turning_point, shrinking, deadline: time.map(Deadline::set_by_user) }
+        Self {
+            reruns: turning_point,
+            turning_point: Some(turning_point),
+            shrinking,
+            deadline: time.map(Deadline::set_by_user),
+        }
     }
 }
 

@@ -126,7 +126,7 @@ impl From<ClusterOptions> for RunConfig {
             schedule: options.schedule.map(|schedule| Arc::new(Arc::unwrap_or_clone(schedule).into())),
             variation: Variation { steering, ..Variation::default() },
             experiment: Experiment { redraw, quick_checks, ..Experiment::default() },
-            recorded: Recorded { journal, states, observer },
+            recorded: Recorded { lapses: false, journal, states, observer },
             ..Self::new([""; 0])
         }
     }

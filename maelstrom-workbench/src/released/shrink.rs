@@ -20,7 +20,8 @@
 //! - All operations, if a share of them must succeed, or if an invariant fails sooner without them. For example,
 //!   requests may renew a lease.
 //!
-//! If nodes have random timeouts, an operation may stay only because another node would win an election without it.
+//! If nodes have random timeouts, an operation may stay only because another node would win an election without it. So if a run
+//! stays long, a failing test looks for the same failure in shorter runs with other seeds, and shows the smallest.
 //!
 //! # In real time
 //! For a program that can't be simulated, `test --shrink` tries several smaller schedules at a time. A failure may be
@@ -87,7 +88,15 @@ pub fn shrink(
     let mut with_records = with_records(rerun);
     let mut rerun = |config| with_records(config).map(|run| (run, Transcriber::default()));
 
-    let (shrunk, _) = inner::shrink(&original.outline(), &config, workload, effort, &progress, &mut rerun)?;
+    let (shrunk, _) = inner::shrink(
+        &original.outline(),
+        &config,
+        workload,
+        effort,
+        inner::Candidates::Original,
+        &progress,
+        &mut rerun,
+    )?;
     Some(shrunk.into())
 }
 
@@ -97,7 +106,7 @@ pub(super) fn with_records(rerun: Rerun<'_>) -> impl FnMut(RunConfig) -> Option<
 }
 
 impl From<inner::Shrunk> for Shrunk {
-    fn from(inner::Shrunk { run, config, reduction }: inner::Shrunk) -> Self {
+    fn from(inner::Shrunk { run, config, reduction, .. }: inner::Shrunk) -> Self {
         Self { run: run.into(), options: config.into(), reduction }
     }
 }

@@ -9,7 +9,7 @@ use crate::{
     diagnosis::{
         Journal, Progress,
         repeat::{Divergence, FirstRun, RerunError},
-        shrink::{Effort, Shrunk},
+        shrink::{Candidates, Effort, Shrunk},
     },
     harness::checker::Verdict,
     released,
@@ -17,8 +17,8 @@ use crate::{
 };
 
 impl<N: Node> Simulation<N> {
-    /// Sets how long a failing [`assert_valid`](crate::Report::assert_valid) may look for the turning point and for a smaller
-    /// run, by the wall clock. With zero it only writes the report.
+    /// Sets how long a failing [`assert_valid`](crate::Report::assert_valid) may look for a smaller run,
+    /// by the wall clock. With zero it only writes the report.
     ///
     /// By default it tries briefly, for up to 10 s of CPU time, or 40 s in a build without optimisation.
     #[must_use]
@@ -30,7 +30,7 @@ impl<N: Node> Simulation<N> {
     /// Minimises a failing run: returns a run that fails in the same way with fewer faults, operations, nodes and
     /// clients. Returns `None` if the run of this seed is valid, or, with a warning, if it does not repeat.
     /// [`assert_valid`](crate::Report::assert_valid) does the same with
-    /// less effort. The result prints as a list of events:
+    /// less effort, and may also turn to a shorter run with another seed. The result prints as a list of events:
     ///
     /// ```
     #[doc = include_str!("gossip.txt")]
@@ -50,9 +50,8 @@ impl<N: Node> Simulation<N> {
     /// very beginning, since no single event is then to blame. If the run differs when it is repeated, it warns and returns
     /// `None`.
     ///
-    /// This search takes many reruns, so by default a failing test does it only for short runs: up to about 5,000 steps in
-    /// [`run`](Self::run), 60,000 in [`find`](Self::find), 800 in `test --simulate` and 13,000 in `test --find`. For a longer run, call
-    /// this method, set a [`diagnosis_time`](Self::diagnosis_time), or pass `--shrink`.
+    /// This search takes many reruns, so a failing test leaves it out. The command line makes it after shrinking, for short runs or with
+    /// `--shrink`.
     pub fn turning_point(&self, seed: u64) -> Option<TurningPoint> {
         self.test.diagnose_seed(seed, turning_point)
     }
@@ -74,7 +73,9 @@ impl TestDefinition {
 /// Shrinks a failing run. The result has a journal if the run has one.
 pub(super) fn shrink(first: &FirstRun<'_>) -> Option<Shrunk> {
     if_it_repeats(first, || {
-        let Some((mut shrunk, transcript)) = first.shrink(Effort::THOROUGH, &Progress::default())? else {
+        let Some((mut shrunk, transcript)) =
+            first.shrink(Effort::THOROUGH, Candidates::Original, &Progress::default())?
+        else {
             return Ok(None);
         };
 

@@ -36,7 +36,7 @@ use crate::{
     timed::{search::Coverage, transcript::Transcript},
 };
 
-/// The effort for the turning point after a randomized search, which may have taken many runs anyway.
+/// The effort for repeating a run after a randomized search, which may have taken many runs anyway.
 const EFFORT_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::BRIEF };
 
 /// The effort for shrinking then. What takes a search to find is harder to keep.
@@ -390,23 +390,23 @@ impl Report {
 
     /// Returns the limits of a diagnosis that begins now.
     fn budget(&self) -> Budget {
-        let (turning_point, shrinking) = match self.test.diagnosis_time {
+        let (reruns, shrinking) = match self.test.diagnosis_time {
             Some(_) => (Effort::THOROUGH, Effort::THOROUGH),
             None if self.searched.is_some() => (EFFORT_AFTER_SEARCH, SHRINKING_AFTER_SEARCH),
             None => (Effort::BRIEF, Effort::BRIEF),
         };
-        // A derived test fails at a call, which its shrunk run shows. Other futures would only draw other calls.
-        let turning_point =
-            if self.test.has_derived_load() { Effort { runs: 0, ..turning_point } } else { turning_point };
+        // The step debugger opens there. A derived test fails at a call, and other futures would only draw other calls.
+        let turning_point = (debugger::is_requested() && !self.test.has_derived_load()).then_some(reruns);
 
         let deadline =
             Some(self.test.diagnosis_time.map_or_else(default_diagnosis_deadline, Deadline::set_by_user));
-        Budget { turning_point, shrinking: Some(shrinking), deadline }
+        Budget { reruns, turning_point, shrinking: Some(shrinking), deadline }
     }
 
     /// Returns what the reader of a failure should know of the ways to it: of the search, and of the diagnosis.
     fn remarks(&self, run: &RunRecord, diagnosis: &Diagnosis) -> Vec<String> {
         let mut remarks: Vec<String> = self.test.variation(run).into_iter().collect();
+        remarks.extend(diagnosis.lack_of_statuses().map(str::to_owned));
 
         // A shrunk run without delays shows that the failure needs none.
         if self.test.has_undeclared_delays(diagnosis.shrunk.as_ref().map_or(run, |shrunk| &shrunk.run)) {
@@ -527,25 +527,19 @@ pub(super) fn failure_rank(run: &RunRecord) -> Option<FailureRank> {
     (run.verdict() != Verdict::Valid).then(|| (Reverse(run.verdict()), run.seed))
 }
 
-/// Returns the lines that name the errors within nodes, and what was not simulated.
-fn unseen_errors(run: &RunRecord) -> impl Iterator<Item = String> {
-    let errors = run.warnings.iter().filter(|warning| warning.kind == WarningKind::UnseenError);
-    errors.chain(run.gaps()).map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
-}
-
 pub(super) fn warn_of_seed(seed: u64, warning: &dyn fmt::Display) {
     warn_visibly(&format!("with seed {seed}"), warning);
 }
 
 /// Returns the lines that explain a failing run.
 fn findings(run: &RunRecord, diagnosis: &Diagnosis, remarks: Vec<String>, reproduce: &str) -> Vec<String> {
-    let Diagnosis { turning_point, shrunk, warning, evidence, .. } = diagnosis;
-    let whole = evidence.as_ref().map_or(run, |evidence| &evidence.run);
+    let Diagnosis { turning_point, shrunk, with_statuses, warning, evidence, .. } = diagnosis;
+    let whole = evidence.as_ref().map(|evidence| &evidence.run).or(with_statuses.as_ref()).unwrap_or(run);
     let mut lines = Vec::new();
 
     if let Some(shrunk) = shrunk {
         lines.extend(shrunk.to_string().lines().map(str::to_owned));
-        lines.extend(unseen_errors(&shrunk.run));
+        lines.extend(shrunk.run.unseen_errors());
 
         let before = whole
             .failures_beyond(&shrunk.run)
@@ -553,14 +547,14 @@ fn findings(run: &RunRecord, diagnosis: &Diagnosis, remarks: Vec<String>, reprod
             .chain(turning_point.as_ref().map(ToString::to_string));
         lines.extend(before.map(|text| format!("before shrinking, {text}")));
     } else {
-        // No step is to blame for a lack of evidence.
-        let told = match whole.verdict() {
-            Verdict::Invalid => whole.story(Telling::Excerpt, &whole.reasons()),
-            _ => whole.explanations(),
+        let told = if whole.has_story() {
+            whole.story(Telling::Excerpt, &whole.reasons())
+        } else {
+            whole.explanations()
         };
         lines.extend(told.iter().flat_map(|text| text.lines()).map(|line| format!("  {line}")));
         lines.extend(OperationErrors::of(&whole.history).iter().map(|errors| format!("  {errors}")));
-        lines.extend(unseen_errors(whole));
+        lines.extend(whole.unseen_errors());
         lines.extend(turning_point.as_ref().map(ToString::to_string));
     }
 
@@ -571,6 +565,10 @@ fn findings(run: &RunRecord, diagnosis: &Diagnosis, remarks: Vec<String>, reprod
         Some(evidence) => {
             lines.extend(evidence.notes.iter().flat_map(|note| note.text.lines()).map(str::to_owned));
         }
+        // A diagnosis with less time may end at yet another run, but a schedule always repeats.
+        None if shrunk.as_ref().is_some_and(|shrunk| shrunk.is_of_other_run) => lines.push(format!(
+            "reproduce: {reproduce}; `.schedule(…)` replays only these steps, from `shrunk/schedule.json` beside the report"
+        )),
         None => lines.push(format!("reproduce: {reproduce}")),
     }
     lines

@@ -38,7 +38,7 @@ use crate::{
     released::Run,
     timed::{
         backend::{HandlerNames, PropertyChecks, ScenarioRun, SimulatedBackend, StepHandlers},
-        config::RunConfig,
+        config::{Recorded, RunConfig},
         search::{self, Found, Rounds, Search},
         strategy::{PLAIN, SWARM},
         transcript::{Transcriber, Transcript},
@@ -249,12 +249,26 @@ impl TestDefinition {
         let mut run = once_at_each(&self.panic_sites, || self.run_with(config.clone(), &mut transcriber));
         let (transcript, _) = run.transcribe_end(transcriber);
 
+        // Nobody reads the text of a control run.
+        if config.experiment.only_properties.is_none() {
+            self.explain_liveness(&mut run, &config);
+        }
         if self.check_determinism {
             let divergence =
                 FirstRun { run: &run, transcript: &transcript, config, simulator: self }.repeat(1);
             run.problems.extend(divergence.as_ref().map(Divergence::to_problem));
         }
         (run, transcript)
+    }
+
+    /// Repeats a run in which a liveness property has failed, to tell when it stopped holding.
+    fn explain_liveness(&self, run: &mut RunRecord, config: &RunConfig) {
+        if run.has_liveness_problem() {
+            let mut config = config.clone();
+            config.recorded = Recorded { lapses: true, ..Recorded::default() };
+
+            run.take_liveness_texts(&without_messages(|| self.run_with(config, &mut Transcriber::default())));
+        }
     }
 
     pub(super) fn client_count(&self) -> usize {
@@ -478,7 +492,12 @@ impl TestDefinition {
             if let Some(names) = &backend.cluster.config.experiment.only_properties {
                 properties.retain(|property| names.iter().any(|name| **name == *property.name));
             }
-            backend.properties = Some(PropertyChecks::new(&properties, roster, step_handlers));
+            backend.properties = Some(PropertyChecks::new(
+                &properties,
+                roster,
+                step_handlers,
+                &backend.cluster.config.recorded,
+            ));
         }
         backend
     }

@@ -76,6 +76,8 @@ pub struct Variation {
     pub steering: Option<Steering>,
     /// Whether the search has chosen the mean latency, so that the run's schedule has to bring it along.
     pub has_varied_latency: bool,
+    /// The test's own rate, if the search has chosen the rate of this run.
+    pub own_rate: Option<f64>,
     /// A part of the run's schedule that fails too, with a load that the test could have made. Shrinking begins there, since it might
     /// otherwise end with a mere overload.
     pub shrinks_from: Option<Arc<Schedule>>,
@@ -101,6 +103,8 @@ pub struct Recorded {
     pub journal: bool,
     /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
     pub states: Option<RangeInclusive<Duration>>,
+    /// Whether a liveness property that fails says when it stopped holding. That takes an evaluation after each step.
+    pub lapses: bool,
     /// An observer of operations and messages.
     pub observer: Option<Arc<dyn RunObserver>>,
 }
@@ -288,7 +292,7 @@ impl RunConfig {
 
     /// Whether the run records what only a report shows.
     pub(crate) fn is_for_report(&self) -> bool {
-        let Recorded { journal, states, observer } = &self.recorded;
+        let Recorded { journal, states, observer, .. } = &self.recorded;
         *journal || states.is_some() || observer.as_ref().is_some_and(|it| it.makes_report())
     }
 

@@ -7,12 +7,15 @@
 //! tried first. Otherwise a long run is cut off at its anomaly. Loss, duplication and reordering that a failure needs become
 //! faults of single messages, of which few are left in the end.
 //!
+//! If a run stays long, a diagnosis looks for the same failure in [`other_runs`], and shrinks those.
+//!
 //! Only schedules within the [`Scope`] of the failure are tried: one that a right node fails, too, would explain nothing.
 //!
 //! Runs of processes are too slow and too flaky for that order, and have their own: see `programs::shrink`.
 
 mod description;
 mod failure;
+mod other_runs;
 mod scope;
 mod single_messages;
 pub(crate) mod smaller_schedules;
@@ -21,14 +24,14 @@ mod time_jumps;
 use std::{fmt, ops::ControlFlow, time::Duration};
 
 pub use self::description::describe;
-use self::smaller_schedules::{with_faults, with_operations};
+use self::smaller_schedules::{size, with_faults, with_operations};
 pub(crate) use self::{
     failure::{Failure, drop_new_findings},
     scope::Scope,
 };
-use super::progress::Progress;
+use super::progress::{Progress, is_past};
 use crate::{
-    base::pieces,
+    base::{deadline::Deadline, pieces},
     harness::{
         derived::Replies,
         network::Distribution,
@@ -83,11 +86,24 @@ pub struct Shrunk {
     pub config: RunConfig,
     /// How much smaller it is.
     pub reduction: Reduction,
+    /// Whether it was shrunk from another run than the original one.
+    pub is_of_other_run: bool,
+}
+
+/// The runs that shrinking may begin with.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Candidates {
+    Original,
+    /// Also runs with the same options and other seeds.
+    AnySeed,
 }
 
 /// The [description](describe) of the smaller run.
 impl fmt::Display for Shrunk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_of_other_run {
+            write!(f, "another run, with seed {}, has ", self.run.seed)?;
+        }
         f.write_str(&describe(self.reduction, &self.run, &self.run.reasons()))
     }
 }
@@ -100,6 +116,7 @@ pub(crate) fn shrink(
     config: &RunConfig,
     workload: &dyn Workload,
     effort: Effort,
+    candidates: Candidates,
     progress: &Progress,
     rerun: TranscribedRerun<'_>,
 ) -> Option<(Shrunk, Transcript)> {
@@ -118,31 +135,38 @@ pub(crate) fn shrink(
         steps: 0,
         best: original.schedule.clone(),
         time_limit: config.time_limit,
+        length: original.schedule.length(),
+        pause: None,
         found: None,
+        smaller: None,
     };
-
-    let named = smaller_schedules::named_operations(original);
-    let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
-    let is_long = original.steps > effort.steps || original.schedule.steps.len() > LONG_SCHEDULE;
-    let is_enough = match config.variation.shrinks_from.as_deref() {
-        Some(thinned) => shrinker.try_schedule(thinned.clone()),
-        None => {
-            !named.is_empty() && shrinker.try_schedule(only_named) || is_long && shrinker.cut_off(original)
-        }
-    };
-
-    // One more run of this size may exceed the limits.
-    if !is_enough && (original.steps > effort.steps || !shrinker.try_beginning(original, &named)) {
+    if !shrinker.begin(original, config.variation.shrinks_from.as_deref()) {
         return None;
     }
-    shrinker.run();
+    shrinker.length = shrinker.best.length();
 
-    let (mut run, config, transcriber) = shrinker.found?;
+    let (found, runs) = if candidates == Candidates::AnySeed {
+        shrinker.run_with_other_runs()
+    } else {
+        shrinker.run();
+        let runs = shrinker.runs;
+        (shrinker.into_smallest(), runs)
+    };
+
+    let Found { mut run, config, transcriber } = found?;
     let (transcript, _) = run.transcribe_end(transcriber);
     drop_new_findings(&mut run, original);
 
-    let reduction = Reduction { runs: shrinker.runs, left: Size::of(&run), original: Size::of(original) };
-    Some((Shrunk { run, config, reduction }, transcript))
+    let reduction = Reduction { runs, left: Size::of(&run), original: Size::of(original) };
+    let is_of_other_run = config.seed != original.schedule.seed;
+    Some((Shrunk { run, config, reduction, is_of_other_run }, transcript))
+}
+
+/// A run that fails in the same way, with its options and its steps.
+struct Found {
+    run: RunRecord,
+    config: RunConfig,
+    transcriber: Transcriber,
 }
 
 struct Shrinker<'o> {
@@ -155,14 +179,43 @@ struct Shrinker<'o> {
     progress: &'o Progress,
     runs: usize,
     steps: u64,
-    /// The schedule and the time limit of the smallest run so far.
+    /// The time that the original run needs up to its failure.
+    length: Duration,
+    /// The time at which the present stage ends, if it has only a part of the time.
+    pause: Option<Deadline>,
+    /// The schedule and the time limit of the run that is being shrunk.
     best: Schedule,
     time_limit: Duration,
-    /// That run, if it is not the original one, with its options and its steps.
-    found: Option<(RunRecord, RunConfig, Transcriber)>,
+    /// That run, if it is not the original one.
+    found: Option<Found>,
+    /// An earlier run, as long as it is the smaller one. Faults of single messages first make a run larger.
+    smaller: Option<Found>,
 }
 
 impl Shrinker<'_> {
+    /// Looks for a first replay that fails in the same way, as short as is cheap to find. `thinned` is known to fail.
+    fn begin(&mut self, original: &RunRecord, thinned: Option<&Schedule>) -> bool {
+        let named = smaller_schedules::named_operations(original);
+        let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
+        let is_long = original.steps > self.effort.steps || original.schedule.steps.len() > LONG_SCHEDULE;
+
+        let is_enough = match thinned {
+            Some(thinned) => self.try_schedule(thinned.clone()),
+            None => !named.is_empty() && self.try_schedule(only_named) || is_long && self.cut_off(original),
+        };
+
+        // One more run of this size may exceed the limits.
+        is_enough || original.steps <= self.effort.steps && self.try_beginning(original, &named)
+    }
+
+    fn smallest_size(&self) -> usize {
+        size(self.smaller.as_ref().map_or(&self.best, |smaller| &smaller.run.schedule))
+    }
+
+    fn into_smallest(self) -> Option<Found> {
+        self.smaller.or(self.found)
+    }
+
     /// Makes a run, and keeps it if it fails in the same way.
     fn try_run(&mut self, schedule: Schedule, time_limit: Duration) -> bool {
         // The options have a copy of the schedule, which may be long.
@@ -182,7 +235,10 @@ impl Shrinker<'_> {
         if is_alike {
             self.progress.shrunk_to(Size::of(&run));
             (self.best, self.time_limit) = (schedule, time_limit);
-            self.found = Some((run, config, transcriber));
+
+            let previous = self.found.replace(Found { run, config, transcriber });
+            let smallest = self.smaller.take().or(previous);
+            self.smaller = smallest.filter(|smallest| size(&smallest.run.schedule) < size(&self.best));
         }
         is_alike
     }
@@ -277,7 +333,7 @@ impl Shrinker<'_> {
 
     /// A link to a removed call is a fixed id, and would keep all the calls that count up to that id.
     fn relink(&mut self) {
-        let Some((run, ..)) = &self.found else { return };
+        let Some(Found { run, .. }) = &self.found else { return };
         let replies = Replies::of(run);
 
         let mut schedule = self.best.clone();
@@ -303,7 +359,11 @@ impl Shrinker<'_> {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.runs >= self.effort.runs || self.steps >= self.effort.steps || self.progress.is_time_up()
+        let is_paused = self.pause.is_some() && is_past(self.pause);
+        self.runs >= self.effort.runs
+            || self.steps >= self.effort.steps
+            || is_paused
+            || self.progress.is_time_up()
     }
 
     fn try_schedule(&mut self, schedule: Schedule) -> bool {
@@ -419,7 +479,7 @@ impl Shrinker<'_> {
 
     fn end_earlier(&mut self) {
         // A run that its failure has ended needs no more time than it took.
-        if let Some((run, ..)) = &self.found
+        if let Some(Found { run, .. }) = &self.found
             && run.schedule.end.is_some_and(|end| Some(end) < self.best.end)
         {
             self.try_schedule(Schedule { end: run.schedule.end, ..self.best.clone() });

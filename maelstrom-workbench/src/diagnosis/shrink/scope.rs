@@ -58,6 +58,17 @@ impl Scope {
         }
     }
 
+    /// Returns the scope for another run of the same test, which fails in the same way.
+    pub(super) fn of_other_run(&self, run: &RunRecord) -> Self {
+        Self {
+            tolerance: self.tolerance.clone(),
+            layout: self.layout.clone(),
+            original: run.schedule.clone(),
+            strain: Strain::of(&as_played(&run.schedule, run), &self.layout),
+            ..*self
+        }
+    }
+
     pub(crate) fn has(&self, smaller: &Schedule) -> bool {
         let original = &self.original;
         let has_all_nodes = smaller.nodes == original.nodes;

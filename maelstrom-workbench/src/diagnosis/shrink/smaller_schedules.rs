@@ -14,8 +14,17 @@ use crate::harness::{
 /// The shortest wait between two steps that is reduced.
 const MIN_WAIT: Duration = Duration::from_millis(10);
 
+/// This many faults of single messages say more than the random fault that they stand for, and are as easy to read.
+const FREE_MESSAGE_FAULTS: usize = 8;
+
 /// The steps that begin and end a fault, by their numbers.
 pub(crate) type Window = (usize, Option<usize>);
+
+/// Returns the number by which schedules are compared.
+pub(super) fn size(schedule: &Schedule) -> usize {
+    let of_messages = schedule.steps.iter().filter(|step| step.message_fault().is_some()).count();
+    schedule.steps.len() - of_messages.min(FREE_MESSAGE_FAULTS)
+}
 
 pub(crate) fn faults(schedule: &Schedule) -> Vec<Window> {
     let steps = schedule.steps.iter().enumerate().filter_map(|(number, step)| match &step.action {

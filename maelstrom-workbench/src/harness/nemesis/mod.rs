@@ -31,7 +31,7 @@ pub(crate) use self::{
     opening::Opening,
     partition::{isolation, links_among_members, separation},
     time_jump::TimeJump,
-    told::FaultSubject,
+    told::{FaultSubject, ToldFault},
     windows::windows,
 };
 pub use self::{

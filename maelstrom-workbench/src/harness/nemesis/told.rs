@@ -15,6 +15,8 @@ pub(crate) struct ToldFault<'l> {
     pub(crate) position: usize,
     pub(crate) text: String,
     pub(crate) subject: FaultSubject<'l>,
+    /// The nodes that it stops, changes or singles out. The end of a fault has none.
+    pub(crate) hit: Vec<String>,
 }
 
 /// What a fault hits.
@@ -38,12 +40,14 @@ impl FaultLog {
             position: positions.take(event.time, event.change.name()),
             text: event.what(),
             subject: FaultSubject::Node(event.node.clone()),
+            hit: vec![event.node.clone()],
         }));
         told.extend(self.messages.iter().map(|event| ToldFault {
             time: event.time,
             position: positions.take(event.time, event.fault.fate.name()),
             text: event.what(),
             subject: FaultSubject::Message(event),
+            hit: Vec::new(),
         }));
         told.extend(self.jumps_told(&mut positions, failed_at));
 
@@ -64,7 +68,7 @@ impl FaultLog {
             let what = TimeJump { time, length: row.iter().map(|(_, jump)| jump.length).sum() }.what();
             let text = if row.len() == 1 { what } else { format!("{what} in {} jumps", row.len()) };
 
-            ToldFault { time, position, text, subject: FaultSubject::Cluster }
+            ToldFault { time, position, text, subject: FaultSubject::Cluster, hit: Vec::new() }
         };
         rows.map(tell).collect()
     }
@@ -94,7 +98,10 @@ impl FaultLog {
             };
             let mut texts: Vec<String> = effects.iter().map(describe).collect();
             texts.dedup();
-            told.push(ToldFault { time, position, text: format::list(&texts, "and"), subject });
+
+            let begun = effects.iter().filter(|_| matches!(step, FaultStep::Begin(_)));
+            let hit = begun.filter_map(singled_out).map(str::to_owned).collect();
+            told.push(ToldFault { time, position, text: format::list(&texts, "and"), subject, hit });
         }
         told
     }
@@ -114,6 +121,17 @@ impl<'h> Positions<'h> {
 
     fn take(&mut self, time: u64, name: &'h str) -> usize {
         self.0.get_mut(&(time, name)).and_then(VecDeque::pop_front).unwrap_or_default()
+    }
+}
+
+/// Returns the node that an effect stops, or sets apart from all others.
+fn singled_out(effect: &Effect) -> Option<&str> {
+    match effect {
+        Effect::Partition([smaller, _]) | Effect::HeldBetween([smaller, _]) if smaller.len() == 1 => {
+            Some(&smaller[0])
+        }
+        Effect::Blocked { .. } | Effect::Held { .. } => None,
+        _ => effect.node(),
     }
 }
 

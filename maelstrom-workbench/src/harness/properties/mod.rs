@@ -6,7 +6,8 @@
 //! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that [`traffic`] stops,
 //! which sees messages instead of scenes.
 //!
-//! After each event that can change a scene, the scheduler evaluates the properties before anything else happens.
+//! After each event that can change a scene, the scheduler evaluates the properties before anything else happens. A liveness
+//! property that can't remember anything is evaluated only at the end, unless the run is to explain its failure.
 
 mod abridgement;
 mod convergence;
@@ -66,6 +67,7 @@ pub(crate) struct Monitor {
     watched: Vec<Watched>,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Watched {
     property: Property,
     /// Whether it held when it was last evaluated.
@@ -77,12 +79,15 @@ struct Watched {
     /// Whether it has asked for the time in a scene that has none.
     lacks_time: bool,
     has_used_memory: bool,
+    /// Whether it is evaluated only at the end.
+    is_deferred: bool,
     convergence: Convergence,
 }
 
 impl Monitor {
     pub(crate) fn new(properties: &[Property]) -> Self {
-        let watch = |property| Watched {
+        let watch = |property: Property| Watched {
+            is_deferred: property.needs_only_end(),
             property,
             holds: false,
             values: None,
@@ -92,6 +97,13 @@ impl Monitor {
             convergence: Convergence::default(),
         };
         Self { watched: properties.iter().cloned().map(watch).collect() }
+    }
+
+    /// Evaluates all liveness properties in each scene, so that a violation can say when its property stopped holding.
+    pub(crate) fn follow_liveness(&mut self) {
+        for watched in &mut self.watched {
+            watched.is_deferred = false;
+        }
     }
 
     /// Returns the memories with which a run begins.
@@ -115,7 +127,8 @@ impl Monitor {
 
     /// Whether no scene matters any more, except for that at the end.
     pub(crate) fn waits_for_end(&self) -> bool {
-        self.watched.iter().all(|watched| watched.is_convergence() && watched.convergence.has_differed)
+        let waits = |it: &Watched| it.is_deferred || it.is_convergence() && it.convergence.has_differed;
+        self.watched.iter().all(waits)
     }
 
     /// Whether a liveness property has shown that it depends on the scenes before the end.
@@ -143,6 +156,14 @@ impl Monitor {
             }
 
             let is_end = matches!(moment, Moment::End);
+            if watched.is_deferred {
+                if !is_end {
+                    continue;
+                }
+                // Nobody knows whether it has held before, so its violation must not say that it never did.
+                watched.holds = true;
+            }
+
             let result = if watched.is_convergence() {
                 watched.compare(scene, memory, moment, is_end).map(|()| None)
             } else {
@@ -167,8 +188,8 @@ impl Monitor {
             }
 
             if watched.holds && !holds {
-                watched.lapse =
-                    Some(property.violation(ViolationKind::Liveness { since: scene.time }, moment));
+                let since = scene.time.filter(|_| !watched.is_deferred);
+                watched.lapse = Some(property.violation(ViolationKind::Liveness { since }, moment));
             }
             watched.holds = holds;
         }
@@ -307,6 +328,10 @@ impl Watched {
 }
 
 impl Property {
+    fn needs_only_end(&self) -> bool {
+        self.when == When::Eventually && !self.sees_cluster && matches!(self.rule, Rule::Holds(_))
+    }
+
     /// Calls the test's own code. Returns `None` if it has panicked for lack of a node that is not up.
     fn guarded<T>(
         &self,

@@ -67,6 +67,8 @@ pub struct RunRecord {
     pub(crate) is_unchecked: bool,
     /// What makes the run invalid whatever its history says, such as panics and messages to unknown nodes.
     pub problems: Vec<Problem>,
+    /// The problem that a search has not counted, since the load that it chose may be the cause.
+    pub(crate) excused_problem: Option<Problem>,
     /// Whether it ended before the first operation, as a node did not start.
     pub set_up_failed: bool,
     /// What may have led to the wrong result, if it is wrong.
@@ -191,6 +193,19 @@ impl RunRecord {
 
     pub(crate) fn has_problem(&self, kind: &ProblemKind) -> bool {
         self.problems.iter().any(|problem| problem.kind == *kind)
+    }
+
+    pub(crate) fn has_liveness_problem(&self) -> bool {
+        self.problems.iter().any(|problem| matches!(problem.kind, ProblemKind::Liveness(_)))
+    }
+
+    /// Gives its liveness problems the texts of a rerun that has [followed](crate::timed::config::Recorded::lapses) the properties.
+    pub(crate) fn take_liveness_texts(&mut self, rerun: &Self) {
+        for problem in self.problems.iter_mut().filter(|it| matches!(it.kind, ProblemKind::Liveness(_))) {
+            if let Some(explained) = rerun.problems.iter().find(|other| other.kind == problem.kind) {
+                problem.text.clone_from(&explained.text);
+            }
+        }
     }
 
     /// Whether it has ended because it took too much work or space.

@@ -67,7 +67,8 @@ impl<'w> RealTimeSearch<'w> {
 
         let size = Size::of(original);
         let reduction = Reduction { runs: 0, left: size, original: size };
-        let best = Shrunk { run: original.clone(), config: config.clone(), reduction };
+        let best =
+            Shrunk { run: original.clone(), config: config.clone(), reduction, is_of_other_run: false };
 
         Some(Self {
             workload,
@@ -129,7 +130,7 @@ impl<'w> RealTimeSearch<'w> {
 
         drop_new_findings(&mut outcome.run, &self.best.run);
         let reduction = Reduction { left: Size::of(&outcome.run), ..self.best.reduction };
-        self.best = Shrunk { run: outcome.run, config: attempt.config, reduction };
+        self.best = Shrunk { run: outcome.run, config: attempt.config, reduction, is_of_other_run: false };
         self.is_smaller = true;
         self.tries.clear();
         true

@@ -17,10 +17,11 @@ use crate::{
     },
     harness::{
         checker::format,
-        node::NodeInput,
+        node::{NodeInput, without_tasks_of_events},
         properties::{Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene},
         record::{RunRecord, Warning},
     },
+    timed::config::Recorded,
 };
 
 /// An invariant may rely on requests, as a lease does, or on a partition that a scenario has left.
@@ -43,8 +44,17 @@ pub(crate) struct PropertyChecks {
 pub(crate) struct StepHandlers(RefCell<String>);
 
 impl PropertyChecks {
-    pub(crate) fn new(properties: &[Property], roster: Roster, handlers: Rc<StepHandlers>) -> Self {
-        let monitor = Monitor::new(properties);
+    pub(crate) fn new(
+        properties: &[Property],
+        roster: Roster,
+        handlers: Rc<StepHandlers>,
+        recorded: &Recorded,
+    ) -> Self {
+        let mut monitor = Monitor::new(properties);
+        if recorded.lapses {
+            monitor.follow_liveness();
+        }
+
         Self {
             memories: monitor.empty_memories(),
             monitor,
@@ -97,6 +107,7 @@ impl StepHandlers {
             }
         }
 
+        let handlers = without_tasks_of_events(&handlers);
         if handlers.is_empty() {
             format!("time passed at {node}")
         } else {

@@ -150,5 +150,10 @@ fn make_unknown(run: &mut RunRecord, change: LoadChange) -> String {
     run.check_results
         .insert(0, ("load".to_owned(), CheckResult::failed(format!("{headline}; but {advice}{details}"))));
 
-    problem.kind.property().map_or_else(|| "a scenario or a limit".to_owned(), |name| format!("\"{name}\""))
+    let expectation = problem
+        .kind
+        .property()
+        .map_or_else(|| "a scenario or a limit".to_owned(), |name| format!("\"{name}\""));
+    run.excused_problem = Some(problem);
+    expectation
 }

@@ -157,6 +157,7 @@ impl<'o> Rounds<'o> {
         let mut config = RunConfig { rate, time_limit, nemeses, seed, ..self.given.clone() };
         config.latency.mean = latency;
         config.variation.steering = steering;
+        config.variation.own_rate = Some(self.given.rate);
         config.variation.has_varied_latency = latency != self.given.latency.mean;
 
         config.former.faults = strategy != PLAIN;

@@ -119,12 +119,13 @@ fn a_failing_assertion_begins_with_a_smaller_run() {
     let text = assertion(|| report.assert_valid());
     expect![[r#"
         the broadcast test is invalid with seed 0 (10 of 10 seeds failed)
-          the same failure with 3 of 416 operations, 1 of 3 faults, 2 of 5 nodes and 2 of 5 clients (found in 31 runs)
+          the same failure with 3 of 416 operations, 1 of 3 faults, 2 of 5 nodes and 2 of 5 clients (found in 36 runs)
              0.001 s  a partition separated n3 from n4
              0.001 s  process 0 (at n3): broadcast 0 → ok after 1.3 ms
              0.114 s  the partition healed
             10.114 s  process 0 (at n3): read → ok [0] after 2.4 ms
             10.114 s  process 1 (at n4): read → ok [] after 0.5 ms
-            so value 0, acknowledged to process 0 (at n3) at 2.4 ms, was missing from the final read that process 1 (at n4) began at 10.11 s (it is in 1 of 2 final reads)"#]].assert_eq(&text);
+            so value 0, acknowledged to process 0 (at n3) at 2.4 ms, was missing from the final read that process 1 (at n4) began at 10.11 s (it is in 1 of 2 final reads)
+          with a `#[status]` method, these steps would also show how each node changed"#]].assert_eq(&text);
     assert_eq!(assertion(|| report.assert_valid()), text, "the same seed gives the same story");
 }

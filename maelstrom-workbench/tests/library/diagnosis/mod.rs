@@ -4,6 +4,7 @@ mod causes;
 mod explanation_times;
 pub(crate) mod explanations;
 mod flattened_replies;
+mod protocols;
 mod repeating;
 mod replays;
 mod schedule_files;

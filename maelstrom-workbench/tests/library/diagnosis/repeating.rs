@@ -259,7 +259,7 @@ fn a_rerun_that_fails_in_the_same_way_provides_the_messages() {
 
 #[test]
 fn a_single_rerun_that_differs_withdraws_all_findings() {
-    // Among the repetitions, and as the first rerun of the search for the turning point.
+    // Among the repetitions, and as the rerun for the report.
     for odd in [1, 8, 9] {
         let (simulation, ..) = lossy(move |run| if run == odd { Habit::Stamps(7) } else { Habit::None });
         let failure = Failure::of(&simulation.run());
@@ -307,7 +307,7 @@ fn log_lines_and_the_order_of_a_state_do_not_count() {
     let failure = Failure::of(&simulation.run());
 
     assert!(!failure.said.contains(DOES_NOT_REPEAT), "{}", failure.said);
-    assert_has(&failure.said, &["failure became inevitable", "the same failure with", "reproduce:"]);
+    assert_has(&failure.said, &["the same failure with", "reproduce:"]);
     assert!(simulation.check_determinism().shrink(seed).is_some());
 }
 

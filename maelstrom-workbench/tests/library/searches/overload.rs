@@ -52,6 +52,10 @@ fn an_invariant_that_only_a_flood_breaks_is_unknown() {
 
     assert_eq!(report.verdict(), Verdict::Unknown, "{explanation}");
     assert!(explanation.contains("a higher rate than the test's own"), "{explanation}");
+
+    let failure = crate::support::panics::panic_of(|| report.assert_valid());
+    assert!(failure.contains("so the invariant \"the queue is short\" is violated after"), "{failure}");
+    assert_eq!(failure.matches("s  process ").count(), 4, "{failure}");
 }
 
 #[test]

@@ -1,11 +1,20 @@
 //! A failing run in words: one list of its operations and faults in the order of time, and then what is wrong.
+//!
+//! [`steps`] fits that list to a number of lines, and [`statuses`] adds what the nodes say of themselves.
 
-use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
+mod statuses;
+mod steps;
+
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use maelstrom_check::__private::{CompactSort, client_names, sent_requests};
 
+use self::{
+    statuses::Statuses,
+    steps::{StepKind, Steps, ToldStep},
+};
 use super::{
-    ProblemKind, Reason, RunRecord,
+    ProblemKind, Reason, RunRecord, WarningKind,
     reasons::{lines_of, suspicion},
 };
 use crate::{
@@ -14,8 +23,16 @@ use crate::{
         history::{Kind, Operation, OperationError, OperationErrors, nanos::nanos},
         journal::is_client,
     },
-    harness::{checker::format, nemesis::FaultSubject},
+    harness::{
+        checker::{Verdict, format},
+        nemesis::{FaultSubject, ToldFault},
+    },
 };
+
+/// The lines of a story and of its nodes' errors. With its headings and remarks, a failure then fits on a screen of 35 lines.
+const MAX_LINES: usize = 26;
+/// The lines that are left for the steps in any case.
+const MIN_LINES_OF_STEPS: usize = 14;
 
 /// How much of a run its story tells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,19 +43,10 @@ pub enum Telling {
     Excerpt,
 }
 
-/// A line of the list.
-struct ToldStep {
-    /// In ns by the history's clock.
-    time: u64,
-    /// Its position in the history.
-    position: usize,
-    text: String,
-}
-
 impl Telling {
     fn max_operations(self) -> usize {
         match self {
-            Self::Shrunk => 12,
+            Self::Shrunk => 16,
             Self::Excerpt => 4,
         }
     }
@@ -73,35 +81,49 @@ impl Telling {
 impl RunRecord {
     /// Returns the [steps](Self::told_steps), and the [conclusions](Self::conclusions) of these reasons.
     pub(crate) fn story(&self, telling: Telling, reasons: &[Reason]) -> Vec<String> {
-        let mut lines = self.told_steps(telling);
-
+        let mut conclusions = Vec::new();
         for (number, text) in self.conclusions(reasons).iter().enumerate() {
             let word = if number == 0 { "so" } else { "and" };
-            lines.extend(format!("{word} {}", text.replace('\n', "\n  ")).lines().map(str::to_owned));
+            conclusions.extend(format!("{word} {}", text.replace('\n', "\n  ")).lines().map(str::to_owned));
         }
-        lines
+
+        let taken = conclusions.len() + self.unseen_errors().count();
+        [self.steps_within(telling, MAX_LINES.saturating_sub(taken).max(MIN_LINES_OF_STEPS)), conclusions]
+            .concat()
     }
 
-    /// Returns a line for each operation and each fault, in the order of time. If some are left out, the first line
-    /// counts them.
+    /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
+    pub fn has_story(&self) -> bool {
+        self.verdict() == Verdict::Invalid || self.excused_problem.is_some()
+    }
+
+    /// Returns the lines that name the errors within nodes, and what was not simulated.
+    pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
+        let errors = self.warnings.iter().filter(|warning| warning.kind == WarningKind::UnseenError);
+        errors.chain(self.gaps()).map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
+    }
+
+    /// Returns a line for each operation, each fault and the changes of status between them, in the order of time. If some are left
+    /// out, the first line counts them.
     pub fn told_steps(&self, telling: Telling) -> Vec<String> {
+        self.steps_within(telling, MAX_LINES)
+    }
+
+    fn steps_within(&self, telling: Telling, max_lines: usize) -> Vec<String> {
         let (operations_until, faults_until) = match telling {
             // Final reads follow a panic, and explain nothing about it.
             Telling::Shrunk if !self.problems.is_empty() => (self.time_of_failure(), u64::MAX),
             Telling::Shrunk => (u64::MAX, u64::MAX),
             Telling::Excerpt => (self.time_of_failure(), self.time_of_failure()),
         };
-        let (mut steps, further_operations) = self.operation_steps(operations_until, telling);
-        let (faults, further_faults) = self.fault_steps(faults_until, telling.max_steps_of_faults());
+        let statuses = Statuses::of(self);
+        let (mut told, further_operations) = self.operation_steps(operations_until, telling);
+        let (faults, further_faults) =
+            self.fault_steps(faults_until, telling.max_steps_of_faults(), &statuses);
 
-        steps.extend(faults);
-        steps.compact_sort_by_key(|step| (step.time, step.position));
-
-        let seconds = |step: &ToldStep| format!("{:.3} s", Duration::from_nanos(step.time).as_secs_f64());
-        let width = steps.last().map_or(0, |last| seconds(last).len());
-        let line = |step: &ToldStep| format!("{:>width$}  {}", seconds(step), step.text);
-
-        omission(further_operations, further_faults).into_iter().chain(steps.iter().map(line)).collect()
+        told.extend(faults);
+        told.compact_sort_by_key(|step| (step.time, step.position));
+        Steps { told, further_operations, further_faults }.into_lines(&statuses, max_lines)
     }
 
     /// Returns the texts of the reasons that are no steps. A problem that repeats is there once.
@@ -145,13 +167,13 @@ impl RunRecord {
 
     /// Returns when the first problem occurred, or else when the history showed the failure.
     pub(crate) fn time_of_failure(&self) -> u64 {
-        match self.problems.first() {
+        match self.problems.first().or(self.excused_problem.as_ref()) {
             Some(problem) => nanos(problem.time.saturating_sub(self.history_start)),
             None => *suspicion(self).0.end(),
         }
     }
 
-    /// Returns the operations that a checker blames and then the last ones, and the number of the others.
+    /// Returns the operations that a checker blames, then the last ones that were not refused, and the number of the others.
     fn operation_steps(&self, until: u64, telling: Telling) -> (Vec<ToldStep>, usize) {
         let max = telling.max_operations();
         let history = &self.history;
@@ -164,7 +186,16 @@ impl RunRecord {
         let entries = history.outline().client_operations();
         let mut invocations: Vec<_> =
             entries.filter(|(_, entry)| entry.kind == Kind::Invoke && entry.time <= until).collect();
-        invocations.compact_sort_by_key(|(position, _)| Reverse((blamed.contains(position), *position)));
+
+        let kind = |position: usize| match history.other_half(position) {
+            _ if blamed.contains(&position) => StepKind::Blamed,
+            // The operation that was open at a problem may be its cause, whatever its reply.
+            Some(end) if self.is_refusal_before_problem(&history.outline().operations()[end]) => {
+                StepKind::Refused
+            }
+            _ => StepKind::Operation,
+        };
+        invocations.compact_sort_by_key(|(position, _)| Reverse((kind(*position), *position)));
 
         let step = |&(position, invocation): &(usize, &Operation)| {
             let client = history.describe_process(invocation.process);
@@ -178,9 +209,14 @@ impl RunRecord {
 
             let text =
                 format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.value_of(invocation));
-            ToldStep { time: invocation.time, position, text }
+            ToldStep { time: invocation.time, position, kind: kind(position), text }
         };
         (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))
+    }
+
+    fn is_refusal_before_problem(&self, completion: &Operation) -> bool {
+        completion.kind == Kind::Fail
+            && (self.problems.is_empty() || completion.time < self.time_of_failure())
     }
 
     /// The operation that breaks a rule gets its usual reply, and need not be the last to begin. So nothing else points to it.
@@ -190,14 +226,23 @@ impl RunRecord {
     }
 
     /// Returns the last steps of faults, and the number of the others. Those of single messages are left out first.
-    fn fault_steps(&self, until: u64, max: usize) -> (Vec<ToldStep>, usize) {
+    fn fault_steps(&self, until: u64, max: usize, statuses: &Statuses<'_>) -> (Vec<ToldStep>, usize) {
         let mut faults = self.faults.told(&self.history, &self.schedule.nodes, self.time_of_failure());
         faults.retain(|fault| fault.time <= until);
         faults.compact_sort_by_key(|fault| !matches!(fault.subject, FaultSubject::Message(_)));
 
         let further = faults.len().saturating_sub(max);
-        let last = faults.into_iter().skip(further);
-        (last.map(|it| ToldStep { time: it.time, position: it.position, text: it.text }).collect(), further)
+        let step = |ToldFault { time, position, text, subject, hit }| ToldStep {
+            time,
+            position,
+            kind: if matches!(subject, FaultSubject::Message(_)) {
+                StepKind::MessageFault
+            } else {
+                StepKind::Fault
+            },
+            text: statuses.at(time, &hit).map(|status| format!("{text} {status}")).unwrap_or(text),
+        };
+        (faults.into_iter().skip(further).map(step).collect(), further)
     }
 
     /// `ok [0,3] after 20 ms`.
@@ -233,13 +278,4 @@ impl RunRecord {
 
 fn short_value_of(operation: &Operation) -> String {
     if operation.value.is_null() { String::new() } else { format!(" {}", format::value(&operation.value)) }
-}
-
-/// Says what a list lacks, if anything.
-fn omission(operations: usize, faults: usize) -> Option<String> {
-    let counts = [(operations, "more operation"), (faults, "more fault event")].into_iter();
-    let lacking: Vec<String> =
-        counts.filter(|(count, _)| *count > 0).map(|(count, noun)| format::count(count, noun)).collect();
-
-    (!lacking.is_empty()).then(|| format!("(the report has {})", lacking.join(" and ")))
 }

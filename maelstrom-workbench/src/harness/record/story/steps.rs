@@ -1,0 +1,145 @@
+//! The steps of a story as lines. If they are too many, the story tells its end, and prefers what had an effect.
+
+use std::time::Duration;
+
+use super::statuses::Statuses;
+use crate::harness::checker::format;
+
+/// Steps that are closer, in ns, are one event, such as a kill and its restart.
+const SAME_TIME: u64 = 2_000_000;
+/// However long a story is, it keeps this many operations, and this many steps of faults.
+const MIN_OPERATIONS: usize = 4;
+const MIN_FAULTS: usize = 6;
+/// A long story has no more faults of single messages.
+const MAX_MESSAGE_FAULTS: usize = 8;
+
+pub(super) struct ToldStep {
+    /// In ns by the history's clock.
+    pub(super) time: u64,
+    /// Its position in the history.
+    pub(super) position: usize,
+    pub(super) kind: StepKind,
+    pub(super) text: String,
+}
+
+/// The kinds of operations are in the order of how much they tell.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum StepKind {
+    /// An operation that has surely had no effect.
+    Refused,
+    Operation,
+    /// An operation that shows the failure.
+    Blamed,
+    MessageFault,
+    Fault,
+}
+
+/// The steps that are told, in the order of time, and the numbers of the others.
+pub(super) struct Steps {
+    pub(super) told: Vec<ToldStep>,
+    pub(super) further_operations: usize,
+    pub(super) further_faults: usize,
+}
+
+impl StepKind {
+    fn is_fault(self) -> bool {
+        matches!(self, Self::MessageFault | Self::Fault)
+    }
+}
+
+impl Steps {
+    /// Returns a line for each step, and one between two steps if statuses have changed. If some are left out, the first line counts them.
+    pub(super) fn into_lines(mut self, statuses: &Statuses<'_>, max_lines: usize) -> Vec<String> {
+        let whole = self.lines(statuses, false);
+        if whole.len() <= max_lines && self.count(|kind| kind == StepKind::MessageFault) <= MAX_MESSAGE_FAULTS
+        {
+            return whole;
+        }
+
+        while self.count(|kind| kind == StepKind::MessageFault) > MAX_MESSAGE_FAULTS {
+            self.leave_out_first(|kind| kind == StepKind::MessageFault);
+        }
+        loop {
+            let lines = self.lines(statuses, true);
+            if lines.len() <= max_lines || !self.leave_out_one() {
+                return lines;
+            }
+        }
+    }
+
+    /// Returns whether there was a step that the story can do without.
+    fn leave_out_one(&mut self) -> bool {
+        let has_spare_operations = self.count(|kind| !kind.is_fault()) > MIN_OPERATIONS;
+        let has_spare_faults = self.count(StepKind::is_fault) > MIN_FAULTS;
+        let is_spare = |kind: StepKind| match kind {
+            StepKind::Refused | StepKind::Blamed => false,
+            StepKind::Operation => has_spare_operations,
+            StepKind::MessageFault | StepKind::Fault => has_spare_faults,
+        };
+
+        self.leave_out_first(|kind| kind == StepKind::Refused)
+            || self.leave_out_first(is_spare)
+            || has_spare_operations && self.leave_out_first(|kind| kind == StepKind::Blamed)
+    }
+
+    fn leave_out_first(&mut self, is_spare: impl Fn(StepKind) -> bool) -> bool {
+        let Some(position) = self.told.iter().position(|step| is_spare(step.kind)) else { return false };
+
+        if self.told.remove(position).kind.is_fault() {
+            self.further_faults += 1;
+        } else {
+            self.further_operations += 1;
+        }
+        true
+    }
+
+    fn count(&self, is_counted: impl Fn(StepKind) -> bool) -> usize {
+        self.told.iter().filter(|step| is_counted(step.kind)).count()
+    }
+
+    /// With `joins_faults`, the faults of one moment share a line.
+    fn lines(&self, statuses: &Statuses<'_>, joins_faults: bool) -> Vec<String> {
+        let omission = self.omission();
+        let mut narrator = statuses.narrator();
+        let mut lines: Vec<(u64, String)> = Vec::new();
+        let mut previous: Option<&ToldStep> = None;
+
+        for step in &self.told {
+            let since = previous.map_or(0, |previous| previous.time);
+            let is_same_event = previous.is_some() && step.time <= since + SAME_TIME;
+            let follows_fault = previous.is_some_and(|previous| previous.kind.is_fault());
+
+            if !is_same_event {
+                // The statuses with which nodes begin come before a step at the very beginning.
+                let changes = narrator.tell(step.time.max(1), previous.is_none() && omission.is_some());
+                lines.extend(changes.map(|(time, text)| (time.max(since), format!("  {text}"))));
+            }
+            match lines.last_mut() {
+                Some((_, line)) if joins_faults && is_same_event && follows_fault && step.kind.is_fault() => {
+                    line.extend(["; ", &step.text]);
+                }
+                _ => lines.push((step.time, step.text.clone())),
+            }
+            previous = Some(step);
+        }
+
+        let since = previous.map_or(0, |previous| previous.time);
+        lines.extend(
+            narrator.tell(u64::MAX, false).map(|(time, text)| (time.max(since), format!("  {text}"))),
+        );
+
+        let seconds = |time: u64| format!("{:.3} s", Duration::from_nanos(time).as_secs_f64());
+        let width = lines.last().map_or(0, |(time, _)| seconds(*time).len());
+        let lines = lines.into_iter().map(|(time, text)| format!("{:>width$}  {text}", seconds(time)));
+        omission.into_iter().chain(lines).collect()
+    }
+
+    /// Says what the list lacks, if anything.
+    fn omission(&self) -> Option<String> {
+        let counts = [(self.further_operations, "more operation"), (self.further_faults, "more fault event")];
+        let lacking = counts.into_iter().filter(|(count, _)| *count > 0);
+        let lacking: Vec<String> = lacking.map(|(count, noun)| format::count(count, noun)).collect();
+
+        (!lacking.is_empty()).then(|| format!("(the report has {})", lacking.join(" and ")))
+    }
+}

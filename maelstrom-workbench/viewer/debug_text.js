@@ -2,6 +2,8 @@
 
 /** Strings, characters, brackets and commas. */
 const TOKEN = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)'|[()[\]{},]/g;
+/** Strings, characters, brackets, and the colons after keys. */
+const KEY_TOKEN = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)'|[()[\]{}]|: /g;
 const CELL = /^(?:(?:Ref)?Cell \{ value: (.*) \}|(?:Mutex|RwLock) \{ data: (.*), poisoned: false, \.\. \})$/s;
 
 /**
@@ -52,6 +54,22 @@ function split(text) {
     }
   }
   return [...items, text.slice(start)].map((item) => item.trim()).filter(Boolean);
+}
+
+/**
+ * Splits an item of a map into its key and its value. An item of a set is a key without a value.
+ * @param {string} item
+ * @returns {[string, string | undefined]}
+ */
+export function entryOf(item) {
+  let depth = 0;
+
+  for (const { 0: token, index } of item.matchAll(KEY_TOKEN)) {
+    if ("([{".includes(token)) depth += 1;
+    else if (")]}".includes(token)) depth -= 1;
+    else if (token === ": " && !depth) return [item.slice(0, index), item.slice(index + token.length)];
+  }
+  return [item, undefined];
 }
 
 /**

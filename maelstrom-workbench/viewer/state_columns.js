@@ -1,17 +1,22 @@
 // The states of several nodes as columns of cells, with what differs between them.
 
-import { fieldsOf, firstAtom, partsOf, simplified, unwrapped } from "./debug_text.js";
+import { entryOf, fieldsOf, partsOf, unwrapped } from "./debug_text.js";
+import { entryLabels, keyLabel, summaryOf, valueLabels } from "./state_labels.js";
 
 /** The depth of structs up to which their fields are columns. */
 const MAX_DEPTH = 4;
 /** The number of cells in a row of a list or a set. */
 const MAX_CELLS = 10;
+/** The number of shared entries that are shown before the first difference, if there is room. */
+const SHARED_CELLS = 2;
+const KEY_ORDER = new Intl.Collator("en", { numeric: true });
 
 /**
  * @typedef {object} Cell
  * @property {string} label what it shows
  * @property {string} text all of its value
  * @property {boolean} differs whether most nodes have something else
+ * @property {string} [tint] cells in which this is equal have one colour
  */
 
 /**
@@ -21,6 +26,7 @@ const MAX_CELLS = 10;
  * @property {string} path with the names of the structs around it
  * @property {"value" | "list" | "set"} kind
  * @property {{ omitted: number, cells: (Cell | null)[] }[]} rows for each node; a cell is `null` where it has nothing
+ * @property {number[]} gaps the cells before which entries are left out
  */
 
 /** @typedef {(string | undefined)[]} Values one for each node, unless it has none */
@@ -55,20 +61,21 @@ export function columnsOf(values, names = [], depth = 0) {
   }
 
   const items = parts.map((it) => it?.items);
-  if (isAlike && first.kind === "list") return [{ ...column, kind: "list", rows: listRows(items) }];
-  if (isAlike && first.kind === "set") return [{ ...column, kind: "set", rows: setRows(items) }];
+  if (isAlike && first.kind === "list") return [{ ...column, kind: "list", ...listCells(items) }];
+  if (isAlike && first.kind === "set") return [{ ...column, kind: "set", ...setCells(items) }];
 
-  const rows = cellsOf(values, values, simplified).map((cell) => ({ omitted: 0, cells: [cell] }));
-  return [{ ...column, kind: "value", rows }];
+  const rows = cellsOf(values, values, valueLabels).map((cell) => ({ omitted: 0, cells: [cell] }));
+  return [{ ...column, kind: "value", rows, gaps: [] }];
 }
 
 /**
  * Returns a cell for each value. It differs unless more nodes have it than any other.
  * @param {Values} values
  * @param {unknown[]} owners for each, `undefined` if its node is not compared
- * @param {(text: string) => string} labelOf
+ * @param {(texts: string[]) => string[]} labelsOf labels the distinct values
+ * @returns {(Cell | null)[]}
  */
-function cellsOf(values, owners, labelOf) {
+function cellsOf(values, owners, labelsOf) {
   /** @type {Map<string | undefined, number>} */
   const counts = new Map();
   for (const value of values.filter((_, node) => owners[node] !== undefined))
@@ -76,54 +83,93 @@ function cellsOf(values, owners, labelOf) {
 
   const [most, next = 0] = [...counts.values()].sort((a, b) => b - a);
   const differs = (/** @type {string} */ text) => most === next || counts.get(text) !== most;
-  return values.map((text) => (text === undefined ? null : { label: labelOf(text), text, differs: differs(text) }));
+
+  const texts = distinct(values);
+  const labels = labelsOf(texts);
+  return values.map((text) =>
+    text === undefined ? null : { label: labels[texts.indexOf(text)], text, differs: differs(text) },
+  );
 }
 
 /**
- * Aligns lists by their positions. Of long ones it has the part in which they begin to differ, or else the end.
+ * Aligns lists by their positions.
  * @param {(string[] | undefined)[]} lists
  */
-function listRows(lists) {
-  const known = lists.filter((list) => list !== undefined);
-  const length = Math.max(...known.map((list) => list.length));
-  const positions = [...Array(length).keys()];
+function listCells(lists) {
+  const length = Math.max(...lists.map((list) => list?.length ?? 0));
+  const entries = Array.from({ length }, (_, position) => lists.map((list) => list?.[position]));
+  const shown = shownPositions(entries, lists);
 
-  const firstDifference = positions.find((k) => known.some((list) => list[k] !== known[0][k])) ?? length;
-  const start = Math.max(Math.min(firstDifference - 2, length - MAX_CELLS), 0);
-  const shown = positions.slice(start, start + MAX_CELLS);
-
-  const labelOf = (/** @type {string} */ text) => simplified(firstAtom(text));
-  const byPosition = shown.map((k) =>
-    cellsOf(
-      lists.map((list) => list?.[k]),
-      lists,
-      labelOf,
+  const columns = shown.map((position) =>
+    cellsOf(entries[position], lists, entryLabels).map(
+      (cell) => cell && { ...cell, text: `[${position}] ${cell.text}`, tint: tintKey(cell.text) },
     ),
   );
-  return rowsOf(lists, byPosition);
+
+  // Unlike the entries of a map, those of a list have no key that would show a gap.
+  const gaps = [...shown.keys()].filter((k) => k > 0 && shown[k] > shown[k - 1] + 1);
+  return { rows: rowsOf(lists, columns), gaps };
 }
 
 /**
- * Aligns sets and maps by their items. Of large ones it has those that some node lacks.
+ * Aligns maps by their keys, and sets by their items.
  * @param {(string[] | undefined)[]} lists
  */
-function setRows(lists) {
-  const sets = lists.map((list) => list && new Set(list));
-  const all = [...new Set(lists.flatMap((list) => list ?? []))];
-  const differing = all.filter((item) => sets.some((set) => set && !set.has(item)));
+function setCells(lists) {
+  const maps = lists.map((list) => new Map(list?.map((item) => [entryOf(item)[0], item])));
+  const keys = [...new Set(maps.flatMap((map) => [...map.keys()]))].sort(KEY_ORDER.compare);
+  const entries = keys.map((key) => maps.map((map) => map.get(key)));
 
-  const shown = (all.length > MAX_CELLS && differing.length ? differing : all).slice(0, MAX_CELLS);
-  const byItem = shown
-    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }))
-    .map((item) =>
-      cellsOf(
-        sets.map((set) => (set?.has(item) ? item : undefined)),
-        lists,
-        simplified,
-      ),
-    );
-  return rowsOf(lists, byItem);
+  const columns = shownPositions(entries, lists).map((position) =>
+    cellsOf(entries[position], lists, itemLabels).map(
+      (cell) => cell && { ...cell, tint: tintKey(entryOf(cell.text)[1] ?? "") },
+    ),
+  );
+  return { rows: rowsOf(lists, columns), gaps: [] };
 }
+
+/**
+ * Labels the items that maps or sets have for one key.
+ * @param {string[]} items distinct
+ */
+function itemLabels(items) {
+  const entries = items.map(entryOf);
+  const labels = entryLabels(entries.map(([, value = ""]) => value));
+  return entries.map(([key], k) => (labels[k] ? `${keyLabel(key)}: ${labels[k]}` : keyLabel(key)));
+}
+
+/**
+ * Chooses the entries that get a cell: first those in which nodes conflict, then those that some lack, then shared ones.
+ * @param {Values[]} entries what the nodes have, for each position
+ * @param {unknown[]} owners for each node, `undefined` if it is not compared
+ * @returns {number[]} their positions, in order
+ */
+function shownPositions(entries, owners) {
+  const positions = [...entries.keys()];
+  if (positions.length <= MAX_CELLS) return positions;
+
+  const isLacked = (/** @type {Values} */ values) => values.some((it, node) => it === undefined && owners[node]);
+  const conflicts = positions.filter((k) => distinct(entries[k]).length > 1);
+  const lacked = positions.filter((k) => isLacked(entries[k]));
+  if (!conflicts.length && !lacked.length) return positions.slice(-MAX_CELLS);
+
+  // The first conflict is where logs diverge. Otherwise the latest entries matter most: a node that is far behind lacks many.
+  const differing = [...conflicts.slice(0, 1), ...conflicts.toReversed(), ...lacked.toReversed()];
+  const first = Math.min(conflicts[0] ?? Infinity, lacked[0] ?? Infinity);
+  const shared = positions.slice(0, first).slice(-SHARED_CELLS).reverse();
+
+  const chosen = [...new Set([...differing, ...shared])].slice(0, MAX_CELLS);
+  return chosen.sort((a, b) => a - b);
+}
+
+/** @param {Values} values */
+const distinct = (values) => [...new Set(values)].filter((value) => value !== undefined);
+
+/**
+ * Returns what decides the colour of an entry, if it has parts.
+ * @param {string} text
+ */
+const tintKey = (text) => (partsOf(text).items.length ? summaryOf(text) : undefined);
 
 /**
  * @param {(string[] | undefined)[]} lists

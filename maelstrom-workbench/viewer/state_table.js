@@ -16,12 +16,11 @@ import { statuses } from "./statuses.js";
 /** The number of nodes up to which the table is open at first. */
 const MAX_OPEN = 9;
 const MAX_COLUMNS = 40;
+/** The length of a status that is shown. */
+const MAX_STATUS = 64;
 /** Heights in pixels, the first as in the style sheet. */
 const ROW_HEIGHT = 22;
 const SCROLL_BAR = 12;
-/** The length of what a value shows, and of what a cell of a list or a set does. */
-const MAX_VALUE = 22;
-const MAX_ITEM = { list: 8, set: 12 };
 
 /** @typedef {{ name: string, status: string | undefined, state: string | undefined }} NodeAt */
 
@@ -115,30 +114,28 @@ function tableOf(nodes) {
 
 /** @param {string} status */
 const statusOf = (status) =>
-  make("span", { className: "status", style: `background: var(--${statuses.tint(status)})` }, cut(status, 30));
+  make("span", { className: "status", style: `background: var(--${statuses.tint(status)})` }, cut(status, MAX_STATUS));
 
 /**
  * @param {Column} column
  * @param {number} node
  */
-function contentOf({ kind, rows }, node) {
+function contentOf({ kind, rows, gaps }, node) {
   const { cells, omitted } = rows[node];
-  if (kind === "value") return cells.flatMap((cell) => (cell ? elementOf(cell, "value", MAX_VALUE) : []));
+  if (kind === "value") return cells.flatMap((cell) => (cell ? elementOf(cell, "value") : []));
 
-  const items = cells.map((cell) => {
-    if (!cell) return make("span", { className: "cell missing" });
-
-    const element = elementOf(cell, "cell", MAX_ITEM[kind]);
+  const items = cells.flatMap((cell, k) => {
+    const element = cell ? elementOf(cell, "cell") : make("span", { className: "cell missing" });
     // Entries of one term have one colour, as in pictures of a replicated log.
-    if (kind === "list" && cell.label !== cell.text) element.style.background = `var(--${tintOf(cell.label)})`;
-    return element;
+    if (cell?.tint !== undefined) element.style.background = `var(--${tintOf(cell.tint)})`;
+
+    // Cells of one position are as wide in all rows.
+    const longest = Math.max(...rows.map(({ cells }) => cells[k]?.label.length ?? 0));
+    element.style.width = `${longest + 2}ch`;
+
+    return gaps.includes(k) ? [make("span", { className: "more" }, "⋯"), element] : [element];
   });
 
-  // Cells of one position are as wide in all rows.
-  items.forEach((item, k) => {
-    const longest = Math.max(...rows.map(({ cells }) => cells[k]?.label.length ?? 0));
-    item.style.width = `${Math.min(longest, MAX_ITEM[kind]) + 2}ch`;
-  });
   const more = omitted ? [make("span", { className: "more", title: "items that are not shown" }, `+${omitted}`)] : [];
   return [...items, ...more];
 }
@@ -146,10 +143,9 @@ function contentOf({ kind, rows }, node) {
 /**
  * @param {Cell} cell
  * @param {string} className
- * @param {number} most
  */
-const elementOf = ({ label, text, differs }, className, most) =>
-  make("span", { className: differs ? `${className} differs` : className, title: cut(text, 2000) }, cut(label, most));
+const elementOf = ({ label, text, differs }, className) =>
+  make("span", { className: differs ? `${className} differs` : className, title: cut(text, 2000) }, label);
 
 /** @param {string} label */
 function tintOf(label) {

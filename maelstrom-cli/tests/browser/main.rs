@@ -57,6 +57,8 @@ fn main() {
         pictures::the_legend_hides_types_and_unfolds_the_set_up,
         pictures::a_set_up_that_fails_is_not_folded_away,
         pictures::states_stand_side_by_side_with_their_differences,
+        pictures::long_logs_show_conflicts_before_what_a_node_lacks,
+        pictures::labels_of_states_keep_what_differs,
         pictures::a_history_alone_shows_its_longest_legal_order,
         pictures::a_lost_update_is_a_cycle,
         controls::drawings_zoom_and_pan,

@@ -112,6 +112,49 @@ pub(crate) fn states_stand_side_by_side_with_their_differences(driver: &Driver) 
     assert_eq!(row(3, "span"), row(1, "span"));
 }
 
+/// Opens a report in which each node has one state, and returns the labels in each row of the table.
+fn labels_of_states(driver: &Driver, texts: [String; 3]) -> [Vec<String>; 3] {
+    let mut data = fixtures::VALID.clone();
+    data.nodes.truncate(3);
+    data.states = States { texts: texts.into(), steps: vec![(0, 0, -1, 0), (0, 1, -1, 1), (0, 2, -1, 2)] };
+
+    let screen = Screen::of_page(driver, &data.page());
+    [1, 2, 3].map(|node| screen.texts(&format!("#state-table tbody tr:nth-child({node}) span")))
+}
+
+pub(crate) fn long_logs_show_conflicts_before_what_a_node_lacks(driver: &Driver) {
+    // Two nodes conflict at the index 12, and the third is far behind.
+    let state = |length: usize, odd_term: usize| {
+        let entry = |index| format!("Entry {{ term: {} }}", if index == 12 { odd_term } else { 1 });
+        let map: Vec<_> = (0..length).map(|index| format!("{index}: {}", entry(index))).collect();
+        let list: Vec<_> = (0..length).map(entry).collect();
+        format!("Node {{ map: {{{}}}, list: [{}] }}", map.join(", "), list.join(", "))
+    };
+
+    let rows = labels_of_states(driver, [state(30, 2), state(29, 3), state(5, 1)]);
+
+    assert_eq!(
+        rows.map(|row| row.join("|")),
+        [
+            "12: 2|21: 1|22: 1|23: 1|24: 1|25: 1|26: 1|27: 1|28: 1|29: 1|+20|2|⋯|1|1|1|1|1|1|1|1|1|+20",
+            "12: 3|21: 1|22: 1|23: 1|24: 1|25: 1|26: 1|27: 1|28: 1||+20|3|⋯|1|1|1|1|1|1|1|1||+20",
+            "||||||||||+5||⋯||||||||||+5",
+        ]
+    );
+}
+
+pub(crate) fn labels_of_states_keep_what_differs(driver: &Driver) {
+    let state = |value: u64| {
+        let log = format!("{{32: Record {{ epoch: 4, value: {value} }}}}");
+        format!(r#"Node {{ log: {log}, note: "all nodes begin with these words: {value}" }}"#)
+    };
+
+    let rows = labels_of_states(driver, [state(7), state(8), state(7)]);
+
+    assert_eq!(rows[0], ["32: value: 7", r#"…ords: 7""#]);
+    assert_eq!(rows[1], ["32: value: 8", r#"…ords: 8""#]);
+}
+
 pub(crate) fn a_history_alone_shows_its_longest_legal_order(driver: &Driver) {
     let history = "{:process 0, :type :invoke, :f :write, :value 1}
         {:process 1, :type :invoke, :f :cas, :value [1 2]}

@@ -57,6 +57,7 @@ const MODULES: &[Module] = modules![
     "selection.js",
     "shapes.js",
     "state_columns.js",
+    "state_labels.js",
     "state_table.js",
     "states.js",
     "statuses.js",

@@ -14,6 +14,7 @@ import { describeAt, endOf, lowerBound, operationAt, report } from "./report.js"
 import { selection, selectionOf } from "./selection.js";
 import { distance, fillCircle, strokeLine } from "./shapes.js";
 import { drawBand, statuses } from "./statuses.js";
+import { numberedSteps } from "./story.js";
 import { time } from "./time.js";
 
 /** @import { Detail } from "./detail.js" */
@@ -129,14 +130,15 @@ export class Diagram {
     const size = 2 * STEP_RADIUS + 1;
     this.steps = [];
 
-    report.story.forEach((step, k) => {
+    const numbered = numberedSteps();
+    numbered.forEach((step, k) => {
       const [x, y] = this.placeOf(step);
       const isInView = step.time >= time.start && step.time <= time.end;
       if (!isInView && (x < area.left - size || x > area.right + size)) return;
 
       // Steps at one place stand side by side. Each of the others can be in the way of two places.
       const inside = Math.min(Math.max(x, area.left + STEP_RADIUS), area.right - STEP_RADIUS);
-      const shifts = Array.from({ length: 2 * report.story.length }, (_, shift) => [shift, -shift]).flat();
+      const shifts = Array.from({ length: 2 * numbered.length }, (_, shift) => [shift, -shift]).flat();
       /** @type {Point[]} */
       const places = shifts.map((shift) => [inside + shift * size, y]);
       const isFree = (/** @type {Point} */ [x, y]) =>

@@ -9,8 +9,9 @@ import { clientOf, describeAt, endOf, nodeOf, operationAt, report } from "./repo
 import { link, propagationOf, selection, selectionOf } from "./selection.js";
 import { changedState, stepsAt } from "./states.js";
 import { statuses } from "./statuses.js";
+import { numberedSteps } from "./story.js";
 
-/** @import { Selected } from "./types.js" */
+/** @import { Selected, Step } from "./types.js" */
 
 /** The number of messages in a list. */
 const MAX_LISTED = 40;
@@ -40,16 +41,27 @@ const isNoStep = (text) => report.story.every((step) => !text.includes(step.text
 /** @param {string} text */
 const firstLine = (text) => text.split("\n", 1)[0];
 
+/** @param {Step} step */
+function stepItem(step) {
+  const text = isHeadline(firstLine(step.text)) ? "the failure" : withoutEscapes(firstLine(step.text));
+  const when = make("span", { className: "when" }, ` at ${clock(step.time)}`);
+  return make("li", {}, link(text, selectionOf(step)), when);
+}
+
+/** Lists the numbered steps. The earlier ones of a long story are folded, so that they do not push its end out of view. */
+function storySteps() {
+  const numbered = numberedSteps();
+  if (!numbered.length) return [];
+
+  const earlier = report.story.filter((step) => !numbered.includes(step));
+  const summary = make("summary", {}, plural(earlier.length, "earlier step"));
+  const folded = make("details", { id: "earlier" }, summary, make("ul", {}, ...earlier.map(stepItem)));
+
+  const steps = make("ol", { className: "story" }, ...numbered.map(stepItem));
+  return [heading("What led to it"), ...(earlier.length ? [folded] : []), steps];
+}
+
 function overview() {
-  const steps = report.story.map((step) => {
-    const text = isHeadline(firstLine(step.text)) ? "the failure" : withoutEscapes(firstLine(step.text));
-    return make(
-      "li",
-      {},
-      link(text, selectionOf(step)),
-      make("span", { className: "when" }, ` at ${clock(step.time)}`),
-    );
-  });
   const suspects = (report.linearization_failure?.suspects ?? []).flatMap(({ index, failed }) => {
     const operation = operationAt(index);
     const isStep = report.story.some(({ target }) => target.kind === "operation" && target.id === index);
@@ -67,7 +79,7 @@ function overview() {
   return [
     ...(why ? [make("p", { id: "why" }, ...prose(why))] : []),
     ...(by("for-anomaly").hidden || selection.tab === "anomaly" ? [] : [linkToAnomaly()]),
-    ...(steps.length ? [heading("What led to it"), make("ol", { className: "story" }, ...steps)] : []),
+    ...storySteps(),
     ...logsOfFailed(),
     ...(further.length ? [heading("Details"), make("p", { id: "details" }, ...prose(further.join("\n")))] : []),
     ...section("These may be wrong instead", suspects),

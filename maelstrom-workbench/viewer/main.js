@@ -18,7 +18,7 @@ import { search } from "./search.js";
 import { selection, selectionOf } from "./selection.js";
 import { StateTable } from "./state_table.js";
 import { statuses } from "./statuses.js";
-import { showStory, storySpans } from "./story.js";
+import { numberedSteps, showStory, storySpans } from "./story.js";
 import { fillTable } from "./tables.js";
 import { time } from "./time.js";
 
@@ -115,7 +115,7 @@ function controls() {
   inputOf("search").addEventListener("input", search);
   addEventListener("keydown", (event) => {
     if (event.target instanceof HTMLInputElement && event.key !== "Escape") return;
-    const step = report.story[Number(event.key) - 1];
+    const step = numberedSteps()[Number(event.key) - 1];
     if (event.key === "Escape") {
       inputOf("search").value = "";
       selection.select(null);

@@ -4,6 +4,7 @@ import { by } from "./dom.js";
 import { colours } from "./drawing.js";
 import { filter } from "./filter.js";
 import { endOf, report } from "./report.js";
+import { numberedSteps } from "./story.js";
 import { time } from "./time.js";
 
 /** The distance from an edge of the visible part in which it is moved, in pixels. */
@@ -70,7 +71,7 @@ export class Overview {
     for (const operation of report.operations)
       if (operation.outcome !== "ok") c.fillRect(this.x(endOf(operation)), height - 5, 1, 5);
     c.fillStyle = colour.lost;
-    for (const { time: at } of report.story) c.fillRect(this.x(at) - 1, 0, 2, height);
+    for (const { time: at } of numberedSteps()) c.fillRect(this.x(at) - 1, 0, 2, height);
   }
 
   /**

@@ -1,4 +1,4 @@
-// The view in which a report opens: all steps that led to the failure, with the long times between them folded.
+// The view in which a report opens: the steps that led to the failure, with the long times between them folded.
 
 import { messages } from "./messages.js";
 import { operationAt, report } from "./report.js";
@@ -22,8 +22,34 @@ const FOLD_WIDTH = 0.12;
 const ALL_FOLDS_WIDTH = 0.5;
 /** The number of messages before the failure of a node that are shown. It is noticed late, so the last may not be its cause. */
 const LAST_RECEIVED = 5;
+/** The number of steps up to which a story is shown whole, and the number of last steps that are shown of a longer one. */
+const MAX_WHOLE_STORY = 12;
+const LAST_STEPS = 9;
+/** The shortest time that is folded in a long story, in µs. Its steps are mostly faults, and the protocol acts between them. */
+const MIN_FOLD_IN_LONG_STORY = 5e6;
 
-/** Shows all steps of the story. A short run, and one without a story, is shown whole. */
+/** Returns the steps that have numbers. Of a long story, these are its end and the evidence of the failure. */
+export function numberedSteps() {
+  const { story } = report;
+  if (!isLongStory()) return story;
+
+  // Steps at one time stay together.
+  const start = story[story.length - LAST_STEPS].time;
+  return story.filter((step) => step.time >= start || isEvidence(step));
+}
+
+const isLongStory = () => report.story.length > MAX_WHOLE_STORY && !report.by_hand;
+
+/**
+ * Whether a step is an operation that shows the failure, or a stopped message with the lost value.
+ * @param {Step} step
+ */
+function isEvidence({ target }) {
+  const stopped = report.propagation?.trace?.stopped ?? [];
+  return target.kind === "operation" || (target.kind === "message" && stopped.some(([id]) => id === target.id));
+}
+
+/** Shows the numbered steps. A short run, and one without a story, is shown whole. */
 export function showStory() {
   const isShort = Math.max(messages.count, 2 * report.operations.length) <= MAX_EVEN;
   const hasCopies = messages.copies({ start: time.first, end: time.last }).length > 0;
@@ -32,12 +58,14 @@ export function showStory() {
   time.setEven(isShort && (!hasCopies || Boolean(report.by_hand)));
   if (time.isEven || report.by_hand || !report.story.length) return time.show(time.first, time.last);
 
-  const { start, end, folds } = viewOf(storySpans());
+  const { start, end, folds } = storyView();
   time.show(start, end, folds);
 }
 
-/** Returns the folds of the view that has all steps. */
-export const storyFolds = () => (report.story.length ? viewOf(storySpans()).folds : []);
+/** Returns the folds of the view that has the numbered steps. */
+export const storyFolds = () => (report.story.length ? storyView().folds : []);
+
+const storyView = () => viewOf(numberedSteps().flatMap(spansOf));
 
 /** Returns the times of all steps, and of the messages that are needed to understand them. */
 export const storySpans = () => report.story.flatMap(spansOf);
@@ -101,6 +129,8 @@ function viewOf(spans) {
  */
 function longGaps(moments, spans) {
   const isLong = (/** @type {Span} */ gap) => {
+    if (isLongStory()) return lengthOf(gap) >= MIN_FOLD_IN_LONG_STORY;
+
     const isInStep = spans.some(([from, to]) => from <= gap[0] && gap[1] <= to);
     return lengthOf(gap) >= (isInStep ? MIN_FOLD_IN_STEP : MIN_FOLD);
   };

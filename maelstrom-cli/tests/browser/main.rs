@@ -43,6 +43,8 @@ fn main() {
         story::simulated_failures_open_with_all_steps_in_view,
         story::failures_of_programs_and_histories_open_with_all_steps_in_view,
         story::any_story_is_in_view,
+        story::a_long_story_opens_at_its_end,
+        story::a_long_story_keeps_its_early_evidence,
         story::a_fold_is_in_the_diagram_only_and_opens_when_zoomed_into,
         logs::a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it,
         logs::a_report_that_is_made_again_links_only_logs_below_it,

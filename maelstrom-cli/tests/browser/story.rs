@@ -1,7 +1,8 @@
-//! A report opens with all steps of its story in view.
+//! A report opens with all steps of its story in view, or with the end of a long one.
 
 use std::{fmt::Write as _, fs};
 
+use maelstrom_workbench::run_report::{ReportData, StoryStep, StoryTarget};
 use serde_json::json;
 use test_support::sandbox;
 
@@ -128,6 +129,52 @@ pub(crate) fn any_story_is_in_view(driver: &Driver) {
         screen.wait_until_drawn();
         assert_in_view(&screen, &format!("story {seed}"));
     }
+}
+
+/// Returns a report whose story has a step in each of its first 20 seconds.
+fn with_long_story() -> ReportData {
+    let step = |second: i64| StoryStep {
+        time: second * 1_000_000,
+        text: format!("fault {second}"),
+        target: StoryTarget::Node("n0".to_owned()),
+    };
+
+    let mut data = fixtures::LOST_VALUE.clone();
+    data.story = (1..=20).map(step).collect();
+    data
+}
+
+fn numbered_steps(page: &Page<'_>) -> Vec<String> {
+    page.get("[...document.querySelectorAll('.story .link')].map((it) => it.textContent)")
+}
+
+pub(crate) fn a_long_story_opens_at_its_end(driver: &Driver) {
+    let data = with_long_story();
+    let page = Page::open(driver, &data);
+    let view = || page.get::<[i64; 3]>("[time.start, time.end, time.folds.length].map(Math.round)");
+
+    let last: Vec<_> = (12..=20).map(|second| format!("fault {second}")).collect();
+    assert_eq!(numbered_steps(&page), last);
+    assert_eq!(view(), [11_040_000, 20_960_000, 0]);
+
+    page.click("#whole");
+    assert!(page.get::<bool>("time.start === time.first && time.end === time.last"));
+    page.click("#failure");
+    assert_eq!(view(), [11_040_000, 20_960_000, 0]);
+
+    assert_eq!(page.get::<String>("by('earlier').firstChild.textContent"), "11 earlier steps");
+    page.click("#earlier summary");
+    page.click("#earlier .link");
+    assert_eq!(page.get::<i64>("selection.item.time"), 1_000_000);
+}
+
+pub(crate) fn a_long_story_keeps_its_early_evidence(driver: &Driver) {
+    let mut data = with_long_story();
+    data.story[0].target = StoryTarget::Operation(data.operations[0].index);
+    let page = Page::open(driver, &data);
+
+    assert_eq!(numbered_steps(&page)[..2], ["fault 1", "fault 12"]);
+    assert!(page.span().meets(1_000_000, 1_000_000), "{:?}", page.span());
 }
 
 pub(crate) fn a_fold_is_in_the_diagram_only_and_opens_when_zoomed_into(driver: &Driver) {

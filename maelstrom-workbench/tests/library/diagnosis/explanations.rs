@@ -119,7 +119,7 @@ fn a_failing_assertion_begins_with_a_smaller_run() {
     let text = assertion(|| report.assert_valid());
     expect![[r#"
         the broadcast test is invalid with seed 0 (10 of 10 seeds failed)
-          the same failure with 3 of 416 operations, 1 of 3 faults, 2 of 5 nodes and 2 of 5 clients (found in 36 runs)
+          the same failure with 3 of 416 operations, 1 of 3 faults, 2 of 5 nodes and 2 of 5 clients (found in 31 runs)
              0.001 s  a partition separated n3 from n4
              0.001 s  process 0 (at n3): broadcast 0 → ok after 1.3 ms
              0.114 s  the partition healed

@@ -82,9 +82,10 @@ fn statuses_stand_between_the_steps_and_at_the_node_that_a_fault_hits() {
     expect![[r#"
         the Member test is invalid with seed 1 (1 of 1 seeds failed)
           the same failure with 1 of 11 operations, 1 of 1 faults, 3 of 3 nodes and 3 of 3 clients (found in 15 runs)
+            0.000 s    [n0: leader, term 0] [n1, n2: follower, term 0]
             0.000 s  n1 was killed [n1: follower, term 0]
             0.000 s  process 1 (at n1): write → not completed
-            0.980 s    [n1, n2: follower, term 0] [n0: leader, term 0 → follower, term 0]
+            0.980 s    [n0: follower, term 0]
             so the invariant "a leader is up" is violated after n0 handled the event `hand_over` (at 0.980 s)
               n0, n2: Member { term: 0, leads: false, streak: 0 }
     "#]].assert_eq(&story_of(&panic_of(|| test.run().assert_valid())));
@@ -177,7 +178,8 @@ fn a_trace_names_the_call_that_times_out() {
         0. the clients choose their operations
         1. a timer of n0 fires
         ↳ it handles the event `probe`
-        2. a timer of n0 fires"#]]
+        2. a timer of n0 fires
+        ↳ it times out (no reply from n1 to `ping` within 1s), and handles `probe`"#]]
     .assert_eq(&steps.join("\n"));
 }
 

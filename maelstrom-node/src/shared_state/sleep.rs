@@ -49,6 +49,11 @@ impl Sleepers {
             .try_for_each(|((due, _), (_, step))| write!(writer, "{} {step},", nanos_until(*due, now)))
     }
 
+    /// Returns the deadline and the id of each.
+    pub(crate) fn keys(&self) -> Vec<(Duration, u64)> {
+        self.wakers.borrow().keys().copied().collect()
+    }
+
     pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
         deadlines.extend(self.wakers.borrow().keys().map(|(due, _)| *due));
     }

@@ -94,6 +94,13 @@ impl AnyEngine {
         self.runtime().calls.ids()
     }
 
+    /// Returns the deadline of each timer and each sleep, with a number that none had before. Equal states list them in the same order.
+    pub fn pending_timers(&self) -> Vec<(Duration, u64)> {
+        let timers = self.timers().keys().into_iter().map(|(due, id)| (due, 2 * id));
+        let sleeps = self.runtime().sleepers.keys().into_iter().map(|(due, id)| (due, 2 * id + 1));
+        timers.chain(sleeps).collect()
+    }
+
     /// Whether a handler may have seen the name of a client, or the id of its request.
     pub fn may_know_clients(&self) -> bool {
         self.runtime().observed.may_know_clients.get()

@@ -1,6 +1,11 @@
 //! Replies that are sent after the handler has returned.
 
-use std::{cell::Cell, fmt, rc::Rc};
+use std::{
+    cell::Cell,
+    fmt,
+    hash::{Hash, Hasher},
+    rc::Rc,
+};
 
 use crate::base::error::Error;
 
@@ -130,5 +135,17 @@ impl<T> fmt::Debug for Reply<T> {
         };
         slot.set(state);
         result
+    }
+}
+
+/// For the model checker, so that a node which holds one can derive `Hash`. It covers which request is answered.
+impl<T> Hash for Reply<T> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Some(slot) = &self.0 else { return };
+
+        let state = slot.take();
+        let step = if let Some(State::Attached { step, .. }) = &state { Some(*step) } else { None };
+        slot.set(state);
+        step.hash(hasher);
     }
 }

@@ -128,6 +128,13 @@ impl Timer {
     }
 }
 
+/// For the model checker, so that a node which holds one can derive `Hash`. It covers which of the pending timers this is, and so changes with time.
+impl Hash for Timer {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.queue.upgrade().and_then(|queue| queue.position(self.key_in(&queue))).hash(hasher);
+    }
+}
+
 #[expect(clippy::missing_fields_in_debug, reason = "the position stands for both keys")]
 impl fmt::Debug for Timer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -279,6 +286,11 @@ impl Timers {
             }
         }
         Ok(())
+    }
+
+    /// Returns the deadline and the id of each.
+    pub(crate) fn keys(&self) -> Vec<Key> {
+        self.pending.borrow().keys().copied().collect()
     }
 
     pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {

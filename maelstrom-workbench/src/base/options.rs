@@ -102,7 +102,9 @@ pub const OPTIONS: &[TestOption] = &[
     option(&[], &["--simulate"], [Used, Needless, Needless], Absent),
     option(&["nemesis", "nemeses"], &["--nemesis"], STRICTLY_TIMED, Present),
     option(&["survives"], &["--survives"], SEARCH, Absent),
-    option(&["max_delay"], &["--max-delay"], SEARCH, Absent),
+    option(&["max_delay"], &[], [Ignored, Used, Used], Absent),
+    // A program does not tell the model checker of its timers.
+    option(&[], &["--max-delay"], SEARCH, Absent),
     option(&["strategy"], &["--strategy"], SEARCH, Absent),
     option(&[], &["--kill-targets", "--pause-targets", "--partition-targets"], TIMED, Absent),
     option(&[], &["--fault-probability", "--fault-services"], STRICTLY_TIMED, Absent),

@@ -40,6 +40,11 @@ pub(crate) trait SimulatedNode {
     /// The time at which it has to run next, which is before [`NEVER`].
     fn deadline(&self) -> Option<Duration>;
 
+    /// See [`AnyEngine::pending_timers`]. A program does not tell.
+    fn pending_timers(&self) -> Vec<(Duration, u64)> {
+        Vec::new()
+    }
+
     /// See [`AnyEngine::work_deadline`]. A program does not tell.
     fn work_deadline(&self) -> Option<Duration> {
         self.deadline()
@@ -147,6 +152,10 @@ impl SimulatedNode for AnyEngine {
 
     fn deadline(&self) -> Option<Duration> {
         Some(Self::deadline(self).filter(|deadline| *deadline < NEVER)?.saturating_sub(self.jumped()))
+    }
+
+    fn pending_timers(&self) -> Vec<(Duration, u64)> {
+        Self::pending_timers(self)
     }
 
     fn work_deadline(&self) -> Option<Duration> {

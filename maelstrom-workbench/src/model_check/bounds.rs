@@ -21,6 +21,8 @@ pub struct Bounds {
     pub(super) timers: u8,
     pub(super) kills: u8,
     pub(super) losses: u8,
+    /// Whether a loss stands for a partition, which can't cut a node off from itself.
+    pub(crate) loses_by_partition: bool,
     pub(super) duplicates: u8,
     /// For each [`NodeChange`], if it was set.
     pub(super) changes: [Option<u8>; CHANGES],
@@ -81,6 +83,7 @@ impl Default for Bounds {
             seeks_deadlocks: true,
             states: 100_000_000,
             walks: 0,
+            loses_by_partition: false,
             time: None,
         }
     }
@@ -257,7 +260,8 @@ impl Bounds {
     /// Gives all nodes one clock, for protocols that rely on it, such as leases. When a timer fires, the same
     /// time passes at every node, and the timers that become due there fire in the same step.
     ///
-    /// By default a node's clock advances only with its own timers, so clocks can drift apart without bound.
+    /// By default a node's clock advances only with its own timers, so clocks can drift apart without bound. If a node reads its clock
+    /// while it has no timer, the search is repeated with one clock, since time would never pass at that node.
     ///
     /// Between timers a clock stands still, apart from a nanosecond after each step that reads it. A restart takes a
     /// millisecond, so the wall clock never goes back.
@@ -301,7 +305,7 @@ impl Bounds {
 
     /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than
     /// the [states](Self::states) that are searched. By default, walks end with the search. With a load, each
-    /// sample of client scripts has an equal part of both numbers.
+    /// sample of client scripts has an equal part of the states, and the walks take the samples in turn.
     ///
     /// For example, `Bounds::default().timers(25).states(1_000).walks(10_000)` relies almost entirely on walks, which
     /// can reach bugs of twenty steps and more.

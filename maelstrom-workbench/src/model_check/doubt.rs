@@ -25,6 +25,8 @@ pub(crate) enum Doubt {
     NoCommonTime { property: String },
     /// A liveness property does not hold in the empty trace.
     StarvedProperty { property: String },
+    /// Assumptions have ended the traces, as this text says, before there was anything to judge.
+    EndedEarly(String),
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
     /// The model does what no specification may. The text says what.
@@ -124,6 +126,7 @@ impl fmt::Display for Doubt {
             Self::SilentNode { node } => {
                 write!(out, "{node} replied to no request in any trace")
             }
+            Self::EndedEarly(text) => write!(out, "{text}, and no trace was left to judge"),
             Self::UnservingNodes(text) | Self::UnfitModel(text) => out.write_str(text),
             #[cfg(all(unix, feature = "programs"))]
             Self::Interrupted => out.write_str("the orders that it had not tried may fail"),

@@ -41,6 +41,8 @@ ids! {
     HistoryId,
     /// What properties remember, and have found.
     PastId,
+    /// The messages that timers have to wait for.
+    DelaysId,
     /// A state of the cluster, in the order in which the search found them.
     StateId,
 }
@@ -55,6 +57,13 @@ impl RosterId {
 
 impl StrandedId {
     pub(super) const NONE: Self = Self(0);
+}
+
+impl DelaysId {
+    /// Delays are not bounded.
+    pub(super) const NONE: Self = Self(0);
+    /// A timer has overtaken a message by more than the bound, so no run gets to this state.
+    pub(super) const EXCEEDED: Self = Self(1);
 }
 
 impl StateId {

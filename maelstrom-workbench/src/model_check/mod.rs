@@ -65,9 +65,10 @@ pub(crate) use self::{
     recording::TraceRecording,
     replay::replay,
     scripts::{Script, Scripts},
-    search::{Plan, check},
+    search::{Plan, check, check_first_states},
     setup::{HashState, Oracle, Setup, TestSpec},
     specification::Specification,
     state::{Action, Choice, State, Transition},
     state_space::{ImpossibleStep, RequestError, StateSpace},
+    watch::Work,
 };

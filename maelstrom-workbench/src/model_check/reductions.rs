@@ -122,6 +122,11 @@ impl Reductions {
         }
     }
 
+    /// A timer waits for the reply to a message for less long if it was set before that message arrived. So the arrival does not commute.
+    pub(super) fn with_bounded_delays(self) -> Self {
+        Self { settles_messages: false, ..self }
+    }
+
     #[inline]
     pub(super) fn may_settle(&self, message: &Message) -> bool {
         self.settles_messages

@@ -83,7 +83,14 @@ impl Replay {
             Ok(()) if self.space.pruning.reached_limit.is_some() => {
                 self.space.pruning.reached_limit.clone().map(Doubt::Limit)
             }
-            Ok(()) => self.space.verdicts.doubt_about_evidence(None),
+            Ok(()) => {
+                let verdicts = &self.space.verdicts;
+                verdicts
+                    .early_ends
+                    .describe("trace")
+                    .map(Doubt::EndedEarly)
+                    .or(verdicts.doubt_about_evidence(None))
+            }
             Err(at) if at.is_mistake() => return self.refused(at),
             Err(at) => Some(Doubt::Diverged {
                 at: at.to_string(),
@@ -95,6 +102,8 @@ impl Replay {
         let Self { mut space, state, recording, steps, effects, recovery } = self;
         let mut run = if result.doubt.is_none() {
             space.ended_run(recording, &state)
+        } else if space.is_ruled_out(&state) {
+            recording.into_interrupted_run(&space.setup)
         } else {
             space.checked_run(recording, &state)
         };
@@ -143,6 +152,10 @@ impl Replay {
             return Ok(());
         }
 
+        if space.is_ruled_out(state) {
+            return Ok(());
+        }
+
         let mut writes = Writes::default();
         for position in 0..trace.steps.len() {
             let choice = space.resolve(state, trace, position)?;
@@ -151,6 +164,10 @@ impl Replay {
                 .clients
                 .check_request(&transition, &mut writes, &space.messages)
                 .map_err(|error| ImpossibleStep::invalid_request(trace, position, error))?;
+
+            if space.is_ruled_out(state) {
+                return Ok(());
+            }
 
             recording.add_transition(&space.setup, &space.messages, &transition);
             effects.push(space.describe_effects(&transition));

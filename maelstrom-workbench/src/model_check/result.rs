@@ -51,6 +51,8 @@ pub struct Exploration {
     /// Why states were kept apart, and what to do about it.
     pub(super) hint: Option<String>,
     pub(super) doubt: Option<Doubt>,
+    /// Whether time could pass, and a node has read a clock that the timers of other nodes would have moved.
+    pub(super) has_read_stopped_clock: bool,
     /// What makes a valid result say little.
     pub(crate) warnings: Vec<String>,
     /// `None` for a replay, and with a counterexample.
@@ -161,8 +163,20 @@ impl Exploration {
     }
 
     /// Whether the search has run out of time or states, and nothing else is wrong.
-    pub(super) fn is_too_large(&self) -> bool {
+    pub(crate) fn is_too_large(&self) -> bool {
         !self.is_complete && self.failure.is_none() && self.doubt.is_none()
+    }
+
+    /// Returns the first line of the reason why the absence of a counterexample proves nothing, if there is one.
+    pub(crate) fn doubt_in_brief(&self) -> Option<String> {
+        self.doubt.as_ref()?.to_string().lines().next().map(str::to_owned)
+    }
+
+    /// Says why no search of this test can be trusted or get anywhere, if that has shown.
+    pub(crate) fn obstacle_to_any_bounds(&self) -> Option<String> {
+        let is_of_test =
+            |doubt: &Doubt| doubt.is_about_determinism() || matches!(doubt, Doubt::BlockedScript(_));
+        self.doubt_in_brief().filter(|_| self.doubt.as_ref().is_some_and(is_of_test))
     }
 
     /// Whether every trace within the bounds was checked, even if no operation was served in them.
@@ -241,7 +255,15 @@ impl Exploration {
     /// Panics if there is a counterexample, or if the result can't be trusted. The search may be incomplete.
     #[track_caller]
     pub(crate) fn assert_not_found(&self) {
-        let text = harmless(&self.to_string()).into_owned();
+        self.assert_not_found_by(None);
+    }
+
+    /// The same for a search that the test has not asked for by itself, and that this call repeats.
+    #[track_caller]
+    pub(crate) fn assert_not_found_by(&self, call: Option<&str>) {
+        let mut text = harmless(&self.to_string()).into_owned();
+        text.extend(call.into_iter().flat_map(|call| ["\n  repeat the search: ", call]));
+
         let Some(failure) = &self.failure else {
             assert!(self.doubt.is_none(), "{text}");
             return self.show_warnings();
@@ -327,7 +349,10 @@ impl Exploration {
 
         match self.doubt {
             Some(
-                Doubt::MissingEvidence { .. } | Doubt::NoCommonTime { .. } | Doubt::StarvedProperty { .. },
+                Doubt::MissingEvidence { .. }
+                | Doubt::NoCommonTime { .. }
+                | Doubt::StarvedProperty { .. }
+                | Doubt::EndedEarly(_),
             ) => {
                 write!(
                     f,

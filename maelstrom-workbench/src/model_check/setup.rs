@@ -1,6 +1,6 @@
 //! The nodes, clients, properties and bounds of one model check.
 
-use std::{any::Any, collections::BTreeSet, error::Error, fmt, rc::Rc, sync::Arc};
+use std::{any::Any, collections::BTreeSet, error::Error, fmt, rc::Rc, sync::Arc, time::Duration};
 
 use super::{
     bounds::{Bounds, ClientPlacement},
@@ -8,6 +8,7 @@ use super::{
     ids::NodeIndex,
     scripts::Scripts,
     specification::Specification,
+    watch::Work,
 };
 use crate::{
     base::{
@@ -43,6 +44,9 @@ pub(crate) struct TestSpec {
     pub(crate) config: RunConfig,
     pub(crate) checks: Options,
     pub(crate) load_domains: Arc<LoadDomains>,
+    /// The longest time that a message takes, if that is bounded.
+    pub(crate) max_transit: Option<Duration>,
+    pub(crate) work: Arc<Work>,
 }
 
 pub(crate) struct Setup {
@@ -88,7 +92,14 @@ pub(crate) enum UnfitBounds {
 
 impl TestSpec {
     pub(crate) fn new(workload: Arc<dyn Workload + Send + Sync>, config: RunConfig, checks: Options) -> Self {
-        Self { workload, config, checks, load_domains: Arc::default() }
+        Self {
+            workload,
+            config,
+            checks,
+            load_domains: Arc::default(),
+            max_transit: None,
+            work: Arc::default(),
+        }
     }
 
     /// Checks that the cluster has the role that the bounds name.
@@ -183,6 +194,11 @@ impl Setup {
 
     pub(crate) fn nodes(&self) -> &[String] {
         &self.test.config.nodes
+    }
+
+    /// Returns the longest time that a message takes, if that is bounded and a timer could overtake it.
+    pub(super) fn max_transit(&self) -> Option<Duration> {
+        self.test.max_transit.filter(|_| self.bounds.timers > 0)
     }
 
     /// Returns the roster before the first step.

@@ -6,7 +6,9 @@ use crate::{
     base::layout::NodeChange,
     model_check::{
         Bounds,
-        ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId, StrandedId},
+        ids::{
+            Address, DelaysId, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId, StrandedId,
+        },
         messages::Messages,
         participant::Shown,
         trace::{Label, Outcome, TraceStep},
@@ -22,6 +24,7 @@ pub(crate) struct State {
     pub(crate) stranded: StrandedId,
     pub(crate) services: LocalStateId,
     pub(crate) past: PastId,
+    pub(crate) delays: DelaysId,
     pub(crate) nodes: Vec<LocalStateId>,
     /// In the order of their sending, unless the state was normalized by the network.
     pub(crate) in_flight: Vec<MessageId>,
@@ -95,6 +98,7 @@ impl State {
         self.stranded = other.stranded;
         self.services = other.services;
         self.past = other.past;
+        self.delays = other.delays;
 
         self.nodes.clear();
         self.nodes.extend_from_slice(&other.nodes);

@@ -1,10 +1,10 @@
-//! The deadline and the progress of a model check.
+//! The deadline, the progress and the work of a model check.
 
 use std::{
     cell::Cell,
     sync::{
         Arc, Mutex, PoisonError,
-        atomic::{AtomicUsize, Ordering::Relaxed},
+        atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed},
     },
     time::Duration,
 };
@@ -22,7 +22,7 @@ const RESERVE_DIVISOR: u32 = 10;
 /// Each space of a search has a clone. Whichever thread is at work shows the progress of all.
 #[derive(Clone)]
 pub(super) struct Watch {
-    deadline: Deadline,
+    deadline: Option<Deadline>,
     /// The end of the limit that the user has set.
     end_of_limit: Option<Deadline>,
     /// Before this time no line is due, so no lock is needed.
@@ -30,11 +30,31 @@ pub(super) struct Watch {
     counters: Arc<SearchCounters>,
 }
 
+/// The work of a model check, which is the same on every machine.
+#[derive(Debug, Default)]
+pub(crate) struct Work(AtomicU64);
+
 struct SearchCounters {
     lines: Mutex<ProgressLines>,
     /// In all passes together.
     states: AtomicUsize,
     walks: AtomicUsize,
+}
+
+impl Work {
+    /// A step that runs a node costs about this many steps of a timed run, with its fingerprint. So many lookups cost one.
+    const STEPS_PER_EXECUTION: usize = 3;
+    const LOOKUPS_PER_STEP: usize = 8;
+
+    /// Returns the number of steps of a timed run that take about as long.
+    pub(crate) fn steps(&self) -> u64 {
+        self.0.load(Relaxed)
+    }
+
+    pub(super) fn add(&self, executed_steps: usize, lookups: usize) {
+        let steps = executed_steps * Self::STEPS_PER_EXECUTION + lookups / Self::LOOKUPS_PER_STEP;
+        self.0.fetch_add(steps as u64, Relaxed);
+    }
 }
 
 impl Watch {
@@ -47,13 +67,17 @@ impl Watch {
         let lines = Mutex::new(ProgressLines::new(start));
         let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
 
-        Self { deadline, end_of_limit, quiet_until: Cell::new(start), counters }
+        Self { deadline: Some(deadline), end_of_limit, quiet_until: Cell::new(start), counters }
     }
 
     /// Returns the watch for what follows a search that could not finish.
     pub(super) fn in_reserve(self) -> Self {
         let deadline = self.end_of_limit.unwrap_or_else(|| Deadline::by_default(BUDGET / RESERVE_DIVISOR));
-        Self { deadline, ..self }
+        Self { deadline: Some(deadline), ..self }
+    }
+
+    pub(super) fn without_deadline(self) -> Self {
+        Self { deadline: None, ..self }
     }
 
     pub(super) fn add_states(&self, states: usize) {
@@ -71,7 +95,7 @@ impl Watch {
             self.show_progress();
         }
 
-        self.deadline.is_past(now) || is_interrupted()
+        self.deadline.is_some_and(|deadline| deadline.is_past(now)) || is_interrupted()
     }
 
     #[cold]

@@ -93,7 +93,7 @@ impl Program {
 
         let create_setup =
             &|bounds, origins: &[Origin]| self.setup(Mode::Untimed(bounds), Stdio::null, origins);
-        let result = model_check::check(Plan { create_setup, origins: &origins, bounds });
+        let result = model_check::check(Plan { create_setup, origins: &origins, bounds, cutoff: None });
 
         Ok(if is_interrupted() { result.interrupted(self.cut_off.has_happened()) } else { result })
     }

@@ -22,9 +22,10 @@ use super::{
 use crate::{
     base::options::Mode,
     diagnosis::repeat::{Divergence, FirstRun},
-    harness::{node::StartNode, workload::Typed},
+    harness::checker::Verdict,
+    harness::{node::StartNode, tolerance::max_transit, workload::Typed},
     model_check::{
-        self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec,
+        self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec, Work,
         debugger::{self, ByHand, last_good_time, replay_or_debug},
         trace::{Origin, Sample, Trace},
     },
@@ -37,6 +38,9 @@ use crate::{
         transcript::Transcriber,
     },
 };
+
+/// The options that a model check adds to `max_delay`, and otherwise ignores.
+const PARTS_OF_DELAY: [&str; 5] = ["latency", "distribution", "nemesis", "nemeses", "survives"];
 
 impl<N: Node> Simulation<N> {
     /// Model checks the cluster: runs it through every interleaving of deliveries, timers, lost and
@@ -75,7 +79,7 @@ impl<N: Node> Simulation<N> {
     #[doc = include_str!("../../docs/every_order.md")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations, if the load is [derived](Self::derived_load), or if the bounds
+    /// If a model or a workload has neither a scenario nor operations to check, if the load is [derived](Self::derived_load), or if the bounds
     /// name a role that no node has.
     #[track_caller]
     #[doc(alias = "model_check")]
@@ -177,35 +181,20 @@ impl<N: Node> Simulation<N> {
 impl TestDefinition {
     #[track_caller]
     fn every_order(&self, bounds: Bounds) -> Exploration {
-        self.check_nodes_are_supported();
-        assert!(
-            !self.has_derived_load(),
-            "a derived load can't be model checked, since it chooses its calls by earlier replies: use `find`, or begin with \
-             `Simulation::without_model` and add a `load` or scenarios; `every_order` then checks each `#[invariant]`"
-        );
-
-        let spec = self.test_spec();
-        if let Err(mistake) = spec.check_role(bounds) {
-            panic!("{mistake}");
+        if let Some(obstacle) = self.obstacle_to_model_check() {
+            panic!("{obstacle}");
         }
 
-        let origins = if self.has_no_load() { None } else { spec.origins(self.oracle(), bounds).ok() };
-        let origins = self.distinct_origins(origins.unwrap_or_default());
-        assert!(
-            !origins.is_empty() || !self.scripts.is_empty() && !self.has_administration(),
-            "model checking needs scenarios, or a load with operations"
-        );
-        self.check_setup();
+        let mut result = self.model_check(bounds, &Arc::default(), model_check::check);
+        let mut ignored: Vec<_> = self.ignored_options(Mode::EveryOrder).collect();
 
-        let mut result = self.with_fair_liveness(&|test| {
-            let create_setup = &|bounds, origins: &[Origin]| {
-                let mut setup = test.setup(bounds, origins);
-                setup.test.load_domains = Arc::clone(&spec.load_domains);
-                setup
-            };
-            model_check::check(Plan { create_setup, origins: &origins, bounds })
-        });
-        result.ignored_options = self.ignored_options(Mode::EveryOrder).collect();
+        if self.config.max_delay.is_some() {
+            ignored.retain(|option| !PARTS_OF_DELAY.contains(option));
+            if result.verdict() == Verdict::Unknown {
+                result = self.pass_with_any_delay(bounds).unwrap_or(result);
+            }
+        }
+        result.ignored_options = ignored;
 
         if let Some(failure) = &result.failure
             && debugger::is_requested()
@@ -215,19 +204,69 @@ impl TestDefinition {
         result
     }
 
+    /// Returns the search without `max_delay`, if that passes. The bound can hide what a pass needs, such as a `sometimes` that only a
+    /// late message fulfils, and it keeps more states apart.
+    fn pass_with_any_delay(&self, bounds: Bounds) -> Option<Exploration> {
+        let mut test = self.with_new_lookups();
+        test.config.max_delay = None;
+
+        let result = test.model_check(bounds, &Arc::default(), model_check::check);
+        (result.verdict() == Verdict::Valid).then_some(result)
+    }
+
+    /// Searches in the way that `check` says, and counts the `work`.
     #[track_caller]
-    fn check_nodes_are_supported(&self) {
+    pub(super) fn model_check(
+        &self,
+        bounds: Bounds,
+        work: &Arc<Work>,
+        check: impl Fn(Plan<'_>) -> Exploration,
+    ) -> Exploration {
+        let spec = self.test_spec();
+        if let Err(mistake) = spec.check_role(bounds) {
+            panic!("{mistake}");
+        }
+
+        let origins = if self.has_no_load() { None } else { spec.origins(self.oracle(), bounds).ok() };
+        let origins = self.distinct_origins(origins.unwrap_or_default());
+
+        // Without a model, the properties may be about what nodes do by themselves.
+        let needs_no_client = matches!(&self.operations, Operations::Typed(typed) if typed.model.is_none());
         assert!(
-            !self.checks_restarts,
-            "the model checker does not take `check_restarts`: use `run` or `find`, or a model with `Bounds::kills`"
+            !origins.is_empty() || !self.scripts.is_empty() && !self.has_administration() || needs_no_client,
+            "model checking needs scenarios, or a load with operations"
         );
+        self.check_setup();
+
+        self.with_fair_liveness(&|test| {
+            let create_setup = &|bounds, origins: &[Origin]| {
+                let mut setup = test.setup(bounds, origins);
+                setup.test.load_domains = Arc::clone(&spec.load_domains);
+                setup.test.work = Arc::clone(work);
+                setup
+            };
+            check(Plan { create_setup, origins: &origins, bounds, cutoff: None })
+        })
+    }
+
+    /// Says why the test can't be model checked, if it can't.
+    pub(super) fn obstacle_to_model_check(&self) -> Option<String> {
+        let derived = "a derived load can't be model checked, since it chooses its calls by earlier replies: use `find`, or begin with \
+                       `Simulation::without_model` and add a `load` or scenarios; `every_order` then checks each `#[invariant]`";
+        self.obstacle_in_nodes().or_else(|| self.has_derived_load().then(|| derived.to_owned()))
+    }
+
+    fn obstacle_in_nodes(&self) -> Option<String> {
+        if self.checks_restarts {
+            let text = "the model checker does not take `check_restarts`: use `run` or `find`, or a model with `Bounds::kills`";
+            return Some(text.to_owned());
+        }
         if let Some(embedded) = self.roles.embedded() {
-            panic!("{}", embedded.in_model_checker());
+            return Some(embedded.in_model_checker().to_string());
         }
+
         let mut types = self.roles.iter().flat_map(|role| &role.versions);
-        if let Some(refusal) = types.find_map(|version| version.messages.refusal_of_model_check()) {
-            panic!("{refusal}");
-        }
+        types.find_map(|version| version.messages.refusal_of_model_check()).map(|refusal| refusal.to_string())
     }
 
     fn in_order(&self, order: &str) -> Exploration {
@@ -274,7 +313,9 @@ impl TestDefinition {
         let Some(Origin::TimedRun { seed, strategy, until, has_own_clients, fits_faults }) = trace.origin
         else {
             // The steps after a timed run merge no states, so they suit any node.
-            self.check_nodes_are_supported();
+            if let Some(obstacle) = self.obstacle_in_nodes() {
+                panic!("{obstacle}");
+            }
             return setup_of(self);
         };
 
@@ -361,7 +402,10 @@ impl TestDefinition {
         };
         let config = RunConfig { layout: self.layout(), ..self.config.clone() };
 
-        TestSpec::new(workload, config, self.checks())
+        let transit = |delay| max_transit(delay, config.latency, &config.nemeses, &self.search.survives);
+        let max_transit = config.max_delay.and_then(transit);
+
+        TestSpec { max_transit, ..TestSpec::new(workload, config, self.checks()) }
     }
 
     /// Returns the clients that perform a sample of the load, if that is the origin, followed by the scenarios.

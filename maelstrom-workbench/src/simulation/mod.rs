@@ -24,6 +24,7 @@ mod deprecated;
 mod derived;
 mod diagnosis;
 mod every_order;
+mod explore;
 mod guided;
 mod interception;
 mod layout;
@@ -323,6 +324,12 @@ impl<N: Node> Simulation<N> {
 
     /// Bounds the delays that [`find`](Self::find) adds, for nodes that rely on messages being in time: it then holds no message
     /// for longer than this, and adds no latency. With zero it delays nothing. The test's own latency and faults stay as they are.
+    ///
+    /// A model check obeys it too. There a message takes at most this time, plus the test's latency, plus the delays that its faults add,
+    /// such as the length of a pause. A timer does not overtake the messages that were in flight when it was set, nor their consequences, if it is
+    /// longer than their hops. With [one clock](crate::Bounds::synchronized_clocks), no timer overtakes a message of a periodic timer, or of a step
+    /// that has read the clock, by more than the bound. A message's delay does not show in the timers that its receiver sets. If the bound
+    /// leaves the verdict unknown, and the test passes without it, that pass counts. A trace that is [replayed](Self::in_order) may have any delay.
     ///
     /// If the test has its own [`Nemesis::holds`] with an interval below 10 s, `find` holds no message for longer than twice that interval.
     /// With a bound of zero and no partitions, only the strategies `plain` and `swarm` run.

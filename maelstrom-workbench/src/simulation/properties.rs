@@ -131,6 +131,33 @@ impl<N: Node> Simulation<N> {
         self.property(When::Sometimes, Sight::Cluster, name, holds)
     }
 
+    /// Declares what the design assumes, such as that at most one replica is recovering. A run or a trace ends at the first moment
+    /// at which this is false, and nothing from that moment on is judged. What was wrong before it still counts.
+    ///
+    /// ```
+    #[doc = include_str!("gossip.txt")]
+    /// use maelstrom_workbench::nemesis::Nemesis;
+    ///
+    /// Simulation::<Replica>::new(Broadcast)
+    ///     .assume("no node is down", |cluster| cluster.nodes().all(|node| node.is_up()))
+    ///     .time_limit(Duration::from_secs(5))
+    ///     .nemesis(Nemesis::partitions())
+    ///     .survives([Nemesis::kills()])
+    ///     .find(30)
+    ///     .assert_valid();
+    /// ```
+    ///
+    /// It is evaluated like [`always_in_cluster`](Self::always_in_cluster), before all properties. Seeds, searches, shrinking, replays
+    /// and model checks all obey it. A bound on the delay of messages is declared with [`max_delay`](Self::max_delay) instead.
+    ///
+    /// A run that has ended so has an unknown verdict, but does not fail its test. The result says how many did. It is unknown if fewer
+    /// than one run in ten kept to the assumptions, or if a model check had no trace left to judge.
+    #[must_use]
+    #[doc(alias("constraint", "precondition"))]
+    pub fn assume(self, name: &str, holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static) -> Self {
+        self.property(When::Assumed, Sight::Cluster, name, holds)
+    }
+
     fn property(
         mut self,
         when: When,
@@ -149,6 +176,11 @@ impl TestDefinition {
     pub(super) fn add_property(&mut self, property: DeclaredProperty) {
         self.config.recovers |= property.when == When::Eventually;
         self.properties.push(property);
+    }
+
+    /// Whether it has a property that can fail.
+    pub(super) fn has_properties(&self) -> bool {
+        self.properties.iter().any(|property| property.when != When::Assumed)
     }
 
     /// Returns the properties as schedulers check them.

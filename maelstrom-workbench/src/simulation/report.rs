@@ -2,14 +2,14 @@
 
 use std::{
     cmp::Reverse,
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
     sync::Arc,
 };
 
-use super::{TestDefinition, diagnosis};
+use super::{TestDefinition, diagnosis, explore::ModelChecks};
 use crate::{
     Difference, Quirk,
     base::{
@@ -25,12 +25,13 @@ use crate::{
     harness::{
         checker::Verdict,
         derived::{Assessment, Outcomes},
+        properties::EarlyEnds,
         record::{
             MessageBytes, RunRecord, Telling, TimerFindings, UnusedFaults, WarningKind, is_lack_of_operations,
         },
         unseen_errors::UnseenErrors,
     },
-    model_check::{debugger, trace::reproduce::debugger_command},
+    model_check::{Exploration, debugger, trace::reproduce::debugger_command},
     released::{Run, Shrunk},
     report::{html::RunInfo, results::Store},
     timed::{search::Coverage, transcript::Transcript},
@@ -65,6 +66,11 @@ pub struct Report {
     /// What a derived load has not tested.
     assessment: Assessment,
     searched: Option<Searched>,
+    /// The positions of the runs that an assumption has ended.
+    ended_early: BTreeSet<usize>,
+    /// The same runs, with those that a search has not kept.
+    early_ends: EarlyEnds,
+    model_checks: Option<ModelChecks>,
     /// Its runs share no state that a panic could leave inconsistent.
     test: Arc<AssertUnwindSafe<TestDefinition>>,
 }
@@ -95,7 +101,7 @@ impl Report {
         searched: Option<Searched>,
     ) -> Self {
         let failure =
-            runs.iter().filter(|run| run.verdict() != Verdict::Valid).min_by_key(|run| failure_rank(run));
+            runs.iter().filter(|run| failure_rank(run).is_some()).min_by_key(|run| failure_rank(run));
 
         // An invalid run is repeated, too, and then says the same.
         if let Some(run) =
@@ -112,7 +118,13 @@ impl Report {
         let has_all_operations =
             runs.iter().any(|run| run.verdict() == Verdict::Valid && !run.lacks_operations());
 
+        let mut early_ends = EarlyEnds::default();
+        runs.iter().filter_map(RunRecord::early_end).for_each(|assumption| early_ends.add(assumption));
+
         Self {
+            ended_early: (0..runs.len()).filter(|position| runs[*position].early_end().is_some()).collect(),
+            early_ends: searched.as_ref().map_or(early_ends, |searched| searched.coverage.early_ends.clone()),
+            model_checks: None,
             failure: failure.map(|run| (run.clone(), transcript)),
             warnings: runs
                 .iter()
@@ -137,6 +149,16 @@ impl Report {
         self
     }
 
+    /// Adds the checks that took turns with its search. The trace of a failing check takes the place of the search's run.
+    pub(super) fn with_model_checks(mut self, checks: ModelChecks) -> Self {
+        if let Some(failure) = checks.failure.as_ref().and_then(|(result, _)| result.failure.as_ref()) {
+            self.runs = vec![failure.run.clone().into()];
+            self.ended_early.clear();
+            self.failure = None;
+        }
+        Self { model_checks: Some(checks), ..self }
+    }
+
     /// The runs, by seed.
     pub fn runs(&self) -> &[Run] {
         &self.runs
@@ -156,11 +178,13 @@ impl Report {
     }
 
     /// The verdict over all seeds. A property that is [unreached](Self::unreached) makes it unknown: the runs lack evidence,
-    /// but show no wrong behaviour. A [derived load](crate::Simulation::derived_load) can lack evidence too.
+    /// but show no wrong behaviour. A [derived load](crate::Simulation::derived_load) can lack evidence too, and so can
+    /// a test whose [assumptions](crate::Simulation::assume) end nearly all runs.
     pub fn verdict(&self) -> Verdict {
-        let has_evidence = self.unreached().is_none() && self.assessment.causes.is_empty();
+        let has_evidence =
+            self.unreached().is_none() && self.assessment.causes.is_empty() && !self.has_too_few_whole_runs();
         let reached = if has_evidence { Verdict::Valid } else { Verdict::Unknown };
-        self.runs.iter().map(Run::verdict).fold(reached, Verdict::max)
+        self.whole_runs().map(Run::verdict).fold(reached, Verdict::max)
     }
 
     /// The first property that had to hold [sometimes](crate::Simulation::sometimes), but held in no run.
@@ -175,14 +199,15 @@ impl Report {
         self.searched.as_ref().map(|searched| &searched.coverage).filter(|_| self.first_failure().is_none())
     }
 
-    /// The first run that is not valid.
+    /// The first run that is not valid, apart from those that an [assumption](crate::Simulation::assume) has ended.
     pub fn first_failure(&self) -> Option<&Run> {
-        self.runs.iter().find(|run| run.verdict() != Verdict::Valid)
+        self.whole_runs().find(|run| run.verdict() != Verdict::Valid)
     }
 
     /// The name of the property that the first invalid run violates, if it violates one.
     pub fn violated_property(&self) -> Option<&str> {
-        let (run, _) = self.failure.as_ref()?;
+        let of_trace = || Some(&self.failed_check()?.0.failure.as_ref()?.run);
+        let run = self.failure.as_ref().map(|(run, _)| run).or_else(of_trace)?;
         run.problems.iter().find_map(|problem| problem.kind.property())
     }
 
@@ -219,8 +244,12 @@ impl Report {
     #[track_caller]
     pub fn assert_valid_or_unknown(&self, max_unknown: usize) {
         let caller = Location::caller();
+        if let Some((result, call)) = self.failed_check() {
+            result.assert_not_found_by(Some(&format!("`{call}` at {caller}")));
+        }
+
         let (valid, others): (Vec<_>, Vec<_>) =
-            self.runs.iter().partition(|run| run.verdict() == Verdict::Valid);
+            self.whole_runs().partition(|run| run.verdict() == Verdict::Valid);
         let has_valid_run =
             !valid.is_empty() || self.searched.as_ref().is_some_and(|it| it.coverage.has_valid_run);
         let is_accepted = self.verdict() != Verdict::Invalid && others.len() <= max_unknown && has_valid_run;
@@ -249,7 +278,18 @@ impl Report {
         if let Some(Searched { coverage, .. }) = &self.searched {
             coverage.excused().for_each(|warning| warn_of_seed(self.test.seeds.start, &warning));
             println!("{}\n  {}", coverage.summary(), coverage.to_string().replace('\n', "\n  "));
+        } else if let Some(ended) = self.early_ends.describe("run") {
+            println!("of {} runs, {ended}", self.runs.len());
         }
+        if let Some(checks) = &self.model_checks {
+            println!("  {}", harmless(&checks.summary).replace('\n', "\n  "));
+        }
+        assert!(
+            !self.has_too_few_whole_runs(),
+            "the {} test is unknown: {}, and too few are left. Add runs, or inject faults that keep to the assumption more often",
+            self.workload(),
+            harmless(&self.early_ends.describe("run").unwrap_or_default())
+        );
         for (warning, seed) in &self.assessment.warnings {
             match seed {
                 Some(seed) => warn_of_seed(*seed, warning),
@@ -270,6 +310,21 @@ impl Report {
             );
         }
         self.assert_valid_in_maelstrom(&valid);
+    }
+
+    /// Returns the runs that no assumption has ended.
+    fn whole_runs(&self) -> impl Iterator<Item = &Run> {
+        let runs = self.runs.iter().enumerate();
+        runs.filter(|(position, _)| !self.ended_early.contains(position)).map(|(_, run)| run)
+    }
+
+    fn has_too_few_whole_runs(&self) -> bool {
+        let of_search = self.searched.as_ref().and_then(|it| usize::try_from(it.coverage.judged_runs()).ok());
+        self.early_ends.leave_too_few(of_search.unwrap_or(self.runs.len()))
+    }
+
+    fn failed_check(&self) -> Option<&(Exploration, String)> {
+        self.model_checks.as_ref()?.failure.as_ref()
     }
 
     /// Fails if a run surely depends on a quirk of Maelstrom, and warns once of each quirk on which a run may depend.
@@ -349,7 +404,7 @@ impl Report {
                 }
             }
         } else {
-            let failed = self.runs.iter().filter(|run| run.verdict() != Verdict::Valid).count();
+            let failed = self.whole_runs().filter(|run| run.verdict() != Verdict::Valid).count();
             (seeds, format!("{failed} of {} seeds failed", self.runs.len()))
         };
         let verdict = match run.verdict() {
@@ -524,7 +579,7 @@ fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operati
 
 /// Returns the rank of a run that is not valid. An unknown verdict must not hide a later seed that shows a bug.
 pub(super) fn failure_rank(run: &RunRecord) -> Option<FailureRank> {
-    (run.verdict() != Verdict::Valid).then(|| (Reverse(run.verdict()), run.seed))
+    (run.verdict() != Verdict::Valid && run.early_end().is_none()).then(|| (Reverse(run.verdict()), run.seed))
 }
 
 pub(super) fn warn_of_seed(seed: u64, warning: &dyn fmt::Display) {

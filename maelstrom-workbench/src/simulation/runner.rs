@@ -30,7 +30,7 @@ use crate::{
         nemesis::{FaultKind, check_fitness},
         node::{NodeStart, SimulatedNode, node_seed},
         panics::{once_at_each, without_messages},
-        properties::When,
+        properties::{Property, When},
         record::{RunRecord, Warning},
         schedule::Schedule,
         workload::Workload,
@@ -39,7 +39,7 @@ use crate::{
     timed::{
         backend::{HandlerNames, PropertyChecks, ScenarioRun, SimulatedBackend, StepHandlers},
         config::{Recorded, RunConfig},
-        search::{self, Found, Rounds, Search},
+        search::{self, Found, Rounds, Search, Turn},
         strategy::{PLAIN, SWARM},
         transcript::{Transcriber, Transcript},
     },
@@ -58,7 +58,7 @@ impl<N: Node> Simulation<N> {
         self.test.run()
     }
 
-    /// Searches for a rare bug: makes up to `runs` runs, and stops at the first that fails. Strategies take turns,
+    /// Searches for a rare bug, which [`explore`](Self::explore) does too, beside model checks. It makes up to `runs` runs, and stops at the first that fails. Strategies take turns,
     /// starting from the first of the [seeds](Self::seeds). Some keep the test's options, some draw their load, latency
     /// and faults, and some react to the nodes. `docs/guide/search.md` in the repository lists them.
     ///
@@ -169,6 +169,16 @@ impl TestDefinition {
 
     #[track_caller]
     fn find(&self, runs: u64) -> Report {
+        self.find_beside(runs, None)
+    }
+
+    /// Searches, and gives turns to any other work.
+    #[track_caller]
+    pub(super) fn find_beside(
+        &self,
+        runs: u64,
+        other_work: Option<&mut dyn FnMut(Turn) -> ControlFlow<()>>,
+    ) -> Report {
         self.check_setup();
         let search = Search { runs, ..self.search.clone() };
         let config = self.config_of(self.seeds.start, self.config.recorded.journal);
@@ -178,13 +188,14 @@ impl TestDefinition {
 
         let start = AwakeInstant::now();
         let outcomes = Mutex::new(Outcomes::default());
-        let found = search::find(&search, &config, &|config| {
+        let make_run = |config| {
             let (run, transcript) = self.run_transcribed(config, Transcriber::for_search());
             if let Some(load) = self.derived_load() {
                 outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run, &load);
             }
             Ok((run, transcript))
-        });
+        };
+        let found = search::find_in_turns(&search, &config, &make_run, other_work);
         let Found { mut run, transcript, runs, mut coverage, strategy, config, .. } =
             found.expect("no run returns an error");
 
@@ -309,7 +320,7 @@ impl TestDefinition {
         }
 
         if let Operations::Typed(typed) = &self.operations {
-            let has_properties = !self.properties.is_empty()
+            let has_properties = self.has_properties()
                 || self.config.silent_within.is_some()
                 || self.roles.have_invariants()
                 || self.checks_restarts;
@@ -398,7 +409,7 @@ impl TestDefinition {
     /// Whether its runs end with a recovery. Only a workload's checker is content with the last reply.
     fn recovers(&self) -> bool {
         let is_only_workload = matches!(self.operations, Operations::Workload(_))
-            && self.properties.is_empty()
+            && !self.has_properties()
             && self.scripts.is_empty();
 
         self.config.recovers || !is_only_workload && self.config.rules().recovers_by_default
@@ -490,7 +501,8 @@ impl TestDefinition {
             let roster = backend.cluster.roster().clone();
             let mut properties = self.checked_properties();
             if let Some(names) = &backend.cluster.config.experiment.only_properties {
-                properties.retain(|property| names.iter().any(|name| **name == *property.name));
+                let is_named = |property: &Property| names.iter().any(|name| **name == *property.name);
+                properties.retain(|property| property.when == When::Assumed || is_named(property));
             }
             backend.properties = Some(PropertyChecks::new(
                 &properties,

@@ -26,7 +26,7 @@ const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", 
 const IN_SIGNATURES: [&str; 5] = ["Exploration", "Fault", "Run", "Schedule", "Shrunk"];
 
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
-const COORDINATORS: [&str; 11] = [
+const COORDINATORS: [&str; 12] = [
     "injection.rs",
     "judging.rs",
     "live.rs",
@@ -35,6 +35,7 @@ const COORDINATORS: [&str; 11] = [
     "stepping.rs",
     "actions.rs",
     "checks.rs",
+    "delays.rs",
     "fair_run/mod.rs",
     "steps.rs",
     "transitions.rs",

@@ -1,5 +1,7 @@
 //! Faults of links besides partitions.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 /// A fault of all links between nodes.
@@ -30,6 +32,16 @@ pub enum LinkFaultKind {
 impl LinkFaultKind {
     /// All kinds.
     pub const ALL: [Self; 4] = [Self::Loss, Self::Duplicate, Self::Reorder, Self::Slow];
+
+    /// Returns the mean latency of a slow link.
+    pub(crate) fn slow_mean(mean: Duration) -> Duration {
+        mean.saturating_mul(10).max(Duration::from_millis(100))
+    }
+
+    /// Returns the longest delay of a reordered message.
+    pub(crate) fn max_reordering(mean: Duration) -> Duration {
+        mean.saturating_mul(2).saturating_add(Duration::from_millis(20))
+    }
 
     /// The name on the command line and in histories.
     pub fn name(self) -> &'static str {

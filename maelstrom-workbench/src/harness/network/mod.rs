@@ -268,7 +268,7 @@ impl Network {
         let has_faults = !is_client && !faults.is_empty();
         let fault = |kind: LinkFaultKind| faults.get(&kind).filter(|fault| fault.services || !is_service);
         let is_slow = has_faults && fault(LinkFaultKind::Slow).is_some();
-        let mean = if is_slow { (mean * 10).max(Duration::from_millis(100)) } else { mean };
+        let mean = if is_slow { LinkFaultKind::slow_mean(mean) } else { mean };
         let is_constant = is_client || distribution == Distribution::Constant;
         let in_order = is_constant || self.is_ordered;
         if !is_constant || !hop.is_zero() {
@@ -301,7 +301,7 @@ impl Network {
         self.hits[LinkFaultKind::Reorder as usize] |= is_reordered && !is_lost;
         self.hits[LinkFaultKind::Slow as usize] |= is_slow && !is_lost;
 
-        let max_delay = mean * 2 + Duration::from_millis(20);
+        let max_delay = LinkFaultKind::max_reordering(mean);
         let delay = fates.uniform(max_delay);
         if is_reordered {
             first += delay;

@@ -10,6 +10,7 @@
 //! property that can't remember anything is evaluated only at the end, unless the run is to explain its failure.
 
 mod abridgement;
+mod assumptions;
 mod convergence;
 mod difference;
 mod memory;
@@ -22,14 +23,15 @@ mod violation;
 use std::sync::Arc;
 
 pub use self::values::with_values;
-use self::{convergence::Convergence, violation::ViolationKind};
 pub(crate) use self::{
+    assumptions::EarlyEnds,
     convergence::Replicas,
     memory::Memory,
     scene::{Condition, Member, Scene},
     traffic::{QuietTime, SentMessage, TrafficWatch},
     violation::{Moment, NodeFault, PropertyViolation},
 };
+use self::{convergence::Convergence, violation::ViolationKind};
 use crate::harness::panics;
 
 /// When a property has to hold.
@@ -41,6 +43,8 @@ pub(crate) enum When {
     Eventually,
     /// A reachability property: at some moment of some run.
     Sometimes,
+    /// An assumption: nothing is judged from the first moment on at which it does not hold.
+    Assumed,
 }
 
 type OfScene<T> = Arc<dyn Fn(&Scene<'_>, &Memory) -> T + Send + Sync>;
@@ -96,7 +100,10 @@ impl Monitor {
             has_used_memory: false,
             convergence: Convergence::default(),
         };
-        Self { watched: properties.iter().cloned().map(watch).collect() }
+
+        // No property may fail in a scene that an assumption rules out.
+        let (assumed, others): (Vec<_>, Vec<_>) = properties.iter().partition(|it| it.when == When::Assumed);
+        Self { watched: assumed.into_iter().chain(others).cloned().map(watch).collect() }
     }
 
     /// Evaluates all liveness properties in each scene, so that a violation can say when its property stopped holding.
@@ -111,6 +118,10 @@ impl Monitor {
         vec![Memory::default(); self.watched.len()]
     }
 
+    pub(crate) fn has_assumptions(&self) -> bool {
+        self.watched.iter().any(|watched| watched.property.when == When::Assumed)
+    }
+
     /// Whether any property uses more than the states of the nodes that are up.
     pub(crate) fn sees_cluster(&self) -> bool {
         self.watched.iter().any(|watched| watched.property.sees_cluster)
@@ -119,7 +130,7 @@ impl Monitor {
     /// Whether there is an invariant, a reachability property that has not held yet, or replicas that have not differed yet.
     pub(crate) fn needs_every_state(&self) -> bool {
         self.watched.iter().any(|watched| match watched.property.when {
-            When::Always => true,
+            When::Always | When::Assumed => true,
             When::Sometimes => !watched.holds,
             When::Eventually => watched.is_convergence() && !watched.convergence.has_differed,
         })
@@ -140,8 +151,8 @@ impl Monitor {
         self.of_kind(When::Eventually).next().is_some()
     }
 
-    /// Evaluates the properties. Fails if an invariant does not hold, or if a property panics. Before the end, a liveness
-    /// property that panics just does not hold yet.
+    /// Evaluates the properties. Fails if an assumption or an invariant does not hold, or if a property panics. Before the end, a
+    /// liveness property that panics just does not hold yet.
     pub(crate) fn observe(
         &mut self,
         scene: &Scene<'_>,
@@ -171,11 +182,16 @@ impl Monitor {
             };
 
             let holds = match result {
+                // An assumption that can't be evaluated may be false.
+                Ok(None) if watched.property.when == When::Assumed => false,
                 Ok(None) => continue,
                 Ok(Some(holds)) => holds,
                 Err(_) if watched.property.when == When::Eventually && !is_end => false,
                 Err(panic) => return Err(panic.showing(states::describe(scene))),
             };
+            if !holds && watched.property.when == When::Assumed {
+                return Err(watched.property.violation(ViolationKind::Assumption, moment));
+            }
             if !holds && (is_end || watched.property.when == When::Always) {
                 watched.explain(scene);
             }

@@ -56,6 +56,8 @@ pub(super) enum Cause {
 
 #[derive(Clone, Debug)]
 pub(super) enum ViolationKind {
+    /// It is no failure, and only ends the run.
+    Assumption,
     Invariant,
     /// A trace has no time `since` which it does not hold.
     Liveness {
@@ -108,6 +110,11 @@ impl PropertyViolation {
         }
     }
 
+    /// Returns the name of the assumption, if it is one that does not hold.
+    pub(crate) fn assumption(&self) -> Option<&Arc<str>> {
+        matches!(self.kind, ViolationKind::Assumption).then_some(&self.name)
+    }
+
     pub(super) fn showing(self, values: Option<String>) -> Self {
         Self { values: values.map(Into::into), ..self }
     }
@@ -153,6 +160,7 @@ impl PropertyViolation {
         };
 
         match &self.kind {
+            ViolationKind::Assumption => format!("the assumption \"{name}\" did not hold after {after}"),
             ViolationKind::Invariant => format!("the invariant \"{name}\" is violated after {after}"),
             ViolationKind::Panic { location, message, unseen, .. } if unseen.is_empty() => {
                 format!("\"{name}\" panicked at {location}, after {after}: {message}")

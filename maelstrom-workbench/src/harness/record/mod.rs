@@ -12,7 +12,7 @@ mod timers;
 mod unused_faults;
 mod verdict;
 
-use std::{collections::VecDeque, time::Duration};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use maelstrom::__private::Evidence;
 use maelstrom::engine::LogLine;
@@ -69,6 +69,8 @@ pub struct RunRecord {
     pub problems: Vec<Problem>,
     /// The problem that a search has not counted, since the load that it chose may be the cause.
     pub(crate) excused_problem: Option<Problem>,
+    /// The assumption that did not hold, where it has ended.
+    pub(crate) broken_assumption: Option<Arc<str>>,
     /// Whether it ended before the first operation, as a node did not start.
     pub set_up_failed: bool,
     /// What may have led to the wrong result, if it is wrong.

@@ -1,5 +1,7 @@
 //! The verdict of a run, and the results of its checkers.
 
+use std::sync::Arc;
+
 use maelstrom_check::__private::{Cause, Tally, rule};
 
 use super::{RunRecord, Warning};
@@ -30,6 +32,25 @@ impl RunRecord {
     /// Returns the warnings of the cluster and of the checkers.
     pub fn all_warnings(&self) -> Vec<String> {
         all_warnings(self.warnings.iter().map(ToString::to_string).collect(), &self.check_results)
+    }
+
+    /// Returns the assumption that has ended it, unless something was wrong before.
+    pub(crate) fn early_end(&self) -> Option<&Arc<str>> {
+        self.broken_assumption.as_ref().filter(|_| self.verdict() != Verdict::Invalid)
+    }
+
+    /// Notes that it has ended where an assumption did not hold. What its checkers miss, the rest of the run might have had.
+    pub(crate) fn end_by_assumption(&mut self, name: Arc<str>, explanation: String) {
+        self.check_results.retain(|(name, result)| {
+            result.verdict() == Verdict::Valid || name != "availability" && rule::has_witness(name, result)
+        });
+        self.broken_assumption = Some(name);
+
+        if self.verdict() != Verdict::Invalid {
+            let result =
+                CheckResult::new(Verdict::Unknown, [("ended-early", true.into())]).explain(Some(explanation));
+            self.check_results.push(("assumptions".to_owned(), result));
+        }
     }
 
     pub(crate) fn tally(&self) -> Tally {

@@ -5,10 +5,11 @@
 
 mod load;
 mod strain;
+mod transit;
 
 use std::time::Duration;
 
-pub(crate) use self::{load::LoadLimit, strain::Strain};
+pub(crate) use self::{load::LoadLimit, strain::Strain, transit::max_transit};
 use crate::{
     base::layout::Roster,
     harness::nemesis::{FaultKind, LinkFaultKind, Nemesis},
@@ -99,6 +100,12 @@ impl Tolerance {
 
         self.of_kind(FaultKind::Hold).any(is_general)
             && self.of_kind(FaultKind::Hold).all(|holds| holds.max_length() >= unbounded)
+    }
+
+    /// Returns how long a message on any link may be held, unless that is as good as unbounded.
+    pub(crate) fn max_general_delay(&self) -> Option<Duration> {
+        let general = self.of_kind(FaultKind::Hold).filter(|holds| holds.aimed_at().is_none());
+        (!self.allows_more_latency()).then(|| general.map(Nemesis::max_length).min().unwrap_or_default())
     }
 
     /// Returns how long the cluster needs without holds after a node was down, if holds do not count as time to recover.

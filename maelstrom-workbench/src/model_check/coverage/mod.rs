@@ -219,6 +219,9 @@ impl Coverage {
             self.not_checked
                 .push(format!("traffic later than {until:?} after a trace, or to nodes that are no members"));
         }
+        self.not_checked.extend(
+            space.verdicts.early_ends.describe("trace").map(|ended| format!("the rest after {ended}")),
+        );
         if space.properties.monitor.sees_cluster() {
             self.not_checked.push("properties while writes wait for their sync".to_owned());
         }
@@ -243,6 +246,13 @@ impl Coverage {
             || space.servers.has_observed(|node| node.has_read_clock || node.is_unobservable)
         {
             self.not_checked.push("time that passes while no timer fires".to_owned());
+        }
+        if let Some(transit) = space.setup.max_transit() {
+            self.not_checked.push(format!(
+                "messages that take longer than {transit:?} (`max_delay`, latency and faults)"
+            ));
+            self.not_checked
+                .push("the delay of a message in the timers and clock readings that it causes".to_owned());
         }
         if space.rules.has_synchronized_clocks {
             self.not_checked.push("clock drift".to_owned());

@@ -13,7 +13,7 @@ mod probes;
 mod requests;
 mod views;
 
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, num::NonZeroU32, rc::Rc, time::Duration};
 
 use maelstrom::engine::Output;
 
@@ -28,7 +28,7 @@ use super::{
     hashing::{Digest, FastMap},
     ids::{LocalStateId, MessageId, ViewId},
     messages::Messages,
-    participant::{Failure, Fingerprint, Firing, Participant, StepReport},
+    participant::{Failure, Fingerprint, Firing, Participant, PendingTimer, StepReport},
 };
 use crate::harness::{handshake::Stage, unreadable::Finding, unseen_errors::UnseenErrors};
 
@@ -58,6 +58,8 @@ pub(super) struct LocalSteps {
     steps: FastMap<Edge, LocalStep>,
     /// The messages of all steps, one step after the other.
     sent: Vec<MessageId>,
+    /// The timers after the steps that change them, if delays are bounded.
+    timers: Vec<Box<[PendingTimer]>>,
     /// The steps to a state that was known by another path.
     merges: Vec<Edge>,
     views: Views,
@@ -83,6 +85,8 @@ pub(super) struct Observed {
     /// Whether it sent something else when its inputs were repeated.
     pub(super) has_diverged: bool,
     pub(super) has_read_clock: bool,
+    /// Whether it has read its clock for a message. With free clocks, no time passes at a node while it waits for one.
+    pub(super) has_read_stopped_clock: bool,
     pub(super) has_drawn: bool,
     pub(super) may_have_jitter: bool,
     pub(super) may_know_clients: bool,
@@ -146,6 +150,9 @@ pub(super) struct LocalStep {
     pub(super) timers_fired: u8,
     /// Whether its messages leave only when the disk has what it has stored.
     pub(super) waits_for_disk: bool,
+    pub(super) has_read_clock: bool,
+    /// The position of its timers in the table, from 1, if it has changed them.
+    timers: Option<NonZeroU32>,
     elapsed_nanos: u64,
 }
 
@@ -154,6 +161,7 @@ struct UncachedRun {
     participant: Box<dyn Participant>,
     states_before: usize,
     sent_before: usize,
+    timers_before: usize,
 }
 
 struct Executed {
@@ -161,6 +169,7 @@ struct Executed {
     view: Option<Digest>,
     sent: Vec<MessageId>,
     waits_for_disk: bool,
+    timers: Option<NonZeroU32>,
     report: StepReport,
 }
 
@@ -178,6 +187,7 @@ impl LocalSteps {
             by_identity: FastMap::default(),
             steps: FastMap::default(),
             sent: Vec::new(),
+            timers: Vec::new(),
             merges: Vec::new(),
             views,
             late_replies: FastMap::default(),
@@ -199,6 +209,11 @@ impl LocalSteps {
     #[inline]
     pub(super) fn sent(&self, step: LocalStep) -> &[MessageId] {
         &self.sent[step.sent_start as usize..step.sent_end as usize]
+    }
+
+    /// Returns the timers after a step, if it has changed them.
+    pub(super) fn timers_after(&self, step: LocalStep) -> Option<&[PendingTimer]> {
+        Some(&self.timers[step.timers?.get() as usize - 1])
     }
 
     /// Returns a state in which a property sees the same as in this one.
@@ -249,8 +264,12 @@ impl LocalSteps {
     /// Begins a single run that never goes back. Such a run is faster than the table, and relies on no merging.
     pub(super) fn begin_uncached_run(&mut self) {
         let participant = (self.factory)();
-        self.uncached =
-            Some(UncachedRun { participant, states_before: self.states.len(), sent_before: self.sent.len() });
+        self.uncached = Some(UncachedRun {
+            participant,
+            states_before: self.states.len(),
+            sent_before: self.sent.len(),
+            timers_before: self.timers.len(),
+        });
     }
 
     #[inline]
@@ -263,6 +282,7 @@ impl LocalSteps {
         if let Some(uncached) = self.uncached.take() {
             self.states.truncate(uncached.states_before);
             self.sent.truncate(uncached.sent_before);
+            self.timers.truncate(uncached.timers_before);
         }
     }
 
@@ -273,12 +293,12 @@ impl LocalSteps {
 
     fn uncached_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut uncached = self.uncached.take().expect("an uncached run has begun");
-        let Executed { state, sent, waits_for_disk, report, .. } =
+        let Executed { state, sent, waits_for_disk, timers, report, .. } =
             self.execute(&mut *uncached.participant, edge, Merging::Never, messages);
         self.uncached = Some(uncached);
 
         let to = self.add_state(state);
-        self.add_step(to, &sent, waits_for_disk, report)
+        LocalStep { timers, ..self.add_step(to, &sent, waits_for_disk, report) }
     }
 
     fn new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
@@ -306,7 +326,7 @@ impl LocalSteps {
 
     fn execute_new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut participant = self.obtain(edge.from, messages);
-        let Executed { mut state, view, sent, waits_for_disk, report } =
+        let Executed { mut state, view, sent, waits_for_disk, timers, report } =
             self.execute(&mut *participant, edge, self.merging, messages);
 
         let identity = state.identity;
@@ -330,7 +350,7 @@ impl LocalSteps {
             self.pool.insert(to, participant);
         }
 
-        let step = self.add_step(to, &sent, waits_for_disk, report);
+        let step = LocalStep { timers, ..self.add_step(to, &sent, waits_for_disk, report) };
         if to == edge.from && report.is_self_contained {
             self.add_read(edge, step, messages);
         }
@@ -356,6 +376,8 @@ impl LocalSteps {
         let report = participant.report();
         self.observed.steps += 1;
         self.observed.has_read_clock |= report.uses.clock;
+        self.observed.has_read_stopped_clock |=
+            report.uses.clock && matches!(edge.input.cause, Cause::Message(_));
         self.observed.has_drawn |= report.uses.rng;
         self.observed.may_have_jitter |= report.may_have_jitter;
         self.observed.may_know_clients |= report.may_know_clients;
@@ -401,7 +423,12 @@ impl LocalSteps {
         let waits_for_disk = !sent.is_empty() && !self.output.writes.is_empty();
         self.observed.has_stored_and_sent |= waits_for_disk;
 
-        Executed { state, view: fingerprint.and_then(|it| it.view), sent, waits_for_disk, report }
+        let timers = participant.changed_timers().and_then(|timers| {
+            self.timers.push(timers.into());
+            NonZeroU32::new(u32::try_from(self.timers.len()).expect("there are fewer than 2³² steps"))
+        });
+
+        Executed { state, view: fingerprint.and_then(|it| it.view), sent, waits_for_disk, timers, report }
     }
 
     /// Returns a participant in a state. It is taken from there or from the nearest state before it, so that
@@ -480,6 +507,8 @@ impl LocalSteps {
             outcomes: report.outcomes,
             timers_fired: report.timers_fired,
             waits_for_disk,
+            has_read_clock: report.uses.clock,
+            timers: None,
             elapsed_nanos: u64::try_from(report.elapsed.as_nanos()).unwrap_or(u64::MAX),
         }
     }

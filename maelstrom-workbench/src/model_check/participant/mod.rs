@@ -81,6 +81,16 @@ pub(super) trait Participant {
         None
     }
 
+    /// Returns the times until the timers and the sleeps of a node are due.
+    fn pending_timers(&self) -> Vec<Duration> {
+        Vec::new()
+    }
+
+    /// Returns the same if its last step has changed them, and if delays are bounded.
+    fn changed_timers(&self) -> Option<&[PendingTimer]> {
+        None
+    }
+
     /// Returns the ids of the requests whose replies a node awaits, if it is known to ignore all others.
     fn awaited_replies(&self) -> Option<Vec<u64>> {
         None
@@ -119,6 +129,14 @@ pub(crate) struct Shown {
     pub(crate) state: Option<String>,
     pub(crate) status: Option<String>,
     pub(crate) fired: Fired,
+}
+
+/// A timer or a sleep after a step.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PendingTimer {
+    pub(super) remaining: Duration,
+    /// Its position among those before the step, unless the step has set it.
+    pub(super) earlier_position: Option<usize>,
 }
 
 /// What happens to a participant in a step.

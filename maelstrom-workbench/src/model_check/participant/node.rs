@@ -7,8 +7,8 @@ use std::{io, rc::Rc, sync::Arc, time::Duration};
 use maelstrom::{__private::StateHash, engine::Output, storage::Snapshot};
 
 use super::{
-    Failure, Fingerprint, Fired, Firing, NodePlan, Participant, Shown, StepInput, StepReport, released_seed,
-    unreadable::Unreadable,
+    Failure, Fingerprint, Fired, Firing, NodePlan, Participant, PendingTimer, Shown, StepInput, StepReport,
+    released_seed, unreadable::Unreadable,
 };
 use crate::{
     base::layout::NodeChange,
@@ -52,6 +52,7 @@ pub(crate) struct RunningNode {
     /// What the node could not read in its last step.
     findings: Vec<Finding>,
     fired: Fired,
+    changed_timers: Option<Vec<PendingTimer>>,
     data_owners: DataOwners,
     /// The warnings from the node's last step.
     warnings: Vec<String>,
@@ -73,6 +74,7 @@ impl RunningNode {
             unreadable: Unreadable::new(&plan),
             findings: Vec::new(),
             fired: Fired::default(),
+            changed_timers: None,
             data_owners: DataOwners::default(),
             warnings: Vec::new(),
             plan,
@@ -299,6 +301,23 @@ impl RunningNode {
         }
     }
 
+    /// Returns each timer, with the number of the start since which its id is unique.
+    fn timers_of_life(&self) -> Vec<(Duration, u64, u64)> {
+        let timers = self.node.iter().flat_map(|node| node.pending_timers());
+        timers.map(|(due, id)| (due, id, self.next_start.restarts.into())).collect()
+    }
+
+    /// Returns its timers, unless they are the earlier ones, and no time has passed.
+    fn timers_since(&self, earlier: &[(Duration, u64, u64)]) -> Option<Vec<PendingTimer>> {
+        let timers = self.timers_of_life();
+        let pending = |timer @ (due, ..): &(Duration, u64, u64)| PendingTimer {
+            remaining: due.saturating_sub(self.now),
+            earlier_position: earlier.iter().position(|other| other == timer),
+        };
+
+        (timers != earlier || !self.report.elapsed.is_zero()).then(|| timers.iter().map(pending).collect())
+    }
+
     /// Whether something is due, which any step would run.
     fn is_busy(&self) -> bool {
         self.timer().is_some_and(|timer| timer.is_zero())
@@ -321,6 +340,7 @@ impl Participant for RunningNode {
         output.clear();
 
         let before = self.unix_time();
+        let timers_before = self.plan.setup.max_transit().map(|_| self.timers_of_life());
         self.plan.setup.handlers.reset(matches!(event, StepInput::Timers(_) | StepInput::Wait(_)));
         let handled = self.handle(Beginning { name, outcome }, event, output);
         self.fired = Fired::new(&self.plan.setup.handlers.take(), output);
@@ -330,6 +350,7 @@ impl Participant for RunningNode {
             return Err(Failure::Process(error));
         }
         self.report.elapsed = self.unix_time().saturating_sub(before);
+        self.changed_timers = timers_before.and_then(|earlier| self.timers_since(&earlier));
         self.next_start.stored.apply(&output.writes);
 
         // It says more than the failure of `init` that it may have caused.
@@ -392,6 +413,14 @@ impl Participant for RunningNode {
 
     fn timer(&self) -> Option<Duration> {
         self.node.as_ref()?.deadline().map(|deadline| deadline.saturating_sub(self.now))
+    }
+
+    fn pending_timers(&self) -> Vec<Duration> {
+        self.timers_of_life().iter().map(|(due, ..)| due.saturating_sub(self.now)).collect()
+    }
+
+    fn changed_timers(&self) -> Option<&[PendingTimer]> {
+        self.changed_timers.as_deref()
     }
 
     fn unanswered(&self) -> Option<Stage> {

@@ -8,6 +8,7 @@ use maelstrom_check::__private::{Cause, rule::Gap, sent_requests};
 
 use crate::{
     base::history::History,
+    harness::properties::When,
     harness::{
         checker::Verdict,
         operation::malformed_reason,
@@ -44,7 +45,8 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String>
 /// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
 pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) -> Option<String> {
     // Properties are checked after each step, so a trace such as that of an election needs no clients.
-    let has_properties = !setup.properties.is_empty() || setup.test.config.silent_within.is_some();
+    let has_properties = setup.properties.iter().any(|property| property.when != When::Assumed)
+        || setup.test.config.silent_within.is_some();
     if steps > 0 && has_properties {
         return None;
     }

@@ -5,7 +5,7 @@ use crate::model_check::{
     Action, Choice, State, StateSpace,
     doubt::SearchLimit,
     hashing::{Digest, FastSet},
-    ids::{StateId, StrandedId},
+    ids::{DelaysId, StateId, StrandedId},
     state_space::Counterexample,
     trace::Outcome,
     violation::Violation,
@@ -169,6 +169,10 @@ impl Bfs {
         let Scratch { actions, successor } = scratch;
         let id = StateId::new(self.expanded);
 
+        if space.is_ruled_out(state) {
+            return Ok(());
+        }
+
         let has_end_checks = space.may_check_later_end(state);
         let mut onward = Onward::default();
 
@@ -195,6 +199,10 @@ impl Bfs {
                 successor.copy_from(state);
                 let applied = space.apply(successor, Choice { action, outcome });
                 outcomes.end = applied.outcomes;
+
+                if successor.delays == DelaysId::EXCEEDED {
+                    continue;
+                }
 
                 // A needless action that has come this far is needed for ends.
                 let may_draw = outcome != Outcome::FIRST || applied.outcomes > 1;

@@ -2,7 +2,7 @@
 
 use crate::model_check::{
     State,
-    ids::{HistoryId, LocalStateId, MessageId, PastId, RosterId, StrandedId},
+    ids::{DelaysId, HistoryId, LocalStateId, MessageId, PastId, RosterId, StrandedId},
     state::Budget,
 };
 
@@ -23,6 +23,7 @@ struct Header {
     stranded: StrandedId,
     services: LocalStateId,
     past: PastId,
+    delays: DelaysId,
     in_flight: u32,
 }
 
@@ -45,10 +46,19 @@ impl Frontier {
     }
 
     pub(super) fn push(&mut self, state: &State) {
-        let State { history, budget, roster, stranded, services, past, .. } = *state;
+        let State { history, budget, roster, stranded, services, past, delays, .. } = *state;
         let in_flight = u32::try_from(state.in_flight.len()).expect("fewer than 2³² messages are in flight");
 
-        self.headers.items.push(Header { history, budget, roster, stranded, services, past, in_flight });
+        self.headers.items.push(Header {
+            history,
+            budget,
+            roster,
+            stranded,
+            services,
+            past,
+            delays,
+            in_flight,
+        });
         self.nodes.items.extend_from_slice(&state.nodes);
         self.in_flight.items.extend_from_slice(&state.in_flight);
     }
@@ -62,6 +72,7 @@ impl Frontier {
         state.stranded = header.stranded;
         state.services = header.services;
         state.past = header.past;
+        state.delays = header.delays;
 
         let nodes = self.nodes.take(state.nodes.len());
         state.nodes.copy_from_slice(nodes);

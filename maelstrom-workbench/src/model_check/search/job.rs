@@ -18,12 +18,19 @@ use crate::model_check::{
 
 /// The number of states that are searched before the first walk. Each further round doubles it.
 const STATES_IN_FIRST_ROUND: usize = 50_000;
+/// Walks get a step for this many states. Their steps are slower, and must not hold up a search that may yet finish.
+const STATES_PER_STEP: usize = 16;
+/// The same once the search has used up its states.
+const STATES_PER_LAST_STEP: usize = 4;
 
 /// The search of one set of scripts, as both threads see it.
 pub(super) struct Job<'p> {
     pub(super) plan: Plan<'p>,
-    /// An index into [`Setup::scripts`](crate::model_check::Setup::scripts).
-    pub(super) scripts: usize,
+    /// Its position among the jobs of its pass, so that each makes other walks.
+    pub(super) number: u64,
+    /// The [scripts](crate::model_check::Setup::scripts) that its walks take in turn: its own, and then the others that are not
+    /// complete. Otherwise a search that can't finish would never leave the first.
+    pub(super) walked_scripts: Vec<usize>,
     pub(super) start_outcomes: Vec<Outcome>,
     pub(super) max_states: usize,
     /// `None` if there are to be no walks at all.
@@ -64,6 +71,7 @@ impl Job<'_> {
         let mut walker: Option<Walker> = None;
         let mut findings = Findings::default();
         let mut states = STATES_IN_FIRST_ROUND;
+        let mut has_last_walks = false;
 
         loop {
             let has_walk_failed = || self.has_walk_failed.load(Ordering::Relaxed);
@@ -86,16 +94,20 @@ impl Job<'_> {
             }
 
             let is_last_round = states >= self.max_states;
-            let is_exhausted = is_last_round && findings.walked.walks >= self.min_walks.unwrap_or_default();
+            let is_exhausted = is_last_round
+                && findings.walked.walks >= self.min_walks.unwrap_or_default()
+                && (walker.is_none() || has_last_walks);
             let has_reached_limit = matches!(findings.doubt, Some(Doubt::Limit(_)));
             if bfs.is_complete || is_exhausted || has_reached_limit || space.must_stop() {
                 return findings;
             }
 
-            // Walks get as many steps as nodes have executed in the search. That is little where a few local
-            // states make up all states of the cluster, which is where the search can reach its end.
+            // Walks get as many steps as nodes have executed in the search, and a share for the steps that it has only looked up.
             if let Some(min_walks) = self.min_walks {
-                let steps = space.servers.executed_steps() - steps_before;
+                let share = bfs.states() / if is_last_round { STATES_PER_LAST_STEP } else { STATES_PER_STEP };
+                let steps = space.servers.executed_steps() - steps_before + share;
+                has_last_walks = is_last_round;
+
                 let walks = if is_last_round { min_walks } else { 0 };
                 walker
                     .get_or_insert_with(|| Walker::spawn(scope, self, space.pruning.limits.clone()))

@@ -3,7 +3,7 @@
 //! A [`pass`] gives each set of client scripts a [`job`]: a [breadth-first search](bfs), and if that grows
 //! large, [random walks](random_walk), of which a failing one is [shrunk](shrink). The first pass merges as many
 //! states as it can. If that turns out to be too many, in the pass or in its [`audit`], another one merges fewer.
-//! A search that is too large goes on with [`smaller_bounds`].
+//! A search that is too large goes on with [`smaller_bounds`], and one with free clocks may go on with [`one_clock`].
 
 mod audit;
 mod bfs;
@@ -43,6 +43,9 @@ pub(crate) struct Plan<'p> {
     pub(crate) create_setup: &'p (dyn Fn(Bounds, &[Origin]) -> Setup + Sync),
     pub(crate) origins: &'p [Origin],
     pub(crate) bounds: Bounds,
+    /// The number of states after which the search is cut off. Unlike the bound on states, it is not divided among the scripts, so the
+    /// search is the beginning of the one without it.
+    pub(crate) cutoff: Option<usize>,
 }
 
 /// What a pass has wrongly taken to make no difference.
@@ -63,11 +66,16 @@ pub(crate) fn check(plan: Plan<'_>) -> Exploration {
     if result.is_too_large() {
         result = smaller_bounds::add(result, plan, &watch.clone().in_reserve());
     }
-    one_clock::add(&mut result, plan, watch);
+    result = one_clock::add(result, plan, watch);
     result.time = start.elapsed();
 
     suggest_release();
     result
+}
+
+/// Searches this many states, however long that takes, so that the result is the same on every machine.
+pub(crate) fn check_first_states(plan: Plan<'_>, states: usize) -> Exploration {
+    search(Plan { cutoff: Some(states), ..plan }, &Watch::new(AwakeInstant::now(), None).without_deadline())
 }
 
 /// Makes passes until one has assumed nothing wrong.

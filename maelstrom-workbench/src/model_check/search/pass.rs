@@ -23,6 +23,8 @@ pub(super) struct Pass<'p> {
     /// What a complete search of one set of scripts has lacked.
     unfinished_client: Option<Doubt>,
     domain: EnumeratedOperations,
+    /// The number of initial states.
+    jobs: usize,
 }
 
 impl<'p> Pass<'p> {
@@ -32,21 +34,40 @@ impl<'p> Pass<'p> {
         let result = Exploration::of_search(setup.name(), setup.bounds);
         let space = StateSpace::for_search(setup, merging, reductions, limits);
 
-        let mut pass =
-            Self { plan, space, result, unfinished_client: None, domain: EnumeratedOperations::default() };
+        let mut pass = Self {
+            plan,
+            space,
+            result,
+            unfinished_client: None,
+            domain: EnumeratedOperations::default(),
+            jobs: 0,
+        };
         pass.search_all_scripts();
         pass
     }
 
     /// Returns the result, with what it lacks and what it covers.
     pub(super) fn into_result(self) -> Exploration {
-        let Self { mut space, mut result, unfinished_client, domain, .. } = self;
+        let Self { mut space, mut result, unfinished_client, domain, jobs, .. } = self;
         if result.failure.is_some() {
             result.doubt = result.doubt.filter(Doubt::is_about_determinism);
             return result;
         }
 
+        let bounds = space.setup.bounds;
+        result.has_read_stopped_clock = bounds.timers > 0
+            && !bounds.has_synchronized_clocks
+            && space.servers.nodes.len() > 1
+            && space.servers.has_observed(|node| node.has_read_stopped_clock);
+
         if result.is_complete {
+            // Only initial states are left, or no trace has got to the checks at its end.
+            let ended = &space.verdicts.early_ends;
+            let is_empty = result.states <= ended.count() + jobs && result.depth <= 1;
+            if is_empty || space.recovery.has_end_checks && !space.verdicts.has_judged_end {
+                result.doubt = result.doubt.or(ended.describe("trace").map(Doubt::EndedEarly));
+            }
+
             result.unreached = space.properties.monitor.unreached().next().map(str::to_owned);
 
             match space.verdicts.evidence.assess(&space.setup) {
@@ -86,6 +107,8 @@ impl<'p> Pass<'p> {
         let has_walks = self.space.pruning.limits.steps.is_none();
         let mut complete = 0;
         let mut begun = 0;
+        let mut incomplete_scripts = Vec::new();
+        self.jobs = jobs;
 
         let scripts = &mut self.result.scripts;
         scripts.samples = setup.scripts.iter().filter(|scripts| is_sample(scripts.origin)).count();
@@ -97,12 +120,17 @@ impl<'p> Pass<'p> {
             let complete_before = complete;
 
             for start in 0..starts_per_script {
+                // What one job leaves goes to the later ones, of which the enumeration is the last.
+                let share = self.plan.bounds.states.saturating_sub(self.result.states) / (jobs - begun);
+
                 let job = Job {
                     plan: self.plan,
-                    scripts: index,
+                    number: begun as u64,
+                    walked_scripts: (index..setup.scripts.len())
+                        .chain(incomplete_scripts.iter().copied())
+                        .collect(),
                     start_outcomes: outcomes_of_start(start, &starts),
-                    // What one job leaves goes to the later ones, of which the enumeration is the last.
-                    max_states: self.plan.bounds.states.saturating_sub(self.result.states) / (jobs - begun),
+                    max_states: share.min(self.states_until_cutoff()),
                     min_walks: has_walks.then(|| setup.bounds.walks.div_ceil(jobs as u64)),
                     has_walk_failed: AtomicBool::new(false),
                 };
@@ -118,6 +146,7 @@ impl<'p> Pass<'p> {
             }
 
             let is_complete = complete - complete_before == starts_per_script;
+            incomplete_scripts.extend((!is_complete).then_some(index));
             self.add_evidence(is_sample(scripts.origin), is_complete);
             if self.is_over() {
                 break;
@@ -167,8 +196,13 @@ impl<'p> Pass<'p> {
         }
     }
 
+    fn states_until_cutoff(&self) -> usize {
+        self.plan.cutoff.map_or(usize::MAX, |cutoff| cutoff.saturating_sub(self.result.states))
+    }
+
     fn is_over(&self) -> bool {
         self.result.failure.is_some()
+            || self.states_until_cutoff() == 0
             || self.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism)
             || matches!(self.result.doubt, Some(Doubt::Limit(_)))
             || self.space.must_stop()

@@ -59,9 +59,7 @@ impl RandomWalks {
     ///
     /// Starts and recoveries count towards the steps of the goal, since they can take most of the time.
     pub(super) fn run(&mut self, space: &mut StateSpace, goal: WalkCount) -> Option<Counterexample> {
-        while (space.servers.executed_steps() < goal.steps || self.made.walks < goal.walks)
-            && !space.must_stop()
-        {
+        while !self.has_reached(space, goal) && !space.must_stop() {
             self.made.walks += 1;
             if let Some(watch) = &space.pruning.limits.watch {
                 watch.add_walk();
@@ -72,6 +70,10 @@ impl RandomWalks {
             }
         }
         None
+    }
+
+    pub(super) fn has_reached(&self, space: &StateSpace, goal: WalkCount) -> bool {
+        space.servers.executed_steps() >= goal.steps && self.made.walks >= goal.walks
     }
 
     fn walk(&mut self, space: &mut StateSpace) -> Option<Counterexample> {

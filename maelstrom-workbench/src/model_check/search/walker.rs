@@ -24,6 +24,9 @@ use crate::{
     },
 };
 
+/// The number of walks after which other client scripts have their turn.
+const WALKS_PER_TURN: u64 = 8;
+
 /// A handle to the thread, which ends when this is dropped. Each channel holds at most one round.
 ///
 /// Each message has the sender's clock of work, so that both threads have one deadline.
@@ -69,22 +72,36 @@ fn walk_rounds(
     rounds: &Sender<(Round, WorkTime)>,
 ) {
     let setup = Rc::new(job.plan.setup());
-    let mut walks = RandomWalks::new(setup.test.config.seed);
+    let mut walks = RandomWalks::new(setup.test.config.seed.wrapping_add(job.number));
     let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, Reductions::default(), limits);
-    space.load_scripts(&setup.scripts[job.scripts]);
     space.rules.start_outcomes.clone_from(&job.start_outcomes);
+
+    let mut turns = job.walked_scripts.iter().cycle().map(|scripts| &setup.scripts[*scripts]);
+    let walks_per_turn = if job.walked_scripts.len() == 1 { u64::MAX } else { WALKS_PER_TURN };
+    let mut end_of_turn = 0;
 
     for (goal, began_at) in goals {
         began_at.catch_up();
 
-        let counterexample = walks.run(&mut space, goal);
+        let mut counterexample = None;
+        let mut earlier_doubt = None;
+        while counterexample.is_none() && !walks.has_reached(&space, goal) && !space.must_stop() {
+            if walks.made.walks == end_of_turn {
+                earlier_doubt = earlier_doubt.or_else(|| space.doubt_about_test());
+                space.load_scripts(turns.next().expect("a job has its own scripts"));
+                end_of_turn = end_of_turn.saturating_add(walks_per_turn);
+            }
+            counterexample = walks.run(&mut space, WalkCount { walks: walks.made.walks + 1, steps: 0 });
+        }
         job.has_walk_failed.store(counterexample.is_some(), Ordering::Relaxed);
 
         let failure = counterexample.as_ref().and_then(|found| confirm(&mut space, &found.choices));
         let unconfirmed =
             counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed { reason: None });
-        let doubt =
-            space.doubt_about_test().or_else(|| space.verdicts.doubt_about_evidence(None)).or(unconfirmed);
+        let doubt = earlier_doubt
+            .or_else(|| space.doubt_about_test())
+            .or_else(|| space.verdicts.doubt_about_evidence(None))
+            .or(unconfirmed);
 
         let round = Round { walked: walks.made, failure, doubt };
         rounds.send((round, WorkTime::now())).expect("the search waits for every round");

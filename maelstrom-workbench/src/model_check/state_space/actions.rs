@@ -22,6 +22,9 @@ impl StateSpace {
     pub(crate) fn list_actions(&mut self, state: &State, actions: &mut Vec<Action>) {
         let budget = state.budget;
         actions.clear();
+        if self.is_ruled_out(state) {
+            return;
+        }
 
         for (position, &message) in state.in_flight.iter().enumerate() {
             if !self.network.is_next(message, &state.in_flight[..position], &self.messages) {
@@ -29,7 +32,7 @@ impl StateSpace {
             }
 
             actions.push(Action::Deliver(message));
-            if budget.losses.is_left() && self.is_between_nodes(message)
+            if budget.losses.is_left() && self.can_be_lost(message)
                 || self.network.may_be_lost(state, message, &self.messages)
             {
                 actions.push(Action::Lose(message));
@@ -113,7 +116,20 @@ impl StateSpace {
     }
 
     fn nodes_with_timers(&self, state: &State) -> impl Iterator<Item = NodeIndex> {
-        self.servers.node_indices().filter(|node| self.servers.timer(state, *node).is_some())
+        // With one clock, a later timer fires the earlier ones with it. An assumption has to see the state between them.
+        let goes_in_order = self.rules.has_synchronized_clocks && self.properties.monitor.has_assumptions();
+        let timers = self.servers.node_indices().filter_map(|node| self.servers.timer(state, node));
+        let earliest = if goes_in_order { timers.min() } else { None };
+
+        self.servers.node_indices().filter(move |node| {
+            self.may_fire_timer(state, *node)
+                && (earliest.is_none() || self.servers.timer(state, *node) == earliest)
+        })
+    }
+
+    fn can_be_lost(&self, id: MessageId) -> bool {
+        let message = self.messages.get(id);
+        self.is_between_nodes(id) && !(self.setup.bounds.loses_by_partition && message.src == message.dest)
     }
 
     fn is_between_nodes(&self, message: MessageId) -> bool {
@@ -133,6 +149,7 @@ impl StateSpace {
 
                 self.servers.is_known_no_op(state, node, message)
                     && !self.clients.invokes_operation(message, &self.messages)
+                    && !self.is_awaited_by_timer(state, message)
             }
             Action::NextTimer(node) => {
                 let step = self.servers.peek_step(state, node, Cause::Timers, &mut self.messages);

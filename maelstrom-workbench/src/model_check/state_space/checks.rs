@@ -13,7 +13,7 @@ use crate::{
         Oracle, TraceRecording,
         doubt::Doubt,
         histories::OpenCall,
-        ids::HistoryId,
+        ids::{DelaysId, HistoryId},
         reductions::Refutation,
         violation::{Defect, Violation},
     },
@@ -25,15 +25,36 @@ impl StateSpace {
         if let Some(defect) = &self.verdicts.warm_up_defect {
             return Err(defect.clone().into());
         }
+        if self.note_if_ruled_out(state) {
+            return Ok(());
+        }
         if self.history_verdict(state.history) == Verdict::Invalid {
             return Err(Violation::History { later_events: Vec::new(), has_stale_answers: false });
         }
         self.check_participants(state)
     }
 
+    /// Whether the test declares that no run gets to this state. Then nothing is checked in it, and nothing follows it.
+    #[inline]
+    pub(crate) fn is_ruled_out(&self, state: &State) -> bool {
+        state.delays == DelaysId::EXCEEDED || self.properties.broken_assumption(state).is_some()
+    }
+
+    /// Like [`is_ruled_out`](Self::is_ruled_out), and counts the trace that an assumption ends there.
+    #[inline]
+    pub(super) fn note_if_ruled_out(&mut self, state: &State) -> bool {
+        if let Some(assumption) =
+            self.properties.broken_assumption(state).filter(|_| !self.servers.is_uncached())
+        {
+            self.verdicts.early_ends.add(assumption);
+        }
+        self.is_ruled_out(state)
+    }
+
     /// Whether a trace that ends in this state can fail there.
     pub(crate) fn must_check_end(&self, state: &State) -> bool {
-        self.has_end_checks_at_nodes(state) || !self.waiting_calls(state).is_empty()
+        (self.has_end_checks_at_nodes(state) || !self.waiting_calls(state).is_empty())
+            && !self.is_ruled_out(state)
     }
 
     /// Whether a trace through this state can fail at its end.

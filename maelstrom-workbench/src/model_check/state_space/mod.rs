@@ -8,6 +8,7 @@
 //! | [`Network`] | the order of messages in flight, the stranded ones, and the traffic of the last transition |
 //! | [`Clients`] | scripts, histories, and the requests that clients can choose |
 //! | [`Properties`] | the test's properties, what they remember, and their results |
+//! | [`Delays`] | the messages that timers have to wait for, if delays are bounded |
 //! | [`Verdicts`] | the verdicts on histories, and the evidence of the search |
 //! | [`Recovery`] | what follows the last step of a trace, and the results of earlier recoveries |
 //! | [`Pruning`] | the reductions and the limits, and whether one of them has ended the search |
@@ -24,6 +25,7 @@
 mod actions;
 mod checks;
 mod clients;
+mod delays;
 mod events;
 mod fair_run;
 mod network;
@@ -41,6 +43,7 @@ use std::rc::Rc;
 
 use self::{
     clients::Clients,
+    delays::Delays,
     fair_run::FairRun,
     network::{Network, remove_undeliverable},
     properties::Properties,
@@ -53,7 +56,7 @@ use self::{
 pub(crate) use self::{clients::RequestError, steps::ImpossibleStep};
 pub(super) use self::{fair_run::RecoveryLog, pruning::Limits};
 use super::{
-    ids::{Address, ClientIndex, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
+    ids::{Address, ClientIndex, DelaysId, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
     local_steps::{Cause, Input, Merging},
     messages::{Endpoint, Messages},
     reductions::{Reductions, Refutation},
@@ -80,8 +83,13 @@ pub(crate) struct StateSpace {
     pub(super) verdicts: Verdicts,
     pub(super) recovery: Recovery,
     pub(super) pruning: Pruning,
+    delays: Option<Delays>,
     /// Whether a transition is under way in which synchronized clocks advance one after the other.
     are_clocks_advancing: bool,
+    /// Whether a transition of a trace is under way, with bounded delays. A fair run needs no bound.
+    are_delays_followed: bool,
+    /// Whether that transition leaves a copy of its message in flight.
+    is_duplicating: bool,
 }
 
 /// A path from the initial state to a violation.
@@ -98,7 +106,10 @@ impl StateSpace {
         reductions: Reductions,
         limits: Limits,
     ) -> Self {
-        Self::new(setup, merging, reductions, limits, 0)
+        let delays = setup.max_transit().map(Delays::new);
+        let reductions = if delays.is_some() { reductions.with_bounded_delays() } else { reductions };
+
+        Self { delays, ..Self::new(setup, merging, reductions, limits, 0) }
     }
 
     /// Returns a space for a replay or the step debugger, with spare clients for requests. No states of nodes
@@ -147,7 +158,10 @@ impl StateSpace {
             verdicts: Verdicts::default(),
             recovery,
             pruning: Pruning::new(reductions, limits),
+            delays: None,
             are_clocks_advancing: false,
+            are_delays_followed: false,
+            is_duplicating: false,
         }
     }
 
@@ -178,6 +192,7 @@ impl StateSpace {
         remove_undeliverable(&mut state, self.servers.rosters.get(RosterId::INITIAL), &self.messages);
 
         self.clients.resume(&mut state, &self.network.unfinished.operations, &self.messages);
+        self.begin_delays(&mut state);
         state
     }
 
@@ -194,10 +209,14 @@ impl StateSpace {
         self.servers.begin_uncached_run();
 
         let pasts = self.properties.pasts.len();
+        let waits = self.delays.as_ref().map(Delays::len);
         let initial = self.initial_state();
         let result = run(self, initial);
 
         self.properties.pasts.truncate(pasts);
+        if let Some((delays, len)) = self.delays.as_mut().zip(waits) {
+            delays.truncate(len);
+        }
         self.servers.end_uncached_run();
         result
     }
@@ -265,6 +284,7 @@ impl StateSpace {
             stranded: StrandedId::NONE,
             services: LocalStateId::NOT_STARTED,
             past: PastId::default(),
+            delays: DelaysId::NONE,
             nodes: vec![LocalStateId::NOT_STARTED; self.servers.nodes.len()],
             in_flight: Vec::new(),
         };

@@ -1,13 +1,13 @@
 //! The transition relation: the state after each action.
 
-use std::time::Duration;
+use std::{mem, time::Duration};
 
-use super::{Action, Choice, State, StateSpace};
+use super::{Action, Choice, State, StateSpace, delays::DelayedStep};
 use crate::{
     base::layout::NodeChange,
     model_check::{
         bounds::ClientPlacement,
-        ids::{Address, ClientIndex, MessageId, NodeIndex, StrandedId},
+        ids::{Address, ClientIndex, DelaysId, MessageId, NodeIndex, StrandedId},
         local_steps::{Cause, Input, LocalStep},
         messages::{Message, Role},
         trace::Outcome,
@@ -34,6 +34,11 @@ impl StateSpace {
     #[inline]
     pub(crate) fn apply(&mut self, state: &mut State, choice: Choice) -> Applied {
         self.are_clocks_advancing = self.rules.has_synchronized_clocks;
+        self.are_delays_followed = self.delays.is_some();
+        self.is_duplicating = matches!(choice.action, Action::Duplicate(_));
+
+        let is_awaited =
+            matches!(choice.action, Action::Deliver(message) if self.is_awaited_by_timer(state, message));
         let mut applied = self.apply_alone(state, choice.action, self.rules.in_version(choice.outcome));
 
         if self.rules.has_synchronized_clocks && !applied.elapsed.is_zero() {
@@ -44,13 +49,18 @@ impl StateSpace {
             {
                 applied.is_ignored &= self.step_server(state, other, wait).is_ignored;
             }
-            if !applied.is_ignored {
+            if !applied.is_ignored && state.delays != DelaysId::EXCEEDED {
                 self.properties.observe_step(state, &mut self.servers, &self.clients, &self.messages);
             }
         }
 
         self.recovery.note_earlier_step(&self.network.last_sent, &self.messages);
         self.are_clocks_advancing = false;
+
+        if mem::take(&mut self.are_delays_followed) {
+            self.forget_lost_messages(state);
+            applied.is_ignored &= !is_awaited;
+        }
         applied
     }
 
@@ -164,6 +174,7 @@ impl StateSpace {
         let sent = if do_messages_leave(step) { self.servers.sent(server, step) } else { &[] };
         let is_ignored = !has_changed && sent.is_empty();
 
+        let earlier_messages = state.in_flight.len();
         for &message in sent {
             match self.messages.get(message).dest {
                 Address::Client(client) if self.setup.bounds.clients == ClientPlacement::Local => {
@@ -181,9 +192,13 @@ impl StateSpace {
             }
         }
 
+        if self.are_delays_followed {
+            self.follow_delays(state, &DelayedStep { server, cause: input.cause, step, earlier_messages });
+        }
+
         // No property may see synchronized clocks differ, so `apply` shows such a step once all have advanced.
         let do_clocks_differ = self.are_clocks_advancing && !step.elapsed().is_zero();
-        if !is_ignored && !do_clocks_differ {
+        if !is_ignored && !do_clocks_differ && state.delays != DelaysId::EXCEEDED {
             self.properties.observe_step(state, &mut self.servers, &self.clients, &self.messages);
         }
         Applied { is_ignored, outcomes: step.outcomes, elapsed: step.elapsed() }
@@ -308,8 +323,8 @@ impl StateSpace {
 
     /// Marks the messages and the calls for a node that stops, or is not a member.
     fn strand(&mut self, state: &mut State, node: NodeIndex) {
-        // Only the end of a trace tells a message that is lost from one that stays in flight.
-        let do_losses_matter = self.may_check_later_end(state);
+        // Only the end of a trace, or a bound on delays, tells a message that is lost from one that stays in flight.
+        let do_losses_matter = self.delays.is_some() || self.may_check_later_end(state);
 
         let calls = self.clients.calls_to_strand(state, node, &mut self.messages);
         self.network.strand(state, node, &calls, do_losses_matter, &self.messages);

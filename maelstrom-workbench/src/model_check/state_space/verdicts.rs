@@ -7,6 +7,7 @@ use std::rc::Rc;
 use super::unanswered::UnansweredCalls;
 use crate::{
     harness::checker::Verdict,
+    harness::properties::EarlyEnds,
     model_check::{
         Oracle, Setup, TraceRecording,
         doubt::Doubt,
@@ -27,6 +28,10 @@ pub(in crate::model_check) struct Verdicts {
     /// The defect that has ended the last warm-up early.
     pub(super) warm_up_defect: Option<Defect>,
     pub(crate) unanswered: UnansweredCalls,
+    /// The states and the recoveries in which an assumption did not hold.
+    pub(crate) early_ends: EarlyEnds,
+    /// Whether any recovery has got to the checks at its end.
+    pub(crate) has_judged_end: bool,
 }
 
 impl Verdicts {

@@ -167,6 +167,7 @@ impl<'h> SimulatedBackend<'h> {
 
         if let Some(properties) = &properties {
             properties.name_lost_writes(&mut run);
+            properties.name_broken_assumption(&mut run);
         }
         if run.problems.is_empty() {
             run.warnings.extend(properties.iter().flat_map(PropertyChecks::hollow_warnings));

@@ -5,6 +5,7 @@ use std::{
     collections::BTreeMap,
     fmt::{self, Write},
     rc::Rc,
+    sync::Arc,
     time::Duration,
 };
 
@@ -37,6 +38,8 @@ pub(crate) struct PropertyChecks {
     known_entries: Option<usize>,
     /// When a kill has last lost a write of each node.
     pub(super) lost_writes: BTreeMap<usize, Duration>,
+    /// The assumption that has ended the run, and when.
+    broken_assumption: Option<(PropertyViolation, Duration)>,
 }
 
 /// The names of the handlers that have run in the current step, one on each line.
@@ -62,13 +65,29 @@ impl PropertyChecks {
             handlers,
             known_entries: None,
             lost_writes: BTreeMap::new(),
+            broken_assumption: None,
         }
     }
 
     /// Adds to a run the properties that it has reached. Returns the liveness properties that do not hold at its end.
     pub(super) fn conclude(&self, run: &mut RunRecord) -> Vec<PropertyViolation> {
         run.reached.extend(self.monitor.reached().map(str::to_owned));
+
+        // The step that has broken an assumption is not judged, nor are the others of its moment.
+        if let Some((_, time)) = self.broken_assumption {
+            run.problems.retain(|problem| problem.time < time || problem.failed_node.is_none());
+        }
         self.monitor.unmet_liveness().collect()
+    }
+
+    /// Gives a judged run the assumption that has ended it, if one has.
+    pub(super) fn name_broken_assumption(&self, run: &mut RunRecord) {
+        if let Some((violation, time)) = &self.broken_assumption
+            && let Some(name) = violation.assumption()
+        {
+            let explanation = format!("{violation}, so the run ended {}", run.clock().read(*time));
+            run.end_by_assumption(Arc::clone(name), explanation);
+        }
     }
 
     /// Adds to the failure of a property the writes that kills have lost. Only a property can see a state that is not synced.
@@ -183,11 +202,13 @@ impl SimulatedBackend<'_> {
         self.observe(Moment::End);
     }
 
-    /// Evaluates the properties. A violation ends the run.
+    /// Evaluates the properties. A violation ends the run, and so does an assumption that does not hold.
     fn observe(&mut self, moment: Moment<'_>) {
         let is_aborted = self.cluster.is_done() && self.cluster.is_interrupted();
         let checks = self.properties.as_mut().filter(|checks| checks.known_entries.is_some() && !is_aborted);
-        let Some(PropertyChecks { monitor, memories, roster, .. }) = checks else { return };
+        let Some(PropertyChecks { monitor, memories, roster, broken_assumption, .. }) = checks else {
+            return;
+        };
 
         if monitor.waits_for_end() && !matches!(moment, Moment::End) {
             return;
@@ -211,6 +232,11 @@ impl SimulatedBackend<'_> {
         if let Err(violation) = monitor.observe(&scene, memories, moment)
             && !is_prefix
         {
+            if violation.assumption().is_some() {
+                *broken_assumption = Some((violation, self.now));
+                return self.cluster.end_early();
+            }
+
             // A shorter recovery would not prevent what a jump has caused.
             if self.cluster.is_recovering() && self.cluster.jumped().is_zero() {
                 self.cluster.recording.remark(IN_RECOVERY.to_owned());

@@ -179,6 +179,12 @@ impl<'w> Cluster<'w> {
         }
     }
 
+    /// Ends the run where an assumption does not hold. It then counts as interrupted.
+    pub(crate) fn end_early(&mut self) {
+        self.clients.close_keyed_operations(&mut self.recording);
+        self.stop(Phase::Aborted);
+    }
+
     fn stop(&mut self, end: Phase) {
         self.phases.stop(end, &self.main_phase, &self.config, &mut self.recording);
     }

@@ -10,6 +10,7 @@ use crate::{
     harness::{
         checker::{Verdict, format},
         handler_coverage::HandlerCoverage,
+        properties::EarlyEnds,
         record::RunRecord,
     },
     timed::transcript::Transcript,
@@ -28,6 +29,7 @@ pub struct Coverage {
     pub(crate) guided_steps: Option<u64>,
     /// The number of excused runs, by what has failed in them. They cover nothing.
     excused: BTreeMap<String, usize>,
+    pub(crate) early_ends: EarlyEnds,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,6 +51,9 @@ impl Coverage {
             counted.runs += 1;
         }
         self.has_valid_run |= run.verdict() == Verdict::Valid;
+        if let Some(assumption) = run.early_end() {
+            self.early_ends.add(assumption);
+        }
         self.reached.extend(run.reached.iter().cloned());
         self.handlers.add(&transcript.handlers);
     }
@@ -71,7 +76,7 @@ impl Coverage {
 
     /// Returns the verdict on a search without a failure: `no failure in 100 runs`, and how many more were skipped.
     pub fn summary(&self) -> String {
-        let runs: u64 = self.strategies.iter().map(|strategy| strategy.runs).sum();
+        let runs = self.judged_runs();
 
         match self.excused.values().sum::<usize>() {
             0 => format!("no failure in {runs} runs"),
@@ -79,6 +84,11 @@ impl Coverage {
                 "no failure in {runs} runs, but {skipped} more failed under another load than the test's"
             ),
         }
+    }
+
+    /// The number of runs that were not skipped.
+    pub(crate) fn judged_runs(&self) -> u64 {
+        self.strategies.iter().map(|strategy| strategy.runs).sum()
     }
 
     /// Sets the properties that have to hold sometimes.
@@ -131,7 +141,9 @@ impl fmt::Display for Coverage {
         if let Some(steps) = self.guided_steps {
             write!(f, "\nguided phase: {steps} steps")?;
         }
-        for line in self.excused().chain(self.handlers.lines()) {
+        for line in
+            self.early_ends.describe("run").into_iter().chain(self.excused()).chain(self.handlers.lines())
+        {
             write!(f, "\n{line}")?;
         }
 

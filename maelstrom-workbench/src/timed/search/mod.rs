@@ -21,6 +21,7 @@ pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
 use crate::{
     base::{
         clock::AwakeInstant,
+        history::Kind,
         parallel::{cores, for_each},
         progress::ProgressLines,
     },
@@ -39,6 +40,19 @@ use crate::{
 
 /// The number of runs after which a search ends if no operation has succeeded in any.
 const MAX_RUNS_WITHOUT_SUCCESS: u64 = 30;
+
+/// The number of runs before the first [`Turn`].
+const RUNS_BEFORE_FIRST_TURN: u64 = 8;
+
+/// A pause of a search in which no run has failed, for other work. Pauses come after the same runs on every machine.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Turn {
+    /// The steps of all runs so far.
+    pub(crate) steps: u64,
+    /// When the first run has first served an operation, by the clock of its history.
+    pub(crate) first_success: Option<Duration>,
+    pub(crate) is_last: bool,
+}
 
 /// A search for the first run that fails.
 #[derive(Clone, Debug, Default)]
@@ -88,6 +102,7 @@ struct Findings {
     /// The gaps of all runs, since each may have hidden a failure.
     gaps: BTreeSet<Warning>,
     timers: TimerFindings,
+    turn: Turn,
     /// The run to return.
     best: Option<RankedRun>,
 }
@@ -111,6 +126,8 @@ enum Rank {
     /// The run's warning would be wrong if another run has these operations.
     LacksOperations,
     ValidVaried,
+    /// The run was valid until an assumption did not hold.
+    EndedEarly,
     Unknown,
 }
 
@@ -147,6 +164,11 @@ impl Findings {
         }
 
         self.runs += 1;
+        if let Ok((run, _)) = &run {
+            self.turn.steps += run.steps;
+            self.turn.first_success = if number == 0 { first_success(run) } else { self.turn.first_success };
+        }
+
         let is_as_given = strategy == PLAIN;
         let is_excused = excuse.is_some();
         let is_wrong = |run: &RunRecord| !run.problems.is_empty() || run.has_wrong_history(is_as_given);
@@ -166,6 +188,7 @@ impl Findings {
                     Verdict::Valid if is_as_given && run.lacks_operations() => Rank::LacksOperations,
                     Verdict::Valid if is_as_given => Rank::ValidAsGiven,
                     Verdict::Valid => Rank::ValidVaried,
+                    _ if run.early_end().is_some() => Rank::EndedEarly,
                     _ => Rank::Unknown,
                 }
             }
@@ -261,11 +284,22 @@ pub fn find(
     config: &RunConfig,
     run: &(dyn Fn(RunConfig) -> Attempt + Sync),
 ) -> io::Result<Found> {
+    find_in_turns(search, config, run, None)
+}
+
+/// Like [`find`]. If there is `other_work`, that gets a turn each time that the runs have grown by half, and may end the search.
+pub(crate) fn find_in_turns(
+    search: &Search,
+    config: &RunConfig,
+    run: &(dyn Fn(RunConfig) -> Attempt + Sync),
+    mut other_work: Option<&mut dyn FnMut(Turn) -> ControlFlow<()>>,
+) -> io::Result<Found> {
     let start = AwakeInstant::now();
     let rounds = search.rounds(config).map_err(io::Error::other)?;
     let findings = Mutex::new(Findings {
         gaps: BTreeSet::new(),
         timers: TimerFindings::default(),
+        turn: Turn::default(),
         runs: 0,
         coverage: Coverage::new(&rounds),
         progress: ProgressLines::new(start),
@@ -314,8 +348,22 @@ pub fn find(
 
     // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
     let mut next = 1;
+    let mut next_turn = if other_work.is_some() { RUNS_BEFORE_FIRST_TURN } else { u64::MAX };
+    let mut give_turn = |is_last| {
+        let turn = Turn { is_last, ..lock().turn };
+        let has_failed = lock().first_failure().is_some();
+        other_work.as_mut().filter(|_| !has_failed).map_or(ControlFlow::Continue(()), |work| work(turn))
+    };
+
     while !lock().is_over_before(next) && next < search.runs {
-        let mut end = (next + (next / 2).max(cores() as u64)).min(search.runs);
+        if next == next_turn {
+            next_turn += next_turn / 2;
+            if give_turn(false).is_break() {
+                break;
+            }
+        }
+
+        let mut end = (next + (next / 2).max(cores() as u64)).min(search.runs).min(next_turn);
         if !lock().has_success {
             end = end.min(MAX_RUNS_WITHOUT_SUCCESS);
         }
@@ -324,6 +372,12 @@ pub fn find(
         }
         next = end;
     }
+    _ = give_turn(true);
 
     findings.into_inner().unwrap_or_else(PoisonError::into_inner).conclude(&rounds)
+}
+
+fn first_success(run: &RunRecord) -> Option<Duration> {
+    let (_, first) = run.history.outline().client_operations().find(|(_, entry)| entry.kind == Kind::Ok)?;
+    Some(Duration::from_nanos(first.time))
 }

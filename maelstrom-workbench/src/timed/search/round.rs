@@ -4,6 +4,8 @@
 //! kill, short faults cause no election, and frequent faults stall Raft. The strategies take turns and do not learn
 //! from earlier runs, so a strategy and a seed identify a run.
 
+use std::time::Duration;
+
 use super::released_round::{MAX_SHORT_SEARCH, RELEASED_ROUND};
 use crate::{
     base::random::Streams,
@@ -112,6 +114,11 @@ impl<'o> Rounds<'o> {
         used.map(|strategy| (strategy.name, (strategy.lack)(&self.test)))
     }
 
+    /// See [`Tolerance::max_general_delay`].
+    pub(crate) fn max_general_delay(&self) -> Option<Duration> {
+        self.test.tolerance.max_general_delay()
+    }
+
     pub(crate) fn suits(&self, strategy: &Named) -> bool {
         (strategy.lack)(&self.test).is_none()
     }
@@ -209,7 +216,7 @@ fn count(strategy: &Named, places: &[&Named]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use std::{collections::BTreeSet, time::Duration};
+    use std::collections::BTreeSet;
 
     use super::*;
     use crate::base::layout::Layout;

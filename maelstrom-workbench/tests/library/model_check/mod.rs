@@ -1,5 +1,6 @@
 //! The model checker.
 
+mod bounded_delays;
 mod changing_traces;
 mod choices;
 mod client_scripts;

@@ -46,7 +46,7 @@ const MAX_SHORT_WAITS: usize = 100;
 /// Why a schedule was not followed to its end.
 pub(super) enum Stop {
     Violation(Violation),
-    /// The search [must stop](StateSpace::must_stop), or has reached a limit.
+    /// The search [must stop](StateSpace::must_stop), or has reached a limit, or an assumption does not hold.
     Interrupted,
 }
 
@@ -448,6 +448,9 @@ impl<'s> FairRun<'s> {
         self.log_step(step);
 
         let space = &mut *self.space;
+        if space.note_if_ruled_out(&self.state) {
+            return Err(Stop::Interrupted);
+        }
         self.events.extend(space.local_replies(&space.network.last_sent));
 
         match space.check_in_recovery(&self.state) {

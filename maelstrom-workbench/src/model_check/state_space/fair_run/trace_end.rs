@@ -61,6 +61,7 @@ impl FairRun<'_> {
             return self.recover_for_clients(in_flight);
         }
         self.recover()?;
+        self.space.verdicts.has_judged_end = true;
 
         // The rest of that scenario may be what the checks wait for. The result says that it could not run.
         if self.space.clients.histories.is_blocked(self.state.history) {

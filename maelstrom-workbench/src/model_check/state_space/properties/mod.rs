@@ -141,6 +141,12 @@ impl Properties {
         }
     }
 
+    /// Returns the assumption that has ended the trace to this state, if one has.
+    #[inline]
+    pub(crate) fn broken_assumption(&self, state: &State) -> Option<&Arc<str>> {
+        self.pasts.get(state.past).broken_assumption.as_ref()
+    }
+
     /// Checks the properties that have to hold in every state.
     #[inline]
     pub(super) fn check_safety(
@@ -237,7 +243,9 @@ impl Properties {
         messages: &Messages,
     ) {
         let waits_for_end = self.waits_for_end(state.past, servers);
-        if waits_for_end && events.is_none() || self.pasts.get(state.past).violation.is_some() {
+        let has_ended =
+            self.pasts.get(state.past).violation.is_some() || self.broken_assumption(state).is_some();
+        if waits_for_end && events.is_none() || has_ended {
             return;
         }
 
@@ -267,7 +275,12 @@ impl Properties {
                 self.evaluate(state, &mut past, fault, servers, messages, |monitor, scene, memories| {
                     monitor.observe(scene, memories, moment)
                 });
-            past.violation = result.err();
+            match result {
+                Err(Defect::Property(violation)) if violation.assumption().is_some() => {
+                    past.broken_assumption = violation.assumption().cloned();
+                }
+                result => past.violation = result.err(),
+            }
         }
 
         state.past = self.pasts.intern(past);

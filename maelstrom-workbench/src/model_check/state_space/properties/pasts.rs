@@ -1,6 +1,6 @@
 //! The table of pasts: what properties know besides the nodes.
 
-use std::rc::Rc;
+use std::{rc::Rc, sync::Arc};
 
 use crate::{
     harness::{properties::Memory, record::RunRecord},
@@ -26,6 +26,8 @@ pub(super) struct Past {
     /// The same as operations.
     pub(super) run: Rc<RunRecord>,
     pub(super) violation: Option<Defect>,
+    /// The assumption that has ended the trace.
+    pub(super) broken_assumption: Option<Arc<str>>,
 }
 
 impl Pasts {
@@ -60,6 +62,7 @@ impl Pasts {
 
 impl Past {
     fn digest(&self) -> Digest {
-        Digest::of((&self.memories, &self.events, self.violation.as_ref().map(ToString::to_string)))
+        let violation = self.violation.as_ref().map(ToString::to_string);
+        Digest::of((&self.memories, &self.events, violation, &self.broken_assumption))
     }
 }

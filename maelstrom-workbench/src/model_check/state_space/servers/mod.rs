@@ -29,6 +29,8 @@ pub(in crate::model_check) struct Servers {
     pub(crate) nodes: Vec<LocalSteps>,
     services: LocalSteps,
     pub(crate) rosters: Rosters,
+    /// The number of steps that were made, whether executed or looked up.
+    lookups: usize,
 }
 
 impl Servers {
@@ -43,7 +45,7 @@ impl Servers {
 
         let services = services_table(Rc::clone(&setup));
         let rosters = Rosters::new(setup.roster(), setup.bounds);
-        Self { setup, merging, nodes, services, rosters }
+        Self { setup, merging, nodes, services, rosters, lookups: 0 }
     }
 
     #[inline]
@@ -66,6 +68,7 @@ impl Servers {
             Address::Client(_) => unreachable!("the states of clients are part of the history"),
         };
 
+        self.lookups += 1;
         let step = table.step(*local, input, messages);
         let has_changed = step.to != *local;
         *local = step.to;
@@ -154,6 +157,16 @@ impl Servers {
     #[inline]
     pub(super) fn timer(&self, state: &State, node: NodeIndex) -> Option<Duration> {
         self.local(state, node).timer
+    }
+
+    /// Returns the times until the timers and the sleeps of a node are due.
+    pub(super) fn pending_timers(
+        &mut self,
+        state: &State,
+        node: NodeIndex,
+        messages: &Messages,
+    ) -> Vec<Duration> {
+        self.nodes[node.index()].participant(state.nodes[node.index()], messages).pending_timers()
     }
 
     /// Returns a node that has yet to answer a part of its handshake.
@@ -278,6 +291,13 @@ impl Servers {
     /// Repeats the inputs of each node's newest state, to see whether it diverges.
     pub(crate) fn repeat_last_paths(&mut self, messages: &Messages) {
         self.nodes.iter_mut().for_each(|table| table.repeat_last_path(messages));
+    }
+}
+
+/// A check has several spaces, for its passes, its audit, its walks and its replays. Each adds its part of the work.
+impl Drop for Servers {
+    fn drop(&mut self) {
+        self.setup.test.work.add(self.executed_steps(), self.lookups);
     }
 }
 

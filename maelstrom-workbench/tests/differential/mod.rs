@@ -11,8 +11,10 @@
 //! | the oracle | `enumeration` schedules the steps of `histories`, `replica` and `services` |
 //! | the comparison | `comparison` and `timed` run a `subject`, and compare `observation`s |
 //! | the test's own evidence | `witness` watches the nodes, and `coverage` lists what has to occur |
+//! | assumptions, bounds on delays, and clocks that are only read | `cascades`, which has its own protocols and oracle |
 
 mod atomic;
+mod cascades;
 mod comparison;
 mod coverage;
 mod durable;

@@ -4,6 +4,7 @@ use maelstrom::Node;
 use maelstrom_workbench::{Run, Simulation, checker::Verdict, search::RUNS_PER_ROUND};
 
 use crate::verdicts::{
+    coverage::using,
     draw::Draw,
     evidence::failures,
     limits::Limits,
@@ -18,6 +19,7 @@ pub(crate) enum Added {
     TrueInvariant,
     TrueInvariantOfCluster,
     TrueLiveness,
+    TrueAssumption,
     /// It holds at the end, and panics while a node is down.
     LivenessOfRunningNodes,
     /// It holds once so many operations of this function have succeeded.
@@ -28,10 +30,11 @@ impl Added {
     fn draw(run: &Run, draw: &mut Draw) -> Self {
         let first = run.history.invocations().map(|(invocation, _)| invocation.f.to_string()).next();
 
-        match (draw.one_of(&[0, 1, 2, 3, 4, 5, 6]), first) {
+        match (draw.one_of(&[0, 1, 2, 3, 4, 5, 6, 7]), first) {
             (0, _) => Self::TrueInvariant,
             (1, _) => Self::TrueInvariantOfCluster,
             (2, _) => Self::TrueLiveness,
+            (7, _) => Self::TrueAssumption,
             (3, _) | (_, None) => Self::LivenessOfRunningNodes,
             (_, Some(f)) => Self::LivenessOfLoad(f, draw.one_of(&[1, 4])),
         }
@@ -42,6 +45,7 @@ impl Added {
             Self::TrueInvariant => test.always_across(NAME, |_| true),
             Self::TrueInvariantOfCluster => test.always_in_cluster(NAME, |_| true),
             Self::TrueLiveness => test.eventually_across(NAME, |_| true),
+            Self::TrueAssumption => using!(test.assume(NAME, |_| true)),
             Self::LivenessOfRunningNodes => test.eventually_in_cluster(NAME, |cluster| {
                 assert!(cluster.nodes().all(|node| !node.is_down()));
                 true

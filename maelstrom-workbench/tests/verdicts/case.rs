@@ -34,6 +34,7 @@ const RUNS_OF_A_SEARCH: u64 = maelstrom_workbench::search::RUNS_PER_ROUND;
 /// Some checks cost more than the rest of a case, so they take turns. A turning point takes hundreds of runs.
 const ROUNDS_PER_MODEL_CHECK: u64 = 3;
 const CASES_PER_TURNING_POINT: u64 = 97;
+const RUNS_OF_EXPLORING: u64 = 8;
 
 pub(crate) struct Case {
     pub(crate) mistake: &'static str,
@@ -99,6 +100,9 @@ impl Case {
         if self.turn == Turn::Right {
             self.guarded("the right one in every order", || self.check_right_in_every_order());
         }
+        if self.turn == Turn::Neither {
+            self.guarded("the right one when explored", || self.check_right_when_explored());
+        }
         self.guarded("the wrong one in every order", || self.check_wrong_in_every_order(shrunk.as_ref()));
         self.guarded("one more property", || self.check_added_property());
 
@@ -137,6 +141,13 @@ impl Case {
         if let Some(failure) = &result.failure {
             self.disagree(Rule::RightInEveryOrder, &failure.reason, format!("{result}\n{:?}", self.limits));
         }
+    }
+
+    fn check_right_when_explored(&self) {
+        let report = self.right.search_in_both_ways(RUNS_OF_EXPLORING);
+        let run = &report.runs()[0];
+
+        self.check_not_invalid(Rule::RightWhenExplored, run, &run.schedule);
     }
 
     /// Looks for a failure with the test's seed, and else in a search. Returns it shrunk.

@@ -26,6 +26,9 @@ use crate::verdicts::{
     test::Test,
 };
 
+/// A model check adds these to `max_delay`, so it ignores them only in a test without that.
+const PARTS_OF_DELAY: [&str; 5] = ["latency", "distribution", "nemesis", "nemeses", "survives"];
+
 /// Calls a method with a value that would change much, if it applied.
 pub(crate) fn set<N: Node>(test: Simulation<N>, method: &str) -> Simulation<N> {
     let kills = Nemesis::kills().targets(Targets::All).interval(ms(50));
@@ -87,6 +90,10 @@ fn check(seed: u64, violations: &Mutex<Vec<String>>) {
         let mut ignored = methods(mode, &[Use::Ignored, Use::Refused, Use::Needless]);
         if mode == Mode::EveryOrder && facts.clients == Clients::Workload {
             ignored.push("client_timeout");
+        }
+
+        if mode == Mode::EveryOrder && test.max_delay.is_some() {
+            ignored.retain(|method| !PARTS_OF_DELAY.contains(method));
         }
 
         let count = draw.one_of(&[2, 6, ignored.len()]);

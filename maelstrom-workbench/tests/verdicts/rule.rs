@@ -9,6 +9,8 @@ pub(crate) enum Rule {
     RightInSearch,
     /// Nor in the model checker.
     RightInEveryOrder,
+    /// Nor with `explore`, which chooses its own bounds.
+    RightWhenExplored,
     /// Nor on the schedule of a shrunk run of the wrong one.
     RightWhenShrunk,
     /// No schedule goes beyond what the test declares.

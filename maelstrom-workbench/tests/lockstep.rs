@@ -27,7 +27,7 @@ use maelstrom_workbench::{
     workload::Broadcast,
 };
 
-use crate::lockstep_tests::{atomic, compatibility, invariants, logging, switches};
+use crate::lockstep_tests::{atomic, compatibility, invariants, logging, switches, threads};
 
 fn main() {
     match env::var("NODE_UNDER_TEST").as_deref() {
@@ -43,6 +43,10 @@ fn main() {
         Ok("asks") => return maelstrom::run::<compatibility::Asks>().unwrap(),
         Ok("unsound") => return maelstrom::run::<invariants::Unsound>().unwrap(),
         Ok("counts_cores") => return maelstrom::run::<switches::CountsCores>().unwrap(),
+        Ok("timer_thread") => return threads::play(threads::Port::TimerThread),
+        Ok("outer_runtime") => return threads::play(threads::Port::OuterRuntime),
+        Ok("idle_threads") => return threads::play(threads::Port::IdleThreads),
+        Ok("wrong_reply") => return threads::play(threads::Port::WrongReply),
         Ok(_) => return maelstrom::run::<Gossip>().unwrap(),
         Err(_) => {}
     }
@@ -74,6 +78,9 @@ fn main() {
         logging::reruns_print_nothing,
         switches::idle_steps_wait_for_the_next_command_if_the_program_agrees,
         switches::a_program_has_all_cores_until_init_and_the_caller_after_the_run,
+        threads::a_failure_names_a_timer_thread,
+        threads::a_failure_names_a_runtime_around_the_node,
+        threads::threads_are_named_only_if_a_program_has_them_and_fails,
     ];
     test_support::logging::run(logging::play, trials);
 }

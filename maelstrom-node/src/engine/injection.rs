@@ -39,6 +39,11 @@ impl AnyEngine {
         self.shared.injector()
     }
 
+    /// Whether the node or a part has ever made an injector. Unlike whether one is left, that does not depend on other threads.
+    pub(crate) fn uses_injectors(&self) -> bool {
+        self.shared.whole.uses_injectors.get()
+    }
+
     pub fn has_injectors(&self) -> bool {
         self.shared.has_injectors()
             || self.parts().iter().any(|part| part.has_injectors())

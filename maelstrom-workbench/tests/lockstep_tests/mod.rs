@@ -6,3 +6,4 @@ pub(crate) mod compatibility;
 pub(crate) mod invariants;
 pub(crate) mod logging;
 pub(crate) mod switches;
+pub(crate) mod threads;

@@ -26,8 +26,9 @@
 //! log TEXT                  a log line, as a JSON string
 //! blocked TIME HANDLER      a handler that blocked the node: the real time in ns, and its name as a JSON string
 //! failure TEXT              a bug that the engine caught, as a JSON string
-//! gap NAME                  a difference from tokio that the node has met, such as `full-pool`, or `invariants` if it has
-//!                           some, which a program does not check; unknown ones are ignored
+//! gap NAME                  a difference from tokio that the node has met, such as `full-pool`; `invariants` if it has
+//!                           some, which a program does not check; `injector` once it has made one; `earlier-threads` if the
+//!                           program had started threads before the node; unknown ones are ignored
 //! notice WORDS              a fact about durable timers or stored data, as a JSON array of strings; unknown ones are ignored
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
@@ -70,7 +71,7 @@
 
 use std::{
     env,
-    fs::File,
+    fs::{self, File},
     io::{self, BufRead, BufWriter, Read, StdinLock, Write},
     time::Duration,
 };
@@ -139,6 +140,45 @@ impl Write for Stdout {
     }
 }
 
+/// The answers `gap`.
+struct GapAnswers {
+    /// Those that are known before the node starts, until they are written.
+    of_program: Vec<&'static str>,
+    has_told_injector: bool,
+}
+
+impl GapAnswers {
+    fn if_requested(node: &UnstartedNode) -> Option<Self> {
+        env::var_os(GAPS_VARIABLE)?;
+
+        let mut of_program = Vec::new();
+        if node.messages.declared().has_invariant_anywhere() {
+            of_program.push("invariants");
+        }
+        // A node with tokio refuses another runtime, and reports its threads itself.
+        if node.messages.embedded_anywhere().is_none() && has_other_threads() {
+            of_program.push("earlier-threads");
+        }
+
+        Some(Self { of_program, has_told_injector: false })
+    }
+
+    fn write(&mut self, responses: &mut Responses, engine: &AnyEngine, output: &Output) -> io::Result<()> {
+        for name in self.of_program.drain(..) {
+            writeln!(responses, "gap {name}")?;
+        }
+        for limitation in &output.limitations {
+            writeln!(responses, "gap {}", limitation.name())?;
+        }
+
+        if !self.has_told_injector && engine.uses_injectors() {
+            self.has_told_injector = true;
+            writeln!(responses, "gap injector")?;
+        }
+        Ok(())
+    }
+}
+
 /// Runs a node until the simulation closes stdin.
 pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, stdout: File) -> Result<()> {
     interception.map_or(Ok(()), Interception::check).map_err(Error::not_supported)?;
@@ -155,7 +195,7 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
 
     let refusal_of_model_check =
         embedded.map(Embedded::in_model_checker).or_else(|| node.messages.refusal_of_model_check());
-    let has_invariants = node.messages.declared().has_invariant_anywhere();
+    let mut gaps = GapAnswers::if_requested(&node);
     let mut unrun = UnrunAnswers::new(node.messages);
     let mut node = Some(node);
     let mut stored = Snapshot::default();
@@ -166,7 +206,6 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
     let stopwatch = Stopwatch::new();
     let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
     let reports_jitter = env::var_os(JITTER_VARIABLE).is_some();
-    let reports_gaps = env::var_os(GAPS_VARIABLE).is_some();
     let when_status = env::var(STATUS_VARIABLE).unwrap_or_default();
     let mut status = (when_status == "changes").then(StatusWatch::default);
     loop {
@@ -202,9 +241,6 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
 
                 if env::var_os(IDLE_VARIABLE).is_some() {
                     writeln!(responses, "idles")?;
-                }
-                if has_invariants && reports_gaps {
-                    writeln!(responses, "gap invariants")?;
                 }
             }
             ("receive", Some(engine)) => {
@@ -251,8 +287,8 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
             }
             unrun.write(&mut responses)?;
             engine.take_output(&mut output);
-            for limitation in output.limitations.iter().filter(|_| reports_gaps) {
-                writeln!(responses, "gap {}", limitation.name())?;
+            if let Some(gaps) = &mut gaps {
+                gaps.write(&mut responses, engine, &output)?;
             }
             respond(&mut responses, &output, engine.outcome(), engine.deadline(), handled)?;
         } else {
@@ -263,6 +299,13 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
             input.skip_until(b'\n')?;
         }
     }
+}
+
+/// Whether the process has further threads, as the workers of `#[tokio::main]`. Only Linux tells.
+///
+/// This crate does not depend on tokio, so it can't ask whether it runs within a runtime.
+fn has_other_threads() -> bool {
+    fs::read_dir("/proc/self/task").is_ok_and(|threads| threads.count() > 1)
 }
 
 fn with_notices(options: EngineOptions) -> EngineOptions {

@@ -8,11 +8,12 @@
 
 mod connection;
 mod cut_off;
+mod gaps;
 mod handlers;
 mod shared_core;
 
 use std::{
-    cell::{Cell, RefCell},
+    cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     io,
     process::{Command, Stdio},
@@ -33,6 +34,7 @@ use serde::de::IgnoredAny;
 pub(super) use self::cut_off::CutOff;
 use self::{
     connection::{BUFFER_BYTES, Connection, MAX_STEP_ITEMS, beyond_limit},
+    gaps::ProgramGaps,
     handlers::{ProcessHandlers, ProgramHandlers},
     shared_core::SharedCore,
 };
@@ -43,7 +45,7 @@ use crate::{
         checker::Options,
         nemesis::TimeJump,
         node::{NEVER, NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
-        record::{RunRecord, Warning, WarningKind},
+        record::{RunRecord, Warning},
         workload::Workload,
     },
     model_check::Bounds,
@@ -126,10 +128,10 @@ fn simulate_until(
     let blocking = BlockingHandlers::default();
     let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
     let core = SharedCore::new().map(Rc::new);
-    let has_invariants = Rc::<Cell<bool>>::default();
+    let gaps = Rc::<ProgramGaps>::default();
     let timed = Timed {
         blocking: Rc::clone(&blocking),
-        has_invariants: Rc::clone(&has_invariants),
+        gaps: Rc::clone(&gaps),
         core,
         is_for_report: config.is_for_report(),
     };
@@ -139,10 +141,7 @@ fn simulate_until(
 
     let mut run = backend.run(checks, transcriber);
     run.warnings.extend(blocking.borrow().values().map(Warning::remark));
-    if has_invariants.get() {
-        let text = "the node's invariants were not checked, since a program never runs them: test it with a `Simulation`";
-        run.warnings.push(Warning { text: text.to_owned(), kind: WarningKind::Gap });
-    }
+    run.warnings.extend(gaps.warnings(run.verdict()));
     transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
 
     suggest_release();
@@ -160,7 +159,7 @@ pub(super) enum Mode {
 #[derive(Clone, Default)]
 pub(super) struct Timed {
     blocking: BlockingHandlers,
-    has_invariants: Rc<Cell<bool>>,
+    gaps: Rc<ProgramGaps>,
     core: Option<Rc<SharedCore>>,
     is_for_report: bool,
 }
@@ -397,8 +396,10 @@ impl LockstepProcess {
                 self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
             }
             "version" => Format::Lockstep.check(rest.trim())?,
-            "gap" if rest.trim() == "invariants" => self.run.has_invariants.set(true),
-            "gap" => TokioLimitation::in_output(&mut self.output).extend(TokioLimitation::named(rest.trim())),
+            "gap" => match TokioLimitation::named(rest.trim()) {
+                Some(limitation) => TokioLimitation::in_output(&mut self.output).push(limitation),
+                None => self.run.gaps.add(rest.trim()),
+            },
             "notice" => {
                 let words: Vec<String> = serde_json::from_str(rest)?;
                 Notice::in_output(&mut self.output).extend(Notice::from_words(&words));

@@ -32,6 +32,7 @@ mod stored;
 mod style;
 mod summary;
 mod test;
+mod warning_list;
 
 use std::{env, fmt, process::ExitCode};
 
@@ -273,6 +274,14 @@ fn intended(error: &clap::Error, words: &[String]) -> Option<String> {
     }
 }
 
+/// Clap would advise to pass such an option to the node, which tests something else in silence.
+fn is_option_of_test_in_challenge(error: &clap::Error, words: &[String]) -> bool {
+    let Some(ContextValue::String(option)) = error.get(ContextKind::InvalidArg) else { return false };
+    let is_challenge = words.first().is_some_and(|command| command == "challenge");
+
+    is_challenge && error.kind() == ErrorKind::UnknownArgument && has_option(&Cli::command(), "test", option)
+}
+
 fn has_option(program: &clap::Command, command: &str, option: &str) -> bool {
     let mut arguments = program.find_subcommand(command).into_iter().flat_map(clap::Command::get_arguments);
 
@@ -302,6 +311,11 @@ fn describe(error: &clap::Error, words: &[String]) -> String {
     let text = lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
     let text = text.split(" For more information").next().unwrap_or_default().replace(" tip: ", "; ");
     let text = text.strip_prefix("error: ").unwrap_or(&text);
+    if is_option_of_test_in_challenge(error, words) {
+        let refusal = text.split(';').next().unwrap_or_default();
+        return format!("{refusal}; a challenge fixes its settings, so use `test` to choose others");
+    }
+
     match intended(error, words) {
         Some(intended) => {
             format!("{}; did you mean `{intended}`?", text.split(';').next().unwrap_or_default())
@@ -331,6 +345,7 @@ mod tests {
             "test --partitions",
             "test --upgrade",
             "tset",
+            "challenge 3b --seeds 0..5",
             "demo this",
             "demo --time-limit 5",
             "analyze -w echo",

@@ -9,7 +9,7 @@ pub(crate) mod figures;
 mod find;
 pub(crate) mod lock_step;
 mod progress;
-mod real_time;
+pub(crate) mod real_time;
 mod reruns;
 mod store;
 pub(crate) mod sweep;

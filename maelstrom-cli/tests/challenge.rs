@@ -45,10 +45,14 @@ fn main() {
         a_pass_says_how_many_runs_it_rests_on,
         a_failure_that_needs_latency_is_shrunk_and_can_be_repeated,
         writes_have_to_reach_another_node,
+        a_topology_is_shown_and_other_options_of_test_are_refused,
+        a_miss_says_if_a_value_was_only_late,
     ];
     let deep = test_support::trials![
         deep_no_challenge_passes_a_lazy_node_without_a_word,
         deep_a_slow_and_correct_solution_passes_the_further_runs,
+        deep_a_correct_node_in_python_is_never_missed,
+        deep_a_wrong_node_in_python_fails_a_further_run,
         deep_availability_is_not_demanded_with_latency,
         deep_late_replication_passes_unless_the_copies_stay_different,
         deep_commits_that_another_node_never_lists_get_a_warning,
@@ -59,10 +63,11 @@ fn main() {
 }
 
 /// Broadcasts each value at once, and all values periodically. With the argument `slow` it does only the latter, with
-/// `forgetful` only the former, and with `mute` it refuses `init`.
+/// `forgetful` only the former, and with `mute` it refuses `init`. With `late` it begins the latter after 40 s.
 #[derive(Default)]
 struct Gossip {
     seen: BTreeSet<u64>,
+    seconds: u32,
 }
 
 fn is(word: &str) -> bool {
@@ -106,8 +111,9 @@ impl Gossip {
     }
 
     #[every(1s)]
-    fn spread(&self, ctx: &Context<Self>) {
-        if !is("forgetful") {
+    fn spread(&mut self, ctx: &Context<Self>) {
+        self.seconds += 1;
+        if !is("forgetful") && (!is("late") || self.seconds >= 40) {
             let seen: Vec<u64> = self.seen.iter().copied().collect();
             ctx.peers(ctx.others()).gossip(&seen);
         }
@@ -278,12 +284,76 @@ fn processes_are_the_default() {
     let outcome = challenge("1 --bin NODE");
     assert!(began.elapsed() >= Duration::from_secs(9), "{:?}", began.elapsed());
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
-    assert!(outcome.stdout.contains("valid (1 node, processes, seed "), "{}", outcome.stdout);
-    assert_eq!(last_line(&outcome), "1: passed · 1 node, 10 s at rate 5 · correct · one run in real time");
+    assert!(outcome.stdout.contains(" (1 node, processes, seed "), "{}", outcome.stdout);
+
+    let opening = "1: passed · 1 node, 10 s at rate 5 · correct · correct in ";
+    assert!(last_line(&outcome).starts_with(opening), "{}", outcome.stdout);
 
     let command =
         format!("maelstrom-workbench challenge 1 --bin {} --simulate", env::current_exe().unwrap().display());
     assert!(criteria(&outcome)[1].ends_with(&format!("for more, run {command}")), "{}", outcome.stdout);
+}
+
+fn a_topology_is_shown_and_other_options_of_test_are_refused() {
+    let outcome = challenge("3b --bin NODE --simulate --seed 1 --topology tree4");
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert!(last_line(&outcome).contains(" at rate 10, topology tree4 · "), "{}", outcome.stdout);
+    assert!(outcome.stdout.contains(" --topology tree4"), "{}", outcome.stdout);
+
+    let refused = challenge("3b --bin NODE --rate 5");
+    assert_eq!(refused.status, 254);
+    assert!(refused.stderr.ends_with("so use `test` to choose others\n"), "{}", refused.stderr);
+}
+
+fn a_miss_says_if_a_value_was_only_late() {
+    for (defect, is_late) in [("late", true), ("forgetful", false)] {
+        let outcome = challenge(&format!("3c --bin NODE --simulate --seed 1 -- {defect}"));
+
+        assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+        assert_eq!(criteria(&outcome)[0].contains("it was only late"), is_late, "{}", outcome.stdout);
+    }
+}
+
+fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
+    let outcome = challenge("3b --bin NODE --simulate -- relay cautious");
+    let end = " runs needed more than fly.io's 10 s to recover";
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert!(last_line(&outcome).contains(" · correct in 100 further runs; "), "{}", outcome.stdout);
+    assert!(last_line(&outcome).ends_with(end), "{}", outcome.stdout);
+}
+
+/// Runs challenge 3b in real time. Also returns whether a run fell behind, in which case the verdict has to say so.
+fn challenge_in_python(node_args: &str) -> (Outcome, bool) {
+    let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/challenge_nodes/offers.py");
+    let outcome = challenge(&format!("3b --bin {node} -- {node_args}"));
+
+    let fell_behind = last_line(&outcome).contains(" fell behind");
+    (outcome, fell_behind)
+}
+
+fn deep_a_correct_node_in_python_is_never_missed() {
+    let (outcome, fell_behind) = challenge_in_python("careful");
+
+    assert!(outcome.status == 0 || outcome.status == 2 && fell_behind, "{}", outcome.stdout);
+    assert!(fell_behind || last_line(&outcome).contains(" · correct in "), "{}", outcome.stdout);
+}
+
+fn deep_a_wrong_node_in_python_fails_a_further_run() {
+    let (outcome, fell_behind) = challenge_in_python("hasty");
+    if fell_behind {
+        return assert!(matches!(outcome.status, 0..=2), "{}", outcome.stdout);
+    }
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    assert!(
+        last_line(&outcome).contains("MISSED: passes fly.io's test, but fails in run "),
+        "{}",
+        outcome.stdout
+    );
+    for part in [" was missing from the final read", "\nreport  ", "its seed may not fail again"] {
+        assert!(outcome.stdout.contains(part), "{}", outcome.stdout);
+    }
 }
 
 fn stored_runs(sandbox: &Sandbox) -> usize {
@@ -322,18 +392,12 @@ fn a_failure_that_needs_latency_is_shrunk_and_can_be_repeated() {
     assert!(criteria(&once)[2].ends_with("may be luck: leave out --seed for 100 more"), "{}", once.stdout);
 }
 
-fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
-    let outcome = challenge("3b --bin NODE --simulate -- relay cautious");
-
-    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
-    assert!(last_line(&outcome).ends_with(" · correct in 100 further runs"), "{}", outcome.stdout);
-}
-
 fn deep_availability_is_not_demanded_with_latency() {
     let outcome = challenge("2 --bin NODE --simulate -- ids");
 
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
-    assert!(last_line(&outcome).ends_with(" · correct in 8 further runs"), "{}", outcome.stdout);
+    assert!(last_line(&outcome).contains(" · correct in 8 further runs; "), "{}", outcome.stdout);
+    assert!(last_line(&outcome).ends_with(" repeated without latency to be available"), "{}", outcome.stdout);
     assert!(!outcome.stdout.contains("warning"), "{}", outcome.stdout);
 }
 

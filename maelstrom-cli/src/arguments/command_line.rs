@@ -45,26 +45,14 @@ pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
     command(own_command(), plan, options)
 }
 
-/// Returns the command that makes the test with several seeds. Its time limit suffices for one run at a time, in real time.
-pub(crate) fn for_seeds(plan: &Plan, runs: u64) -> String {
-    /// A run also starts its nodes, lets them recover, and checks its history.
-    const EXTRA_SECONDS: u64 = 30;
-
-    let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
-    let seconds = runs * (plan.cluster.time_limit.as_secs() + EXTRA_SECONDS);
-
-    options.extend(["--search-time".to_owned(), seconds.to_string()]);
-    options.extend(["--seeds".to_owned(), format!("0..{runs}")]);
-    command(own_command(), plan, options)
-}
-
 /// Returns the command that simulates a challenge with the test's program and store.
 pub(crate) fn for_simulated_challenge(plan: &Plan, name: &str) -> String {
     let mut flags = Flags::new(&plan.test);
     flags.reset("--workload");
 
-    let mut options =
-        words(&flags, |option| option.flags.contains(&"--bin") || option.flags.contains(&"--store"));
+    let mut options = words(&flags, |option| {
+        ["--bin", "--store", "--topology"].iter().any(|flag| option.flags.contains(flag))
+    });
     options.push("--simulate".to_owned());
     format!("{} challenge {name} {}", own_command(), with_node_args(&plan.test, options))
 }

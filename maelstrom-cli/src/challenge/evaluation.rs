@@ -46,6 +46,14 @@ impl Assessment {
         Self { label, value: String::new(), short, verdict: Some(verdict), remark }
     }
 
+    /// Takes back a miss that a run which fell behind can explain.
+    pub(super) fn excuse_lag(&mut self) {
+        if self.verdict == Some(Verdict::Invalid) {
+            self.verdict = Some(Verdict::Unknown);
+            self.remark.push_str("; but the run fell behind, which can explain that");
+        }
+    }
+
     pub(super) fn in_short(&self) -> String {
         let status = match self.verdict {
             Some(Verdict::Invalid) => "MISSED: ",

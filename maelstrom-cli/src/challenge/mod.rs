@@ -1,6 +1,7 @@
 //! `challenge`: fly.io's challenges, each with its tests and criteria.
 //!
-//! A solution that passes those tests also gets the `extra_checks`, and then the `further_runs`, of which `confidence.rs` reports.
+//! A solution that passes those tests also gets the `extra_checks`, and then the `further_runs`, of which `confidence.rs` reports. `judgement.rs` says which
+//! failures of a run count.
 
 mod confidence;
 mod definitions;
@@ -8,6 +9,7 @@ mod evaluation;
 mod extra_checks;
 mod figures;
 mod further_runs;
+mod judgement;
 
 use std::{io, mem, path::PathBuf};
 
@@ -23,6 +25,7 @@ use self::{
     evaluation::{Assessment, Criterion},
     extra_checks::{ExtraCheck, Findings, Warning},
     figures::{Figures, Record},
+    judgement::Judgement,
 };
 use crate::{
     Failure, Status,
@@ -30,6 +33,7 @@ use crate::{
     style::Style,
     summary::{self, Lines, Suggestions},
     test::{self, BRIEF, Outcome},
+    warning_list::WarningList,
 };
 
 /// Arguments of `challenge`.
@@ -43,7 +47,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE")]
     bin: Option<PathBuf>,
 
-    /// Simulate the test in virtual time, and repeat it many times.
+    /// Simulate the test in virtual time, with many more further runs.
     ///
     /// The further runs have other seeds and a little latency. The program has to be built on `maelstrom::run`.
     #[arg(long)]
@@ -52,6 +56,10 @@ pub(super) struct Arguments {
     /// Deprecated: processes are the default
     #[arg(long = "processes", hide = true, conflicts_with = "simulate")]
     _processes: bool,
+
+    /// Topology that is suggested to the nodes, for broadcast [default: grid]
+    #[arg(long, value_name = "T")]
+    topology: Option<String>,
 
     /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
@@ -72,7 +80,10 @@ pub(super) struct Arguments {
 #[derive(Default)]
 struct Attempt {
     assessments: Vec<Assessment>,
+    /// The warnings of the extra checks, which are printed at the end.
     warnings: Vec<Warning>,
+    /// These, and the warnings of all runs that were printed.
+    all_warnings: WarningList,
     /// How a run has ended that has no verdict.
     stopped: Option<Status>,
 }
@@ -89,7 +100,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     plans[0].defers_report &= !challenge.criteria.iter().any(|it| matches!(it, Criterion::Uses { .. }));
 
     println!("challenge {}: {}\n", challenge.name, challenge.title);
-    let Attempt { assessments, warnings, stopped } = attempt(challenge, &plans)?;
+    let Attempt { assessments, warnings, all_warnings, stopped } = attempt(challenge, &plans)?;
     print_warnings(&warnings);
     print_criteria(&assessments);
 
@@ -104,7 +115,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     };
     let settings = settings(&plans[0].test.options).join(", ");
     let mut in_short: Vec<String> = assessments.iter().map(Assessment::in_short).collect();
-    in_short.extend((!warnings.is_empty()).then(|| summary::count(warnings.len(), "warning")));
+    in_short.extend(all_warnings.in_short());
 
     println!("\n{}: {result} · {settings} · {}", challenge.name, in_short.join(" · "));
     Ok(status)
@@ -122,13 +133,15 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<Attempt> {
     let Findings { criteria, warnings, signal } = Findings::of(challenge.extra_checks, last, &histories)?;
 
     attempt.assessments.extend(criteria);
+    attempt.all_warnings.add_texts(warnings.iter().map(|warning| warning.text.clone()));
     attempt.warnings = warnings;
     attempt.stopped = signal.map(Status::Interrupted);
 
     let has_missed =
         attempt.assessments.iter().any(|assessment| assessment.verdict == Some(Verdict::Invalid));
     if !has_missed && attempt.stopped.is_none() {
-        let (assessment, signal) = confidence::assess(challenge, last)?;
+        let last_run = &outcomes.last().expect("its tests have passed").run;
+        let (assessment, signal) = confidence::assess(challenge, last, last_run, &mut attempt.all_warnings)?;
 
         attempt.assessments.push(assessment);
         attempt.stopped = signal.map(Status::Interrupted);
@@ -140,10 +153,11 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<Attempt> {
 fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<Outcome>)> {
     let (mut assessments, mut stopped, mut criteria) = (Vec::new(), None, challenge.criteria);
     let mut outcomes = Vec::new();
+    let mut all_warnings = WarningList::default();
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
         let mut outcome = test::execute(plan, BRIEF)?;
-        print_summary(challenge, plan, &mut outcome);
+        print_summary(challenge, plan, &mut outcome, &mut all_warnings);
 
         let figures = Figures::of(&outcome.run);
         let record = Record {
@@ -157,10 +171,16 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
         }
         crate::demo::mark_if_replaceable(&outcome);
 
-        assessments.push(assess_correctness(label, &outcome));
+        assessments.push(assess_correctness(label, plan, &outcome));
         stopped = Some(outcome.status).filter(|status| !matches!(status, Status::Judged(_)));
         if stopped.is_none() {
-            let assess = |criterion: &Criterion| criterion.assess(&plan.test, &figures, &outcome);
+            let assess = |criterion: &Criterion| {
+                let mut assessment = criterion.assess(&plan.test, &figures, &outcome);
+                if judgement::fell_behind(&outcome.run) {
+                    assessment.excuse_lag();
+                }
+                assessment
+            };
             // They are for the first test only.
             assessments.extend(mem::take(&mut criteria).iter().map(assess));
         }
@@ -173,10 +193,10 @@ fn run_tests(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Attempt, Vec<
     assessments.extend(tests.map(|((_, label), _)| {
         Assessment::of_correctness(label, Verdict::Unknown, "its test was not run".to_owned())
     }));
-    Ok((Attempt { assessments, warnings: Vec::new(), stopped }, outcomes))
+    Ok((Attempt { assessments, warnings: Vec::new(), all_warnings, stopped }, outcomes))
 }
 
-fn print_summary(challenge: &Challenge, plan: &Plan, outcome: &mut Outcome) {
+fn print_summary(challenge: &Challenge, plan: &Plan, outcome: &mut Outcome, all_warnings: &mut WarningList) {
     // The user has not chosen the faults, and correct nodes of some challenges never talk to each other.
     outcome.run.warnings.retain(|warning| warning.kind != WarningKind::UnusedFault);
 
@@ -187,6 +207,7 @@ fn print_summary(challenge: &Challenge, plan: &Plan, outcome: &mut Outcome) {
         }
     }
 
+    all_warnings.add_run(&outcome.run);
     println!("{}", summary::figures(plan, outcome, Suggestions::None));
 }
 
@@ -223,17 +244,36 @@ fn test_with(options: &str, arguments: &Arguments) -> Test {
     test.store.clone_from(&arguments.store);
     test.simulate = arguments.simulate;
     test.node_args.clone_from(&arguments.node_args);
+
+    if let Some(topology) = &arguments.topology {
+        test.options.topology.clone_from(topology);
+    }
+    if test.simulate {
+        judgement::allow_for_slow_polls(&mut test);
+    }
     test
 }
 
-fn assess_correctness(label: &str, outcome: &Outcome) -> Assessment {
+fn assess_correctness(label: &str, plan: &Plan, outcome: &Outcome) -> Assessment {
     let explanation = first_reason(&outcome.run);
     let (verdict, remark) = match outcome.status {
         Status::Interrupted(_) => (Verdict::Unknown, "its test was interrupted".to_owned()),
         Status::Judged(verdict) => (verdict, explanation),
         Status::Failed => (Verdict::Invalid, explanation),
     };
-    Assessment::of_correctness(label, verdict, remark)
+    let mut assessment = Assessment::of_correctness(label, verdict, remark);
+    if outcome.status != Status::Judged(Verdict::Invalid) {
+        return assessment;
+    }
+
+    let judgement = Judgement::of(&outcome.run);
+    if judgement::fell_behind(&outcome.run) && judgement != Judgement::Wrong {
+        assessment.excuse_lag();
+    }
+    if judgement == Judgement::MaybeLate && further_runs::is_correct_with_patience(plan) {
+        assessment.remark.push_str("; it was only late, since the run is correct with more time to recover");
+    }
+    assessment
 }
 
 /// Returns the first line of the explanations of a run.
@@ -253,6 +293,9 @@ fn settings(options: &Options) -> Vec<String> {
     }
     if options.latency != "0" {
         words.push(format!("latency {} ms", options.latency));
+    }
+    if options.topology != "grid" {
+        words.push(format!("topology {}", options.topology));
     }
     if options.checks.workload.starts_with("txn-") {
         words.push(options.checks.consistency_models.clone());
@@ -318,7 +361,7 @@ mod tests {
                 let test = Test::parse(options);
 
                 assert_eq!(Plan::new(&test).err(), None);
-                assert_eq!(Plan::new(&further_runs::with_latency(challenge, &test)).err(), None);
+                assert_eq!(Plan::new(&judgement::with_latency(challenge, &test)).err(), None);
             }
         }
     }

@@ -16,7 +16,8 @@ use maelstrom_workbench::{
 };
 
 use super::{
-    AFTER_SEARCH, BRIEF, lock_step, progress::Progress, reruns::Transcribed, store, watcher::Watcher,
+    AFTER_SEARCH, BRIEF, lock_step, progress::Progress, real_time::Draft, reruns::Transcribed, store,
+    watcher::Watcher,
 };
 use crate::{
     Status,
@@ -37,6 +38,25 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
+    /// Stores the one of many runs in real time that has failed.
+    pub(crate) fn of_draft(plan: &Plan, draft: Draft, record: ProcessRecord) -> Self {
+        let ProcessRecord { mut run, crashes, .. } = record;
+        let store = store::create(plan);
+        if let Err(error) = draft.keep(&mut run, &store, run_info(plan)) {
+            run.warnings.insert(0, store::loss(&store, &error));
+        }
+
+        let (transcript, _) = run.transcribe_end(Transcriber::default());
+        Self {
+            status: Status::Judged(run.verdict()),
+            run,
+            diagnosis: Diagnosis::default(),
+            store,
+            crashes,
+            transcript,
+        }
+    }
+
     /// Prepares a simulated run for reruns.
     pub(super) fn first_run<'a>(&'a self, plan: &'a Plan) -> FirstRun<'a> {
         FirstRun {

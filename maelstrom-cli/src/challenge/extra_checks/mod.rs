@@ -6,7 +6,7 @@ mod commits;
 mod settled;
 mod transactions;
 
-use std::{io, time::Duration};
+use std::{collections::BTreeSet, io, time::Duration};
 
 use maelstrom_check::__private::has_remote_read;
 use maelstrom_workbench::{
@@ -94,10 +94,15 @@ impl Findings {
         }
         let difference = transactions::different_copies(&history, quiet);
 
-        let (verdict, remark) = match (is_replicated, &difference) {
+        let readers: BTreeSet<_> = successes(&history)
+            .filter(|read| read.is_final)
+            .map(|read| history.node_of(read.process))
+            .collect();
+
+        let (verdict, remark) = match (is_replicated, readers.len() > 1) {
             (true, _) => (Verdict::Valid, ""),
-            (false, Some(_)) => (Verdict::Invalid, "no node ever read what was written at another node"),
-            (false, None) => (Verdict::Unknown, "the reads that would show it did not succeed"),
+            (false, true) => (Verdict::Invalid, "no node ever read what was written at another node"),
+            (false, false) => (Verdict::Unknown, "the reads that would show it did not succeed"),
         };
         self.criteria.push(Assessment::of_correctness(REPLICATED, verdict, remark.to_owned()));
         self.warnings.extend(difference);

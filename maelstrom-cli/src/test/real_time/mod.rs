@@ -1,4 +1,4 @@
-//! Many runs of processes in real time: what sweeps and shrinking share for a program that can't be simulated.
+//! Many runs of processes in real time: what sweeps, shrinking and challenges share for a program that can't be simulated.
 
 mod draft;
 mod shrink;
@@ -6,9 +6,10 @@ mod supervisor;
 
 use std::time::Duration;
 
-use maelstrom_workbench::__private::{RunConfig, parallel};
+use maelstrom_workbench::__private::{RunConfig, RunRecord, parallel};
 
-pub(super) use self::{draft::Draft, shrink::shrink, supervisor::Supervisor};
+pub(super) use self::shrink::shrink;
+pub(crate) use self::{draft::Draft, supervisor::Supervisor};
 use crate::arguments::Plan;
 
 /// The default time limit, unless that is less than [`MIN_RUNS`] main phases.
@@ -19,6 +20,10 @@ const MIN_RUNS: u32 = 10;
 const NODES_PER_CORE: f64 = 5.0;
 const RATE_PER_CORE: f64 = 100.0;
 const MAX_RUNS_PER_CORE: f64 = 2.0;
+
+/// The part of the machine that runs may fill together once their cost is known, and the most runs that share it.
+const SHARE_OF_MACHINE: f64 = 0.5;
+const MAX_SIDE_BY_SIDE: f64 = 16.0;
 
 /// Tells the user that a test is not simulated.
 pub(super) fn announce(plan: &Plan) {
@@ -35,7 +40,23 @@ pub(super) fn time_limit(given: Option<Duration>, plan: &Plan) -> Duration {
     given.unwrap_or(DEFAULT_TIME_LIMIT.max(MIN_RUNS * plan.cluster.time_limit))
 }
 
-/// Returns how many runs of a cluster to make at a time. More could fail only because the machine is busy.
+/// Returns how many runs like this one to make at a time, by what it has cost. Most runs only sleep.
+pub(crate) fn runs_like(run: &RunRecord) -> usize {
+    run.cpu_time.map_or(1, |cpu_time| runs_that_cost(parallel::cores(), cpu_time, run.duration))
+}
+
+#[expect(
+    clippy::cast_precision_loss,
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "all numbers are small and positive"
+)]
+fn runs_that_cost(cores: usize, cpu_time: Duration, duration: Duration) -> usize {
+    let cores_per_run = cpu_time.div_duration_f64(duration);
+    ((SHARE_OF_MACHINE * cores as f64 / cores_per_run).min(MAX_SIDE_BY_SIDE) as usize).max(1)
+}
+
+/// Returns how many runs of a cluster to make at a time while their cost is not known. More could fail only because the machine is busy.
 pub(super) fn runs_at_a_time(given: Option<u16>, cluster: &RunConfig) -> usize {
     given.map_or_else(|| runs_on(parallel::cores(), cluster.nodes.len(), cluster.rate), usize::from)
 }
@@ -55,6 +76,12 @@ fn runs_on(cores: usize, nodes: usize, rate: f64) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn runs_of_a_known_cost_fill_half_of_the_machine() {
+        let runs = |cpu_s| runs_that_cost(2, Duration::from_secs(cpu_s), Duration::from_secs(30));
+        assert_eq!([0, 1, 3, 10, 30, 90].map(runs), [16, 16, 10, 3, 1, 1]);
+    }
 
     #[test]
     fn fewer_runs_share_the_machine_the_more_nodes_and_load_they_have() {

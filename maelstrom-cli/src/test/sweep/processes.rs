@@ -1,6 +1,14 @@
 //! A sweep with processes in real time. A run that is not valid is stored, since its seed may not fail again.
 
-use std::{io, ops::ControlFlow, time::Duration};
+use std::{
+    io,
+    ops::ControlFlow,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use maelstrom_workbench::{
     __private::{RunRecord, Warning, parallel},
@@ -30,6 +38,7 @@ pub(super) fn run_all(
 
     // The heaviest row decides, so that the load on the machine never exceeds what is meant for it.
     let each = jobs.iter().map(|job| real_time::runs_at_a_time(workers, &job.plan.cluster));
+    let is_given = workers.is_some();
     let workers = each.fold(jobs.len(), usize::min);
 
     real_time::announce(plan);
@@ -46,27 +55,61 @@ pub(super) fn run_all(
         let failed = records.iter().filter(|record| record.verdict() != Verdict::Valid).count();
         format!("{} of {} runs, {failed} not valid", records.len(), jobs.len())
     };
+    let affordable = AtomicUsize::new(usize::MAX);
     let work = |job| {
-        let Some(end) = run(job, &supervisor, results).transpose() else { return ControlFlow::Continue(()) };
+        let end = run(job, &supervisor, results, &affordable).transpose();
+        let Some(end) = end else { return ControlFlow::Continue(()) };
+
         supervisor.stop();
         ControlFlow::Break(end)
     };
+    let make = |workers, jobs: Vec<_>| {
+        parallel::for_each_on(workers, jobs.into_iter().take_while(|_| !supervisor.is_stopped()), work)
+    };
 
-    let due = jobs.iter().take_while(|_| !supervisor.is_stopped());
-    let flow = supervisor.watch(progress, || parallel::for_each_on(workers, due, work));
+    let (first, rest) = split(jobs, if is_given { jobs.len() } else { workers });
+    let flow = supervisor.watch(progress, || {
+        make(workers, first)?;
+        if rest.is_empty() || supervisor.is_stopped() {
+            return ControlFlow::Continue(());
+        }
+
+        let workers = affordable.load(Ordering::Relaxed).min(rest.len());
+        supervisor.say(&format!("by the cost of the first runs, the others go {workers} at a time"));
+        make(workers, rest)
+    });
 
     let end = flow.break_value().transpose()?;
     let at_limit = supervisor.is_stopped().then_some(EarlyEnd::TimeLimit(time_limit));
     Ok(supervisor.signal().map(EarlyEnd::Signal).or(end).or(at_limit))
 }
 
-/// Makes one run. Returns a reason to make no more.
-fn run(job: &Job, supervisor: &Supervisor, results: &Results) -> io::Result<Option<EarlyEnd>> {
+/// Returns the runs that show what a run costs, and the others. Each row has one of the former, and there are at least so many.
+fn split(jobs: &[Job], at_least: usize) -> (Vec<&Job>, Vec<&Job>) {
+    let (mut first, mut rest) = (Vec::new(), Vec::new());
+    for row in jobs.chunk_by(|one, other| Arc::ptr_eq(&one.plan, &other.plan)) {
+        first.push(&row[0]);
+        rest.extend(&row[1..]);
+    }
+
+    let missing = at_least.saturating_sub(first.len()).min(rest.len());
+    first.extend(rest.drain(..missing));
+    (first, rest)
+}
+
+/// Makes one run, and lowers the number of runs that are `affordable` at a time to its own. Returns a reason to make no more.
+fn run(
+    job: &Job,
+    supervisor: &Supervisor,
+    results: &Results,
+    affordable: &AtomicUsize,
+) -> io::Result<Option<EarlyEnd>> {
     let mut plan = Plan::clone(&job.plan);
     plan.cluster.seed = job.seed;
 
     let (draft, outcome) = Draft::run(&plan, &plan.cluster, supervisor)?;
     let mut run = outcome.run;
+    affordable.fetch_min(real_time::runs_like(&run), Ordering::Relaxed);
 
     // The beginning of a run can show a bug, but not that there is none.
     if supervisor.is_stopped() {

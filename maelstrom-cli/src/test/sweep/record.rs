@@ -24,6 +24,7 @@ use crate::{
     arguments::Plan,
     output,
     test::figures::{checker_field, number, operation_latency_ms, stable_latency_ms},
+    warning_list,
 };
 
 /// The size of a file, in MiB: about a kilobyte for each run.
@@ -40,9 +41,10 @@ const FIGURES: [&str; 7] = [
 ];
 const WHOLE_NUMBERS: [&str; 3] = ["nodes", "latency", "seed"];
 const TEXTS: [&str; 3] = ["workload", "verdict", "again"];
-const OTHER_MEMBERS: [&str; 9] = [
+const OTHER_MEMBERS: [&str; 10] = [
     "bytes-by-type",
     "warnings",
+    "warnings-by-kind",
     "format-version",
     "rate",
     "explanation",
@@ -83,6 +85,9 @@ pub(super) struct Record {
     /// Those of a valid run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<String>,
+    /// The warnings that matter even if only one run has them, whatever its verdict.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) warnings_by_kind: BTreeMap<String, String>,
     /// The command that reproduces it.
     pub(super) again: String,
     /// Files of earlier releases have none.
@@ -131,6 +136,7 @@ impl Record {
             operation_max: operation_latency_ms(&run.history, 100),
             explanation: run.explanations().into_iter().next(),
             warnings: if run.verdict() == Verdict::Valid { run.all_warnings() } else { Vec::new() },
+            warnings_by_kind: warning_list::by_kind(run),
             again,
             place: Some(place),
             real_time: !plan.test.simulate,
@@ -220,6 +226,11 @@ fn parse(line: &str) -> Result<Record, InputError> {
         workload,
         again: printable(&record.again),
         warnings: record.warnings.iter().map(|warning| printable(warning)).collect(),
+        warnings_by_kind: record
+            .warnings_by_kind
+            .into_iter()
+            .map(|(kind, text)| (kind, printable(&text)))
+            .collect(),
         stored: record.stored.as_deref().map(printable),
         ..record
     })

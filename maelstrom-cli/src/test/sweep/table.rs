@@ -8,7 +8,7 @@ use maelstrom_workbench::{
 };
 
 use super::record::Record;
-use crate::{style::Style, summary::printable, test::reruns};
+use crate::{style::Style, summary::printable, test::reruns, warning_list::WarningList};
 
 pub(super) const MAX_FAILURES: usize = 20;
 /// Width of the longest bar of the chart, in characters.
@@ -36,6 +36,7 @@ pub(super) fn text(records: &[Record]) -> String {
         warnings(&cells),
         failures(records),
         not_repeated(records),
+        last_line(records),
     ]
     .concat()
     .join("\n")
@@ -173,7 +174,8 @@ fn bar(value: f64, longest: f64) -> String {
     "█".repeat(length)
 }
 
-/// Returns the warnings that all runs of a row have. One of only some runs, such as of a fault that missed, is bad luck.
+/// Returns the warnings that all runs of a row have, and those of a kind that matters in any run. Another warning of only some runs,
+/// such as of a fault that missed, is bad luck.
 fn warnings(cells: &Cells<'_>) -> Vec<String> {
     let mut lines = Vec::new();
 
@@ -184,8 +186,27 @@ fn warnings(cells: &Cells<'_>) -> Vec<String> {
         for warning in records[0].warnings.iter().filter(is_common) {
             lines.push(format!("\nwarning in every run ({row}): {}", Style::of_stdout().prose(warning)));
         }
+
+        for (text, runs) in list_of(records.iter().copied()).iter().filter(|(text, _)| !is_common(text)) {
+            let text = Style::of_stdout().prose(text);
+            lines.push(format!("\nwarning in {runs} of {} runs ({row}): {text}", records.len()));
+        }
     }
     lines
+}
+
+fn list_of<'r>(records: impl IntoIterator<Item = &'r Record>) -> WarningList {
+    let mut list = WarningList::default();
+    for record in records {
+        list.add(record.warnings_by_kind.clone());
+    }
+    list
+}
+
+/// Counts the warnings that matter in any run, since the failures push them off the screen.
+fn last_line(records: &[Record]) -> Vec<String> {
+    let in_short = list_of(records).in_short();
+    if in_short.is_empty() { Vec::new() } else { vec![format!("\n{}", in_short.join(" · "))] }
 }
 
 fn failures(records: &[Record]) -> Vec<String> {

@@ -65,6 +65,8 @@ pub struct RunRecord {
     pub check_results: Vec<(String, CheckResult)>,
     /// Whether no checker has seen its history, so that nothing in it has led to the verdict.
     pub(crate) is_unchecked: bool,
+    /// What a run of processes has cost, in its nodes and in the workbench, if the system tells.
+    pub cpu_time: Option<Duration>,
     /// What makes the run invalid whatever its history says, such as panics and messages to unknown nodes.
     pub problems: Vec<Problem>,
     /// The problem that a search has not counted, since the load that it chose may be the cause.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rustix::process::Pid;
 
 use super::activity::scheduling_of;
-use crate::harness::record::Warning;
+use crate::harness::record::{RunRecord, Warning, WarningKind};
 
 /// A shorter delay is usual on any machine.
 const MIN_DELAY: Duration = Duration::from_millis(20);
@@ -13,6 +13,9 @@ const MIN_DELAY: Duration = Duration::from_millis(20);
 const MAX_DELAY: Duration = Duration::from_millis(500);
 /// So do shorter ones, if they add up to this time and to a fifth of the run.
 const MAX_TOTAL: Duration = Duration::from_secs(2);
+/// Nodes that send this many messages in a second, and this many for each operation, may keep a machine busy by themselves.
+const STORM_RATE: u64 = 2_000;
+const STORM_PER_OPERATION: f64 = 100.0;
 
 /// The delays of a run.
 #[derive(Debug, Default)]
@@ -57,6 +60,27 @@ impl Lag {
             "{opening}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
              close other programs, use fewer nodes, or send fewer requests"
         ))
+    }
+}
+
+/// Adds to the warning of a run that fell behind that its own messages may be the cause.
+pub(super) fn name_storm(run: &mut RunRecord) {
+    let sent = run.servers.sent;
+    let is_storm = sent >= STORM_RATE * run.duration.as_secs().max(1);
+    let per_operation =
+        run.messages_per_operation().filter(|count| is_storm && *count >= STORM_PER_OPERATION);
+    let Some(per_operation) = per_operation else { return };
+
+    let bytes = run.bytes();
+    let commonest =
+        bytes.iter().flat_map(crate::MessageBytes::by_type).max_by_key(|of_type| of_type.messages);
+    let kind = commonest.map(|of_type| format!(", most often `{}`", of_type.name)).unwrap_or_default();
+    let storm = format!(
+        ". The cause may be a storm of messages: the nodes sent {sent}, or {per_operation:.0} for each operation{kind}"
+    );
+
+    for warning in run.warnings.iter_mut().filter(|warning| warning.kind == WarningKind::FellBehind) {
+        warning.text.push_str(&storm);
     }
 }
 

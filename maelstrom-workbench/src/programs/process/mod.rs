@@ -45,6 +45,8 @@ pub(crate) use self::{
 };
 use maelstrom_check::__private::CompactSort;
 
+use maelstrom::__private::own_time::thread_cpu_time;
+
 use self::{
     backend::{Launch, ProcessBackend},
     node::{NodeProcess, context},
@@ -140,6 +142,7 @@ impl<'w> ProcessRun<'w> {
             fs::create_dir_all(directory)
                 .map_err(|error| context(&error, &format!("making the directory {}", directory.display())))?;
         }
+        let cpu_time_before = thread_cpu_time();
         let cluster = Cluster::new(self.config.clone(), self.workload);
         let start = |launch| self.start_node(&programs, launch);
         let backend = ProcessBackend::new(cluster, Box::new(start), &interrupt)?;
@@ -154,6 +157,10 @@ impl<'w> ProcessRun<'w> {
         }
 
         let mut run = RunRecord::judge(cluster, &checks);
+        run.cpu_time =
+            run.cpu_time.map(|of_nodes| of_nodes + thread_cpu_time().saturating_sub(cpu_time_before));
+        lag::name_storm(&mut run);
+
         // It qualifies everything else.
         run.warnings.compact_sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
         if let Some(signal) = interrupted {

@@ -19,6 +19,7 @@ use rustix::process::Signal;
 pub(super) use self::{lifecycle::Launch, live::Live};
 use super::{
     Crash,
+    activity::activity_of,
     interrupt::Interrupt,
     lag::{Lag, time_without_processor},
     lines::Fill,
@@ -177,6 +178,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         // Notices nodes that have crashed just before the end.
         self.check_exits();
         self.report_lag();
+        self.cluster.recording.run.cpu_time = self.cpu_time_of_nodes();
         self.report_suspension();
         if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
@@ -215,6 +217,12 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         if let Some(warning) = self.lag.warning(self.cluster.run().duration) {
             self.cluster.recording.warn(WarningKind::FellBehind, warning);
         }
+    }
+
+    /// Returns the CPU time of the nodes that are still running.
+    fn cpu_time_of_nodes(&self) -> Option<Duration> {
+        let groups = self.nodes.iter().filter_map(|slot| slot.process.group);
+        groups.filter_map(activity_of).map(|activity| activity.cpu_time).reduce(Duration::saturating_add)
     }
 
     fn examine_unresponsive_node(&mut self) {

@@ -1,0 +1,165 @@
+//! Further runs in virtual time: many, until one fails or they have cost too much.
+
+use std::{
+    io::{self, IsTerminal},
+    ops::ControlFlow,
+    process::Stdio,
+    sync::{
+        Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use maelstrom_workbench::{
+    __private::{Interrupt, RunRecord, Transcriber, parallel, with_ticker},
+    Value,
+    history::Kind,
+};
+
+use super::{Evidence, FailingRun, FurtherRuns, plan_of};
+use crate::{
+    arguments::Plan,
+    challenge::{
+        definitions::Challenge,
+        first_reason,
+        judgement::{Judgement, with_latency, with_patience},
+    },
+    output::show_progress,
+    test::Transcribed,
+};
+
+/// No run begins once all runs together have sent this many messages. They take about half a minute of CPU time.
+const MAX_MESSAGES: u64 = 2_000_000;
+
+struct Attempt {
+    plan: Plan,
+    run: Transcribed,
+    judgement: Judgement,
+    /// The judgement of the run that this one gives a second chance.
+    earlier: Option<Judgement>,
+    /// The messages of both runs.
+    messages: u64,
+}
+
+pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Result<FurtherRuns> {
+    let interrupt = Interrupt::new()?;
+    let results = Mutex::new(FurtherRuns::default());
+    let messages = AtomicU64::new(0);
+
+    let make_run = |number| {
+        if messages.load(Ordering::Relaxed) >= MAX_MESSAGES {
+            let limit = format!("the runs had sent {MAX_MESSAGES} messages");
+            lock(&results).limit.get_or_insert(limit);
+            return ControlFlow::Break(Ok(()));
+        }
+        let attempt = confirmed_attempt(challenge, passed, number);
+
+        match (interrupt.signal(), attempt) {
+            // A run that a signal cuts off is an error.
+            (Some(_), _) => ControlFlow::Break(Ok(())),
+            (None, Ok(attempt)) => {
+                messages.fetch_add(attempt.messages, Ordering::Relaxed);
+                add(&mut lock(&results), number, attempt).map_break(Ok)
+            }
+            (None, Err(error)) => ControlFlow::Break(Err(error)),
+        }
+    };
+    let flow = with_progress(&results, runs, || parallel::for_each(1..=runs, make_run));
+    flow.break_value().transpose()?;
+
+    let results = results.into_inner().unwrap_or_else(PoisonError::into_inner);
+    Ok(FurtherRuns { signal: interrupt.signal(), ..results })
+}
+
+/// Whether a simulated run is valid with much more time. A run in real time would be another run.
+pub(in crate::challenge) fn is_correct_with_patience(plan: &Plan) -> bool {
+    let patient = || Attempt::make(plan_of(with_patience(plan.test.clone()), plan, 0));
+    plan.test.simulate && patient().is_ok_and(|attempt| attempt.judgement == Judgement::Valid)
+}
+
+fn add(results: &mut FurtherRuns, number: u64, attempt: Attempt) -> ControlFlow<()> {
+    let Attempt { plan, run, judgement, earlier, .. } = attempt;
+
+    match judgement {
+        Judgement::Valid => {
+            results.valid += 1;
+            results.excuse(earlier.unwrap_or(judgement));
+        }
+        Judgement::Unknown => results.unknown += 1,
+        Judgement::TooLarge => {
+            results.unknown += 1;
+            results.limit.get_or_insert_with(|| first_reason(&run.run));
+        }
+        Judgement::Wrong | Judgement::MaybeLate | Judgement::Unavailable => {
+            results.fail(FailingRun { number, plan, evidence: Evidence::Simulated(Box::new(run)) });
+        }
+    }
+
+    // The other runs would take as long to reach the same limit.
+    let is_over = results.failure.is_some() || judgement == Judgement::TooLarge;
+    if is_over { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+}
+
+/// Makes one further run, and a second one if a slow and correct solution could have failed the first.
+fn confirmed_attempt(challenge: &Challenge, passed: &Plan, number: u64) -> io::Result<Attempt> {
+    let first = Attempt::make(plan_of(with_latency(challenge, &passed.test), passed, number))?;
+    let Some(test) = first.judgement.second_chance(challenge, &passed.test) else { return Ok(first) };
+    let second = Attempt::make(plan_of(test, passed, number))?;
+
+    // The shorter run is much quicker to shrink.
+    let is_same = [first.judgement, second.judgement] == [Judgement::MaybeLate; 2]
+        && final_results(&second.run.run) == final_results(&first.run.run);
+    if is_same {
+        return Ok(first);
+    }
+    Ok(Attempt { earlier: Some(first.judgement), messages: first.messages + second.messages, ..second })
+}
+
+impl Attempt {
+    fn make(plan: Plan) -> io::Result<Self> {
+        let run = Transcribed::simulate(&plan, Stdio::null, plan.cluster.clone(), Transcriber::default())?;
+        let messages = run.run.clients.sent + run.run.servers.sent;
+
+        Ok(Self { judgement: Judgement::of(&run.run), plan, run, earlier: None, messages })
+    }
+}
+
+/// Returns the outcomes of the operations after the recovery, by their nodes.
+fn final_results(run: &RunRecord) -> Vec<(Option<String>, Kind, Value)> {
+    let history = &run.history;
+    let completions = history.entries().filter(|entry| entry.is_final && entry.kind != Kind::Invoke);
+
+    let mut results: Vec<_> = completions
+        .map(|entry| (history.node_of(entry.process).map(str::to_owned), entry.kind, entry.value.clone()))
+        .collect();
+    results.sort_by(|one, other| one.0.cmp(&other.0));
+    results
+}
+
+fn with_progress<T>(results: &Mutex<FurtherRuns>, runs: u64, work: impl FnOnce() -> T) -> T {
+    let on_terminal = io::stderr().is_terminal();
+    let interval = if on_terminal { Duration::from_millis(200) } else { Duration::from_secs(5) };
+
+    let tick = || {
+        let FurtherRuns { valid, unknown, .. } = *lock(results);
+        let line = format!("{} of {runs} further runs", valid + unknown);
+
+        if on_terminal {
+            show_progress(&line);
+        } else {
+            eprintln!("{line}");
+        }
+        interval
+    };
+    let result = with_ticker(interval, tick, work);
+
+    if on_terminal {
+        show_progress("");
+    }
+    result
+}
+
+fn lock(results: &Mutex<FurtherRuns>) -> MutexGuard<'_, FurtherRuns> {
+    results.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,103 @@
+//! Which failures of a run count against a solution.
+//!
+//! No correct solution may fail a further run. So such a run has only the challenge's own faults, and only a wrong result counts. A
+//! failure that the latency may explain is tried again: with much more time, or without the latency.
+
+use maelstrom_workbench::{
+    __private::{RunRecord, WarningKind, rule},
+    checker::Verdict,
+};
+
+use super::definitions::Challenge;
+use crate::arguments::Test;
+
+/// A poll that reads each message from a service takes longer than the usual timeout, as soon as messages take any time.
+const POLL_TIMEOUT_S: u32 = 60;
+/// The time for clients and for the recovery before a simulated run counts as wrong. It suffices for nodes that work off all requests
+/// one by one.
+const PATIENCE_S: u32 = 600;
+/// The time for the recovery in real time, in which the user waits. It is twice as long as any partition of a challenge.
+pub(super) const REAL_TIME_PATIENCE_S: u32 = 45;
+
+/// The name of the checker whose failure alone is no wrong result.
+const AVAILABILITY: &str = "availability";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Judgement {
+    Valid,
+    Unknown,
+    /// It has ended at a limit of the simulation, which says nothing about its results.
+    TooLarge,
+    /// Its results are right, but some operations did not succeed.
+    Unavailable,
+    /// Its results are wrong, but the final reads may have come too early.
+    MaybeLate,
+    Wrong,
+}
+
+impl Judgement {
+    pub(super) fn of(run: &RunRecord) -> Self {
+        let failed = run.check_results.iter().filter(|(name, result)| rule::has_witness(name, result));
+        let failed: Vec<&str> = failed.map(|(name, _)| name.as_str()).collect();
+        let has_final_reads = run.history.entries().any(|entry| entry.is_final);
+
+        if run.has_hit_size_limit() {
+            Self::TooLarge
+        } else if !run.problems.is_empty() {
+            Self::Wrong
+        } else if failed.iter().any(|name| *name != AVAILABILITY) {
+            if has_final_reads { Self::MaybeLate } else { Self::Wrong }
+        } else if !failed.is_empty() {
+            Self::Unavailable
+        } else if run.verdict() == Verdict::Valid {
+            Self::Valid
+        } else {
+            Self::Unknown
+        }
+    }
+
+    pub(super) fn is_failure(self) -> bool {
+        matches!(self, Self::Unavailable | Self::MaybeLate | Self::Wrong)
+    }
+
+    /// Returns the test that has to fail too, if a slow and correct solution could get this judgement in a further run.
+    pub(super) fn second_chance(self, challenge: &Challenge, passed: &Test) -> Option<Test> {
+        match self {
+            // fly.io demands availability only without latency.
+            Self::Unavailable => Some(passed.clone()),
+            Self::MaybeLate => Some(with_patience(with_latency(challenge, passed))),
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn fell_behind(run: &RunRecord) -> bool {
+    run.warning(WarningKind::FellBehind).is_some()
+}
+
+/// Returns the test of a further run.
+pub(super) fn with_latency(challenge: &Challenge, test: &Test) -> Test {
+    let mut test = test.clone();
+    test.options.latency = challenge.further_latency_ms.to_string();
+    "exponential".clone_into(&mut test.options.latency_dist);
+
+    allow_for_slow_polls(&mut test);
+    test
+}
+
+/// Lets the clients of a log wait longer. With another workload, a slow node would then get too few operations for a verdict.
+pub(super) fn allow_for_slow_polls(test: &mut Test) {
+    if test.options.checks.workload == "kafka" {
+        test.options.client_timeout = Some(POLL_TIMEOUT_S.to_string());
+    }
+}
+
+pub(super) fn with_patience(mut test: Test) -> Test {
+    if test.simulate {
+        test.options.client_timeout = Some(PATIENCE_S.to_string());
+        test.options.recovery_time = Some(PATIENCE_S.to_string());
+    } else {
+        test.options.recovery_time = Some(REAL_TIME_PATIENCE_S.to_string());
+    }
+    test
+}

@@ -2,6 +2,14 @@
 //!
 //! Each command is a module with its name. This is a library only so that `cargo workbench` can build it outside of its
 //! workspace, and it has no public API.
+//!
+//! # Rarer limits
+//!
+//! - The further runs of `challenge` show no warnings, and have no verdict if they exceed a limit of their size.
+//! - In real time, challenges 6b and 6c compare the nodes after only 10 s. So a slow solution can get a warning that `--simulate` does not give.
+//! - A simulation names `#[tokio::main]` as a possible cause of a failure only on Linux, and not with the flavor `current_thread`.
+//! - `run` warns of a reply to the wrong client, or to a request that is no longer open, only until the first fault or crash. After that, such
+//!   a reply may be a harmless duplicate.
 
 #![cfg(unix)]
 #![forbid(unsafe_code)]

@@ -230,7 +230,6 @@ mod tests {
             ("docs/guide/storage.md", format!("a node disk space for {node}")),
             ("docs/guide/storage.md", format!("member disk space for {member}")),
             ("docs/guide/storage.md", format!("less than {least}")),
-            ("docs/limits.md", format!("for {node}. A replicated member needs {member}")),
             ("maelstrom-node/docs/storage.md", format!("a node disk space for {node}")),
         ] {
             let text =

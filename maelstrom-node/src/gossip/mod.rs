@@ -24,6 +24,8 @@
 //!
 //! # Limits
 //!
+//! - A lost message holds up the later changes on its link. It is resent once two later batches have arrived, or after a timeout.
+//! - If more than `buffer_bytes` of changes are made while a link is down, the transfer of the state over that link starts again.
 //! - If two nodes on the path of a change fail permanently at the same moment, the change may wait for the next change.
 //! - An idle link still carries a probe every 1.5 s if one of its two nodes could forget the link in a restart. That is the case if only
 //!   one of them has named the other in `set_peers`, or if a node's `node_ids` name no other node.

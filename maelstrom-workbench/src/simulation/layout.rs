@@ -85,6 +85,10 @@ impl<N: Node> Simulation<N> {
     /// of the test's load. If both versions have sent an identical message that a node can't read, the model checker's report names the
     /// version that sent it last.
     ///
+    /// An upgrade kills the node without a graceful shutdown. The test does not examine the calls of clients, or bytes that a node decodes
+    /// itself. If the new version has no durable fields and is not atomic, data that it abandons gives a warning instead of a failure. A
+    /// replicated service is checked for abandoned data once an upgraded member leads.
+    ///
     /// # Panics
     /// If `Old` is not the latest version of any role so far.
     #[must_use]

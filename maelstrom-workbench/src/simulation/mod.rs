@@ -389,6 +389,10 @@ impl<N: Node> Simulation<N> {
     ///
     /// A limit above the default raises these numbers in proportion. With a limit below the default, only that limit applies.
     ///
+    /// Messages don't count as circling if one of their fields counts down by one at each hop. A warning needs a chain of 100 hops. A few
+    /// circling messages get one only if their operation fails, or if several operations of a generated load have started them. In a test
+    /// with a scenario, messages that circle without multiplying never end the run early.
+    ///
     /// ```
     #[doc = include_str!("gossip.txt")]
     /// let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);

@@ -34,6 +34,9 @@ impl<N: Node> Simulation<N> {
     /// at which the operation could take effect. Two errors are related if they have the same code or the same data, or if
     /// both have codes of their own. `checker::check_model` has the exact rule. A model that reads a static or the system's
     /// clock is not detected.
+    ///
+    /// Calls with the same idempotency key are one operation, so only the first reply is checked. The exception is a handler that is a read
+    /// of an `atomic` node in each version that the test runs. The node ignores the key of such a call, so every reply is checked.
     pub fn model<M: Model>() -> Self {
         let mut simulation = Self::typed(Some(check_model::<M>));
         simulation.test.specification = Some(Specification::new::<M>);

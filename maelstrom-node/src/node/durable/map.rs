@@ -169,6 +169,8 @@ impl<K: Ord + Clone, V> DurableMap<K, V> {
     }
 
     /// Keeps only the entries for which `keep` returns true. If that changes no value, [`remove_where`](Self::remove_where) is much faster.
+    ///
+    /// This touches every entry, and the time to undo a failed `atomic` handler grows with the number of entries that it has touched.
     pub fn retain(&mut self, keep: impl FnMut(&K, &mut V) -> bool) {
         self.all_mut().retain(keep);
     }

@@ -63,7 +63,7 @@ pub struct Exploration {
 
 /// A counterexample: a trace that fails.
 #[derive(Clone, Debug)]
-
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct FailingOrder {
     /// The steps, one line each, after any lines that say how the clients and the cluster were set up.
     /// [`Simulation::in_order`](crate::Simulation::in_order) replays them.

@@ -262,11 +262,11 @@ impl TestDefinition {
             return Some(text.to_owned());
         }
         if let Some(embedded) = self.roles.embedded() {
-            return Some(embedded.in_model_checker().to_string());
+            return Some(embedded.in_model_checker());
         }
 
         let mut types = self.roles.iter().flat_map(|role| &role.versions);
-        types.find_map(|version| version.messages.refusal_of_model_check()).map(|refusal| refusal.to_string())
+        types.find_map(|version| version.messages.refusal_of_model_check()).cloned()
     }
 
     fn in_order(&self, order: &str) -> Exploration {

@@ -56,7 +56,7 @@ pub(super) struct Common {
 /// Returns the rungs for a test with these faults and nodes, the lowest first.
 pub(super) fn ladder(declared: &[Nemesis], nodes: &[String], has_load: bool) -> Vec<Rung> {
     let mut faulty: Vec<Rung> =
-        declared.iter().flat_map(|fault| with_fault(fault, declared, nodes)).collect();
+        declared.iter().filter_map(|fault| with_fault(fault, declared, nodes)).collect();
     let faultless = [Rung { operations: 0, timers: 0, faults: Vec::new(), role: None }];
     if faulty.is_empty() {
         faulty.extend(faultless.clone());

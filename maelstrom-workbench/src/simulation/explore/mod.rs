@@ -171,7 +171,9 @@ impl Checker {
 
         // The call that repeats a check names whole milliseconds.
         let served = turn.first_success.unwrap_or_default().clamp(MIN_WARM_UP, MAX_WARM_UP);
-        self.warm_up = Duration::from_millis(served.as_micros().div_ceil(1_000) as u64);
+        self.warm_up = Duration::from_millis(
+            served.as_micros().div_ceil(1_000).try_into().expect("it is a few seconds"),
+        );
 
         while self.work < turn.steps && self.obstacle.is_none() && self.failure.is_none() {
             let Some(height) = self.next_rung() else { break };

@@ -171,8 +171,8 @@ fn detectors() -> Simulation<Detector> {
 #[test]
 fn a_trace_names_the_call_that_times_out() {
     let test = detectors().always("no suspect", |nodes| nodes.iter().all(|node| node.suspects.is_empty()));
-    let text = test.every_order(Bounds::default().operations(1).timers(2)).to_string();
-    let steps: Vec<&str> = text.lines().skip(1).take(5).map(str::trim).collect();
+    let result = test.every_order(Bounds::default().operations(1).timers(2)).to_string();
+    let steps: Vec<&str> = result.lines().skip(1).take(5).map(str::trim).collect();
 
     expect![[r#"
         0. the clients choose their operations

@@ -41,7 +41,9 @@ impl Clerk {
 
     #[event]
     fn remind(&mut self) {
-        std::mem::take(&mut self.waiting).into_values().for_each(|reply| reply.send(()));
+        for reply in std::mem::take(&mut self.waiting).into_values() {
+            reply.send(());
+        }
     }
 }
 

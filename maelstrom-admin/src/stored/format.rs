@@ -141,7 +141,7 @@ pub struct Header {
 pub struct Copies {
     pub current: u64,
     pub last: u64,
-    /// Those that were replaced, and the snapshots that have not been installed.
+    /// The copies that were replaced, and the snapshots that have not been installed.
     pub others: BTreeSet<u64>,
 }
 

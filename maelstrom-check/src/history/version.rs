@@ -25,7 +25,7 @@ pub struct VersionError {
 }
 
 impl Version {
-    /// That of a history, which it shares with the other files of its run.
+    /// The version of a history, which it shares with the other files of its run.
     pub const RUN: Self = Self { format: "run format", number: 1 };
 
     /// Checks the member `format-version` of a JSON object. Any other text is left to the format's parser.

@@ -19,7 +19,7 @@ pub(super) const NEVER: &str = "never";
 /// A list of faults.
 #[derive(Clone, Default)]
 pub(crate) struct Faults {
-    /// Those that happen.
+    /// The faults that happen.
     pub(crate) active: Vec<Nemesis>,
     /// Also those with the interval `never`. They have only their kinds and roles.
     pub(crate) named: Vec<Nemesis>,

@@ -19,7 +19,7 @@ use super::{
 pub(crate) struct Roles {
     /// The names of all nodes. Spare ones follow the others of their role.
     pub(crate) nodes: Vec<String>,
-    /// Those of `--bin` come first. There is at least one, unless there were errors.
+    /// The roles of `--bin` come first. There is at least one, unless there were errors.
     all: Vec<Role>,
     with_clients: Vec<String>,
     ordered_links: bool,

@@ -14,7 +14,7 @@ use maelstrom::__private::own_time::{Helper, thread_cpu_time};
 
 use super::budget::CountedThread;
 
-/// That of a main thread, on which a node runs as a program. Only what is used takes memory.
+/// The size of the stack of a main thread, on which a node runs as a program. Only what is used takes memory.
 const STACK_BYTES: usize = 8 << 20;
 /// A thread tells its CPU time once in this many turns, and at its end, since that takes a system call.
 const TURNS_PER_READING: u64 = 16;

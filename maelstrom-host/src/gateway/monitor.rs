@@ -33,7 +33,7 @@ const MAX_LOGGED_CAUSES: usize = 16;
 
 pub(super) struct Monitor {
     service: String,
-    /// Those of the host in the same process.
+    /// The verdicts of the host in the same process.
     host: Option<Verdicts>,
     started: Instant,
     state: Mutex<State>,

@@ -45,7 +45,7 @@ const STUCK_TIME: Duration = Duration::from_secs(2);
 pub(super) type Types = BTreeMap<String, bool>;
 
 pub(super) struct Node {
-    /// Those of its latest start. A program on another runtime declares none.
+    /// The types that its latest start has declared. A program on another runtime declares none.
     pub(super) types: Types,
     pub(super) openapi: OpenApi,
     pub(super) takes_probes: bool,

@@ -50,7 +50,7 @@ struct Row {
     program: Option<String>,
     program_version: Option<u32>,
     data_version: Option<u32>,
-    /// Those that its host trusts.
+    /// The authorities that its host trusts.
     authorities: Option<Vec<String>>,
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Those of one field.
+/// The failing timers of one field.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct FailingTimers {
     pub(crate) event: String,

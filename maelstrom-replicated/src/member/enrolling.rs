@@ -51,7 +51,7 @@ pub(super) struct Contacts {
     /// Empty if it joins.
     founders: BTreeSet<NodeId>,
     others: BTreeSet<NodeId>,
-    /// Those that have asked this leader to be members.
+    /// The nodes that have asked this leader to be members.
     pub(super) applicants: BTreeMap<NodeId, MemberId>,
     /// The latest reply of each node, and when it has arrived.
     hellos: BTreeMap<NodeId, (Hello, Duration)>,

@@ -130,7 +130,7 @@ impl Member {
         Ok(())
     }
 
-    /// Those that are committed.
+    /// Returns the voters of the committed membership.
     fn voter_names(&self) -> BTreeSet<String> {
         let members = &self.replica.header().members;
         members.voters.iter().flatten().map(|id| members.names[id].clone()).collect()

@@ -98,7 +98,7 @@ use crate::{
 pub struct ClusterView<'c> {
     pub(super) scene: &'c Scene<'c>,
     pub(super) memory: &'c Memory,
-    /// Those of all roles and versions.
+    /// The node types of all roles and versions.
     pub(super) types: &'c [TypeId],
     pub(super) lookups: &'c Lookups,
 }

@@ -25,7 +25,7 @@ pub struct Member {
 /// What a member knows of one map.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Replica {
-    /// That of the last update.
+    /// The version of the last update.
     pub version: u64,
     /// The keys that are not deleted.
     pub values: BTreeMap<String, String>,

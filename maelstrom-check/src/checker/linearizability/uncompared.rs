@@ -27,11 +27,11 @@ pub struct Refusal {
 /// The refusals of a model and of nodes, as far as they were seen.
 #[derive(Debug, Default)]
 pub struct UncomparedErrors {
-    /// Those of the model, and whether each ever had data.
+    /// The refusals of the model, and whether each ever had data.
     of_model: BTreeMap<Refusal, bool>,
     /// The same of nodes.
     of_nodes: BTreeMap<Refusal, bool>,
-    /// Those that a node has given where the model can't have.
+    /// The refusals that a node has given in a state in which the model would not.
     unexplained: BTreeSet<Refusal>,
 }
 

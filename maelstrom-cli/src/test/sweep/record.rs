@@ -82,7 +82,7 @@ pub(super) struct Record {
     pub(super) operation_median: Option<f64>,
     pub(super) operation_max: Option<f64>,
     pub(super) explanation: Option<String>,
-    /// Those of a valid run.
+    /// All warnings, if the run is valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<String>,
     /// The warnings that matter even if only one run has them, whatever its verdict.

@@ -24,7 +24,7 @@ pub struct Wait {
 pub struct Activity {
     /// Whether one of them runs, or would if the system let it.
     pub wants_processor: bool,
-    /// That of all together, so far.
+    /// The CPU time of all its threads together, so far.
     pub cpu_time: Duration,
 }
 

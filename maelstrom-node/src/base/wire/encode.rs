@@ -163,7 +163,7 @@ pub(super) fn check_unreserved<E: Error>(name: &str, reserved: &[&str]) -> Resul
 /// Generated payloads need no such check.
 pub(crate) struct WithoutIds<P> {
     pub(crate) payload: P,
-    /// That of the message, which the payload may repeat.
+    /// The message's own `in_reply_to`, which the payload may repeat.
     pub(crate) in_reply_to: Option<u64>,
 }
 

@@ -21,7 +21,7 @@ use crate::{
     storage::SystemDirectory,
 };
 
-/// That of a main thread on Unix, where the node would run as a program.
+/// The size of the stack of a main thread on Unix, where the node would run as a program.
 const STACK_BYTES: usize = 8 << 20;
 
 /// A node need not be `Send`, so it is made on its thread.

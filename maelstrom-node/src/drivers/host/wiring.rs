@@ -25,7 +25,7 @@ use crate::{
     engine::{LogLine, Output},
 };
 
-/// Those of Maelstrom, of which a host has none.
+/// The names of Maelstrom's services. A host offers none of them.
 const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
 /// How long a stop waits for a node that keeps sending to itself.

@@ -142,7 +142,7 @@ impl Write for Stdout {
 
 /// The answers `gap`.
 struct GapAnswers {
-    /// Those that are known before the node starts, until they are written.
+    /// The gaps that are known before the node starts, until they are written.
     of_program: Vec<&'static str>,
     has_told_injector: bool,
 }

@@ -62,7 +62,7 @@ impl Patience {
     }
 }
 
-/// Those of a call without options.
+/// The settings of a call without options.
 impl Default for Patience {
     fn default() -> Self {
         Self::new(None, None, 0, Backoff::default())

@@ -79,7 +79,7 @@ impl CallTarget for Vec<NodeId> {
 /// With the macro, you don't name this type. `ctx.peer(id)` and `ctx.peers(ids)` return the generated client, which has a method for each
 /// handler.
 pub struct PeerHandle<'c, N, To> {
-    /// That of the sender, which may be a node of another type.
+    /// The runtime of the sender, which may be a node of another type.
     runtime: &'c Rc<Runtime>,
     /// What the types of the messages begin with, if the receivers are parts.
     prefix: Cow<'c, str>,

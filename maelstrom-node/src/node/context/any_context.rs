@@ -32,7 +32,7 @@ pub(crate) struct AnyContext {
     pub(super) sender: NodeId,
     /// The `msg_id` of the request, until it has a reply.
     pub(super) request: Cell<Option<u64>>,
-    /// That on the request's idempotency key, for as long.
+    /// The claim on the request's idempotency key, held until the reply.
     claim: Cell<Option<Rc<Claim>>>,
     pub(super) expects_reply: bool,
     /// Kept until the handler has returned, since only then is it known to be a `#[message]`.

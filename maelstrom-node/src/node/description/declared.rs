@@ -14,7 +14,7 @@ pub type Docs = &'static [&'static str];
 /// Returns the names of a type's fields or variants, or none if it takes any name.
 pub type InnerNames = fn() -> &'static [&'static str];
 
-/// Those of a field that is not flattened.
+/// The inner names of a field that is not flattened.
 pub const NO_NAMES: InnerNames = || &[];
 
 /// A type of message that has a handler.

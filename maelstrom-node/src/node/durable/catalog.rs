@@ -140,9 +140,9 @@ pub fn version_set_by(record: &Record) -> Option<u32> {
 /// The durable fields that the catalogs of a node and all its parts list.
 #[derive(Debug)]
 pub struct StoredFields {
-    /// Those that the last program has had, or has moved.
+    /// The fields that the last program has had, or has moved.
     pub names: Names,
-    /// Those whose data a start has moved away.
+    /// The fields whose data a start has moved away.
     pub moved: Names,
 }
 

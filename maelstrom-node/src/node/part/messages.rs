@@ -31,7 +31,7 @@ pub struct Messages {
     pub docs: Docs,
     /// The path of its block's file, in which a derived test looks for literals.
     pub file: &'static str,
-    /// Those that have a handler in the node itself.
+    /// The messages that have a handler in the node itself.
     pub handled: &'static [Handled],
     /// Whether the node itself handles all other types.
     pub has_fallback: bool,
@@ -39,7 +39,7 @@ pub struct Messages {
     pub is_peers_only: bool,
     /// Whether its block has `deny_unknown_fields`, which includes its parts too.
     pub denies_unknown_fields: bool,
-    /// Those of its parts.
+    /// The messages of its parts.
     pub parts: &'static [PartMessages],
     /// The methods of the node itself that handle messages, events and timers. `None` if it is written by hand.
     pub handlers: Option<&'static [&'static str]>,
@@ -61,7 +61,7 @@ pub struct Messages {
     pub invariants: &'static [Invariant],
     /// The size of the node. It is zero if rustc has checked that the annotation lists all fields.
     pub unchecked_size: usize,
-    /// Those of the node that it replicates.
+    /// The messages of the node that it replicates.
     pub wrapped: Option<&'static Messages>,
     /// Makes that node from this node's configuration.
     pub make_wrapped: Option<MakeNode>,
@@ -111,7 +111,7 @@ impl PartKind {
 }
 
 impl Messages {
-    /// Those of a node without the macro.
+    /// The messages of a node without the macro.
     pub(crate) const UNDECLARED: Self = Self {
         name: "a node",
         docs: &[],

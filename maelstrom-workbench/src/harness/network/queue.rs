@@ -20,7 +20,7 @@ use crate::{base::journal::EventKind, harness::nemesis::FaultKind};
 #[derive(Debug)]
 pub(super) struct Queue {
     due: BinaryHeap<Reverse<InFlight>>,
-    /// Those that wait for one message at a time.
+    /// The receivers that wait for one message at a time.
     receivers: Option<BTreeMap<Address, Receiver>>,
     /// Messages that receivers have dropped, and that have not been reported yet.
     dropped: VecDeque<InFlight>,

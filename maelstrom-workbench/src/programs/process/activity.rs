@@ -17,7 +17,7 @@ const MAX_GAP: Duration = Duration::from_millis(100);
 
 /// The time that a program has had since some moment, without that in which the machine kept it waiting.
 pub(in crate::programs) struct ProgramTime {
-    /// That of the program, which may be a script around the node.
+    /// The process group of the program, which may be a script around the node.
     group: Option<Pid>,
     read_at: AwakeInstant,
     wait: Wait,

@@ -10,7 +10,7 @@ pub(crate) const BEFORE_REPLY: &Named = &Named { name: "before-reply", lack, dra
 struct BeforeReply {
     /// The probability of a kill in a sync for which a reply waits.
     with_reply: f64,
-    /// That for any other sync, since an `async` handler may reply long after its write.
+    /// The probability of a kill in any other sync, since an `async` handler may reply long after its write.
     without_reply: f64,
 }
 

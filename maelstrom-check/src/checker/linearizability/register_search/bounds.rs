@@ -42,7 +42,7 @@ pub(super) struct Bounds<'p> {
     pub(super) relaxed: Trail,
     /// A call that is not linearizable with those before it.
     pub(super) refuted: Option<usize>,
-    /// That of the next attempt.
+    /// The effort of the next attempt.
     effort: Effort,
     has_looked_ahead: bool,
 }

@@ -266,7 +266,7 @@ impl TestDefinition {
         }
 
         let mut types = self.roles.iter().flat_map(|role| &role.versions);
-        types.find_map(|version| version.messages.refusal_of_model_check()).cloned()
+        types.find_map(|version| version.messages.refusal_of_model_check())
     }
 
     fn in_order(&self, order: &str) -> Exploration {

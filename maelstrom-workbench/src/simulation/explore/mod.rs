@@ -20,6 +20,9 @@ use crate::{
 /// The steps of runs before the first check. Most bugs show sooner, and a check has a cost even if it is small.
 const HEAD_START: u64 = 200_000;
 
+/// In the end, the checks have had at least this many steps for each run. The runs of a small protocol would leave them too few.
+const MIN_STEPS_PER_RUN: u64 = 2_000;
+
 /// The states of a rung's first check, and by how much each further check multiplies them.
 const FIRST_STATES: usize = 1_000;
 const GROWTH: usize = 4;
@@ -48,6 +51,8 @@ struct Checker {
     climbs: Vec<Climb>,
     warm_up: Duration,
     work: u64,
+    /// The work that the checks get even if the runs have had less.
+    min_work: u64,
     states: usize,
     failure: Option<(Exploration, String)>,
     /// Why there are no checks, or no further ones.
@@ -115,7 +120,7 @@ impl TestDefinition {
     fn explore(&self, runs: u64) -> Report {
         self.check_setup();
 
-        let mut checker = Checker::new(self);
+        let mut checker = Checker::new(self, runs);
         let report = self.find_beside(runs, Some(&mut |turn| checker.take_turn(turn)));
         report.with_model_checks(checker.conclude())
     }
@@ -133,7 +138,7 @@ impl TestDefinition {
 }
 
 impl Checker {
-    fn new(given: &TestDefinition) -> Self {
+    fn new(given: &TestDefinition, runs: u64) -> Self {
         let mut test = given.clone();
         let mut calls = String::new();
 
@@ -157,6 +162,7 @@ impl Checker {
             climbs: rungs.into_iter().map(climb).collect(),
             warm_up: MIN_WARM_UP,
             work: 0,
+            min_work: runs.saturating_mul(MIN_STEPS_PER_RUN),
             states: 0,
             failure: None,
             doubt: None,
@@ -175,7 +181,14 @@ impl Checker {
             served.as_micros().div_ceil(1_000).try_into().expect("it is a few seconds"),
         );
 
-        while self.work < turn.steps && self.obstacle.is_none() && self.failure.is_none() {
+        // A search that `search_time` has ended gets no more than its runs have had.
+        let goal = if turn.is_last && self.test.search.time_limit.is_none() {
+            turn.steps.max(self.min_work)
+        } else {
+            turn.steps
+        };
+
+        while self.work < goal && self.obstacle.is_none() && self.failure.is_none() {
             let Some(height) = self.next_rung() else { break };
 
             self.check(height);
@@ -257,16 +270,19 @@ impl Checker {
         let summary = match (&self.obstacle, &self.doubt) {
             (Some(obstacle), _) => format!("not model checked: {obstacle}"),
             (None, doubt) => {
+                let warm_up = self.warm_up.as_millis();
                 let complete = match doubt {
-                    _ if !highest.is_empty() => highest.join("; "),
-                    Some(doubt) => format!("no bounds, since {doubt}"),
-                    None => "no bounds; fewer nodes or more runs would help".to_owned(),
+                    _ if !highest.is_empty() => format!(
+                        "model checked completely, after {warm_up} ms and with one clock: {}",
+                        highest.join("; ")
+                    ),
+                    Some(doubt) => format!("no model check proves anything, since {doubt}"),
+                    None => "no model check was completed; use fewer nodes or more runs".to_owned(),
                 };
+
+                let states = format::count(self.states, "state");
                 format!(
-                    "model checked completely, after {} ms and with one clock: {complete}\nmodel checked in part: {} of bounds; {} in all",
-                    self.warm_up.as_millis(),
-                    format::count(begun, "set"),
-                    format::count(self.states, "state"),
+                    "{complete}\n{states} in all model checks; {begun} of their bounds were searched only in part"
                 )
             }
         };

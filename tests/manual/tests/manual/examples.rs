@@ -543,6 +543,25 @@ mod derived_tests {
     page!("docs/guide/derived-tests.md");
 }
 
+mod published_bug {
+    page!("docs/published-bug.md");
+
+    #[test]
+    fn the_failure_reads_as_on_the_page() {
+        let page = include_str!("../../../../docs/published-bug.md");
+        let printed = page.split("```").find_map(|block| block.strip_prefix("text\n")).unwrap();
+
+        // A limit that is never reached keeps a busy machine from cutting the shrinking short.
+        let report = cluster(false).diagnosis_time(Duration::from_secs(600)).explore(500);
+        let panic = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| report.assert_valid()));
+        let failure = panic.unwrap_err().downcast::<String>().unwrap();
+
+        for line in printed.lines().filter(|line| !line.contains("found in")) {
+            assert!(failure.contains(line), "{line}\nis not in\n{failure}");
+        }
+    }
+}
+
 mod protocols {
     use maelstrom_workbench::checker::Verdict;
 

@@ -375,6 +375,8 @@ mod tests {
               unexpected argument '--upgrade' found; did you mean `--upgrade-to PROGRAM --nemesis upgrade`?
             tset
               unrecognized subcommand 'tset'; some similar subcommands exist: 'step', 'test'; see `--help`
+            challenge 3b --seeds 0..5
+              unexpected argument '--seeds' found; a challenge fixes its settings, so use `test` to choose others
             demo this
               unexpected argument 'this' found; see `--help`
             demo --time-limit 5

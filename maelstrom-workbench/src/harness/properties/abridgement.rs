@@ -216,7 +216,10 @@ mod tests {
         replicas[1].log[57] = 7;
         replicas[1].seen.remove(&12);
 
-        expect![[r#""#]].assert_eq(&together(&replicas).join("\n"));
+        expect![[r#"
+            Replica { log: [… 57 more, 157, 158, 159], index: {… 27 more, 27: "x", 28: "x", 29: "x"}, seen: {… 12 more, 12, … 35 more, 48, 49}, term: 1 }
+            Replica { log: [… 57 more, 7, … 1 more, 159, 160], index: {… 27 more, 27: "x", 28: "x", 29: "x"}, seen: {… 46 more, 47, 48, 49}, term: 1 }
+            Replica { log: [… 17 more, 117, 118, 119], index: {… 27 more, 27: "x", 28: "x", 29: "x"}, seen: {… 12 more, 12, … 35 more, 48, 49}, term: 1 }"#]].assert_eq(&together(&replicas).join("\n"));
     }
 
     #[test]

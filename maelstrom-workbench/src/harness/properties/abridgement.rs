@@ -188,7 +188,6 @@ mod tests {
     use crate::base::random::Streams;
 
     #[derive(Clone, Debug)]
-    #[expect(dead_code, reason = "`Debug` reads them")]
     struct Replica {
         log: Vec<u64>,
         index: BTreeMap<usize, String>,

@@ -152,14 +152,14 @@ impl Checker {
         }
 
         let declared: Vec<Nemesis> = [&given.config.nemeses[..], &given.search.survives].concat();
-        let rungs = ladder(&declared, &config.nodes, !given.has_no_load());
+        let ladder = ladder(&declared, &config.nodes, !given.has_no_load());
         let climb = |rung| Climb { rung, work: 0, next_states: FIRST_STATES, has_begun: false, end: None };
 
         Self {
             obstacle: given.obstacle_to_exploring(),
             test,
             calls,
-            climbs: rungs.into_iter().map(climb).collect(),
+            climbs: ladder.into_iter().map(climb).collect(),
             warm_up: MIN_WARM_UP,
             work: 0,
             min_work: runs.saturating_mul(MIN_STEPS_PER_RUN),

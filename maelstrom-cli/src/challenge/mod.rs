@@ -47,7 +47,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE")]
     bin: Option<PathBuf>,
 
-    /// Simulate the test in virtual time, with many more further runs.
+    /// Simulate the test in virtual time, and repeat it many times.
     ///
     /// The further runs have other seeds and a little latency. The program has to be built on `maelstrom::run`.
     #[arg(long)]

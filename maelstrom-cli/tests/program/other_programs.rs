@@ -97,12 +97,23 @@ fn a_sweep_with_an_option_of_a_search_still_runs() {
 }
 
 #[test]
-fn the_further_runs_that_a_challenge_suggests_have_time_to_end() {
+fn a_challenge_makes_its_further_runs_in_real_time() {
     let sandbox = sandbox!();
     sandbox.ordinary_node("$text", "");
 
     let outcome = sandbox.run("challenge 1 --bin ./node");
-    assert!(outcome.stdout.contains(" --search-time 400 --seeds 0..10\n"), "{}", outcome.stdout);
+    assert!(outcome.stdout.contains("\nfly.io's test has passed. Next: "), "{}", outcome.stdout);
+    assert!(!outcome.stdout.contains("--simulate"), "{}", outcome.stdout);
+    assert_eq!(
+        sandbox
+            .path()
+            .join("store/echo")
+            .read_dir()
+            .unwrap()
+            .filter(|entry| entry.as_ref().unwrap().file_type().unwrap().is_dir())
+            .count(),
+        1
+    );
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rustix::process::Pid;
 
 use super::activity::scheduling_of;
-use crate::harness::record::{RunRecord, Warning, WarningKind};
+use crate::harness::record::{MessageBytes, RunRecord, Warning, WarningKind};
 
 /// A shorter delay is usual on any machine.
 const MIN_DELAY: Duration = Duration::from_millis(20);
@@ -72,8 +72,7 @@ pub(super) fn name_storm(run: &mut RunRecord) {
     let Some(per_operation) = per_operation else { return };
 
     let bytes = run.bytes();
-    let commonest =
-        bytes.iter().flat_map(crate::MessageBytes::by_type).max_by_key(|of_type| of_type.messages);
+    let commonest = bytes.iter().flat_map(MessageBytes::by_type).max_by_key(|of_type| of_type.messages);
     let kind = commonest.map(|of_type| format!(", most often `{}`", of_type.name)).unwrap_or_default();
     let storm = format!(
         ". The cause may be a storm of messages: the nodes sent {sent}, or {per_operation:.0} for each operation{kind}"

@@ -4,7 +4,7 @@
 //! surely arrive before it in every run within the bound:**
 //!
 //! - A message is in flight when the timer is set, and the timer is longer than the bound.
-//! - A message follows from such a message, and the timer is longer than the bound for each hop.
+//! - A message is sent before such a message arrives, or when it does, and the timer is longer than the bound for each hop.
 //! - With one clock, the time at which a message was sent is known, and more than the bound would pass. That time is known in a step
 //!   that reads the clock, and in the step of an *exact* timer: one that was set at the start, or by another exact timer.
 //!
@@ -105,16 +105,21 @@ impl Waits {
         self.arrivals.iter().any(|(_, latest)| *latest < time)
     }
 
+    /// Lets each timer await the messages of a step too. The step is no later than any message that the timer still awaits, or that it delivers.
+    fn await_step(&mut self, delivered: Option<MessageId>, sent: &[MessageId], hop: Duration) {
+        for awaited in self.timers.iter_mut().flatten().map(|timer| &mut timer.awaited) {
+            let Some(left) = awaited.iter().map(|(_, left)| *left).max() else { continue };
+
+            // Of equal messages, the one that has to arrive first stands for the delivered one.
+            if let Some(position) = awaited.iter().rposition(|(message, _)| Some(*message) == delivered) {
+                awaited.remove(position);
+            }
+            awaited.extend(arriving_within(left, sent, hop));
+        }
+    }
+
     /// Lets the messages that a delivery has caused take its place, one `hop` later. Returns whether its latest arrival was known.
     fn pass_on(&mut self, delivered: MessageId, caused: &[MessageId], hop: Duration) -> bool {
-        // Of equal messages, the one that has to arrive first stands for the delivered one.
-        for awaited in self.timers.iter_mut().flatten().map(|timer| &mut timer.awaited) {
-            if let Some(position) = awaited.iter().rposition(|(message, _)| *message == delivered) {
-                let (_, left) = awaited.remove(position);
-                awaited.extend(arriving_within(left, caused, hop));
-            }
-        }
-
         let position = self.arrivals.iter().position(|(message, _)| *message == delivered);
         let Some((_, latest)) = position.map(|position| self.arrivals.remove(position)) else { return false };
 
@@ -183,7 +188,10 @@ impl StateSpace {
         if let Cause::Message(delivered) = cause {
             // The copy of a duplicated message may take as long again.
             let copy = self.is_duplicating.then_some(delivered);
-            has_arrivals = waits.pass_on(delivered, &[&sent[..], copy.as_slice()].concat(), hop);
+            let caused = [&sent[..], copy.as_slice()].concat();
+
+            waits.await_step(Some(delivered), &caused, hop);
+            has_arrivals = waits.pass_on(delivered, &caused, hop);
         }
 
         if let Address::Node(node) = server {
@@ -192,6 +200,10 @@ impl StateSpace {
                 return;
             };
 
+            // Only now, since a timer that has just fired can't have waited for its own messages.
+            if !matches!(cause, Cause::Message(_)) {
+                waits.await_step(None, &sent, hop);
+            }
             if self.rules.has_synchronized_clocks && !has_arrivals && (is_exact || step.has_read_clock) {
                 waits.arrivals.extend(sent.iter().map(|message| (*message, hop)));
             }

@@ -37,6 +37,7 @@ pub use crate::{
     model_check::{
         Exploration, FailingOrder, like_stateright,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
+        with_only_free_clocks,
     },
     report::{html, results},
     simulation::single_strategy::SingleStrategy,

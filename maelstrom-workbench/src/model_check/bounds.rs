@@ -36,6 +36,8 @@ pub struct Bounds {
     pub(super) concurrency: usize,
     pub(super) clients: ClientPlacement,
     pub(super) has_synchronized_clocks: bool,
+    /// Whether a search with free clocks is followed by one with one clock, if a node has read its clock.
+    pub(super) adds_one_clock: bool,
     /// Whether a node may use the id of an answered request again, so that more states are equal.
     pub(super) may_reuse_ids: bool,
     pub(super) has_reductions: bool,
@@ -62,6 +64,11 @@ pub fn like_stateright(bounds: Bounds) -> Bounds {
     Bounds { seeks_deadlocks: false, ..bounds.without_reductions() }
 }
 
+/// Leaves out the second search with one clock, for a comparison with an oracle that has only free clocks.
+pub fn with_only_free_clocks(bounds: Bounds) -> Bounds {
+    Bounds { adds_one_clock: false, ..bounds }
+}
+
 impl Default for Bounds {
     fn default() -> Self {
         Self {
@@ -78,6 +85,7 @@ impl Default for Bounds {
             concurrency: 2,
             clients: ClientPlacement::Local,
             has_synchronized_clocks: false,
+            adds_one_clock: true,
             may_reuse_ids: true,
             has_reductions: true,
             seeks_deadlocks: true,

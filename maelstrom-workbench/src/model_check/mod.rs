@@ -56,7 +56,7 @@ mod violation;
 mod watch;
 
 pub use self::{
-    bounds::{Bounds, like_stateright},
+    bounds::{Bounds, like_stateright, with_only_free_clocks},
     result::{Exploration, FailingOrder},
 };
 pub(crate) use self::{

@@ -6,7 +6,10 @@ use maelstrom::{
     ErrorCode,
     engine::{Engine, EngineOptions},
 };
-use maelstrom_workbench::{ClusterView, Exploration, ScenarioError, Simulation, TestCluster};
+use maelstrom_workbench::{
+    __private::with_only_free_clocks, Bounds, ClusterView, Exploration, ScenarioError, Simulation,
+    TestCluster,
+};
 
 use crate::differential::{
     atomic::new::Generated as Upgraded,
@@ -44,6 +47,11 @@ pub(crate) struct SubjectOf<N> {
     pub(crate) node: PhantomData<fn() -> N>,
 }
 
+/// The enumeration has only free clocks. The second search, with one clock, is compared in `cascades`.
+fn bounds(test: &Test) -> Bounds {
+    with_only_free_clocks(test.protocol.budget.bounds())
+}
+
 impl<N: Interpreter> Subject for SubjectOf<N> {
     fn node_type(&self) -> NodeType {
         self.node_type
@@ -54,11 +62,11 @@ impl<N: Interpreter> Subject for SubjectOf<N> {
     }
 
     fn search(&self, test: &Test) -> Exploration {
-        model_check::<N>(test).every_order(test.protocol.budget.bounds())
+        model_check::<N>(test).every_order(bounds(test))
     }
 
     fn search_without_reductions(&self, test: &Test) -> Exploration {
-        model_check::<N>(test).every_order(test.protocol.budget.bounds().without_reductions())
+        model_check::<N>(test).every_order(bounds(test).without_reductions())
     }
 
     fn replay(&self, test: &Test, trace: &str) -> Exploration {

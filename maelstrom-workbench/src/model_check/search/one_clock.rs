@@ -25,7 +25,7 @@ pub(super) fn add(mut result: Exploration, plan: Plan<'_>, watch: Watch) -> Expl
 
             failure.fails_with_one_clock = other.failure.is_some_and(|other| is_alike(failure, &other));
         }
-        None if result.has_read_stopped_clock => {
+        None if result.has_read_stopped_clock && bounds.adds_one_clock => {
             let mut other = search(Plan { bounds, ..plan }, &watch);
             if let Some(failure) = &mut other.failure {
                 failure.is_shortest = false;

@@ -41,10 +41,7 @@ impl Outcome {
     /// Stores the one of many runs in real time that has failed.
     pub(crate) fn of_draft(plan: &Plan, draft: Draft, record: ProcessRecord) -> Self {
         let ProcessRecord { mut run, crashes, .. } = record;
-        let store = store::create(plan);
-        if let Err(error) = draft.keep(&mut run, &store, run_info(plan)) {
-            run.warnings.insert(0, store::loss(&store, &error));
-        }
+        let store = draft.store(&mut run, plan);
 
         let (transcript, _) = run.transcribe_end(Transcriber::default());
         Self {

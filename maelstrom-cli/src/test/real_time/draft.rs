@@ -60,6 +60,16 @@ impl Draft {
         Ok((draft, outcome))
     }
 
+    /// Stores its run like any other. If files are lost, the run gets a warning.
+    pub(crate) fn store(self, run: &mut RunRecord, plan: &Plan) -> Store {
+        let store = store::create(plan);
+
+        if let Err(error) = self.keep(run, &store, run_info(plan)) {
+            run.warnings.insert(0, store::loss(&store, &error));
+        }
+        store
+    }
+
     /// Moves the files to the folder of a run, and adds its results and its report.
     pub(crate) fn keep(mut self, run: &mut RunRecord, store: &Store, info: RunInfo) -> io::Result<()> {
         // A crash names the log of its node.

@@ -19,11 +19,7 @@ use super::{EarlyEnd, Job, Results, record::Record};
 use crate::{
     arguments::{Plan, command_line},
     summary::{Lines, count},
-    test::{
-        execute::run_info,
-        real_time::{self, Draft, Supervisor},
-        store,
-    },
+    test::real_time::{self, Draft, Supervisor},
 };
 
 /// Makes the runs, of which there is at least one, and adds their results.
@@ -121,7 +117,7 @@ fn run(
 
     let mut stored = None;
     if run.verdict() != Verdict::Valid {
-        let folder = keep(draft, &mut run, &plan);
+        let folder = draft.store(&mut run, &plan).path().display().to_string();
         supervisor.say(describe_failure(&run, &folder).trim_end());
         stored = Some(folder);
     }
@@ -132,16 +128,6 @@ fn run(
     results.add(record)?;
 
     Ok(run.set_up_failed.then_some(EarlyEnd::NoStart))
-}
-
-/// Stores a run like any other, and returns its folder.
-fn keep(draft: Draft, run: &mut RunRecord, plan: &Plan) -> String {
-    let store = store::create(plan);
-
-    if let Err(error) = draft.keep(run, &store, run_info(plan)) {
-        run.warnings.insert(0, store::loss(&store, &error));
-    }
-    store.path().display().to_string()
 }
 
 /// Says where a run is, with what the table has no room for: why it did not start, and whether the machine

@@ -284,7 +284,7 @@ fn processes_are_the_default() {
     let outcome = challenge("1 --bin NODE");
     assert!(began.elapsed() >= Duration::from_secs(9), "{:?}", began.elapsed());
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
-    assert!(outcome.stdout.contains(" (1 node, processes, seed "), "{}", outcome.stdout);
+    assert!(outcome.stdout.contains("valid (1 node, processes, seed "), "{}", outcome.stdout);
 
     let opening = "1: passed · 1 node, 10 s at rate 5 · correct · correct in ";
     assert!(last_line(&outcome).starts_with(opening), "{}", outcome.stdout);

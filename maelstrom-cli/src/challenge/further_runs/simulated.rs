@@ -29,7 +29,7 @@ use crate::{
     test::Transcribed,
 };
 
-/// No run begins once all runs together have sent this many messages. They take about half a minute of CPU time.
+/// No run begins once all runs together have sent this many messages. That does not bound the cost of large messages.
 const MAX_MESSAGES: u64 = 2_000_000;
 
 struct Attempt {

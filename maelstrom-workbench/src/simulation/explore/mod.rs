@@ -1,6 +1,6 @@
 //! [`Simulation::explore`]: a randomized search that takes turns with model checks.
 //!
-//! Work is counted in steps, never in time, so the turns are the same on every machine. The checks get as much work as the runs have had.
+//! Work is counted in steps, never in time, so the turns are the same on every machine. The checks get at least as much work as the runs have had.
 //! Within that, the rung of the [`ladder`] that is furthest behind its share goes next, and begins anew with more states.
 
 mod ladder;
@@ -79,7 +79,7 @@ enum End {
 }
 
 impl<N: Node> Simulation<N> {
-    /// Tests a protocol in both ways: makes up to `runs` runs as [`find`](Self::find) does, and gives about as much work to model checks
+    /// Tests a protocol in both ways: makes up to `runs` runs as [`find`](Self::find) does, and gives at least as much work to model checks
     /// as [`every_order`](Self::every_order) makes them. The two take turns, and each finds bugs that the other misses.
     ///
     /// ```

@@ -304,7 +304,8 @@ fn a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset() {
     assert_eq!(
         stderr,
         format!(
-            "Error: crash (13): {} is damaged at byte {second_line}: invalid checksum or length\n",
+            "Error: crash (13): {} is damaged at byte {second_line}: invalid checksum or length. Cutting the file can't repair this part of it: \
+             only a backup helps, or the other members of a replicated service\n",
             file.display()
         )
     );
@@ -323,12 +324,8 @@ fn zeros_within_a_checksum_name_the_crash_that_can_leave_them() {
     for kept in [1, 9, 10] {
         fs::write(&file, [&lines[..], &b"a626a26e 4"[..kept], &[0; 512], &[0x1a; 512]].concat()).unwrap();
 
-        let reason = if kept == 10 {
-            "invalid checksum or length"
-        } else {
-            "zeros follow the first bytes of a line. Only if the power failed while a program of release 4d3c36ea was starting, \
-             no write is lost: start that program once more, and stop it"
-        };
+        let reason = "the last line has zeros. Only if the power failed while a program of release 4d3c36ea was starting, \
+                      no write is lost: start that program once more, and stop it";
         assert_eq!(
             failure(&mut ledger(&data)).1,
             format!("Error: crash (13): {} is damaged at byte {}: {reason}\n", file.display(), lines.len())

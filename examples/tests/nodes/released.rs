@@ -28,6 +28,7 @@ use maelstrom_workbench::{
 };
 use test_support::{
     raft_bugs::{CountsReplicas, with_properties},
+    releases,
     sandbox::{self, Sandbox},
 };
 
@@ -79,13 +80,11 @@ fn tours_and_traces_are_replayed_to_their_end() {
         assert_eq!(result.depth, steps.count(), "{result}");
     };
 
-    for (release, run) in [("34b5fda", "20261225T093840.336Z"), ("a8dd321f", "20261226T111214.635Z")] {
+    for release in releases::with("tours") {
         let tour = |name| format!("{release}/tours/{name}.txt");
-        let trace = format!("{release}/store/broadcast/{run}/steps.txt");
 
         assert_replayed(replay_raft::<Paper>, &tour("commit_rule"), Verdict::Valid);
         assert_replayed(replay_broadcast, &tour("lost_broadcast"), Verdict::Invalid);
-        assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
 
         // A replay stops at the step that violates an invariant, though this tour goes on.
         let failure = replay_raft::<CountsReplicas>(&read(&tour("figure_8"))).failure.unwrap();
@@ -93,18 +92,8 @@ fn tours_and_traces_are_replayed_to_their_end() {
         assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
     }
 
-    // Their tours are those of a8dd321f.
-    for (release, run) in [
-        ("895d0435", "20261228T134313.174Z"),
-        ("a4f57fb6", "20261230T010527.510Z"),
-        ("4a5c8abb", "20261231T071115.733Z"),
-        ("084aa5e1", "20270101T030846.232Z"),
-        ("cd1ec5b1", "20270102T064712.002Z"),
-        ("79932753", "20270102T210943.055Z"),
-        ("d564fcce", "20270103T110128.129Z"),
-        ("4d3c36ea", "20270104T133148.622Z"),
-    ] {
-        let trace = format!("{release}/store/broadcast/{run}/steps.txt");
+    for (release, run) in releases::runs("broadcast") {
+        let trace = format!("{release}/{run}/steps.txt");
         assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
     }
 }
@@ -158,10 +147,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 
 #[test]
 fn maelstrom_data_names_the_storage_of_any_release() {
-    for release in [
-        "bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1",
-        "79932753", "d564fcce", "4d3c36ea",
-    ] {
+    for release in releases::with("storage") {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
 

@@ -1,11 +1,11 @@
 //! Data, commands, routes and programs of earlier releases.
 
-use std::{fs, path::Path, process::Command};
+use std::{fs, process::Command};
 
 use maelstrom_workbench::{Schedule, results::RunHeader};
 use serde_json::{Value, json};
 use test_support::{
-    sandbox,
+    releases, sandbox,
     sandbox::{NODE, Sandbox},
     server::Server,
 };
@@ -15,58 +15,26 @@ const SHRUNK_RUN: &str = "store/lin-kv/20261225T093837.033Z";
 const TRACE_RUN: &str = "store/broadcast/20261225T093840.336Z";
 const DISK_LOSS_RUN: &str = "store/lin-kv/20261226T111221.822Z";
 const VERSION_2_TRACE_RUN: &str = "store/broadcast/20261226T111214.635Z";
-const RUN_WITH_BYTES: &str = "store/lin-kv/20261228T134313.190Z";
-const THIRD_TRACE_RUN: &str = "store/broadcast/20261228T134313.174Z";
-const RUN_WITH_KILLS: &str = "store/lin-kv/20261230T010526.798Z";
-const FOURTH_TRACE_RUN: &str = "store/broadcast/20261230T010527.510Z";
-const SECOND_RUN_WITH_KILLS: &str = "store/lin-kv/20261231T071115.442Z";
-const FIFTH_TRACE_RUN: &str = "store/broadcast/20261231T071115.733Z";
-const THIRD_RUN_WITH_KILLS: &str = "store/lin-kv/20270101T030844.707Z";
-const SIXTH_TRACE_RUN: &str = "store/broadcast/20270101T030846.232Z";
-const FOURTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T064710.686Z";
-const SEVENTH_TRACE_RUN: &str = "store/broadcast/20270102T064712.002Z";
-const FIFTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270102T210942.678Z";
-const EIGHTH_TRACE_RUN: &str = "store/broadcast/20270102T210943.055Z";
-const SIXTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270103T110127.227Z";
-const NINTH_TRACE_RUN: &str = "store/broadcast/20270103T110128.129Z";
-const SEVENTH_RUN_WITH_KILLS: &str = "store/lin-kv/20270104T133147.396Z";
-const TENTH_TRACE_RUN: &str = "store/broadcast/20270104T133148.622Z";
 
-/// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 21] = [
-    ("bb78a97", FIRST_RUN, "valid"),
-    ("34b5fda", SHRUNK_RUN, "invalid"),
-    ("34b5fda", TRACE_RUN, "invalid"),
-    ("a8dd321f", DISK_LOSS_RUN, "invalid"),
-    ("a8dd321f", VERSION_2_TRACE_RUN, "invalid"),
-    ("895d0435", RUN_WITH_BYTES, "invalid"),
-    ("895d0435", THIRD_TRACE_RUN, "invalid"),
-    ("a4f57fb6", RUN_WITH_KILLS, "valid"),
-    ("a4f57fb6", FOURTH_TRACE_RUN, "invalid"),
-    ("4a5c8abb", SECOND_RUN_WITH_KILLS, "valid"),
-    ("4a5c8abb", FIFTH_TRACE_RUN, "invalid"),
-    ("084aa5e1", THIRD_RUN_WITH_KILLS, "valid"),
-    ("084aa5e1", SIXTH_TRACE_RUN, "invalid"),
-    ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "valid"),
-    ("cd1ec5b1", SEVENTH_TRACE_RUN, "invalid"),
-    ("79932753", FIFTH_RUN_WITH_KILLS, "valid"),
-    ("79932753", EIGHTH_TRACE_RUN, "invalid"),
-    ("d564fcce", SIXTH_RUN_WITH_KILLS, "valid"),
-    ("d564fcce", NINTH_TRACE_RUN, "invalid"),
-    ("4d3c36ea", SEVENTH_RUN_WITH_KILLS, "valid"),
-    ("4d3c36ea", TENTH_TRACE_RUN, "invalid"),
-];
+/// Returns each stored run, with its release.
+fn runs() -> impl Iterator<Item = (&'static str, String)> {
+    ["lin-kv", "broadcast"].into_iter().flat_map(releases::runs)
+}
 
 /// Returns a sandbox with a copy of what a release has stored.
 fn sandbox_of(release: &str) -> Sandbox {
     let sandbox = sandbox!();
-    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../tests/compatibility/data/{release}/."));
+    let data = releases::data(release).join(".");
     assert!(Command::new("cp").arg("-R").arg(data).arg(sandbox.path()).status().unwrap().success());
     sandbox
 }
 
 fn results(sandbox: &Sandbox, run: &str) -> Value {
     sandbox.read(&format!("{run}/results.json")).parse().unwrap()
+}
+
+fn verdict(results: &Value) -> &'static str {
+    if results["valid?"].as_bool().unwrap() { "valid" } else { "invalid" }
 }
 
 #[track_caller]
@@ -141,7 +109,7 @@ fn histories_in_edn_are_checked() {
 
 #[test]
 fn every_operation_has_its_request() {
-    for (release, run, _) in RUNS {
+    for (release, run) in runs() {
         let sandbox = sandbox_of(release);
         let history = sandbox.read(&format!("{run}/history.jsonl"));
         let operations = history.lines().map(|line| line.parse::<Value>().unwrap());
@@ -187,15 +155,14 @@ fn a_check_explains_a_wrong_refusal_by_the_values_of_its_register() {
 
 #[test]
 fn a_check_keeps_the_results() {
-    for (release, run, verdict) in
-        RUNS.into_iter().filter(|(_, run, _)| ![SHRUNK_RUN, DISK_LOSS_RUN].contains(run))
-    {
+    for (release, run) in runs().filter(|(_, run)| ![SHRUNK_RUN, DISK_LOSS_RUN].contains(&run.as_str())) {
         let sandbox = sandbox_of(release);
-        let before = results(&sandbox, run);
+        let before = results(&sandbox, &run);
+        let verdict = verdict(&before);
 
         assert_contains(&sandbox.run(&format!("check {run}")).stdout, &[&format!("still {verdict}")]);
 
-        let after = results(&sandbox, run);
+        let after = results(&sandbox, &run);
         for (name, member) in before.as_object().unwrap() {
             assert_eq!(with_client_names(&after[name]), with_client_names(member), "{name} of {run}");
         }
@@ -226,7 +193,7 @@ fn a_check_keeps_what_the_first_release_noted_during_the_run() {
 
 #[test]
 fn schedules_are_read_without_loss() {
-    for (release, run, _) in RUNS {
+    for (release, run) in runs() {
         let text = sandbox_of(release).read(&format!("{run}/schedule.json"));
 
         // Only `Schedule::write` adds the version.
@@ -237,21 +204,10 @@ fn schedules_are_read_without_loss() {
 
 #[test]
 fn aborted_runs_have_a_report_and_their_command() {
-    for (release, run, seed) in [
-        ("bb78a97", FIRST_RUN, "1"),
-        ("34b5fda", SHRUNK_RUN, "1"),
-        ("a8dd321f", DISK_LOSS_RUN, "2345255906"),
-        ("895d0435", RUN_WITH_BYTES, "2345255906"),
-        ("a4f57fb6", RUN_WITH_KILLS, "1"),
-        ("4a5c8abb", SECOND_RUN_WITH_KILLS, "1"),
-        ("084aa5e1", THIRD_RUN_WITH_KILLS, "1"),
-        ("cd1ec5b1", FOURTH_RUN_WITH_KILLS, "1"),
-        ("79932753", FIFTH_RUN_WITH_KILLS, "1"),
-        ("d564fcce", SIXTH_RUN_WITH_KILLS, "1"),
-        ("4d3c36ea", SEVENTH_RUN_WITH_KILLS, "1"),
-    ] {
+    for (release, run) in releases::runs("lin-kv") {
         let sandbox = sandbox_of(release);
-        fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
+        let seed = results(&sandbox, &run)["seed"].as_u64().unwrap();
+        fs::remove_file(sandbox.path().join(&run).join("results.json")).unwrap();
 
         let header: RunHeader = sandbox.read(&format!("{run}/run.json")).parse().unwrap();
         assert_contains(&header.reproduce.unwrap(), &["test -w lin-kv", &format!("--seed {seed}")]);
@@ -263,8 +219,9 @@ fn aborted_runs_have_a_report_and_their_command() {
 
 #[test]
 fn runs_are_served_on_the_same_routes() {
-    for (release, run, verdict) in RUNS {
+    for (release, run) in runs() {
         let sandbox = sandbox_of(release);
+        let verdict = verdict(&results(&sandbox, &run));
         let server = Server::start(&sandbox);
         let (_, name) = run.rsplit_once('/').unwrap();
 
@@ -291,6 +248,42 @@ fn the_run_of_a_challenge_is_checked_and_keeps_its_figures() {
 }
 
 #[test]
+fn the_header_of_a_challenge_keeps_its_timeout_of_clients() {
+    let text = sandbox_of("2f4e7614").read("challenge/kafka/20270104T201540.746Z/run.json");
+    let header: RunHeader = text.parse().unwrap();
+
+    assert_eq!(serde_json::to_value(&header.options).unwrap()["client-timeout"], 60.0);
+    assert_eq!(
+        header.reproduce.unwrap(),
+        "maelstrom-workbench test -w kafka --bin bin/5b-multi-node-log --node-count 2 --concurrency 2n --time-limit 20 \
+         --rate 1000 --simulate --client-timeout 60 --store ch5 --seed 0"
+    );
+}
+
+#[test]
+fn the_failures_of_explore_are_explained() {
+    let sandbox = sandbox_of("2f4e7614");
+
+    assert_contains(
+        &sandbox.run("explain explore/run").stdout,
+        &[
+            "invalid (2 nodes, simulated, seed 13)",
+            "2 of 7 operations, 1 of 13 faults, 2 of 2 nodes",
+            "from n0 to n1 took 73 ms",
+            "sent 23, received 23, lost 0",
+        ],
+    );
+    assert_contains(
+        &sandbox.run("explain explore/check").stdout,
+        &[
+            r#"the invariant "no backup goes back" is violated after the last step (at 0.004 s)"#,
+            "n1: Copies { issued: 0, applied: 1, went_back: true }",
+            "sent 6, received 6, lost 0",
+        ],
+    );
+}
+
+#[test]
 fn sweeps_give_their_table() {
     for (release, messages) in [("bb78a97", 4.87), ("34b5fda", 5.07), ("a8dd321f", 5.07)] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
@@ -301,20 +294,29 @@ fn sweeps_give_their_table() {
 
 #[test]
 fn a_sweep_with_bytes_gives_its_table() {
-    for (release, bytes) in [
-        ("a4f57fb6", 510),
-        ("4a5c8abb", 546),
-        ("084aa5e1", 546),
-        ("cd1ec5b1", 546),
-        ("79932753", 546),
-        ("d564fcce", 546),
-        ("4d3c36ea", 546),
-    ] {
+    for release in releases::with("sweep.jsonl").into_iter().skip_while(|release| *release != "a4f57fb6") {
+        let bytes = if release == "a4f57fb6" { 510 } else { 546 };
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
 
         assert_eq!(row.join(" "), format!("g-set 5 5 0 ms 3 of 3 100.0 % 3.68 {bytes} 0.0 / 0.0 0.8 / 3.7"));
     }
+}
+
+#[test]
+fn a_sweep_with_warnings_gives_its_table_and_its_warning() {
+    let outcome = sandbox_of("2f4e7614").run("test --table sweep-with-warnings.jsonl");
+    let row: Vec<_> = outcome.stdout.lines().nth(1).unwrap().split_whitespace().collect();
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stderr);
+    assert_eq!(row.join(" "), "echo 5 5 0 ms 3 of 3 100.0 % 0.00 0 - / - 0.9 / 2.5");
+    assert_contains(
+        &outcome.stdout,
+        &[
+            "warning in every run (echo, 5 nodes, rate 5, latency 0 ms): the node's invariants were not checked",
+            "\n1 warning\n",
+        ],
+    );
 }
 
 #[test]

@@ -1,18 +1,15 @@
 //! The routes, the variables and the folders of `--data` of earlier releases.
 
-use std::{path::Path, process::Command};
+use std::process::Command;
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use test_support::{
-    Trial,
+    Trial, releases,
     sandbox::{self, Sandbox},
 };
 
 use crate::{assert_has, overview, sandbox_with, start};
-
-const RELEASES: [&str; 7] =
-    ["a4f57fb6", "4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce", "4d3c36ea"];
 
 /// Each one waits for a leader, which a busy machine may take long to elect.
 const MAX_ATTEMPTS: usize = 200;
@@ -29,8 +26,7 @@ pub(crate) fn trials() -> Vec<Trial> {
 /// Returns a sandbox with a node, and in `data` a copy of what a run of this example has stored.
 fn sandbox_with_data(node: &str, release: &str, example: &str) -> Sandbox {
     let sandbox = sandbox_with(node);
-    let runs =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../tests/compatibility/data/{release}/run"));
+    let runs = releases::data(release).join("run");
 
     let copied =
         Command::new("cp").arg("-R").arg(runs.join(example)).arg(sandbox.path().join("data")).status();
@@ -39,7 +35,7 @@ fn sandbox_with_data(node: &str, release: &str, example: &str) -> Sandbox {
 }
 
 fn released_data_of_nodes_is_served() {
-    for release in RELEASES {
+    for release in releases::with("run") {
         let sandbox = sandbox_with_data("lin-kv", release, "lin-kv");
 
         // The second start finds whatever the first has rewritten.
@@ -57,7 +53,7 @@ fn released_data_of_nodes_is_served() {
 }
 
 fn released_data_of_services_is_served_and_its_ids_are_not_reused() {
-    for release in RELEASES {
+    for release in releases::with("run") {
         let sandbox = sandbox_with_data("puppet", release, "4-grow-only-counter");
         let read = json!({"to": "seq-kv", "body": {"type": "read", "key": "total"}}).to_string();
 

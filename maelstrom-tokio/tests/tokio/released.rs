@@ -1,4 +1,4 @@
-//! The API of release 895d0435, which is still that of 4d3c36ea. If this fails, a release is broken: fix the library,
+//! The API of release 895d0435, to which no later one has added. If this fails, a release is broken: fix the library,
 //! and leave this file as it is.
 
 use std::{

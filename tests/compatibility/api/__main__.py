@@ -13,8 +13,9 @@ from rules import Flaw, Refusal, public_paths, refusals
 
 RELEASES = REPOSITORY / "tests/compatibility/tests/released_api"
 UPGRADING = "docs/upgrading.md"
+UPGRADING_EARLIER = "tests/compatibility/upgrading-earlier.md"
 
-# The list of new names on that page begins after these.
+# The list of new names on those pages begins after these.
 UNLISTED_RELEASES = {"a8dd321f", "895d0435", "a4f57fb6"}
 
 # That of Rust 1.95.
@@ -76,14 +77,15 @@ def blind_spots(crates: list[Crate], released: set[str]) -> list[str]:
 
 
 def unlisted_names(crates: list[Crate], releases: Releases) -> list[str]:
-    page = (REPOSITORY / UPGRADING).read_text()
     additions = releases.additions | {UNRELEASED: public_paths(crates) - releases.paths}
 
     problems = []
     for release in sorted(additions.keys() - UNLISTED_RELEASES):
         # Later releases count as earlier too, which does no harm: nothing is older than its module or type.
         names = new_names(crates, additions[release], earlier=releases.paths - additions[release])
-        problems += [f"{UPGRADING} lacks `{name}` in the row `{release}`" for name in unlisted(page, release, names)]
+        path = UPGRADING if release == UNRELEASED else UPGRADING_EARLIER
+        page = (REPOSITORY / path).read_text()
+        problems += [f"{path} lacks `{name}` in the row `{release}`" for name in unlisted(page, release, names)]
     return problems
 
 

@@ -7,6 +7,8 @@
 pub mod fixtures;
 #[cfg(feature = "workbench")]
 pub mod fragile;
+#[cfg(feature = "workbench")]
+pub mod further_runs;
 mod harness;
 #[cfg(feature = "check")]
 pub mod histories;
@@ -31,6 +33,7 @@ pub mod protocols;
 pub mod raft_bugs;
 #[cfg(feature = "check")]
 pub mod random;
+pub mod releases;
 #[cfg(feature = "workbench")]
 pub mod sandbox;
 #[cfg(feature = "workbench")]

@@ -4,6 +4,7 @@
 #![allow(warnings, clippy::all)]
 
 mod r084aa5e1;
+mod r2f4e7614;
 mod r34b5fda;
 mod r4a5c8abb;
 mod r4d3c36ea;

@@ -13,7 +13,7 @@ mod gossip;
 mod maelstrom_api;
 #[rustfmt::skip]
 mod maelstrom_workbench_api;
-mod preallocated;
+pub mod preallocated;
 #[path = "../shared/record.rs"]
 mod record;
 mod record_version_2;

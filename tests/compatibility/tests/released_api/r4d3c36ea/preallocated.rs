@@ -66,38 +66,43 @@ fn a_loss_of_power_loses_only_the_torn_line() {
 }
 
 fn assert_opens_whole(name: &str, notice: Option<&str>) {
+    assert_archived_directory_opens_whole(&data("preallocated"), name, notice);
+}
+
+/// `frozen` is the folder `preallocated` of this release, or of a later one.
+pub fn assert_archived_directory_opens_whole(frozen: &Path, name: &str, notice: Option<&str>) {
     if env::var_os(NODE_VARIABLE).is_some() {
         return maelstrom::run::<Notes>().unwrap();
     }
 
     let folder = TempDir::new().unwrap();
     let mut tar = Command::new("tar");
-    tar.arg("-xzf").arg(data("preallocated/data.tar.gz")).arg("-C").arg(folder.path());
+    tar.arg("-xzf").arg(frozen.join("data.tar.gz")).arg("-C").arg(folder.path());
     assert!(tar.status().unwrap().success());
 
     let directory = folder.path().join(name);
-    let expected = fs::read_to_string(data("preallocated/expected.txt")).unwrap();
+    let expected = fs::read_to_string(frozen.join("expected.txt")).unwrap();
 
-    let (replies, log) = run_child(&directory);
+    let (replies, log) = run_child(frozen, &directory);
     for member in expected.lines() {
         assert!(replies.contains(member), "{member}: {replies}{log}");
     }
     assert!(notice.map_or(!log.contains("incomplete write"), |notice| log.contains(notice)), "{log}");
 
     // The second start finds the further write, and nothing to remove.
-    let (replies, log) = run_child(&directory);
+    let (replies, log) = run_child(frozen, &directory);
     assert!(replies.contains(expected.lines().last().unwrap()), "{replies}{log}");
     assert!(!log.contains("incomplete write"), "{log}");
 }
 
 /// Runs the calling test in a child process as the node, with the release's requests. Returns its output and its log.
-fn run_child(directory: &Path) -> (String, String) {
+fn run_child(frozen: &Path, directory: &Path) -> (String, String) {
     let mut child = Command::new(env::current_exe().unwrap());
 
     child.args(["--exact", thread::current().name().unwrap(), "--nocapture"]);
     child.env(NODE_VARIABLE, "1").env("MAELSTROM_DATA", directory);
 
-    let output = child.stdin(File::open(data("preallocated/requests.jsonl")).unwrap()).output().unwrap();
+    let output = child.stdin(File::open(frozen.join("requests.jsonl")).unwrap()).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     (String::from_utf8(output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap())
 }

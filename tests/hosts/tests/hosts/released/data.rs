@@ -7,6 +7,7 @@ use std::{
 };
 
 use serde_json::json;
+use test_support::releases;
 
 use super::{assert_has, deployment_over, released_file};
 use crate::{
@@ -16,8 +17,6 @@ use crate::{
     support::until_logged,
 };
 
-const RELEASES: [&str; 6] = ["4a5c8abb", "084aa5e1", "cd1ec5b1", "79932753", "d564fcce", "4d3c36ea"];
-
 trials![
     directories_are_served_in_place: both,
     a_copied_directory_is_served_once_its_stamp_is_removed: both,
@@ -26,7 +25,7 @@ trials![
 ];
 
 async fn directories_are_served_in_place(transport: Transport) {
-    for release in RELEASES {
+    for release in releases_with_hosts() {
         let (_network, mut service) = deployment_over(transport, release, "in-place");
         copy_directories(release, &service);
 
@@ -50,7 +49,7 @@ async fn directories_are_served_in_place(transport: Transport) {
 }
 
 async fn a_copied_directory_is_served_once_its_stamp_is_removed(transport: Transport) {
-    for release in RELEASES {
+    for release in releases_with_hosts() {
         let (_network, mut service) = deployment_over(transport, release, "copied");
         copy_directories(release, &service);
 
@@ -68,7 +67,7 @@ async fn a_copied_directory_is_served_once_its_stamp_is_removed(transport: Trans
 }
 
 async fn the_backup_is_restored(transport: Transport) {
-    for release in RELEASES {
+    for release in releases_with_hosts() {
         let (_network, mut service) = deployment_over(transport, release, "backup");
         service.start_three();
 
@@ -79,7 +78,7 @@ async fn the_backup_is_restored(transport: Transport) {
 }
 
 async fn each_directory_yields_the_records_of_the_backup(transport: Transport) {
-    for release in RELEASES {
+    for release in releases_with_hosts() {
         let (_network, service) = deployment_over(transport, release, "released-directories");
         let records = |backup: &str| backup.lines().filter(|line| line.starts_with('[')).collect::<String>();
         let expected = records(&fs::read_to_string(released_file(release, "kv.backup")).unwrap());
@@ -89,6 +88,10 @@ async fn each_directory_yields_the_records_of_the_backup(transport: Transport) {
             assert_eq!(records(&backup.unwrap()), expected);
         }
     }
+}
+
+fn releases_with_hosts() -> Vec<&'static str> {
+    [releases::with("nats"), releases::with("host")].concat()
 }
 
 fn copy_directories(release: &str, service: &Service) {

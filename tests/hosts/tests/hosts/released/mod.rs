@@ -19,16 +19,13 @@ mod rcd1ec5b1;
 mod rd564fcce;
 mod subjects;
 
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-    process,
-};
+use std::{env, fs, path::PathBuf, process};
 
 use async_nats::{Client, ConnectOptions};
 use libtest_mimic::Trial;
 use maelstrom_replicated::Replicated;
 use serde_json::Value;
+use test_support::releases;
 
 use crate::{
     network::{Network, Transport},
@@ -46,14 +43,10 @@ pub(crate) fn trials() -> Vec<Trial> {
     if let Ok(release) = env::var(NODE_VARIABLE) {
         match release.as_str() {
             RELEASE => maelstrom::run::<Replicated<store::Store>>().unwrap(),
-            r084aa5e1::RELEASE
-            | rcd1ec5b1::RELEASE
-            | r79932753::RELEASE
-            | rd564fcce::RELEASE
-            | r4d3c36ea::RELEASE => {
+            rd564fcce::DEPOT => maelstrom::run::<Replicated<rd564fcce::depot::Depot>>().unwrap(),
+            later if releases::all().contains(&later) => {
                 maelstrom::run::<Replicated<r084aa5e1::store::Store>>().unwrap();
             }
-            rd564fcce::DEPOT => maelstrom::run::<Replicated<rd564fcce::depot::Depot>>().unwrap(),
             _ => panic!("{release} has no node"),
         }
         process::exit(0);
@@ -75,16 +68,12 @@ pub(crate) fn trials() -> Vec<Trial> {
 }
 
 fn released_file(release: &str, name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../compatibility/data")
-        .join(release)
-        .join(if is_of_direct_host(release) { "host" } else { "nats" })
-        .join(name)
+    releases::data(release).join(if is_of_direct_host(release) { "host" } else { "nats" }).join(name)
 }
 
 /// Whether `maelstrom-host` wrote the data of this release.
 fn is_of_direct_host(release: &str) -> bool {
-    [rcd1ec5b1::RELEASE, r79932753::RELEASE, rd564fcce::RELEASE, r4d3c36ea::RELEASE].contains(&release)
+    releases::with("host").contains(&release)
 }
 
 fn deployment(test: &str) -> (Server, Service) {

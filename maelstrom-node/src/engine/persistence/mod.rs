@@ -19,6 +19,7 @@ mod keys;
 mod saving;
 
 use std::{
+    mem,
     panic::{AssertUnwindSafe, catch_unwind},
     rc::Rc,
     thread,
@@ -53,8 +54,6 @@ pub(super) struct Persistence {
     has_fields: bool,
     /// The durable values that the start has made, or taken from their fields.
     noted_by_start: Vec<Noted>,
-    /// Whether the start has converted the data. The store forgets that at its next save, with which each transaction begins.
-    has_converted: bool,
     checkpoint: Checkpoint,
     /// Whether the last durable timer has left no room in its step.
     have_timers_filled_step: bool,
@@ -75,7 +74,6 @@ impl Persistence {
             owner,
             has_fields: messages.is_atomic || messages.has_durable_anywhere(),
             noted_by_start: Vec::new(),
-            has_converted: false,
             checkpoint: Checkpoint::default(),
             have_timers_filled_step: false,
         }
@@ -249,7 +247,16 @@ pub(super) fn end_start(engine: &mut AnyEngine) {
     // The tasks and requests that follow in this step have durable values of their own.
     if engine.persistence.has_fields {
         engine.persistence.noted_by_start.extend(Watch::take_innermost());
-        engine.persistence.has_converted = engine.runtime().store.is_converting.get();
+    }
+
+    if engine.runtime().store.is_converting.get()
+        && let Some(state) = &mut engine.state
+    {
+        let fields = &engine.shared.whole.durable;
+        let emptied = fields.emptied_by_conversion(state.any_state());
+
+        let noted = mem::take(&mut engine.persistence.noted_by_start);
+        engine.persistence.noted_by_start = fields.taken.list(noted, &emptied);
     }
 }
 

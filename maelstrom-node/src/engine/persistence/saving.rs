@@ -88,6 +88,9 @@ impl AnyEngine {
 
         probes::fields_written(self, self.persistence.checkpoint.next_record);
 
+        if !self.shared.whole.durable.taken.is_empty() {
+            self.shared.whole.durable.taken.refuse_unstored()?;
+        }
         if !watch.is_empty() || !self.persistence.noted_by_start.is_empty() {
             self.check_unlisted(watch.take())?;
         }
@@ -110,14 +113,8 @@ impl AnyEngine {
         let runtime = &self.shared.runtime;
         let of_start = mem::take(&mut self.persistence.noted_by_start);
 
-        // A conversion does not run again, so a crash would lose the data that a task has yet to put back.
-        let (lost, others): (Vec<_>, _) = of_start
-            .into_iter()
-            .partition(|noted| self.persistence.has_converted && !noted.is_unchanged_clone());
-        refuse_unlisted(runtime, &lost, false)?;
-
         let has_tasks = !self.executor.tasks.is_empty() || !runtime.tasks.spawned.borrow().is_empty();
-        noted.splice(..0, others);
+        noted.splice(..0, of_start);
         refuse_unlisted(runtime, &noted, has_tasks || self.probes.was_lent)
     }
 

@@ -2,6 +2,7 @@
 
 use std::{
     panic::AssertUnwindSafe,
+    pin::pin,
     rc::{Rc, Weak},
 };
 
@@ -62,6 +63,7 @@ impl<N: Node> Context<N> {
         W: Work<N, N::State> + 'static,
         W: AsyncFnOnce(<N::State as ForTasks<N>>::Node, Self) -> Result<W::Value>,
     {
+        self.any.whole().durable.taken.note_spawn();
         work.spawn(self.detached())
     }
 }
@@ -117,15 +119,16 @@ where
 
     fn spawn(self, ctx: Context<N>) -> Task<T> {
         let runtime = Rc::clone(ctx.runtime());
+        let work = async move |ctx: Context<N>| {
+            let taken = Rc::clone(&ctx.any.whole().durable.taken);
+            taken.watch_task(pin!(self(Handle::new(&ctx), ctx))).await
+        };
+
         if const { N::MESSAGES.is_atomic } {
             let own = ctx.any.detached();
-            return Task::spawn(
-                runtime,
-                Stretches::of_task(own, async move { self(Handle::new(&ctx), ctx).await }),
-            );
+            return Task::spawn(runtime, Stretches::of_task(own, work(ctx)));
         }
-
-        Task::spawn(runtime, async move { self(Handle::new(&ctx), ctx).await })
+        Task::spawn(runtime, work(ctx))
     }
 }
 
@@ -142,7 +145,9 @@ where
 
         task::queue(&Rc::clone(&runtime), async move {
             let node = <Rc<N> as ForTasks<N>>::node(&ctx);
-            match AssertUnwindSafe(self(node, ctx)).catch_unwind().await {
+            let taken = Rc::clone(&ctx.any.whole().durable.taken);
+
+            match AssertUnwindSafe(taken.watch_task(pin!(self(node, ctx)))).catch_unwind().await {
                 Ok(Ok(())) => {}
                 Ok(Err(error)) => task::log_error(&runtime, &error),
                 Err(panic) => drop(task::report_panic(&runtime, panic)),

@@ -1,4 +1,4 @@
-//! Refuses a conversion in `#[init]` whose result would be dropped.
+//! Guards the hooks that convert data, so that their result is not dropped.
 //!
 //! An `#[init]` may remove the data of a field, and return it as the first value of another. That works only once: after a rollback
 //! and a second upgrade, the other field has a stored value, which replaces the first one.
@@ -7,7 +7,7 @@ use std::any::Any;
 
 use serde_json::Value;
 
-use super::catalog::Catalog;
+use super::{catalog::Catalog, tag::Decoded};
 use crate::{
     base::error::{Error, Result},
     node::part::Messages,
@@ -47,6 +47,25 @@ pub(super) fn refuse_lost_conversion(
         "`#[init]` removes the stored data of `{removed}`, but the value that it gives `{field}` would be replaced by a stored \
          one: move or remove the old data in `#[loaded]` instead"
     )))
+}
+
+/// Runs `#[loaded]`. If it converts and removes stored data, the durable values that it has read from the storage count as
+/// [taken](super::taken), since they may be the only copy.
+pub(crate) fn run_loaded(store: &Store, hook: impl FnOnce() -> Result<()>) -> Result<()> {
+    if !store.is_converting.get() {
+        return hook();
+    }
+
+    let count_removals = || store.next_record() - store.additions();
+    let earlier_removals = count_removals();
+    let decoded = Decoded::begin();
+
+    hook()?;
+
+    if count_removals() > earlier_removals {
+        decoded.release();
+    }
+    Ok(())
 }
 
 /// Whether a value has nothing but zeros and empty collections.

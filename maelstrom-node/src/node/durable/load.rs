@@ -59,7 +59,19 @@ pub(crate) async fn load(
         catalog.names.insert(listed.name.to_owned());
 
         let value = listed.with(state, |field| Ok(field.tag().adopt()))?;
-        slots.push(Slot { listed, home, shape, value, watchers: OnceCell::new(), is_under_test });
+        let unconverted = listed.with(state, |field| {
+            let has_data_to_convert = runtime.store.is_converting.get() && !field.is_blank();
+            Ok(has_data_to_convert.then(|| field.tag().original()))
+        })?;
+        slots.push(Slot {
+            listed,
+            home,
+            shape,
+            value,
+            unconverted,
+            watchers: OnceCell::new(),
+            is_under_test,
+        });
     }
 
     catalog.write(&runtime.store)?;

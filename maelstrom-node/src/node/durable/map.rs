@@ -287,7 +287,7 @@ impl<K, V> Default for DurableMap<K, V> {
 
 impl<K: Clone, V: Clone> Clone for DurableMap<K, V> {
     fn clone(&self) -> Self {
-        Self { entries: self.entries.clone(), changes: Changes::new(Tag::of_clone::<Self>()) }
+        Self { entries: self.entries.clone(), changes: Changes::new(self.changes.tag.of_clone()) }
     }
 }
 
@@ -333,7 +333,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for D
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Ok(Self {
             entries: BTreeMap::deserialize(deserializer)?,
-            changes: Changes::new(Tag::unseen::<Self>()),
+            changes: Changes::new(Tag::of_decoded::<Self>()),
         })
     }
 }

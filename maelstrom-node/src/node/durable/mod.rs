@@ -16,6 +16,7 @@ mod map_records;
 pub(crate) mod offline;
 mod registry;
 mod tag;
+mod taken;
 mod timers;
 pub(crate) mod unversioned;
 mod value;
@@ -24,6 +25,7 @@ mod watchers;
 
 pub(crate) use self::{
     catalog::Catalog,
+    conversion::run_loaded,
     former::FoundFields,
     load::{Loaded, complete_indexes, load, save_conversion},
     registry::{PartState, Registry, SAVING, refuse_unlisted},

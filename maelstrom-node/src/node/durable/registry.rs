@@ -14,6 +14,7 @@ use super::{
     field::Field,
     generated::Listed,
     tag::Noted,
+    taken::TakenValues,
     timers::{CLOCK, Schedule},
     watchers::AnyWatchers,
 };
@@ -46,6 +47,7 @@ pub(crate) struct Registry {
     /// The number of the first record that waiters have not been told of.
     pub(super) first_unwatched: Cell<u64>,
     pub(crate) schedule: Schedule,
+    pub(crate) taken: Rc<TakenValues>,
     /// How many entries a start decodes before it returns to the driver. By default it decodes all.
     pub(crate) entries_per_step: Cell<Option<NonZeroUsize>>,
 }
@@ -69,6 +71,8 @@ pub(super) struct Slot {
     pub(super) shape: Shape,
     /// The value that was in the field when it was last saved.
     pub(super) value: Noted,
+    /// The original of the value that a conversion has found in the field, unless that was blank.
+    pub(super) unconverted: Option<Noted>,
     pub(super) watchers: OnceCell<Rc<dyn AnyWatchers>>,
     pub(super) is_under_test: bool,
 }
@@ -164,7 +168,31 @@ impl Registry {
                 slots.iter_mut().try_for_each(|slot| slot.revert(state, storage, &keys))
             })?;
         }
+
+        self.taken.note_undo();
         Ok(())
+    }
+
+    /// Returns the originals of the values whose fields a conversion has left blank, unless they have moved to other fields.
+    pub(crate) fn emptied_by_conversion(&self, node: &mut dyn Any) -> Vec<Noted> {
+        let mut groups = self.groups.borrow_mut();
+        let (mut emptied, mut filled) = (Vec::new(), Vec::new());
+
+        for group in groups.iter_mut() {
+            for index in 0..group.slots.len() {
+                let is_blank = group.with_field(index, node, |field| field.is_blank()) == Some(true);
+                let slot = &mut group.slots[index];
+
+                if is_blank {
+                    emptied.extend(slot.unconverted.take());
+                } else {
+                    filled.push(slot.value.clone());
+                }
+            }
+        }
+
+        emptied.retain(|original| !filled.iter().any(|value| value.comes_from(original)));
+        emptied
     }
 
     /// Adds some entries to the indexes of the first map that has incomplete ones. Returns whether another call is needed.

@@ -139,7 +139,7 @@ impl<T: Default> Default for Durable<T> {
 
 impl<T: Clone> Clone for Durable<T> {
     fn clone(&self) -> Self {
-        Self { value: self.value.clone(), is_touched: false, tag: Tag::of_clone::<Self>() }
+        Self { value: self.value.clone(), is_touched: false, tag: self.tag.of_clone() }
     }
 }
 
@@ -189,6 +189,6 @@ impl<T: Serialize> Serialize for Durable<T> {
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Durable<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(Self { value: T::deserialize(deserializer)?, is_touched: false, tag: Tag::unseen::<Self>() })
+        Ok(Self { value: T::deserialize(deserializer)?, is_touched: false, tag: Tag::of_decoded::<Self>() })
     }
 }

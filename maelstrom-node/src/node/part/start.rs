@@ -60,7 +60,7 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
         }
 
         if let Some(loaded) = messages.loaded {
-            loaded(state.any_state(), LoadedContext(ctx.own()))?;
+            durable::run_loaded(store, || loaded(state.any_state(), LoadedContext(ctx.own())))?;
 
             if let Some(fields) = fields.as_ref().filter(|_| is_restart && ctx.whole().checks.is_some()) {
                 check_loaded(&ctx, messages, fields, state.any_state())?;

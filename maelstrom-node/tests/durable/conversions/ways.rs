@@ -1,8 +1,8 @@
 //! Two versions of a node, whose conversion moves a map in one of several ways.
 
-use std::{cell::Cell, future::pending, mem};
+use std::{cell::Cell, collections::BTreeMap, future::pending, mem};
 
-use maelstrom::{Context, DurableMap, Part, Result};
+use maelstrom::{Context, DurableMap, Error, Part, Result};
 
 use super::super::task::spawn_if_wanted;
 
@@ -20,18 +20,52 @@ pub(super) enum Way {
     TaskReadsAClone,
     TaskTakesItLater,
     TaskPutsItBackAtOnce,
+    TaskRefillsAtOnce,
+    TaskRefillsSlowly,
+    TaskUnwrapsIt,
+    TaskPassesItToATask,
+    TaskFailsToRefill,
+    TaskEmptiesAClone,
+    TaskRefillsFromAClone,
+    NodeKeepsAClone,
+    NodeKeepsACloneOfAPart,
+    TaskReadsACloneOfAReplacedMap,
+    NodeKeepsWhatItRemoves,
+    NodeKeepsWhatItReads,
+    TaskSpawnsOneForEachEntry,
+    TaskReadsACloneOfAMovedMap,
+    AnotherTaskFails,
 }
 
 /// Those that leave a value unstored.
-pub(super) const REFUSED: [Way; 4] =
-    [Way::NodeKeepsIt, Way::NodeFillsAnother, Way::PartKeepsIt, Way::TaskHasIt];
+pub(super) const REFUSED: [Way; 13] = [
+    Way::TaskSpawnsOneForEachEntry,
+    Way::NodeKeepsIt,
+    Way::NodeFillsAnother,
+    Way::PartKeepsIt,
+    Way::TaskHasIt,
+    Way::TaskRefillsSlowly,
+    Way::TaskUnwrapsIt,
+    Way::TaskPassesItToATask,
+    Way::TaskFailsToRefill,
+    Way::TaskRefillsFromAClone,
+    Way::NodeKeepsAClone,
+    Way::NodeKeepsACloneOfAPart,
+    Way::NodeKeepsWhatItRemoves,
+];
 
-pub(super) const ACCEPTED: [Way; 5] = [
+pub(super) const ACCEPTED: [Way; 11] = [
+    Way::TaskReadsACloneOfAMovedMap,
+    Way::AnotherTaskFails,
     Way::PartPassesItToTheNode,
     Way::NodeDropsIt,
     Way::TaskReadsAClone,
     Way::TaskTakesItLater,
     Way::TaskPutsItBackAtOnce,
+    Way::TaskRefillsAtOnce,
+    Way::TaskEmptiesAClone,
+    Way::TaskReadsACloneOfAReplacedMap,
+    Way::NodeKeepsWhatItReads,
 ];
 
 thread_local! {
@@ -43,7 +77,7 @@ fn residue(key: &u8, _: &u8) -> [u8; 1] {
     [key % 3]
 }
 
-async fn hold(map: Map) -> Result<()> {
+async fn hold<T>(map: T) -> Result<()> {
     pending::<()>().await;
     drop(map);
     Ok(())
@@ -88,6 +122,17 @@ macro_rules! version {
                 #[loaded]
                 fn convert(&mut self, ctx: &Context<Self>) {
                     let spawn = |map| _ = ctx.spawn(async move |_, _| hold(map).await);
+                    let refill = |map: Map, has_pauses: bool| {
+                        ctx.spawn(async move |node, _| {
+                            for (key, value) in map {
+                                node.with(|it| it.drafts.insert(key, value));
+                                if has_pauses {
+                                    pending::<()>().await;
+                                }
+                            }
+                            Ok(())
+                        });
+                    };
                     spawn_if_wanted(ctx);
 
                     match WAY.get() {
@@ -111,16 +156,86 @@ macro_rules! version {
                                 Ok(())
                             });
                         }
+                        Some(Way::TaskRefillsAtOnce) => refill(mem::take(&mut self.drafts), false),
+                        Some(Way::TaskRefillsSlowly) => refill(mem::take(&mut self.drafts), true),
+                        Some(Way::TaskUnwrapsIt) => {
+                            let drafts = mem::take(&mut self.drafts);
+                            ctx.spawn(async move |_, _| hold(drafts.into_inner()).await);
+                        }
+                        Some(Way::TaskPassesItToATask) => {
+                            let drafts = mem::take(&mut self.drafts);
+                            ctx.spawn(async move |_, ctx| {
+                                ctx.spawn(async move |_, _| hold(drafts.into_iter()).await);
+                                Ok(())
+                            });
+                        }
+                        Some(Way::TaskFailsToRefill) => {
+                            let drafts = mem::take(&mut self.drafts);
+                            ctx.spawn(async move |_, _| -> Result<()> {
+                                Err(Error::abort(format_args!("{:?} are invalid", drafts.into_inner())))
+                            });
+                        }
+                        Some(Way::TaskEmptiesAClone) => {
+                            let mut unsent = self.drafts.clone();
+                            ctx.spawn(async move |_, _| {
+                                unsent.pop_first();
+                                hold(unsent).await
+                            });
+                        }
+                        Some(Way::TaskRefillsFromAClone) => {
+                            refill(self.drafts.clone(), true);
+                            self.drafts.clear();
+                        }
+                        Some(Way::NodeKeepsAClone) => {
+                            let clone = self.drafts.clone();
+                            self.spare = Some(Map::clone(&clone));
+                            self.drafts = Map::default();
+                        }
+                        Some(Way::NodeKeepsACloneOfAPart) => {
+                            self.spare = Some(self.first.borrow().drafts.clone());
+                            self.first.borrow_mut().drafts.clear();
+                        }
+                        Some(Way::TaskReadsACloneOfAReplacedMap) => {
+                            spawn(self.drafts.clone());
+                            self.drafts = self.drafts.iter().map(|(key, value)| (*key, value + 1)).collect();
+                        }
+                        Some(Way::NodeKeepsWhatItRemoves) => {
+                            self.spare = ctx.storage().get("notes").unwrap();
+                            ctx.storage().remove("notes");
+                        }
+                        Some(Way::NodeKeepsWhatItReads) => self.spare = ctx.storage().get("notes").unwrap(),
+                        Some(Way::TaskSpawnsOneForEachEntry) => {
+                            let drafts = mem::take(&mut self.drafts);
+                            ctx.spawn(async move |_, ctx| {
+                                for entry in drafts {
+                                    ctx.spawn(async move |_, _| hold(entry).await);
+                                }
+                                Ok(())
+                            });
+                        }
+                        Some(Way::TaskReadsACloneOfAMovedMap) => {
+                            spawn(self.drafts.clone());
+                            self.articles = mem::take(&mut self.drafts);
+                            spawn(self.articles.clone());
+                        }
+                        Some(Way::AnotherTaskFails) => {
+                            refill(mem::take(&mut self.drafts), false);
+                            ctx.spawn(async |node, _| -> Result<()> {
+                                node.with(|it| it.articles.insert(99, 99));
+                                Err(Error::abort("it has nothing to do with the conversion"))
+                            });
+                        }
                         Some(Way::PartKeepsIt) | None => {}
                     }
                 }
 
                 #[rpc]
-                fn fill(&mut self, count: u8) {
+                fn fill(&mut self, ctx: &Context<Self>, count: u8) {
                     let entries = || (0..count).map(|key| (key, key));
 
                     self.articles.extend(entries());
-                    self.drafts.insert(1, 1);
+                    self.drafts.extend([(1, 1), (2, 2)]);
+                    ctx.storage().put("notes", &BTreeMap::from([(3, 3)])).unwrap();
                     self.first.borrow_mut().articles.extend(entries());
                     self.first.borrow_mut().drafts.insert(2, 2);
                     self.second.borrow_mut().articles.extend(entries());

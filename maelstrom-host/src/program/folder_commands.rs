@@ -138,8 +138,10 @@ impl FolderCommand {
 
                 Ok(format!(
                     "Created {0}. Copy each member's credentials to its machine, and `run` the member there.\nKeep {0} itself safe, and off those machines: it has all keys.\n\
-                     Under Compose, the members get new, empty volumes. If {0} replaces the directory of a service that has data, don't run `init`:\n\
-                     find its volumes PROJECT_ID-data with `docker volume ls`, set COMPOSE_PROJECT_NAME in {1} to that PROJECT, and run `set-addresses`.",
+                     \n\
+                     Only if this service has run under Docker Compose before: its members now get new, empty volumes, so don't run `init`.\n\
+                     To keep the data, find the former volumes with `docker volume ls`. Set COMPOSE_PROJECT_NAME in {1} to the part\n\
+                     of their names before `_MEMBER-data`, and run `set-addresses`.",
                     directory.display(),
                     directory.join(compose::ENVIRONMENT_FILE).display()
                 ))

@@ -52,9 +52,7 @@ pub(super) const CHECKSUM_LEN: usize = 9;
 /// How much of an incomplete line a start erases: the checksum, and the first digit of the number.
 pub(super) const ERASED_LEN: usize = CHECKSUM_LEN + 1;
 
-/// A start of that release leaves an incomplete line's checksum in place while it truncates. A zeroed block looks the same.
-const ZEROS_IN_CHECKSUM: &str = "zeros follow the first bytes of a line. Only if the power failed while a program of release 4d3c36ea was \
-                                 starting, no write is lost: start that program once more, and stop it";
+const INVALID_LINE: &str = "invalid checksum or length";
 
 /// More than the length of the checksum, the number and the length of a line.
 pub(super) const MAX_PREFIX_LEN: usize = 64;
@@ -122,9 +120,21 @@ impl<R: BufRead> Lines<R> {
 /// Why a file cannot be read. Its text continues "the file is".
 #[derive(Debug)]
 pub(super) enum Unreadable {
-    Damaged { offset: u64, reason: String },
+    Damaged { offset: u64, reason: String, remedy: Remedy },
     Newer { version: u64 },
     Io(io::Error),
+}
+
+/// What helps with a damaged file.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Remedy {
+    /// The damage precedes the seal, so the lines before it are no state that the node has ever had.
+    OnlyBackup,
+    /// The file opens after a cut at the damage, without the later writes. The manual has the conditions, so the error gives no command.
+    Cut,
+    /// Like [`Cut`](Self::Cut), but it may be no damage: a start of 4d3c36ea truncates before it has erased an incomplete line's beginning,
+    /// and a power loss then leaves zeros there. A zeroed block in an acknowledged line looks the same, so the file can't be opened.
+    EarlierRelease,
 }
 
 impl From<io::Error> for Unreadable {
@@ -136,12 +146,24 @@ impl From<io::Error> for Unreadable {
 impl fmt::Display for Unreadable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Damaged { offset, reason } => write!(f, "damaged at byte {offset}: {reason}"),
+            Self::Damaged { offset, reason, remedy } => {
+                let advice = match remedy {
+                    Remedy::OnlyBackup => {
+                        ". Cutting the file can't repair this part of it: only a backup helps, or the other members of a replicated service"
+                    }
+                    Remedy::Cut => "",
+                    Remedy::EarlierRelease => {
+                        ". Only if the power failed while a program of release 4d3c36ea was starting, no write is lost: start that \
+                         program once more, and stop it"
+                    }
+                };
+                write!(f, "damaged at byte {offset}: {reason}{advice}")
+            }
             Self::Io(error) => write!(f, "unreadable: {error}"),
             Self::Newer { version } => write!(
                 f,
                 "in a newer format (version {version}; this program reads up to {VERSION}): build the node with a \
-                 newer release of the crate `maelstrom`"
+                 newer release of the crate `maelstrom`. If no such release has written the file, its header is damaged, and only a backup helps"
             ),
         }
     }
@@ -184,6 +206,8 @@ pub(super) fn read(
     };
     let mut sealed = false;
     while next_line(&mut file, &mut line)? {
+        let remedy = if sealed { Remedy::Cut } else { Remedy::OnlyBackup };
+
         match parse_line(&line) {
             Some((number, batch)) if number == contents.lines => {
                 let end = contents.end + line.len() as u64;
@@ -195,7 +219,7 @@ pub(super) fn read(
 
                 let batch: Batch = match batch.parse() {
                     Ok(batch) => batch,
-                    Err(error) => return damage(contents.end, error.text()),
+                    Err(error) => return damage(contents.end, error.text(), remedy),
                 };
                 sealed |= batch.is_empty();
                 contents.snapshot.apply(&batch);
@@ -205,30 +229,27 @@ pub(super) fn read(
             }
             Some((number, _)) => {
                 let reason = format!("expected batch {}, found batch {number}", contents.lines);
-                return damage(contents.end, &reason);
+                return damage(contents.end, &reason, remedy);
             }
             None => {
                 let written = unused_space::find_start(&mut file)?.saturating_sub(contents.end);
                 contents.incomplete = written;
                 contents.has_unused_space = file.seek(SeekFrom::End(0))? > contents.end + written;
 
-                let is_from_crash = sealed
-                    && is_incomplete(&mut file, contents.end, written)?
-                    && (!contents.has_unused_space || is_torn(&mut file, contents.end, written)?);
-                if !is_from_crash {
-                    let is_ambiguous = sealed
-                        && contents.has_unused_space
-                        && has_zeros_in_checksum(&read_beginning(&mut file, contents.end)?)
-                        && is_incomplete(&mut file, contents.end, written)?;
-
-                    let reason = if is_ambiguous { ZEROS_IN_CHECKSUM } else { "invalid checksum or length" };
-                    return damage(contents.end, reason);
+                if !sealed || !is_incomplete(&mut file, contents.end, written)? {
+                    return damage(contents.end, INVALID_LINE, remedy);
                 }
-                return Ok(contents);
+                if !contents.has_unused_space || is_torn(&mut file, contents.end, written)? {
+                    return Ok(contents);
+                }
+                if has_zeros(&mut file, contents.end, written)? {
+                    return damage(contents.end, "the last line has zeros", Remedy::EarlierRelease);
+                }
+                return damage(contents.end, INVALID_LINE, remedy);
             }
         }
     }
-    if sealed { Ok(contents) } else { damage(contents.end, "the file is incomplete") }
+    if sealed { Ok(contents) } else { damage(contents.end, "the file is incomplete", Remedy::OnlyBackup) }
 }
 
 /// Returns whether a line has the checksum and the length that it states.
@@ -239,7 +260,7 @@ pub(super) fn is_valid(line: &[u8]) -> bool {
 /// Returns the node that a header names, if its version has one.
 fn read_header(line: &str) -> Result<Option<String>, Unreadable> {
     let Some(rest) = line.strip_prefix(MAGIC) else {
-        return damage(0, "the header `maelstrom storage` is missing");
+        return damage(0, "the header `maelstrom storage` is missing", Remedy::OnlyBackup);
     };
     if rest == "1\n" {
         return Ok(None);
@@ -256,12 +277,12 @@ fn read_header(line: &str) -> Result<Option<String>, Unreadable> {
     let node = rest.rsplit_once(' ').and_then(|(node, _checksum)| serde_json::from_str::<String>(node).ok());
     match node {
         Some(node) if header(&node) == line => Ok(Some(node)),
-        _ => damage(0, "invalid header"),
+        _ => damage(0, "invalid header", Remedy::OnlyBackup),
     }
 }
 
-fn damage<T>(offset: u64, reason: &str) -> Result<T, Unreadable> {
-    Err(Unreadable::Damaged { offset, reason: reason.to_owned() })
+fn damage<T>(offset: u64, reason: &str, remedy: Remedy) -> Result<T, Unreadable> {
+    Err(Unreadable::Damaged { offset, reason: reason.to_owned(), remedy })
 }
 
 /// Replaces `line` by the next line, with its newline. Skips what is beyond the length that it states. Returns false at the
@@ -377,9 +398,16 @@ fn is_torn(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io::Resul
     Ok(has_filler || !has_end)
 }
 
-/// Returns whether the beginning of a line has no more than its checksum before zeros.
-fn has_zeros_in_checksum(beginning: &[u8]) -> bool {
-    matches!(beginning.iter().position(|byte| *byte == 0), Some(1..ERASED_LEN))
+/// Returns whether one of the `rest` bytes at `start` is zero.
+fn has_zeros(file: &mut (impl BufRead + Seek), start: u64, rest: u64) -> io::Result<bool> {
+    file.seek(SeekFrom::Start(start))?;
+
+    for byte in file.take(rest).bytes() {
+        if byte? == 0 {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns enough bytes at `start` for the checksum, the number and the length of a line.

@@ -239,6 +239,30 @@ fn a_wrong_byte_before_the_last_line_is_an_error_that_names_file_and_offset() {
 }
 
 #[test]
+fn a_cut_at_the_damage_opens_the_file_unless_the_error_says_that_only_a_backup_helps() {
+    let (bytes, starts) = sample();
+
+    for at in 0..starts[5] {
+        for byte in wrong(bytes[at]) {
+            let mut bytes = bytes.clone();
+            bytes[at] = byte;
+
+            let error = open(bytes.clone()).err().unwrap();
+            let line = starts.iter().rposition(|start| *start <= at).unwrap();
+            let after_cut = open(bytes[..starts[line]].to_vec()).ok().map(|stored| stored.snapshot);
+
+            // The third line is the seal.
+            assert_eq!(after_cut, (line >= 3).then(|| snapshot_of(line - 2)), "byte {at} as {byte}");
+            assert_eq!(
+                error.text().contains("only a backup helps"),
+                line < 3,
+                "byte {at} as {byte}: {error}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_wrong_byte_before_an_incomplete_line_is_an_error() {
     let (bytes, starts) = sample();
     for at in starts[4]..starts[5] - 1 {

@@ -16,7 +16,7 @@ use crate::storage::{
     directory::DataFile,
     log_file::LogFile,
     unused_space::{FILLER, find_start},
-    wal_format::CHECKSUM_LEN,
+    wal_format::{CHECKSUM_LEN, Remedy, Unreadable},
 };
 
 const LIMITS: Limits = Limits { growth: TINY_GROWTH, ..Limits::USUAL };
@@ -140,7 +140,7 @@ fn for_each_write(seed: u64, mut check: impl FnMut(Crashes, [&Snapshot; 2])) {
     check(crashes.take(), [&data, &data]);
 }
 
-fn read(bytes: &[u8]) -> Result<wal_format::Contents, wal_format::Unreadable> {
+fn read(bytes: &[u8]) -> Result<wal_format::Contents, Unreadable> {
     wal_format::read(Cursor::new(bytes), |_, _, _| {})
 }
 
@@ -170,9 +170,10 @@ fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
     assert!(incomplete > 5_000 && with_zeros > 5_000, "{incomplete} {with_zeros}");
 }
 
-/// Checks what a power loss leaves of a start, which follows a kill or a power loss. Returns the number of these images.
-fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> usize {
-    let mut checked = 0;
+/// Checks what a power loss leaves of a start, which follows a kill or a power loss. Returns the number of these images, and of the
+/// ones that only the earlier release opens.
+fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> (usize, usize) {
+    let (mut checked, mut refused) = (0, 0);
 
     for seed in 0..2 {
         for_each_write(seed, |crashes, allowed| {
@@ -210,8 +211,15 @@ fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> usi
                 let later = later.take();
                 for bytes in later.power_losses.iter().chain(&later.kills) {
                     let text = String::from_utf8_lossy(bytes);
-                    let contents =
-                        read(bytes).unwrap_or_else(|error| panic!("seed {seed}: {error}: {text:?}"));
+                    let contents = match read(bytes) {
+                        Ok(contents) => contents,
+                        // That release cuts the file there.
+                        Err(Unreadable::Damaged { offset, remedy: Remedy::EarlierRelease, .. }) => {
+                            refused += 1;
+                            read(&bytes[..usize::try_from(offset).unwrap()]).unwrap()
+                        }
+                        Err(error) => panic!("seed {seed}: {error}: {text:?}"),
+                    };
 
                     assert!(allowed.contains(&&contents.snapshot), "seed {seed}: {text:?}");
                     checked += 1;
@@ -219,39 +227,39 @@ fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> usi
             }
         });
     }
-    checked
+    (checked, refused)
 }
 
 #[test]
 fn a_second_crash_during_the_start_leaves_no_damage() {
-    let checked = check_starts(|file, contents, last_line| {
+    let (checked, refused) = check_starts(|file, contents, last_line| {
         LogFile::recover(file, contents, Some(last_line)).unwrap();
     });
 
     assert!(checked > 10_000, "{checked}");
+    assert_eq!(refused, 0);
 }
 
-/// That release has erased only the number of an incomplete line.
+/// The steps are those of 4d3c36ea, which erases only the number of an incomplete line, and only before unused space.
 #[test]
-fn a_second_crash_during_a_start_of_an_earlier_release_leaves_no_damage() {
-    let checked = check_starts(|mut file, contents, _| {
-        let number = usize::try_from(contents.end).unwrap() + CHECKSUM_LEN;
+fn a_second_crash_during_a_start_of_an_earlier_release_opens_or_names_a_remedy_that_loses_nothing() {
+    let (checked, refused) = check_starts(|mut file, contents, last_line| {
+        let start = contents.end - last_line.len() as u64;
 
-        // If a sector's end splits the checksum, zeros may follow a part of it. That is just what a zeroed block leaves.
-        if number % file.sector_bytes < CHECKSUM_LEN
-            || contents.incomplete <= CHECKSUM_LEN as u64
-            || !contents.has_unused_space
-        {
-            return;
+        if contents.has_unused_space {
+            file.write_at(start, last_line).unwrap();
+            if contents.incomplete > CHECKSUM_LEN as u64 {
+                file.write_at(contents.end + CHECKSUM_LEN as u64, &[FILLER]).unwrap();
+            }
+            file.sync().unwrap();
         }
 
-        file.write_at(number as u64, &[FILLER]).unwrap();
-        file.sync().unwrap();
         file.truncate(contents.end).unwrap();
+        file.write_at(start, last_line).unwrap();
         file.sync().unwrap();
     });
 
-    assert!(checked > 1_000, "{checked}");
+    assert!(checked > 10_000 && (1..checked / 10).contains(&refused), "{refused} of {checked}");
 }
 
 /// Those releases know no filler, so to them it is like any other byte that no line has.

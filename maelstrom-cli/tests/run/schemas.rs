@@ -6,6 +6,7 @@ use std::{
     env, fs,
     path::{Path, PathBuf},
     process::Command,
+    sync::Once,
 };
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -26,6 +27,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         a_node_serves_whatever_its_schema_does,
         main_runs_only_once,
         a_host_gets_the_document_at_the_start,
+        time_without_a_processor_does_not_count_against_a_schema,
         a_failed_start_costs_the_document_only_if_a_schema_has_ended_it,
         a_program_prints_its_document_if_a_variable_asks_for_it,
     ]
@@ -69,9 +71,22 @@ impl JsonSchema for Dish {
             "hang" => loop {
                 std::thread::park();
             },
+            "stopped" => {
+                static STOP: Once = Once::new();
+
+                STOP.call_once(stop_beyond_the_time_limit);
+                json_schema!({"type": "integer"})
+            }
             _ => json_schema!({"type": "integer"}),
         }
     }
+}
+
+/// Takes the processor from this process, as a busy machine does. Afterwards the waiting thread gets time to look at its clock.
+fn stop_beyond_the_time_limit() {
+    let script = "kill -STOP $PPID; sleep 6; kill -CONT $PPID; sleep 0.5";
+
+    assert!(Command::new("sh").args(["-c", script]).status().unwrap().success());
 }
 
 #[derive(Default)]
@@ -169,6 +184,10 @@ fn a_host_gets_the_document_at_the_start() {
         "the code has panicked: no schema",
     );
     assert_has(&start_as_host("long", None, false).unwrap().unwrap_err(), "the limit is 4 MiB");
+}
+
+fn time_without_a_processor_does_not_count_against_a_schema() {
+    assert_has(&start_as_host("stopped", None, false).unwrap().unwrap(), "/put");
 }
 
 fn a_failed_start_costs_the_document_only_if_a_schema_has_ended_it() {

@@ -12,7 +12,10 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     process,
-    sync::mpsc,
+    sync::{
+        Arc, OnceLock,
+        mpsc::{self, RecvTimeoutError},
+    },
     thread,
     time::Duration,
 };
@@ -21,7 +24,10 @@ use serde_json::json;
 
 use super::introduction::{OPENAPI_MARK, UNFINISHED_OPENAPI};
 use crate::{
-    base::error::{Error, Result},
+    base::{
+        error::{Error, Result},
+        own_time::{Activity, Wait},
+    },
     engine::hosting::openapi::OpenApiSource,
     node::{description::Description, part::Messages},
     shared_state::log::panic_text,
@@ -32,8 +38,11 @@ const FILE_VARIABLE: &str = "MAELSTROM_OPENAPI";
 /// The environment variable with which the program prints its document, and exits.
 const PRINT_VARIABLE: &str = "MAELSTROM_PRINT_OPENAPI";
 
-/// It leaves time for a second start, within the 10 s that the workbench waits for `init_ok`.
+/// It leaves time for a second start, within the 10 s that the workbench waits for `init_ok`. Like those, it leaves out the time without a
+/// processor.
 const TIME_LIMIT: Duration = Duration::from_secs(5);
+/// No more than this counts of one wait, however late the waiting thread wakes.
+const WAIT_INTERVAL: Duration = Duration::from_millis(200);
 /// The document has to fit into a reply.
 const MAX_DOCUMENT_BYTES: usize = 4 << 20;
 const STACK_BYTES: usize = 16 << 20;
@@ -121,16 +130,34 @@ pub(super) fn print_if_requested(messages: &'static Messages) {
 
 fn build_on_thread(messages: &'static Messages, steps: Option<File>) -> Result<String> {
     let (sender, document) = mpsc::channel();
+    let folder = Arc::new(OnceLock::new());
+    let own_folder = Arc::clone(&folder);
 
     // Its name shows in the message of a stack overflow.
     let thread = thread::Builder::new().name("OpenAPI document".to_owned()).stack_size(STACK_BYTES);
-    thread.spawn(move || sender.send(build(messages, steps.as_ref())))?;
+    thread.spawn(move || {
+        own_folder.get_or_init(|| fs::canonicalize("/proc/thread-self").ok());
+        sender.send(build(messages, steps.as_ref()))
+    })?;
 
-    document.recv_timeout(TIME_LIMIT).unwrap_or_else(|_| {
-        // Only the end of the process can stop that thread.
-        eprintln!("building the OpenAPI document has not ended within {TIME_LIMIT:?}");
-        process::exit(1)
-    })
+    let look = || match folder.get() {
+        Some(folder) => Activity::of(folder.as_ref()?),
+        // The thread has not had a processor yet.
+        None => Some(Activity { wants_processor: true, cpu_time: Duration::ZERO }),
+    };
+
+    let mut wait = Wait::default();
+    while wait.time() < TIME_LIMIT {
+        match document.recv_timeout(WAIT_INTERVAL) {
+            Ok(document) => return document,
+            Err(RecvTimeoutError::Timeout) => wait.add(WAIT_INTERVAL, &look),
+            Err(RecvTimeoutError::Disconnected) => break,
+        }
+    }
+
+    // Only the end of the process can stop that thread.
+    eprintln!("building the OpenAPI document has not ended within {TIME_LIMIT:?}");
+    process::exit(1)
 }
 
 fn build(messages: &'static Messages, steps: Option<&File>) -> Result<String> {

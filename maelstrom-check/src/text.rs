@@ -1,4 +1,4 @@
-//! Edits of the texts that messages quote: long ones, and the errors of `serde_json`.
+//! Edits of the texts that messages quote: long ones, coloured ones, and the errors of `serde_json`.
 
 use std::borrow::Cow;
 
@@ -9,6 +9,18 @@ pub enum MaxLength {
     Chars(usize),
     /// A number of bytes, which bounds memory or a file.
     Bytes(usize),
+}
+
+/// Removes the control sequences that come along with text from a terminal, such as `ESC[1;32m` and `ESC[K`.
+pub fn without_colours(text: &str) -> Cow<'_, str> {
+    let mut pieces = text.split("\x1b[");
+    let mut plain = Cow::Borrowed(pieces.next().unwrap_or_default());
+
+    for piece in pieces {
+        let rest = piece.trim_start_matches(|c: char| c.is_ascii_digit() || ";:?".contains(c));
+        plain.to_mut().push_str(rest.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(rest));
+    }
+    plain
 }
 
 /// Returns the longest beginning of a text that has at most this length.

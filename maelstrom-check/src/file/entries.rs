@@ -117,6 +117,7 @@ impl Entries {
             return Err("not an entry of a history: it has no `process`, `type` or `f`".to_owned());
         }
         self.complete_process(&mut fields)?;
+        convert_whole_floats(&mut fields)?;
 
         let last = self.history.last();
         if is_unset(fields.get("index")) {
@@ -233,6 +234,29 @@ impl Entries {
         }
         self.budget.spend_on_copy(&completion.value);
     }
+}
+
+/// Makes an integer of an index, a time or a process such as `1000.0`. Spreadsheets write those, and so does pandas if a column has a gap.
+#[expect(clippy::cast_possible_truncation, reason = "the float is whole, and within the range")]
+fn convert_whole_floats(fields: &mut Fields) -> Result<(), String> {
+    /// From 2^53 on, several integers share one float.
+    const MIN_INEXACT: f64 = 9_007_199_254_740_992.0;
+
+    for name in ["index", "time", "process"] {
+        let Some(field) = fields.get_mut(name) else { continue };
+
+        match *field {
+            Value::Float(float) if float.abs() >= MIN_INEXACT => {
+                return Err(format!(
+                    "`{name}` is {}, a float so large that it may have lost digits; write it as an integer",
+                    format::value(field)
+                ));
+            }
+            Value::Float(float) if float.fract() == 0.0 => *field = (float as i64).into(),
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 /// Whether an index or a time is left out. Jepsen writes -1 for those that it does not know.

@@ -87,6 +87,15 @@ impl<'r> Input<'r> {
         self.mark = (self.position(), self.line);
     }
 
+    /// Returns the text from the end of the last entry to the end of the current line, as far as it is in memory.
+    pub(super) fn since_last_entry(&self) -> &[u8] {
+        let start =
+            usize::try_from(self.mark.0.saturating_sub(self.passed)).expect("it is within the buffer");
+        let rest_of_line = self.buffer[self.next..].iter().take_while(|byte| is_in_line(**byte)).count();
+
+        &self.buffer[start..self.next + rest_of_line]
+    }
+
     /// Returns the next bytes: at least `count`, unless the file ends before.
     #[inline]
     pub(super) fn look_ahead(&mut self, count: usize) -> Result<&[u8], ReadError> {

@@ -1,7 +1,7 @@
 //! Recognises the form of a file by its beginning, and walks its entries: one after the other, or in one vector.
 
 use super::{
-    edn,
+    colours, edn,
     entries::Entries,
     input::{Input, is_in_line},
     json, text_log,
@@ -39,7 +39,10 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<Synta
     match syntax {
         // The bracket was that of a log line, which does not need it.
         Syntax::Text => text_log::read(input, entries)?,
-        Syntax::Edn | Syntax::Json => read_maps(input, syntax, vector, entries)?,
+        Syntax::Edn | Syntax::Json => read_maps(input, syntax, vector, entries).map_err(|error| {
+            let is_coloured = colours::are_outside_strings(input.since_last_entry());
+            if is_coloured { colours::error(error.line()) } else { error }
+        })?,
     }
     Ok(syntax)
 }

@@ -3,6 +3,7 @@
 //! `input` makes a stream of text, `layout` finds the entries in it, `edn`, `json` and `text_log` parse them, and `entries`
 //! makes a history of them. `shape` compares that with a workload, and `verdict` judges what fits.
 
+mod colours;
 mod edn;
 mod entries;
 mod folder;
@@ -61,7 +62,7 @@ use crate::{
 ///
 /// EDN may have comments, metadata, `#_` and records, and its entries may also stand in a list. A line of `history.txt`
 /// looks like `0 :ok :write [:x 7]`. In a log, lines without an operation are skipped. A byte-order mark and CRLF are
-/// accepted.
+/// accepted. Colour codes within an entry are an error.
 ///
 /// | Missing field | What is assumed |
 /// | --- | --- |
@@ -79,6 +80,7 @@ use crate::{
 /// - `kafka` also has `crash` and `debug-topic-partitions`.
 /// - A bank's balances may be a vector, in the order of the accounts. An account that a read lacks is empty.
 /// - A result of `nil` is an empty set, bank or queue, or a counter at 0. So `nil` can't be enqueued.
+/// - `index`, `time` and `process` may be written as `1000.0` or `1e3`, below 2<sup>53</sup>. A larger float may have lost digits.
 /// - Amounts are whole numbers, but may be written as `5.0` or `5M`.
 /// - The keys of `assign`, and the results of `drain` and of reading a set, may be sets or vectors.
 ///

@@ -8,11 +8,12 @@
 use std::collections::BTreeMap;
 
 use super::{
+    colours::{self, ESCAPE},
     edn::{self, Form},
     entries::Entries,
     input::{Input, is_in_line},
 };
-use crate::{checker::format, history::ReadError, limits::Budget};
+use crate::{checker::format, history::ReadError, limits::Budget, text::without_colours};
 
 /// The namespaces that log operations, in earlier and later releases of Jepsen.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -31,12 +32,22 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
     let mut has_begun = false;
     // An error is printed as it is, so the lines after it may be its stack trace.
     let mut is_after_error = false;
+    // EDN or JSON that begins with a colour code looks like a log.
+    let mut first_coloured_map = None;
 
     while let Some(line) = next_line(input)? {
         let text = String::from_utf8_lossy(&line.bytes);
-        let is_log = *is_log.get_or_insert_with(|| !is_entry(&text));
+        let is_log = *is_log.get_or_insert_with(|| !is_entry(&without_colours(&text)));
 
-        let entry = if is_log { after_logger(&text) } else { Some(&*text) };
+        if text.contains(ESCAPE) {
+            check_colours(&text, &line, is_log, entries.budget())?;
+
+            if without_colours(&text).trim_start_matches(['[', '(', ' ']).starts_with('{') {
+                first_coloured_map.get_or_insert(line.number);
+            }
+        }
+
+        let entry = message(&text, is_log);
         let Some(entry) = entry.filter(|entry| is_entry(entry)) else {
             let is_second_test = is_log && !entries.is_empty() && text.contains(START_OF_TEST);
             if is_second_test {
@@ -70,9 +81,32 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
     }
     if entries.is_empty() {
         let text = "not a history: expected EDN or JSON with a map for each entry, or a log of Jepsen with operations";
-        return Err(ReadError::new(first_line, text));
+        return Err(first_coloured_map.map_or_else(|| ReadError::new(first_line, text), colours::error));
     }
     Ok(())
+}
+
+/// Fails if a line has an entry that its colour codes would hide, break or change.
+fn check_colours(text: &str, line: &Line, is_log: bool, budget: &Budget) -> Result<(), ReadError> {
+    let plain = without_colours(text);
+    let Some(meant) = message(&plain, is_log).filter(|entry| is_entry(entry)) else { return Ok(()) };
+
+    let is_readable = match message(text, is_log) {
+        Some(entry) if is_entry(entry) => fields(entry, line, budget).is_ok_and(|fields| {
+            let is_compared =
+                |name: &Form| *name != key("error") && !(is_nemesis(meant) && *name == key("value"));
+            !fields.iter().any(|(name, form)| is_compared(name) && colours::are_in_token(form))
+        }),
+        // A log skips such a line, and no verdict depends on it.
+        entry => is_log && is_nemesis(meant) && !entry.is_some_and(has_type),
+    };
+    if is_readable {
+        return Ok(());
+    }
+
+    // The entry may have a mistake of its own.
+    fields(meant, line, budget)?;
+    Err(colours::error(line.number))
 }
 
 /// Describes the crash whose exception is on the next line.
@@ -122,6 +156,11 @@ fn next_line(input: &mut Input<'_>) -> Result<Option<Line>, ReadError> {
     Ok(Some(Line { number, bytes, has_end: input.peek()?.is_some() }))
 }
 
+/// Returns the part of a line that may be an entry.
+fn message(line: &str, is_log: bool) -> Option<&str> {
+    if is_log { after_logger(line) } else { Some(line) }
+}
+
 /// Returns the message of a line, if it is from a logger of operations.
 fn after_logger(line: &str) -> Option<&str> {
     let (_, message) = LOGGERS.iter().find_map(|logger| line.split_once(logger))?;
@@ -140,6 +179,10 @@ fn is_entry(text: &str) -> bool {
     words.next().is_some_and(is_process) && words.next().is_some_and(|word| word.starts_with(':'))
 }
 
+fn is_nemesis(entry: &str) -> bool {
+    entry.starts_with(":nemesis")
+}
+
 /// Whether a text that is no entry was meant as one.
 fn has_type(text: &str) -> bool {
     let is_type = |word: &str| ["invoke", "ok", "fail", "info"].contains(&word.trim_start_matches(':'));
@@ -147,7 +190,6 @@ fn has_type(text: &str) -> bool {
 }
 
 fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<Form, Form>, ReadError> {
-    let is_nemesis = entry.starts_with(":nemesis");
     let mut input = Input::of_line(entry.as_bytes(), line.number);
     let mut fields = BTreeMap::new();
 
@@ -158,7 +200,7 @@ fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<Form, Fo
 
         let value = match edn::form(&mut input, budget) {
             // No verdict depends on what a nemesis returns, which can be any object of the JVM.
-            Err(_) if is_nemesis && name == "value" => return Ok(fields),
+            Err(_) if is_nemesis(entry) && name == "value" => return Ok(fields),
             value => value?,
         };
         fields.insert(key(name), value);

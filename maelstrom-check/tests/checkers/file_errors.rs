@@ -211,3 +211,64 @@ fn an_error_is_short_whatever_it_quotes() {
         assert!(error(text.as_bytes()).len() < 400, "{}", &text[..80]);
     }
 }
+
+#[test]
+fn a_float_that_is_not_surely_a_whole_number_is_refused() {
+    let texts = [
+        JSON.replace(":5", ":1700000000123456789.0"),
+        JSON.replace(r#""index":0"#, r#""index":9007199254740993.0"#),
+        JSON.replace(r#""process":0"#, r#""process":1.5"#),
+        JSON.replace(":5", ":-5.0"),
+    ];
+    expect![[r#"
+        line 1: `time` is 1.7000000001234568e+18, a float so large that it may have lost digits; write it as an integer
+        line 1: `index` is 9007199254740992.0, a float so large that it may have lost digits; write it as an integer
+        line 1: `process` is 1.5, but must be a non-negative integer or "nemesis"
+        line 1: `time` is -5, but must be a non-negative integer
+    "#]]
+    .assert_eq(&errors(&texts));
+}
+
+#[test]
+fn colour_codes_that_make_an_entry_unreadable_are_named() {
+    const LOGGED: &str = "INFO jepsen.util - 0 :invoke :read nil\nINFO";
+    const NAMED: &str = r"the text has colour codes of a terminal; save it without colours, or remove them with `perl -pe 's/\e\[[0-9;]*[a-zA-Z]//g'`";
+
+    // `<` and `>` stand for the codes.
+    for (line, text) in [
+        (1, "INFO <jepsen.util> - 0 :invoke :read nil".to_owned()),
+        (1, "<0 :invoke :read nil>".to_owned()),
+        (1, "0 <:invoke> :read nil".to_owned()),
+        (2, format!("{LOGGED} <jepsen.util> - 0 :ok :read 3")),
+        (2, format!("{LOGGED} jepsen.util - <0 :ok :read 3>")),
+        (2, format!("{LOGGED} jepsen.util - 0 <:ok> :read 3")),
+        (2, format!("{LOGGED} jepsen.util - 0 :ok :read <3>")),
+        (2, format!("{LOGGED} jepsen.util - 0 :ok :read 3>")),
+        (2, format!("{LOGGED} jepsen.util - 0 :ok :read nil>")),
+        (2, format!("{LOGGED} jepsen.util - 0 :ok :read [1 <2>]")),
+        (1, format!("<{JSON}>")),
+        (1, format!("<[>{INVOKE}]")),
+        (1, JSON.replace(":5", ":<5>")),
+        (2, format!("{INVOKE}\n<{OK}>")),
+        (2, format!("{INVOKE}\n{}", OK.replace(":ok", "<:ok>"))),
+    ] {
+        let coloured = text.replace('<', "\x1b[1;32m").replace('>', "\x1b[m\x1b[K");
+
+        assert_eq!(error(coloured.as_bytes()), format!("line {line}: {NAMED}"), "{text}");
+    }
+}
+
+#[test]
+fn colour_codes_are_not_blamed_for_another_mistake() {
+    let texts = [
+        INVOKE.replace(":value 1", ":valeu \"\\\"\x1b[1m\""),
+        "\x1b[32mINFO\x1b[0m jepsen.util - 0 :invoke :read".to_owned(),
+        "\x1b[32mINFO\x1b[0m jepsen.db - starting".to_owned(),
+    ];
+    expect![[r#"
+        line 1: there is no field `valeu`; did you mean `value`?
+        line 1: the value is missing: expected a process, a type, a function and a value, such as `0 :ok :read 3`
+        line 1: not a history: expected EDN or JSON with a map for each entry, or a log of Jepsen with operations
+    "#]]
+    .assert_eq(&errors(&texts));
+}

@@ -179,3 +179,40 @@ fn a_recorded_history_in_edn_equals_the_same_in_json() {
         }
     }
 }
+
+#[test]
+fn an_index_a_time_and_a_process_may_be_whole_floats() {
+    for (float, integer) in [
+        ("1000.0", "1000"),
+        ("1e3", "1000"),
+        ("1.25E+11", "125000000000"),
+        ("-0.0", "0"),
+        ("9007199254740991.0", "9007199254740991"),
+    ] {
+        for entry in [
+            r#"{"index":N,"time":N,"process":N,"type":"invoke","f":"write","value":1.0}"#,
+            "{:index N, :time N, :process N, :type :invoke, :f :write, :value 1.0}",
+        ] {
+            let history = read(entry.replace('N', float).as_bytes());
+
+            assert_eq!(history, read(entry.replace('N', integer).as_bytes()), "{float}");
+            assert!(matches!(history.operations()[0].value, Value::Float(_)));
+        }
+    }
+
+    let unknown = EDN.replace(":time 0", ":time -1.0").replace(":index 1", ":index -1.0");
+    assert_eq!(read(unknown.as_bytes()), read(EDN.as_bytes()));
+}
+
+#[test]
+fn colour_codes_that_hide_nothing_are_accepted() {
+    let prefix = "\x1b[32mINFO\x1b[0m jepsen.util - ";
+    let log = each_line(TEXT, |line| format!("{prefix}{line}"), "\n\x1b[31mWARN\x1b[0m jepsen.db - slow\n");
+    assert_eq!(read(log.as_bytes()), read(TEXT.as_bytes()));
+
+    let of_nemesis = format!("{log}\nINFO jepsen.util - \x1b[1m:nemesis\t\x1b[1m:info\t:stop\tnil\x1b[0m");
+    assert_eq!(read(of_nemesis.as_bytes()), read(TEXT.as_bytes()));
+
+    let in_string_and_error = "0 :invoke :write \"\x1b[1ma\"\n0 :info :write nil \x1b[31mtimeout\x1b[0m";
+    assert_eq!(read(in_string_and_error.as_bytes()).operations()[0].value, "\x1b[1ma".into());
+}

@@ -35,6 +35,7 @@ pub use crate::{
         unobserved::{has_remote_read, unobserved},
     },
     text::{
-        MaxLength, abridged, prefix, shortened, shortened_with_size, without_line_number, without_position,
+        MaxLength, abridged, prefix, shortened, shortened_with_size, without_colours, without_line_number,
+        without_position,
     },
 };

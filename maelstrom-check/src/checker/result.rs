@@ -80,6 +80,9 @@ pub enum Cause {
     NoFinalRead,
     /// A share of the operations had to succeed, but not all. So no single one shows the failure.
     SmallShare,
+    /// The history has a result that no slow or late message explains, such as a value that nobody has sent. The checkers of
+    /// the challenges say so, since other failures may pass with more time.
+    Impossible,
 }
 
 impl Cause {

@@ -2,7 +2,7 @@
 
 use std::{cmp::Ordering, collections::HashMap};
 
-use super::{CheckResult, Divergence, Evidence, Options, Verdict, clojure, format};
+use super::{CheckResult, Divergence, Evidence, Options, Verdict, clojure, format, result::Cause};
 use crate::{
     Quirk, Value,
     checker::compact::CompactSort,
@@ -67,6 +67,7 @@ pub fn check_unique_ids(history: &History, options: &Options) -> CheckResult {
             ("range", [least, greatest].into_iter().map(Option::<&Value>::cloned).collect()),
         ],
     )
+    .caused_by((verdict == Verdict::Invalid).then_some(Cause::Impossible))
     .explain(explanation)
     .prove(evidence.unwrap_or_default())
     .diverge(failure.map(|failure| Divergence::new(Quirk::IncomparableIds, Verdict::Unknown, failure)))

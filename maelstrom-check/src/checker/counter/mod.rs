@@ -36,8 +36,11 @@ fn check(start: i128, history: &History) -> Result<CheckResult, CheckError> {
     let finals = FinalReads::of(start, history, true)?;
     let mut result = finals.check(history);
     let mut divergence = None;
+
+    let early = early_reads(start, history);
+    let is_impossible = early.is_some() || finals.have_too_much(history);
     if finals.wrong.is_empty() {
-        if let Some((Warning { text, count, .. }, evidence)) = early_reads(start, history) {
+        if let Some((Warning { text, count, .. }, evidence)) = early {
             let text = text + &format::others(count - 1, "read", "went wrong as well");
             result = finals.result(Verdict::Invalid).explain(Some(text)).prove(evidence);
             divergence = Some("it does not look at reads before the final phase");
@@ -47,12 +50,16 @@ fn check(start: i128, history: &History) -> Result<CheckResult, CheckError> {
             result = result.caused_by(Some(Cause::NoFinalRead));
             divergence = Some(text);
         }
-    } else if let Some((early, evidence)) = early_reads(start, history) {
+    } else if let Some((early, evidence)) = early {
         let of_finals = result.explanation().map(|text| (text.to_owned(), result.evidence().clone()));
         let (text, evidence) =
             explain_all(of_finals.into_iter().chain([(early.to_string(), evidence)])).unzip();
         result = result.explain(text).prove(evidence.unwrap_or_default());
     }
+    if is_impossible {
+        result = result.caused_by(Some(Cause::Impossible));
+    }
+
     let divergence = compat::divergence(history, result.verdict(), divergence)?;
     Ok(result.diverge(divergence))
 }
@@ -83,6 +90,16 @@ impl<'h> FinalReads<'h> {
             }
         }
         Ok(Self { sums, reads, wrong })
+    }
+
+    /// Whether a counter that only grows reads more than all adds can make. An add that is late can only make it read less.
+    fn have_too_much(&self, history: &History) -> bool {
+        let number = |value: &Value| value.as_integer().and_then(Integer::as_i128);
+        let mut adds = history.client_operations().filter(|(_, operation)| operation.f == "add");
+
+        let most = self.sums.ranges().last().map(|(_, high)| *high);
+        self.wrong.iter().any(|(_, sum)| sum.as_i128() > most)
+            && adds.all(|(_, add)| number(&add.value) >= Some(0))
     }
 
     /// Judges the final reads only.

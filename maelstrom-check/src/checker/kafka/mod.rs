@@ -16,7 +16,7 @@ mod unexpected;
 
 pub(crate) use self::missing::has_unrecorded_polls;
 use self::{errors::Errors, operations::Operations};
-use super::{CheckError, CheckResult, Evidence, Options, Verdict};
+use super::{CheckError, CheckResult, Evidence, Options, Verdict, result::Cause};
 use crate::{checker::compact::CompactSort, history::History};
 
 /// The checker of `kafka`. Each key is a log, in which every acknowledged message has one offset of its own, which all
@@ -87,6 +87,7 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
     let is_wrong = |errors: &Errors| errors.is_witness || options.compat;
     let first = errors.iter().find(|errors| is_wrong(errors)).or(errors.first());
     let first = first.map(|first| (first.name, is_wrong(first), first.explanation.clone()));
+    let is_impossible = errors.iter().any(|errors| errors.is_witness && !UNREAD.contains(&errors.name));
     errors.compact_sort_by_key(|it| it.name);
 
     let (verdict, explanation, evidence) = match first {
@@ -112,5 +113,8 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
         }
         None => (Verdict::Valid, None, Evidence::default()),
     };
-    CheckResult::new(verdict, result::fields(operations, errors)).explain(explanation).prove(evidence)
+    CheckResult::new(verdict, result::fields(operations, errors))
+        .explain(explanation)
+        .prove(evidence)
+        .caused_by(is_impossible.then_some(Cause::Impossible))
 }

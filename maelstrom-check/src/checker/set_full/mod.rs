@@ -11,7 +11,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use elements::{Element, Elements, Outcome};
 use unexpected::Finding;
 
-use super::{CheckResult, Evidence, Options, Verdict, Warning, evidence::explain_all, format};
+use super::{CheckResult, Evidence, Options, Verdict, Warning, evidence::explain_all, format, result::Cause};
 use crate::{
     Value,
     checker::{
@@ -67,6 +67,7 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
 
     let unexpected: usize = errors.iter().map(|(warning, _)| warning.count).sum();
     let (errors, warnings) = if options.compat { (Vec::new(), errors) } else { (errors, Vec::new()) };
+    let cause = (!errors.is_empty()).then_some(Cause::Impossible);
     let verdict = if !lost.is_empty() || !errors.is_empty() {
         Verdict::Invalid
     } else if stable.is_empty() || !not_yet_read.is_empty() {
@@ -128,6 +129,7 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
     CheckResult::new(verdict, fields)
         .explain(explanation)
         .prove(evidence)
+        .caused_by(cause)
         .warn(warnings.into_iter().map(|(warning, _)| warning))
         .diverge(compat::divergence(verdict, &sorted, !lost.is_empty()))
 }

@@ -15,6 +15,7 @@ use crate::{
         compact::CompactSort,
         consistency::{Boundary, ConsistencyModels},
         format,
+        result::Cause,
     },
 };
 
@@ -167,7 +168,11 @@ impl Outcome {
             }
         }
         let (explanation, evidence) = witness.map(|witness| self.explanation(witness)).unzip();
-        CheckResult::new(self.verdict, fields).explain(explanation).prove(evidence.unwrap_or_default())
+        let cause = (self.verdict == Verdict::Invalid).then_some(Cause::Impossible);
+        CheckResult::new(self.verdict, fields)
+            .explain(explanation)
+            .prove(evidence.unwrap_or_default())
+            .caused_by(cause)
     }
 
     /// Returns the anomalies of which one is explained.

@@ -18,11 +18,11 @@ pub(super) const CHANGES: usize = NodeChange::ALL.len();
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Bounds {
-    pub(super) timers: u8,
+    pub(crate) timers: u8,
     pub(super) kills: u8,
     pub(super) losses: u8,
-    /// Whether a loss stands for a partition, which can't cut a node off from itself.
-    pub(crate) loses_by_partition: bool,
+    /// Whether a message from a node to itself can be lost.
+    pub(super) has_local_losses: bool,
     pub(super) duplicates: u8,
     /// For each [`NodeChange`], if it was set.
     pub(super) changes: [Option<u8>; CHANGES],
@@ -91,7 +91,7 @@ impl Default for Bounds {
             seeks_deadlocks: true,
             states: 100_000_000,
             walks: 0,
-            loses_by_partition: false,
+            has_local_losses: true,
             time: None,
         }
     }
@@ -238,6 +238,12 @@ impl Bounds {
         Self { losses, ..self }
     }
 
+    /// Lets [`losses`](Self::losses) spare the messages that a node sends to itself, as a partition does.
+    #[must_use]
+    pub fn without_local_losses(self) -> Self {
+        Self { has_local_losses: false, ..self }
+    }
+
     /// Sets how many messages between nodes can be delivered twice.
     #[must_use]
     pub fn duplicates(self, duplicates: u8) -> Self {
@@ -269,7 +275,7 @@ impl Bounds {
     /// time passes at every node, and the timers that become due there fire in the same step.
     ///
     /// By default a node's clock advances only with its own timers, so clocks can drift apart without bound. If a node reads its clock
-    /// while it has no timer, the search is repeated with one clock, since time would never pass at that node.
+    /// when it handles a message, a second search with one clock follows, since time may never pass at that node. It gets as much work as the first.
     ///
     /// Between timers a clock stands still, apart from a nanosecond after each step that reads it. A restart takes a
     /// millisecond, so the wall clock never goes back.

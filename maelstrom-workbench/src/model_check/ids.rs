@@ -71,7 +71,7 @@ impl StateId {
 }
 
 /// The sender or the receiver of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Address {
     Node(NodeIndex),
     /// All of Maelstrom's services are one participant.

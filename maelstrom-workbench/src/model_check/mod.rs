@@ -21,13 +21,16 @@
 //! | [`violation`], [`state`], [`recording`] | what can be wrong, a state and its actions, and a path as a `Run` |
 //! | [`local_steps`], [`histories`] | tables that give ids to local states and histories |
 //! | [`state_space`] | the transitions between the cluster's states, and the checks in each |
+//! | [`commentary`] | what the text of a counterexample says besides its steps |
 //! | [`coverage`], [`result`] | what a search has covered, and its verdict |
+//! | [`timing`] | how a trace depends on the time that its messages take |
 //! | [`mod@replay`], [`debugger`] | follow a [`Trace`](crate::trace::Trace), or a person's steps |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
 //!
 //! This is a scheduler. The rules that it shares with timed runs are in [`harness`](crate::harness).
 
 mod bounds;
+mod commentary;
 mod coverage;
 pub(crate) mod debugger;
 mod domain;
@@ -51,6 +54,7 @@ mod setup;
 mod specification;
 mod state;
 mod state_space;
+mod timing;
 pub(crate) mod trace;
 mod violation;
 mod watch;
@@ -65,10 +69,11 @@ pub(crate) use self::{
     recording::TraceRecording,
     replay::replay,
     scripts::{Script, Scripts},
-    search::{Plan, check, check_first_states},
+    search::{Cutoff, Plan, check, check_briefly, check_until},
     setup::{HashState, Oracle, Setup, TestSpec},
     specification::Specification,
     state::{Action, Choice, State, Transition},
     state_space::{ImpossibleStep, RequestError, StateSpace},
-    watch::Work,
+    timing::OrderTiming,
+    watch::{Watch, Work},
 };

@@ -1,8 +1,12 @@
 //! Replaying a trace.
 
 use super::{
-    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Setup, State, StateSpace, TraceRecording,
-    doubt::Doubt, recording::missing_in_replay, state_space::RecoveryLog,
+    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, OrderTiming, Setup, State, StateSpace,
+    TraceRecording,
+    commentary::Commentary,
+    doubt::Doubt,
+    recording::missing_in_replay,
+    state_space::{FairTiming, RecoveryLog},
 };
 use crate::{
     base::input::Writes,
@@ -15,6 +19,7 @@ pub(crate) struct Replayed {
     /// The bounds and the version with which the trace has this result.
     pub(crate) bounds: Bounds,
     pub(crate) version: Version,
+    pub(crate) timing: OrderTiming,
     /// Whether a node drew random numbers or asked a service, which depends on the version.
     has_choices: bool,
 }
@@ -57,20 +62,24 @@ struct Replay {
     recording: TraceRecording,
     /// The steps that were made.
     steps: Vec<TraceStep>,
-    /// The replies and the handlers of timers in each step.
-    effects: Vec<Vec<String>>,
-    /// The steps that matter in a recovery that has failed.
-    recovery: Vec<String>,
+    commentary: Commentary,
+    timing: OrderTiming,
 }
 
 impl Replay {
     fn new(setup: Setup, trace: &Trace, version: Version) -> Self {
         let mut space = StateSpace::for_stepping(setup);
         space.rules.start_as(trace, version);
+        space.fair_timing = Some(FairTiming::default());
 
         let state = space.initial_state();
         let recording = space.begin_recording(&state);
-        Self { space, state, recording, steps: Vec::new(), effects: Vec::new(), recovery: Vec::new() }
+        let commentary = Commentary::new(&recording);
+
+        let mut timing = OrderTiming::default();
+        timing.add(&space, None, &state);
+
+        Self { space, state, recording, steps: Vec::new(), commentary, timing }
     }
 
     fn run(mut self, trace: &Trace) -> Replayed {
@@ -99,7 +108,10 @@ impl Replay {
         };
         result.depth = self.steps.len();
 
-        let Self { mut space, state, recording, steps, effects, recovery } = self;
+        let Self { mut space, state, recording, steps, commentary, mut timing } = self;
+        timing.has_read_clock = space.servers.has_observed(|node| node.has_read_clock);
+        timing.critical_latency = space.fair_timing.take().and_then(|fair| fair.critical_latency);
+
         let mut run = if result.doubt.is_none() {
             space.ended_run(recording, &state)
         } else if space.is_ruled_out(&state) {
@@ -110,7 +122,7 @@ impl Replay {
         if run.verdict() == Verdict::Invalid {
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
             result.failure =
-                Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, effects, recovery, run));
+                Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, commentary, run));
         } else if result.doubt.is_none() {
             let reason = missing_in_replay(&space.setup, &run, result.depth);
             let untimed = space
@@ -124,7 +136,7 @@ impl Replay {
         result.warnings = space.servers.take_warnings(false);
         if result.failure.is_none() {
             result.warnings.extend(space.servers.noticed_warnings(false));
-            result.warnings.extend(space.verdicts.unanswered.warnings());
+            result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, warning)| warning));
             result.warnings.extend(space.properties.hollow_warnings(&space.messages));
             result.warnings.extend(space.clients.histories.uncompared_errors());
         }
@@ -132,23 +144,29 @@ impl Replay {
         let has_choices = space.rules.version == Version::Released
             || space.servers.has_observed(|node| node.has_drawn)
             || space.messages.iter().any(|message| message.dest == Address::Services);
-        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, has_choices }
+        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, timing, has_choices }
     }
 
     fn refused(self, at: ImpossibleStep) -> Replayed {
-        let Self { space, steps, .. } = self;
+        let Self { space, steps, timing, .. } = self;
         let mut result = Exploration::unsupported(space.setup.name(), at);
         result.depth = steps.len();
 
-        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, has_choices: true }
+        Replayed {
+            result,
+            bounds: space.setup.bounds,
+            version: space.rules.version,
+            timing,
+            has_choices: true,
+        }
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        let Self { space, state, recording, steps, effects, recovery } = self;
+        let Self { space, state, recording, steps, commentary, timing } = self;
 
         space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
-            recording.add_violation(&space.setup, &space.messages, &violation);
+            recording.add_violation(&violation);
             return Ok(());
         }
 
@@ -169,18 +187,21 @@ impl Replay {
                 return Ok(());
             }
 
-            recording.add_transition(&space.setup, &space.messages, &transition);
-            effects.push(space.describe_effects(&transition));
+            commentary.add_step(space, recording, &transition);
+            timing.add(space, Some(&transition), state);
             steps.push(transition.step);
             if transition.violation.is_some() {
                 return Ok(());
             }
         }
 
+        if let Some(fair) = &mut space.fair_timing {
+            fair.hops_of_trace = timing.hops;
+        }
+
         let mut log = RecoveryLog::default();
         if let Err(violation) = space.check_end_of_replay(state, &mut log) {
-            *recovery = log.explain(&violation, &space.messages);
-            recording.add_violation(&space.setup, &space.messages, &violation);
+            commentary.add_failure(space, recording, &log, &violation);
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! The result of a model check or a replay, and how a test fails with it.
 
 use std::{
+    collections::BTreeMap,
     fmt, fs, io,
     path::{self, PathBuf},
     time::Duration,
@@ -8,13 +9,15 @@ use std::{
 
 use super::{
     Bounds,
-    coverage::{Audit, Coverage, ScriptCount},
+    commentary::Commentary,
+    coverage::{Audit, Coverage, Gaps, ScriptCount},
     doubt::Doubt,
 };
 use crate::{
     base::terminal::{harmless, warn_visibly},
     harness::{
         checker::{Verdict, format::count},
+        idleness::Idleness,
         record::{RunRecord, Warning},
     },
     model_check::trace::{EFFECT_MARK, Trace, Version, reproduce},
@@ -53,8 +56,16 @@ pub struct Exploration {
     pub(super) doubt: Option<Doubt>,
     /// Whether time could pass, and a node has read a clock that the timers of other nodes would have moved.
     pub(super) has_read_stopped_clock: bool,
+    pub(crate) has_read_clock: bool,
+    /// The steps that nodes and services have executed in the last pass.
+    pub(super) executed_steps: usize,
     /// What makes a valid result say little.
     pub(crate) warnings: Vec<String>,
+    /// The warnings that are about the nodes, and not about a lack of evidence. Two searches give the same finding the same key.
+    pub(crate) findings: BTreeMap<String, String>,
+    /// The liveness properties that the search has left out, as traces starve them.
+    pub(crate) starved_properties: Vec<String>,
+    pub(crate) idleness: Option<Idleness>,
     /// `None` for a replay, and with a counterexample.
     pub(super) coverage: Option<Coverage>,
     /// The options of the test that only timed runs use.
@@ -81,7 +92,9 @@ pub struct FailingOrder {
     pub(super) fails_with_one_clock: bool,
     /// Whether it has failed each time that it was run.
     pub(super) does_repeat: bool,
-    /// Each step as it was found, with the replies and the handlers of timers that its line lacks.
+    /// The statuses before the first step, if the nodes differ in them.
+    start: Option<String>,
+    /// Each step as it was found, with the handlers of timers, the replies and the statuses that its line lacks.
     effects: Vec<(String, Vec<String>)>,
     /// The steps that matter in the recovery after the last step.
     recovery: Vec<String>,
@@ -97,12 +110,10 @@ enum Mode {
 }
 
 impl FailingOrder {
-    pub(super) fn new(
-        trace: &Trace,
-        effects: Vec<Vec<String>>,
-        recovery: Vec<String>,
-        run: RunRecord,
-    ) -> Self {
+    pub(super) fn new(trace: &Trace, commentary: Commentary, run: RunRecord) -> Self {
+        let Commentary { start, effects, recovery, told, .. } = commentary;
+        let run = RunRecord { trace_steps: told, ..run };
+
         let reason = match run.problems.first() {
             Some(problem) => problem.text.clone(),
             None => run.explanations().into_iter().next().unwrap_or_default(),
@@ -117,6 +128,7 @@ impl FailingOrder {
             needs_clock_drift: false,
             fails_with_one_clock: false,
             does_repeat: true,
+            start,
             effects: trace.steps.iter().map(ToString::to_string).zip(effects).collect(),
             recovery,
             header: trace.header().len(),
@@ -134,6 +146,12 @@ impl FailingOrder {
         Ok(path)
     }
 
+    /// Whether both have the same kind of problem, or both an invalid history.
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
+        let kind = |failure: &Self| failure.run.problems.first().map(|problem| problem.kind.clone());
+        kind(self) == kind(other)
+    }
+
     /// Parses [`steps`](Self::steps), which a user may have edited.
     pub(crate) fn trace(&self) -> Trace {
         Trace { version: self.version, ..Trace::from_lines(self.steps.iter().map(String::as_str)) }
@@ -143,6 +161,8 @@ impl FailingOrder {
 impl Exploration {
     /// Notes that the search has left out a property, as traces starve it. A counterexample stands.
     pub(crate) fn without_liveness_property(mut self, name: &str) -> Self {
+        self.starved_properties.push(name.to_owned());
+
         if self.failure.is_none() {
             self.doubt.get_or_insert(Doubt::StarvedProperty { property: name.to_owned() });
         }
@@ -162,9 +182,19 @@ impl Exploration {
         Self { name: name.to_owned(), mode: Mode::Search(bounds), ..Self::default() }
     }
 
-    /// Whether the search has run out of time or states, and nothing else is wrong.
+    /// Whether the search has run out of time or states, and more of them could still show a counterexample.
     pub(crate) fn is_too_large(&self) -> bool {
-        !self.is_complete && self.failure.is_none() && self.doubt.is_none()
+        let may_go_on = matches!(self.doubt, None | Some(Doubt::StarvedProperty { .. }));
+        !self.is_complete && self.failure.is_none() && may_go_on
+    }
+
+    /// Returns `None` for a replay, and with a counterexample.
+    pub(crate) fn gaps(&self) -> Option<Gaps<'_>> {
+        self.coverage.as_ref().map(Coverage::gaps)
+    }
+
+    pub(crate) fn warnings_of_evidence(&self) -> impl Iterator<Item = &String> {
+        self.warnings.iter().filter(|warning| !self.findings.values().any(|finding| finding == *warning))
     }
 
     /// Returns the first line of the reason why the absence of a counterexample proves nothing, if there is one.
@@ -278,6 +308,9 @@ impl Exploration {
         for warning in &self.warnings {
             warn_visibly("in the model check", warning);
         }
+        if let Some(idleness) = &self.idleness {
+            warn_visibly("in the model check", idleness);
+        }
     }
 
     /// Stores a counterexample and its run. Returns the lines that say where they are.
@@ -305,6 +338,9 @@ impl Exploration {
 
         for line in header {
             writeln!(f, "   0. {line}")?;
+        }
+        if let Some(start) = &failure.start {
+            writeln!(f, "      {EFFECT_MARK} {start}")?;
         }
         for (number, step) in (1_usize..).zip(steps) {
             writeln!(f, "{number:>4}. {step}")?;

@@ -84,6 +84,8 @@ pub(crate) struct Transition {
     pub(crate) dropped: Vec<MessageId>,
     /// The node that made the step, after it.
     pub(crate) shown: Shown,
+    /// The other nodes after it, if all share one clock. Their timers may have fired, too.
+    pub(crate) others: Vec<(NodeIndex, Shown)>,
     /// What is wrong after it.
     pub(crate) violation: Option<Violation>,
 }

@@ -2,7 +2,7 @@
 
 use std::{fmt, rc::Rc, time::Duration};
 
-use super::{ids::MessageId, participant::Failure};
+use super::participant::Failure;
 use crate::harness::{
     properties::PropertyViolation,
     record::{Gist, ProblemKind},
@@ -12,8 +12,6 @@ use crate::harness::{
 pub(crate) enum Violation {
     /// The history is invalid. Its checker says why once the trace is recorded.
     History {
-        /// The requests and replies after the last step: those of the recovery and of final operations.
-        later_events: Vec<MessageId>,
         /// Whether a service gave a final operation its most stale answer.
         has_stale_answers: bool,
     },

@@ -10,7 +10,12 @@ use std::{
 };
 
 use crate::{
-    base::{clock::AwakeInstant, deadline::Deadline, progress::ProgressLines, signals::is_interrupted},
+    base::{
+        clock::AwakeInstant,
+        deadline::Deadline,
+        progress::{ProgressLines, Searcher},
+        signals::is_interrupted,
+    },
     harness::checker::format::count,
 };
 
@@ -21,7 +26,7 @@ const RESERVE_DIVISOR: u32 = 10;
 
 /// Each space of a search has a clone. Whichever thread is at work shows the progress of all.
 #[derive(Clone)]
-pub(super) struct Watch {
+pub(crate) struct Watch {
     deadline: Option<Deadline>,
     /// The end of the limit that the user has set.
     end_of_limit: Option<Deadline>,
@@ -35,7 +40,7 @@ pub(super) struct Watch {
 pub(crate) struct Work(AtomicU64);
 
 struct SearchCounters {
-    lines: Mutex<ProgressLines>,
+    lines: Arc<Mutex<ProgressLines>>,
     /// In all passes together.
     states: AtomicUsize,
     walks: AtomicUsize,
@@ -64,10 +69,15 @@ impl Watch {
         let own_part = limit.map(|limit| limit.saturating_sub(limit / RESERVE_DIVISOR));
         let deadline = own_part.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
 
-        let lines = Mutex::new(ProgressLines::new(start));
+        let lines = Arc::new(Mutex::new(ProgressLines::new(start)));
         let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
 
         Self { deadline: Some(deadline), end_of_limit, quiet_until: Cell::new(start), counters }
+    }
+
+    /// Begins a search that may be followed by another one, and so gets only a small part of the time.
+    pub(super) fn briefly(start: AwakeInstant, limit: Option<Duration>) -> Self {
+        Self::new(start, limit.map(|limit| limit / RESERVE_DIVISOR)).in_reserve()
     }
 
     /// Returns the watch for what follows a search that could not finish.
@@ -76,8 +86,17 @@ impl Watch {
         Self { deadline: Some(deadline), ..self }
     }
 
-    pub(super) fn without_deadline(self) -> Self {
-        Self { deadline: None, ..self }
+    /// Returns the watch for checks that share the `lines` of a randomized search.
+    pub(crate) fn beside_runs(lines: Arc<Mutex<ProgressLines>>, deadline: Option<Deadline>) -> Self {
+        let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
+
+        Self { deadline, end_of_limit: deadline, quiet_until: Cell::new(AwakeInstant::now()), counters }
+    }
+
+    /// Leaves its counts in the lines that the runs go on to show.
+    pub(crate) fn note_progress(&self) {
+        let mut lines = self.counters.lines.lock().unwrap_or_else(PoisonError::into_inner);
+        lines.note(Searcher::ModelChecker, self.counters.describe());
     }
 
     pub(super) fn add_states(&self, states: usize) {
@@ -100,14 +119,16 @@ impl Watch {
 
     #[cold]
     fn show_progress(&self) {
-        let SearchCounters { lines, states, walks } = &*self.counters;
-        let describe = || {
-            let (states, walks) = (states.load(Relaxed), walks.load(Relaxed));
-            format!("{} and {} so far", count(states, "state"), count(walks, "random walk"))
-        };
+        let mut lines = self.counters.lines.lock().unwrap_or_else(PoisonError::into_inner);
 
-        let mut lines = lines.lock().unwrap_or_else(PoisonError::into_inner);
-        lines.show(&describe);
+        lines.show(Searcher::ModelChecker, &|| self.counters.describe());
         self.quiet_until.set(lines.due());
+    }
+}
+
+impl SearchCounters {
+    fn describe(&self) -> String {
+        let (states, walks) = (self.states.load(Relaxed), self.walks.load(Relaxed));
+        format!("{} and {} so far", count(states, "state"), count(walks, "random walk"))
     }
 }

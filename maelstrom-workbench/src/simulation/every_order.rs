@@ -2,9 +2,11 @@
 
 use std::{
     any::{Any, TypeId},
+    fmt,
     hash::Hash,
     rc::Rc,
     sync::Arc,
+    time::Duration,
 };
 
 use maelstrom::{
@@ -21,16 +23,18 @@ use super::{
 };
 use crate::{
     base::options::Mode,
-    diagnosis::repeat::{Divergence, FirstRun},
+    diagnosis::{
+        Diagnosis,
+        repeat::{Divergence, FirstRun},
+    },
     harness::checker::Verdict,
     harness::{node::StartNode, tolerance::max_transit, workload::Typed},
     model_check::{
         self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec, Work,
-        debugger::{self, ByHand, last_good_time, replay_or_debug},
+        debugger::{self, ByHand, Opening, last_good_time, replay_or_debug},
         trace::{Origin, Sample, Trace},
     },
     released,
-    report::findings::TurningPoint,
     timed::{
         backend::HandlerNames,
         backend::{Scenario, ScenarioControls},
@@ -41,6 +45,17 @@ use crate::{
 
 /// The options that a model check adds to `max_delay`, and otherwise ignores.
 const PARTS_OF_DELAY: [&str; 5] = ["latency", "distribution", "nemesis", "nemeses", "survives"];
+
+const UNTIMED_READINGS: &str = "a node reads its clock. A model check knows no times, so it may \
+                                have skipped a race that the bound allows: search without `max_delay`, or use `find`";
+
+/// Makes only the search within `max_delay`, for a comparison with an oracle.
+pub fn every_order_within_delay<N: Node>(
+    simulation: &Simulation<N>,
+    bounds: Bounds,
+) -> released::Exploration {
+    simulation.test.with_new_lookups().model_check(bounds, &Arc::default(), model_check::check).into()
+}
 
 impl<N: Node> Simulation<N> {
     /// Model checks the cluster: runs it through every interleaving of deliveries, timers, lost and
@@ -84,8 +99,7 @@ impl<N: Node> Simulation<N> {
     #[track_caller]
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> released::Exploration {
-        let test = self.test.with_new_lookups();
-        test.with_unmatched_names(test.every_order(bounds)).into()
+        self.test.watching_activity().every_order(bounds).into()
     }
 
     /// Tells the model checker when two states of a node are equal, so that it explores only one of them. Two states are *merged* if this
@@ -185,33 +199,53 @@ impl TestDefinition {
             panic!("{obstacle}");
         }
 
-        let mut result = self.model_check(bounds, &Arc::default(), model_check::check);
-        let mut ignored: Vec<_> = self.ignored_options(Mode::EveryOrder).collect();
+        let has_bound = self.config.max_delay.is_some() && bounds.timers > 0;
+        let first_check = if has_bound { model_check::check_briefly } else { model_check::check };
 
-        if self.config.max_delay.is_some() {
-            ignored.retain(|option| !PARTS_OF_DELAY.contains(option));
-            if result.verdict() == Verdict::Unknown {
-                result = self.pass_with_any_delay(bounds).unwrap_or(result);
+        let mut test = self.with_any_delay();
+        let mut result = test.model_check(bounds, &Arc::default(), first_check);
+
+        // The bound only skips orders in which a timer overtakes a message. So a pass without it says more, and is often cheaper.
+        if has_bound && result.verdict() != Verdict::Valid {
+            let outcome = result.failure.as_ref().map(|_| "does not pass");
+            let outcome =
+                outcome.or(result.is_too_large().then_some("does not finish in a tenth of its time"));
+
+            test = self.with_new_lookups();
+            result = test.model_check(bounds, &Arc::default(), model_check::check);
+
+            if let Some(outcome) = outcome.filter(|_| result.failure.is_none() && result.has_read_clock) {
+                result
+                    .warnings
+                    .push(format!("the search {outcome} without `max_delay`, and {UNTIMED_READINGS}"));
             }
         }
-        result.ignored_options = ignored;
 
+        let is_part_of_delay =
+            |option: &&str| self.config.max_delay.is_some() && PARTS_OF_DELAY.contains(option);
+        result.ignored_options =
+            self.ignored_options(Mode::EveryOrder).filter(|it| !is_part_of_delay(it)).collect();
+        result.idleness = self.idleness();
+
+        test.end_model_check(result)
+    }
+
+    /// Returns the test for one model check without `max_delay`.
+    pub(super) fn with_any_delay(&self) -> Self {
+        let mut test = self.with_new_lookups();
+
+        test.config.max_delay = None;
+        test
+    }
+
+    /// Completes the result of its model check. If the environment asks for the step debugger, it opens the counterexample there and does not return.
+    pub(super) fn end_model_check(&self, mut result: Exploration) -> Exploration {
         if let Some(failure) = &result.failure
             && debugger::is_requested()
         {
-            return self.replay(&failure.trace());
+            result = self.replay(&failure.trace());
         }
-        result
-    }
-
-    /// Returns the search without `max_delay`, if that passes. The bound can hide what a pass needs, such as a `sometimes` that only a
-    /// late message fulfils, and it keeps more states apart.
-    fn pass_with_any_delay(&self, bounds: Bounds) -> Option<Exploration> {
-        let mut test = self.with_new_lookups();
-        test.config.max_delay = None;
-
-        let result = test.model_check(bounds, &Arc::default(), model_check::check);
-        (result.verdict() == Verdict::Valid).then_some(result)
+        self.with_unmatched_names(result)
     }
 
     /// Searches in the way that `check` says, and counts the `work`.
@@ -277,26 +311,42 @@ impl TestDefinition {
     }
 
     /// Opens a failing run in the step debugger, at its last good step. Returns only if the steps up to there differ.
-    pub(super) fn open_by_hand(
-        &self,
-        first: &FirstRun<'_>,
-        turning_point: Option<&TurningPoint>,
-    ) -> Divergence {
-        let run = first.run;
-        let until = last_good_time(run, turning_point);
+    pub(super) fn open_by_hand(&self, first: &FirstRun<'_>, diagnosis: &Diagnosis) -> Divergence {
+        let bounds = Bounds::default().without_limits();
+        let open = |run: &FirstRun<'_>, trace: &Trace| match run
+            .repeat_beginning(|transcriber| self.setup_of_trace(trace, bounds, transcriber))
+        {
+            Ok(setup) => ByHand::new(setup).before_failure_of(run.run).open(trace, None),
+            Err(divergence) => divergence,
+        };
+
+        match Opening::of(first, diagnosis) {
+            Opening::Saved(trace) => {
+                let setup = self.setup_of_trace(&trace, bounds, &mut Transcriber::default());
+                let told = diagnosis.shrunk.as_ref().map_or(first.run, |shrunk| &shrunk.run);
+                ByHand::new(setup).before_failure_of(told).open(&trace, None)
+            }
+            Opening::Shrunk { run, changes, until } => {
+                let mut trace = self.trace_leaving(first, until);
+                trace.settings.shrunk = Some(changes);
+                open(&run, &trace).of_shrunk_run()
+            }
+            Opening::Original => {
+                let until = last_good_time(first.run, diagnosis.turning_point.as_ref());
+                open(first, &self.trace_leaving(first, until))
+            }
+        }
+    }
+
+    /// Returns a trace without steps that continues a run from a time.
+    fn trace_leaving(&self, first: &FirstRun<'_>, until: Duration) -> Trace {
         let has_own_clients = self.layout().has_calls
             || self.scripts.len() > 1
             || first.config.recovers != self.config.recovers;
         let fits_faults = first.config.has_opening();
-        let origin =
-            Origin::TimedRun { seed: run.seed, strategy: self.strategy, until, has_own_clients, fits_faults };
-        let trace = Trace::starting_at(Some(origin));
 
-        let bounds = Bounds::default().without_limits();
-        match first.repeat_beginning(|transcriber| self.setup_of_trace(&trace, bounds, transcriber)) {
-            Ok(setup) => ByHand::new(setup).open(&trace, None),
-            Err(divergence) => divergence,
-        }
+        let (seed, strategy) = (first.run.seed, self.strategy);
+        Trace::starting_at(Some(Origin::TimedRun { seed, strategy, until, has_own_clients, fits_faults }))
     }
 
     fn replay(&self, trace: &Trace) -> Exploration {
@@ -323,13 +373,17 @@ impl TestDefinition {
         test.config.former.clients = !has_own_clients;
         let mut config = test.config_of(seed, true);
         config.former.faults = !fits_faults;
+        if let Some(shrunk) = &trace.settings.shrunk {
+            self.check_schedule(&shrunk.schedule);
+            config = shrunk.config(&config);
+        }
 
         // A schedule has its own nodes.
         let names = config.nodes.clone();
         test.config.nodes.clone_from(&names);
         let setup = setup_of(&test);
 
-        let delays_first_messages = config.rules().delays_first_messages;
+        let (seed, delays_first_messages) = (config.seed, config.rules().delays_first_messages);
         let prefix = self.backend(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
@@ -351,13 +405,20 @@ impl TestDefinition {
         let handlers = Rc::<HandlerNames>::default();
         let of_nodes = Rc::clone(&handlers);
         let checked = Some(self.checked_rules());
+        let activity = self.activity.clone().unwrap_or_default();
         let start_node: StartNode = Rc::new(move |start| {
             let handlers = Rc::clone(&of_nodes);
+            let mut note_activity = activity.observer();
+            let after_handler = move |name: &dyn fmt::Display| {
+                note_activity();
+                handlers.add(name);
+            };
+
             let options = EngineOptions::new(start.untimed_seed()).fingerprints(bounds.has_unique_ids());
             Ok(roles.create(
                 &names,
                 start,
-                options.checked_rules(checked.clone()).after_handler(move |name| handlers.add(name)),
+                options.checked_rules(checked.clone()).after_handler(after_handler),
             ))
         });
 

@@ -16,6 +16,7 @@ use crate::{
         nemesis::{FaultKind, Nemesis},
         node::NodeStart,
         panics::without_messages,
+        properties::When,
         record::{RunRecord, Warning, WarningKind},
     },
     timed::strategy::PLAIN,
@@ -66,6 +67,7 @@ impl TestDefinition {
             let result = search.run(self.guided_steps(searched.runs), is_late, outcomes);
 
             searched.coverage.guided_steps = Some(search.steps());
+            searched.coverage.guided_early_ends = search.early_ends.clone();
             run.timers.add(&subject.timers.borrow());
             outcomes.add_timers(&subject.timers.borrow());
 
@@ -119,6 +121,12 @@ impl TestDefinition {
             load: self.derived_load().expect("only a derived test calls its node directly"),
             name: &self.config.nodes[0],
             start: &start,
+            assumptions: self
+                .with_new_lookups()
+                .checked_properties()
+                .into_iter()
+                .filter(|it| it.when == When::Assumed)
+                .collect(),
             has_restarts: self.fault(FaultKind::Kill).is_some(),
             has_jumps: self.fault(FaultKind::TimeJump).is_some(),
             clients: self.client_count(),

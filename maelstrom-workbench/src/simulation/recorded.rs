@@ -82,6 +82,8 @@ impl TestDefinition {
         let mut warnings = Vec::new();
         let evidence = self.new_evidence();
         let (outcome, lack) = self.with_subject(evidence.as_ref(), &NodeHandlers::default(), |subject| {
+            warnings.extend(file.keep_to_assumptions(subject));
+
             let outcome = if records {
                 self.record(&mut file, subject, &mut warnings).map(|()| None)
             } else {
@@ -90,6 +92,10 @@ impl TestDefinition {
             (outcome, file.lack(subject))
         });
 
+        assert!(
+            records || !file.is_empty(),
+            "no series of {shown} keeps to the test's assumptions: run the test with `{VARIABLE}=1` to record others"
+        );
         match outcome {
             Ok(None) => {}
             Ok(Some(difference)) => panic!(
@@ -104,7 +110,8 @@ impl TestDefinition {
         }
 
         let text = file.to_string();
-        if text != before
+        if records
+            && text != before
             && let Err(error) = write(path, &text)
         {
             panic!("{shown} can't be written: {error}");

@@ -29,8 +29,12 @@ impl TestDefinition {
         }
 
         let mut others = self.clone();
-        others.properties.retain(|property| property.when != When::Eventually || property.name != *name);
+        others.remove_liveness_property(name);
         others.with_fair_liveness(check).without_liveness_property(name)
+    }
+
+    pub(super) fn remove_liveness_property(&mut self, name: &str) {
+        self.properties.retain(|property| property.when != When::Eventually || *property.name != *name);
     }
 
     /// Whether this property alone fails without the steps of a counterexample. Replicas never need an operation to converge.

@@ -43,7 +43,7 @@ const NOT_GENERATED: &[(&str, &str)] = &[
 ];
 
 /// Faults that only searches and shrinking produce.
-const FAULTS_OF_MESSAGES: [&str; 3] = ["drop-message", "delay-message", "copy-message"];
+const FAULTS_OF_MESSAGES: [&str; 4] = ["drop-message", "delay-message", "copy-message", "hold-message"];
 
 /// What else has to have happened, lest a rule hold of nothing.
 pub(crate) const BY_STRATEGY: &str = "a failure that needs a strategy";

@@ -350,7 +350,7 @@ impl<'a> Cluster<'a> {
         let (kind, delay) = match fault.fate {
             Fate::Drop => (Some("loss"), Duration::ZERO),
             Fate::Copy(age) => (Some("duplicate"), age),
-            Fate::Delay(latency) => (None, latency),
+            Fate::Delay(latency) | Fate::Hold { latency, .. } => (None, latency),
             other => return Err(format!("{other:?} is not known here")),
         };
 

@@ -45,6 +45,7 @@ enum Variation {
     RemoteClients,
     MostlyWalks,
     Unreduced,
+    WithoutLocalLosses,
 }
 
 impl Limits {
@@ -80,6 +81,7 @@ impl Limits {
             Variation::RemoteClients,
             Variation::MostlyWalks,
             Variation::Unreduced,
+            Variation::WithoutLocalLosses,
         ]);
 
         Self {
@@ -141,6 +143,7 @@ impl Limits {
             Some(Variation::RemoteClients) => using!(bounds.remote_clients()),
             Some(Variation::MostlyWalks) => using!(bounds.states(20).walks(20)),
             Some(Variation::Unreduced) => using!(bounds.without_reductions()),
+            Some(Variation::WithoutLocalLosses) => using!(bounds.without_local_losses()),
         }
     }
 }

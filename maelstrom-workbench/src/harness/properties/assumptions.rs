@@ -1,28 +1,72 @@
-//! The runs and traces that have ended where an assumption did not hold.
+//! What an assumption means. A run or a trace ends at the first moment at which one does not hold, and nothing from that moment on is judged.
+//! The test has no verdict if too little is left.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use crate::harness::checker::format;
+use super::PropertyViolation;
+use crate::harness::{checker::format, record::RunRecord};
 
 /// Runs say too little unless at least one in this many has kept to the assumptions.
 const RUNS_PER_WHOLE_RUN: usize = 10;
 
-/// Their numbers, by the name of the assumption.
+/// The assumption that has ended a run.
+pub(crate) struct BrokenAssumption {
+    name: Arc<str>,
+    description: String,
+    time: Duration,
+}
+
+/// How far a complete model check has come.
+pub(crate) struct Reach {
+    /// The number of states that follow a step.
+    pub(crate) later_states: usize,
+    pub(crate) depth: usize,
+    /// Whether its traces have checks at their ends, to which none has got.
+    pub(crate) lacks_judged_end: bool,
+}
+
+/// The numbers of runs or traces that have ended early, by the name of the assumption.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct EarlyEnds(BTreeMap<Arc<str>, usize>);
+
+impl BrokenAssumption {
+    /// Returns `None` for the violation of any other property.
+    pub(crate) fn of(violation: &PropertyViolation, time: Duration) -> Option<Self> {
+        let name = Arc::clone(violation.assumption()?);
+        Some(Self { name, description: violation.to_string(), time })
+    }
+
+    /// The step that has broken it is not judged, nor are the others of its moment.
+    pub(crate) fn drop_unjudged_problems(&self, run: &mut RunRecord) {
+        run.problems.retain(|problem| problem.time < self.time || problem.failed_node.is_none());
+    }
+
+    /// Gives a judged run its early end.
+    pub(crate) fn end(&self, run: &mut RunRecord) {
+        let explanation = format!("{}, so the run ended {}", self.description, run.clock().read(self.time));
+        run.end_by_assumption(Arc::clone(&self.name), explanation);
+    }
+}
 
 impl EarlyEnds {
     pub(crate) fn add(&mut self, assumption: &Arc<str>) {
         *self.0.entry(Arc::clone(assumption)).or_default() += 1;
     }
 
-    pub(crate) fn count(&self) -> usize {
+    fn count(&self) -> usize {
         self.0.values().sum()
     }
 
-    /// Whether too few of this many runs are left to mean anything.
-    pub(crate) fn leave_too_few(&self, runs: usize) -> bool {
-        self.count() > 0 && runs.saturating_sub(self.count()) * RUNS_PER_WHOLE_RUN < runs
+    /// Describes them if too few of this many runs are left to mean anything.
+    pub(crate) fn doubt_about_runs(&self, runs: usize) -> Option<String> {
+        let whole_runs = runs.saturating_sub(self.count());
+        self.describe("run").filter(|_| whole_runs * RUNS_PER_WHOLE_RUN < runs)
+    }
+
+    /// Describes them if they have left a model check nothing to judge.
+    pub(crate) fn doubt_about_traces(&self, reach: &Reach) -> Option<String> {
+        let has_only_initial_states = reach.later_states <= self.count() && reach.depth <= 1;
+        self.describe("trace").filter(|_| has_only_initial_states || reach.lacks_judged_end)
     }
 
     /// `3 runs ended where the assumption "…" did not hold`, if any did.

@@ -20,7 +20,18 @@ pub(super) struct Coverage {
     exhaustive: Vec<String>,
     sampled: Vec<String>,
     not_checked: Vec<String>,
+    /// The gaps that only repeat its bounds or its early ends, and so say nothing of another search.
+    own_gaps: Vec<String>,
+    early_ends: Option<String>,
     domain: EnumeratedOperations,
+}
+
+/// What a search has left out within its bounds.
+pub(crate) struct Gaps<'c> {
+    pub(crate) sampled: &'c [String],
+    pub(crate) not_checked: Vec<&'c String>,
+    /// The traces that assumptions have ended.
+    pub(crate) early_ends: Option<&'c str>,
 }
 
 /// The client scripts of a search.
@@ -74,9 +85,26 @@ impl Coverage {
         coverage
     }
 
+    pub(super) fn gaps(&self) -> Gaps<'_> {
+        let not_checked = self.not_checked.iter().filter(|gap| !self.own_gaps.contains(gap)).collect();
+        Gaps { sampled: &self.sampled, not_checked, early_ends: self.early_ends.as_deref() }
+    }
+
+    pub(super) fn add_unfinished_search_with_one_clock(&mut self) {
+        self.not_checked.push(
+            "some orders with one clock, although a node reads its clock (`synchronized_clocks` tries all)"
+                .to_owned(),
+        );
+    }
+
     /// Names what an incomplete search has covered all the same.
     pub(super) fn set_smaller_bounds(&mut self, bounds: &str) {
         self.exhaustive = vec![format!("every order within these smaller bounds: {bounds}")];
+    }
+
+    fn add_own_gap(&mut self, gap: String) {
+        self.not_checked.push(gap.clone());
+        self.own_gaps.push(gap);
     }
 
     fn add_warm_up(&mut self, space: &StateSpace) {
@@ -107,9 +135,9 @@ impl Coverage {
         excluded.extend(self.add_changes(space));
 
         if !excluded.is_empty() {
-            self.not_checked.push(format!("{} (bound 0)", excluded.join(", ")));
+            self.add_own_gap(format!("{} (bound 0)", excluded.join(", ")));
         }
-        self.not_checked.push("partitions, pauses and clock jumps as such".to_owned());
+        self.add_own_gap("partitions, pauses and clock jumps as such".to_owned());
     }
 
     fn add_links(&mut self, space: &StateSpace) {
@@ -219,9 +247,10 @@ impl Coverage {
             self.not_checked
                 .push(format!("traffic later than {until:?} after a trace, or to nodes that are no members"));
         }
-        self.not_checked.extend(
-            space.verdicts.early_ends.describe("trace").map(|ended| format!("the rest after {ended}")),
-        );
+        if let Some(ended) = space.verdicts.early_ends.describe("trace") {
+            self.add_own_gap(format!("the rest after {ended}"));
+            self.early_ends = Some(ended);
+        }
         if space.properties.monitor.sees_cluster() {
             self.not_checked.push("properties while writes wait for their sync".to_owned());
         }
@@ -253,9 +282,13 @@ impl Coverage {
             ));
             self.not_checked
                 .push("the delay of a message in the timers and clock readings that it causes".to_owned());
+
+            if space.servers.has_observed(|node| node.has_read_clock) {
+                self.not_checked.push("a step that reads the clock just before a timer is due".to_owned());
+            }
         }
         if space.rules.has_synchronized_clocks {
-            self.not_checked.push("clock drift".to_owned());
+            self.add_own_gap("clock drift".to_owned());
         }
     }
 }

@@ -3,6 +3,7 @@
 //! It takes transitions of the model checker's state space, and keeps them in a [`tree`]. [`session`] has
 //! what a person can do, [`page`] shows one point, and [`server`] loads and serves it all.
 
+mod earlier_steps;
 mod opening;
 mod page;
 mod query;
@@ -12,6 +13,6 @@ mod tree;
 
 pub use self::session::ByHand;
 pub(crate) use self::{
-    opening::{last_good_time, replay_or_debug},
+    opening::{Opening, last_good_time, replay_or_debug},
     server::is_requested,
 };

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
-use super::{ByHand, query::Place, tree::PointId};
+use super::{ByHand, earlier_steps::earlier_steps, query::Place, tree::PointId};
 use crate::{
     base::{
         journal::is_client,
+        keyed::keyed_type,
         layout::{NodeChange, Roster},
     },
     harness::unreadable::version_name,
@@ -74,6 +75,14 @@ impl ByHand {
                 .map(|edge| self.step_anchor("", &edge.transition.step, place.address_of(edge.to)))
                 .collect(),
             others: self.other_branches(place).collect(),
+            earlier: self
+                .space
+                .setup
+                .prefix
+                .as_ref()
+                .map(|prefix| earlier_steps(&prefix.run))
+                .unwrap_or_default(),
+            failure: self.failure.clone(),
         };
         self.add_choices(&mut menu, place, &choices);
         menu
@@ -134,7 +143,7 @@ impl ByHand {
             subject: label.to_string(),
             route: Some(route),
             fields: label.fields.clone(),
-            ..MenuEntry::named(&label.kind)
+            ..MenuEntry::named(&brief.kind)
         }
     }
 
@@ -148,7 +157,7 @@ impl ByHand {
         Anchor { label: format!("{opening}{brief}"), title: format!("{opening}{step}"), address }
     }
 
-    /// Returns a message without its fields. Traces number their clients, which the history knows as processes, so
+    /// Returns a message without its fields and its key. Traces number their clients, which the history knows as processes, so
     /// the page gives them no second name.
     fn brief(&self, label: &Label) -> Label {
         let name = |name: &String| {
@@ -156,7 +165,8 @@ impl ByHand {
             if is_client(name) && !is_node { "client".to_owned() } else { name.clone() }
         };
 
-        Label { src: name(&label.src), dest: name(&label.dest), kind: label.kind.clone(), fields: None }
+        let kind = keyed_type(&label.kind).unwrap_or(&label.kind).to_owned();
+        Label { src: name(&label.src), dest: name(&label.dest), kind, fields: None }
     }
 
     /// Returns the name of each node, with its version if there are any: `n1 (New)`.

@@ -49,6 +49,16 @@ pub(crate) fn is_requested() -> bool {
     env::var_os(DEBUGGER_VARIABLE).is_some_and(|value| !value.is_empty())
 }
 
+/// Returns the file whose steps the environment asks for.
+pub(super) fn requested_file() -> Option<PathBuf> {
+    env::var_os(DEBUGGER_VARIABLE).filter(|value| value != "1").map(PathBuf::from)
+}
+
+pub(super) fn read_trace(file: &Path) -> io::Result<Trace> {
+    let text = read_file(file, MAX_STEPS_FILE_MIB)?;
+    text.parse().map_err(|error| in_file(file, ErrorKind::Other, error))
+}
+
 impl ByHand {
     /// Makes the steps that are saved in a file, and serves the page after them. `announce` gets its address.
     ///
@@ -84,8 +94,8 @@ impl ByHand {
 
     fn try_open(mut self, trace: &Trace, folder: Option<&Path>) -> io::Result<()> {
         let last = self.restart_with(trace).last;
-        let at = match env::var_os(DEBUGGER_VARIABLE).filter(|value| value != "1") {
-            Some(file) => self.follow_file(Path::new(&file), BranchId::FIRST)?,
+        let at = match requested_file() {
+            Some(file) => self.follow_file(&file, BranchId::FIRST)?,
             None if self.tour.is_empty() => self.last_good_point(last),
             None => PointId::ROOT,
         };
@@ -101,8 +111,7 @@ impl ByHand {
 
     /// Makes the steps that are saved in a file. Returns the last point.
     fn follow_file(&mut self, file: &Path, branch: BranchId) -> io::Result<PointId> {
-        let text = read_file(file, MAX_STEPS_FILE_MIB)?;
-        let trace: Trace = text.parse().map_err(|error| in_file(file, ErrorKind::Other, error))?;
+        let trace = read_trace(file)?;
 
         // Other branches were saved by the same session.
         let Followed { last, result } =

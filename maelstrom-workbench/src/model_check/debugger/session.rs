@@ -14,6 +14,7 @@ use crate::{
         Action, Address, Choice, ImpossibleStep, NodeIndex, Setup, StateSpace, TraceRecording,
         trace::{Caption, Trace, Version},
     },
+    report::html::RunInfo,
 };
 
 // Each step has a report of its own, which stays small by showing only the recent past.
@@ -31,6 +32,8 @@ pub struct ByHand {
     pub(super) tree: Tree,
     /// The captions of the first trace that had any.
     pub(super) tour: Vec<TourStop>,
+    /// The headline of the failing run that was opened.
+    pub(super) failure: Option<String>,
     /// The last run that was shown. The next one usually extends it.
     recorded: Option<Recorded>,
 }
@@ -58,7 +61,13 @@ impl ByHand {
         let mut space = StateSpace::for_stepping(setup);
         let tree = Tree::new(space.initial_state());
 
-        Self { space, tree, tour: Vec::new(), recorded: None }
+        Self { space, tree, tour: Vec::new(), failure: None, recorded: None }
+    }
+
+    /// Lets the page say how the run that is opened has failed. Its steps so far may all be correct.
+    pub(crate) fn before_failure_of(self, run: &RunRecord) -> Self {
+        let headline = run.report_data(RunInfo::new(self.space.setup.name())).headline;
+        Self { failure: Some(headline), ..self }
     }
 
     /// Returns each action with its first outcome, and then the other answers that services can give.

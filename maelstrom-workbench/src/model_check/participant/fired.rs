@@ -20,6 +20,10 @@ impl Fired {
         Self { handlers: without_tasks_of_events(handlers), timeouts: timeouts.collect() }
     }
 
+    pub(crate) fn handlers(&self) -> &[String] {
+        &self.handlers
+    }
+
     /// Describes it after the name of the node, if anything has happened: ``handles the event `tick` ``.
     pub(crate) fn describe(&self) -> Option<String> {
         let timeouts = format!("times out ({})", self.timeouts.join("; "));

@@ -131,6 +131,11 @@ pub(crate) struct Shown {
     pub(crate) fired: Fired,
 }
 
+/// `[n0: leader]`, as in the story of a timed run. It has one line, since `in_order` would take a second one for a step.
+pub(super) fn describe_status(node: &str, status: &str) -> String {
+    format!("[{node}: {}]", status.replace(char::is_control, " "))
+}
+
 /// A timer or a sleep after a step.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PendingTimer {

@@ -3,6 +3,7 @@
 //! A trace has no times and no processes. This gives each step a millisecond and each operation a process,
 //! and leaves the entries to the [`Recorder`].
 
+mod recovery;
 mod verdict;
 
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
@@ -10,7 +11,10 @@ use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 use maelstrom::__private::StatusWatch;
 use maelstrom_check::__private::{CompactCollect, CompactSort};
 
-pub(super) use self::verdict::{missing_evidence, missing_in_replay};
+pub(super) use self::{
+    recovery::RecoveryStep,
+    verdict::{missing_evidence, missing_in_replay},
+};
 use super::{
     bounds::ClientPlacement,
     ids::{Address, ClientIndex, MessageId},
@@ -126,27 +130,24 @@ impl TraceRecording {
 
         let context = Context { setup, messages };
         let cause = self.add_action(context, transition.choice.action);
-        self.send_all(context, &transition.sent, cause);
+        self.add_traffic(context, &transition.sent, &transition.dropped, cause);
 
-        for &message in &transition.dropped {
-            let sent = self.in_flight.remove(self.position_of(message));
-            self.journal(context, EventKind::ReceiverDown, sent, None);
+        for (node, shown) in &transition.others {
+            self.add_state_if_changed(node.index(), shown);
         }
-
         if let Some(Address::Node(node)) = transition.choice.action.actor(messages) {
             self.add_state(node.index(), cause.unwrap_or(Cause::Timer), transition.shown.clone());
         }
 
         if let Some(violation) = &transition.violation {
-            self.add_violation(setup, messages, violation);
+            self.add_violation(violation);
         }
     }
 
-    /// Records what is wrong, or the operations from which the checker will tell it.
-    pub(super) fn add_violation(&mut self, setup: &Rc<Setup>, messages: &Messages, violation: &Violation) {
+    /// Records what is wrong, unless the checker will tell it from the history.
+    pub(super) fn add_violation(&mut self, violation: &Violation) {
         match violation {
-            Violation::History { later_events, has_stale_answers } => {
-                self.add_events(setup, messages, later_events);
+            Violation::History { has_stale_answers } => {
                 self.run.warnings.extend(has_stale_answers.then(|| Warning::remark(STALE_ANSWERS)));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
@@ -168,11 +169,9 @@ impl TraceRecording {
         let mut run = self.into_run();
         let has_final_operations = run.history.operations().iter().any(|entry| entry.is_final);
 
-        verdict::check(
-            setup,
-            &mut run,
-            matches!(setup.oracle, Oracle::EveryHistory) && !has_final_operations,
-        );
+        // A problem may have cut the final operations short.
+        let has_ended = has_final_operations && run.problems.is_empty();
+        verdict::check(setup, &mut run, matches!(setup.oracle, Oracle::EveryHistory) && !has_ended);
         run
     }
 
@@ -184,6 +183,15 @@ impl TraceRecording {
 
     pub(super) fn history(&self) -> &History {
         &self.run.history
+    }
+
+    /// Returns the time of the last step.
+    pub(super) fn now(&self) -> Duration {
+        self.run.duration
+    }
+
+    pub(super) fn statuses(&self) -> &[StatusChange] {
+        &self.run.statuses
     }
 
     pub(super) fn into_run(mut self) -> RunRecord {
@@ -224,10 +232,36 @@ impl TraceRecording {
     fn add_state(&mut self, node: usize, cause: Cause, shown: Shown) {
         let time = self.run.duration;
         self.run.states.extend(shown.state.map(|text| NodeState { time, node, cause, text }));
+        if !shown.fired.handlers().is_empty() {
+            self.run.timer_handlers.insert((time, node), shown.fired.handlers().to_vec());
+        }
 
         if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
             let node = self.run.schedule.nodes[node].as_str().into();
             self.run.statuses.push(StatusChange { time, node, status: status.to_owned() });
+        }
+    }
+
+    /// Records a node at which only time has passed.
+    fn add_state_if_changed(&mut self, node: usize, shown: &Shown) {
+        let last = self.run.states.iter().rfind(|state| state.node == node);
+        let state = shown.state.clone().filter(|text| last.is_none_or(|last| last.text != *text));
+
+        self.add_state(node, Cause::Timer, Shown { state, status: shown.status.clone(), ..Shown::default() });
+    }
+
+    fn add_traffic(
+        &mut self,
+        context: Context<'_>,
+        sent: &[MessageId],
+        dropped: &[MessageId],
+        cause: Option<Cause>,
+    ) {
+        self.send_all(context, sent, cause);
+
+        for &message in dropped {
+            let sent = self.in_flight.remove(self.position_of(message));
+            self.journal(context, EventKind::ReceiverDown, sent, None);
         }
     }
 

@@ -41,6 +41,12 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
     let is_decided = pass.result.is_complete || pass.result.failure.is_some();
     let is_thorough = is_decided && !is_exact;
 
+    // A search that is cut off claims nothing at all, or else is audited like the one without a cutoff.
+    if pass.plan.cutoff.is_some() && !is_decided {
+        return Ok(pass);
+    }
+    pass.space.pruning.limits.steps = None;
+
     if is_thorough && let Some(unmerged) = repeat_unmerged(&pass) {
         return Ok(unmerged);
     }
@@ -69,13 +75,14 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
 /// Returns the same search without merging, if that is decided soon.
 fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
     let steps = merged.space.setup.audit_steps;
-    let plan = Plan { bounds: merged.plan.bounds.states(steps * STATES_PER_STEP), ..merged.plan };
+    let plan =
+        Plan { bounds: merged.plan.bounds.states(steps * STATES_PER_STEP), cutoff: None, ..merged.plan };
     let reductions = merged.space.pruning.reductions.clone();
     let mut unmerged = Pass::run(
         plan,
         Merging::Never,
         reductions,
-        Limits { steps: Some(steps), ..merged.space.pruning.limits.clone() },
+        Limits { steps: Some(steps), has_walks: false, ..merged.space.pruning.limits.clone() },
     );
 
     let is_refuted = unmerged.space.refutation().is_some();

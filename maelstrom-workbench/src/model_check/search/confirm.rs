@@ -8,7 +8,8 @@ use super::{Plan, shrink::follow};
 use crate::{
     harness::{checker::Verdict, record::Warning},
     model_check::{
-        Action, Choice, FailingOrder, State, StateSpace, replay, state_space::RecoveryLog, trace::Trace,
+        Action, Choice, FailingOrder, State, StateSpace, commentary::Commentary, replay,
+        state_space::RecoveryLog, trace::Trace,
     },
 };
 
@@ -57,20 +58,18 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
     space.run_uncached(|space, initial| {
         let mut recording = space.begin_recording(&initial);
         let mut trace = space.empty_trace();
-        let mut effects = Vec::new();
+        let mut commentary = Commentary::new(&recording);
 
         let mut log = RecoveryLog::default();
         let result =
             space.walk_from(initial, Some(&mut log), follow(choices), |space, state: &mut State, choice| {
                 let transition = space.take(state, choice);
-                recording.add_transition(&space.setup, &space.messages, &transition);
-                effects.push(space.describe_effects(&transition));
+                commentary.add_step(space, &mut recording, &transition);
                 trace.steps.push(transition.step);
             });
 
         let failure = result.err().and_then(|violation| {
-            let recovery = log.explain(&violation, &space.messages);
-            recording.add_violation(&space.setup, &space.messages, &violation);
+            commentary.add_failure(space, &mut recording, &log, &violation);
 
             let mut run = recording.into_checked_run(&space.setup);
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
@@ -83,7 +82,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             }
 
             // The search has its own test of histories, but only the checker's finding is a witness.
-            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, effects, recovery, run))
+            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, commentary, run))
         });
         (trace, failure)
     })

@@ -33,6 +33,8 @@ pub(super) struct Job<'p> {
     pub(super) walked_scripts: Vec<usize>,
     pub(super) start_outcomes: Vec<Outcome>,
     pub(super) max_states: usize,
+    /// Unlike `max_states`, it changes no round: the job only stops there.
+    pub(super) cutoff: usize,
     /// `None` if there are to be no walks at all.
     pub(super) min_walks: Option<u64>,
     pub(super) has_walk_failed: AtomicBool,
@@ -75,7 +77,8 @@ impl Job<'_> {
 
         loop {
             let has_walk_failed = || self.has_walk_failed.load(Ordering::Relaxed);
-            let counterexample = bfs.run(space, states.min(self.max_states), &has_walk_failed);
+            let counterexample =
+                bfs.run(space, states.min(self.max_states).min(self.cutoff), &has_walk_failed);
 
             // A failing walk interrupts this round of the search at an arbitrary state, so the round is
             // discarded.
@@ -98,7 +101,8 @@ impl Job<'_> {
                 && findings.walked.walks >= self.min_walks.unwrap_or_default()
                 && (walker.is_none() || has_last_walks);
             let has_reached_limit = matches!(findings.doubt, Some(Doubt::Limit(_)));
-            if bfs.is_complete || is_exhausted || has_reached_limit || space.must_stop() {
+            let is_cut_off = states >= self.cutoff;
+            if bfs.is_complete || is_exhausted || is_cut_off || has_reached_limit || space.must_stop() {
                 return findings;
             }
 

@@ -48,6 +48,13 @@ pub(crate) struct Plan<'p> {
     pub(crate) cutoff: Option<usize>,
 }
 
+/// Where a search ends: at whichever of these it reaches first.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Cutoff {
+    pub(crate) states: usize,
+    pub(crate) executed_steps: usize,
+}
+
 /// What a pass has wrongly taken to make no difference.
 enum Difference {
     Clocks,
@@ -73,15 +80,31 @@ pub(crate) fn check(plan: Plan<'_>) -> Exploration {
     result
 }
 
-/// Searches this many states, however long that takes, so that the result is the same on every machine.
-pub(crate) fn check_first_states(plan: Plan<'_>, states: usize) -> Exploration {
-    search(Plan { cutoff: Some(states), ..plan }, &Watch::new(AwakeInstant::now(), None).without_deadline())
+/// Like [`check`], in a tenth of the time and without smaller bounds.
+pub(crate) fn check_briefly(plan: Plan<'_>) -> Exploration {
+    let start = AwakeInstant::now();
+    let mut result = search(plan, &Watch::briefly(start, plan.bounds.time));
+
+    // No further search follows a pass, so its search with one clock must not be cut short.
+    if result.is_complete && result.failure.is_none() {
+        result = one_clock::add(result, plan, Watch::new(start, plan.bounds.time));
+    }
+    result.time = start.elapsed();
+    result
+}
+
+/// Makes the beginning of the search of [`check`]. Unless the watch has a deadline, the result is the same on every machine.
+pub(crate) fn check_until(plan: Plan<'_>, cutoff: Cutoff, watch: &Watch) -> Exploration {
+    let limits = Limits { watch: Some(watch.clone()), steps: Some(cutoff.executed_steps), has_walks: true };
+    search_within(Plan { cutoff: Some(cutoff.states), ..plan }, &limits)
+}
+
+fn search(plan: Plan<'_>, watch: &Watch) -> Exploration {
+    search_within(plan, &Limits { watch: Some(watch.clone()), steps: None, has_walks: true })
 }
 
 /// Makes passes until one has assumed nothing wrong.
-fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
-    let limits = Limits { watch: Some(watch.clone()), steps: None };
-
+fn search_within(mut plan: Plan<'_>, limits: &Limits) -> Exploration {
     // Each further pass gives up one assumption for good, so there are only a few.
     let mut merging = Merging::IgnoringClocks;
     let mut reductions = Reductions::within(plan.bounds);

@@ -3,15 +3,15 @@
 //! Free clocks have to allow all that one clock allows. But a node's own clock moves only with its timers, so a node without timers
 //! never sees a lease expire.
 
-use super::{Plan, search};
-use crate::model_check::{Bounds, Exploration, FailingOrder, watch::Watch};
+use super::{Plan, search, search_within};
+use crate::model_check::{Bounds, Exploration, state_space::Limits, watch::Watch};
 
 /// A search for the same failure has this many times the states of the first search, and at least so many states.
 const STATES_PER_STATE: usize = 10;
 const MIN_STATES: usize = 100_000;
 
-const UNFINISHED: &str = "a node reads its clock, which only its own timers move, so the search was repeated with one clock for all nodes. That did not \
-                          finish: repeat it with `synchronized_clocks`, and smaller bounds or more time";
+/// After a pass, it has the states and the executed steps of the first search, and at least so many of each.
+const MIN_WORK: usize = 10_000;
 
 /// Adds what a search with one clock shows, if that can be anything new.
 pub(super) fn add(mut result: Exploration, plan: Plan<'_>, watch: Watch) -> Exploration {
@@ -23,23 +23,24 @@ pub(super) fn add(mut result: Exploration, plan: Plan<'_>, watch: Watch) -> Expl
             let states = result.states.saturating_mul(STATES_PER_STATE).max(MIN_STATES).min(bounds.states);
             let other = search(Plan { bounds: Bounds { states, ..bounds }, ..plan }, &watch.in_reserve());
 
-            failure.fails_with_one_clock = other.failure.is_some_and(|other| is_alike(failure, &other));
+            failure.fails_with_one_clock = other.failure.is_some_and(|other| failure.is_like(&other));
         }
         None if result.has_read_stopped_clock && bounds.adds_one_clock => {
-            let mut other = search(Plan { bounds, ..plan }, &watch);
+            let cutoff = Some(result.states.max(MIN_WORK));
+            let steps = Some(result.executed_steps.max(MIN_WORK));
+
+            let limits = Limits { watch: Some(watch), steps, has_walks: false };
+            let mut other = search_within(Plan { bounds, cutoff, ..plan }, &limits);
             if let Some(failure) = &mut other.failure {
                 failure.is_shortest = false;
                 return other;
             }
 
-            result.warnings.extend((!other.is_complete).then(|| UNFINISHED.to_owned()));
+            if let Some(coverage) = result.coverage.as_mut().filter(|_| !other.is_complete) {
+                coverage.add_unfinished_search_with_one_clock();
+            }
         }
         _ => {}
     }
     result
-}
-
-fn is_alike(one: &FailingOrder, other: &FailingOrder) -> bool {
-    let kind = |failure: &FailingOrder| failure.run.problems.first().map(|problem| problem.kind.clone());
-    kind(one) == kind(other)
 }

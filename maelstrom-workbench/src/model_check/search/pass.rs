@@ -6,6 +6,7 @@ use super::{
     Plan,
     job::{Findings, Job},
 };
+use crate::harness::properties::Reach;
 use crate::model_check::{
     Address, Exploration, Oracle, StateSpace,
     coverage::{Coverage, EnumeratedOperations, changes, versions},
@@ -28,7 +29,7 @@ pub(super) struct Pass<'p> {
 }
 
 impl<'p> Pass<'p> {
-    /// Searches up to the first counterexample. With a limit on steps it makes no walks.
+    /// Searches up to the first counterexample.
     pub(super) fn run(plan: Plan<'p>, merging: Merging, reductions: Reductions, limits: Limits) -> Self {
         let setup = Rc::new(plan.setup());
         let result = Exploration::of_search(setup.name(), setup.bounds);
@@ -49,24 +50,32 @@ impl<'p> Pass<'p> {
     /// Returns the result, with what it lacks and what it covers.
     pub(super) fn into_result(self) -> Exploration {
         let Self { mut space, mut result, unfinished_client, domain, jobs, .. } = self;
+
+        // They also matter with a counterexample, which `explore` may not count.
+        let unanswered = space.verdicts.unanswered.warnings();
+        result.findings.extend(unanswered.map(|(kind, warning)| (kind.clone(), warning)));
+
         if result.failure.is_some() {
             result.doubt = result.doubt.filter(Doubt::is_about_determinism);
             return result;
         }
 
         let bounds = space.setup.bounds;
+        result.executed_steps = space.servers.executed_steps();
+        result.has_read_clock = space.servers.has_observed(|node| node.has_read_clock);
         result.has_read_stopped_clock = bounds.timers > 0
             && !bounds.has_synchronized_clocks
             && space.servers.nodes.len() > 1
             && space.servers.has_observed(|node| node.has_read_stopped_clock);
 
         if result.is_complete {
-            // Only initial states are left, or no trace has got to the checks at its end.
-            let ended = &space.verdicts.early_ends;
-            let is_empty = result.states <= ended.count() + jobs && result.depth <= 1;
-            if is_empty || space.recovery.has_end_checks && !space.verdicts.has_judged_end {
-                result.doubt = result.doubt.or(ended.describe("trace").map(Doubt::EndedEarly));
-            }
+            let reach = Reach {
+                later_states: result.states.saturating_sub(jobs),
+                depth: result.depth,
+                lacks_judged_end: space.recovery.has_end_checks && !space.verdicts.has_judged_end,
+            };
+            result.doubt =
+                result.doubt.or(space.verdicts.early_ends.doubt_about_traces(&reach).map(Doubt::EndedEarly));
 
             result.unreached = space.properties.monitor.unreached().next().map(str::to_owned);
 
@@ -85,9 +94,15 @@ impl<'p> Pass<'p> {
 
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
-        result.warnings.extend(space.servers.take_warnings(is_unknown));
+        let of_nodes = space.servers.take_warnings(is_unknown);
+
+        let certain =
+            of_nodes.iter().filter(|_| !is_unknown).cloned().chain(space.servers.noticed_warnings(false));
+        result.findings.extend(certain.map(|warning| (warning.clone(), warning)));
+
+        result.warnings.extend(of_nodes);
         result.warnings.extend(space.servers.noticed_warnings(result.is_complete));
-        result.warnings.extend(space.verdicts.unanswered.warnings());
+        result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, warning)| warning));
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(&space.setup);
 
@@ -104,7 +119,7 @@ impl<'p> Pass<'p> {
         let starts = self.space.start_outcome_counts();
         let starts_per_script = starts.iter().fold(1_usize, |all, count| all.saturating_mul((*count).into()));
         let jobs = setup.scripts.len().saturating_mul(starts_per_script);
-        let has_walks = self.space.pruning.limits.steps.is_none();
+        let has_walks = self.space.pruning.limits.has_walks;
         let mut complete = 0;
         let mut begun = 0;
         let mut incomplete_scripts = Vec::new();
@@ -130,7 +145,8 @@ impl<'p> Pass<'p> {
                         .chain(incomplete_scripts.iter().copied())
                         .collect(),
                     start_outcomes: outcomes_of_start(start, &starts),
-                    max_states: share.min(self.states_until_cutoff()),
+                    max_states: share,
+                    cutoff: self.states_until_cutoff(),
                     min_walks: has_walks.then(|| setup.bounds.walks.div_ceil(jobs as u64)),
                     has_walk_failed: AtomicBool::new(false),
                 };

@@ -1,5 +1,7 @@
 //! The actions that are possible in a state, and those among them that a search can skip.
 
+use std::time::Duration;
+
 use super::{Action, Choice, State, StateSpace};
 use crate::model_check::{
     histories::OpenCall,
@@ -81,7 +83,7 @@ impl StateSpace {
 
     /// Whether a client stops waiting before any node does something by itself. Clients wait for the handshake.
     fn ends_before_timers(&mut self, state: &State, call: OpenCall) -> bool {
-        let next_timer = self.servers.node_indices().filter_map(|node| self.servers.timer(state, node)).min();
+        let next_timer = self.next_timers(state).min();
         let patience = self.clients.patience(state, call, &self.messages);
 
         let is_tie =
@@ -116,20 +118,17 @@ impl StateSpace {
     }
 
     fn nodes_with_timers(&self, state: &State) -> impl Iterator<Item = NodeIndex> {
-        // With one clock, a later timer fires the earlier ones with it. An assumption has to see the state between them.
-        let goes_in_order = self.rules.has_synchronized_clocks && self.properties.monitor.has_assumptions();
-        let timers = self.servers.node_indices().filter_map(|node| self.servers.timer(state, node));
-        let earliest = if goes_in_order { timers.min() } else { None };
+        self.servers.node_indices().filter(move |node| self.may_fire_timer(state, *node))
+    }
 
-        self.servers.node_indices().filter(move |node| {
-            self.may_fire_timer(state, *node)
-                && (earliest.is_none() || self.servers.timer(state, *node) == earliest)
-        })
+    /// Returns the time until the next timer of each node that has one.
+    pub(crate) fn next_timers(&self, state: &State) -> impl Iterator<Item = Duration> {
+        self.servers.node_indices().filter_map(|node| self.servers.timer(state, node))
     }
 
     fn can_be_lost(&self, id: MessageId) -> bool {
         let message = self.messages.get(id);
-        self.is_between_nodes(id) && !(self.setup.bounds.loses_by_partition && message.src == message.dest)
+        self.is_between_nodes(id) && (self.setup.bounds.has_local_losses || message.src != message.dest)
     }
 
     fn is_between_nodes(&self, message: MessageId) -> bool {

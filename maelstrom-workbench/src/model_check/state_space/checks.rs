@@ -29,7 +29,7 @@ impl StateSpace {
             return Ok(());
         }
         if self.history_verdict(state.history) == Verdict::Invalid {
-            return Err(Violation::History { later_events: Vec::new(), has_stale_answers: false });
+            return Err(Violation::History { has_stale_answers: false });
         }
         self.check_participants(state)
     }
@@ -165,9 +165,11 @@ impl StateSpace {
     /// operations, or if the cluster does not recover.
     fn recovered_run(&mut self, mut recording: TraceRecording, state: &State) -> Option<RunRecord> {
         self.recovery.final_phase.as_ref()?;
-        let events = FairRun::new(self, state.clone()).into_final_events()?;
 
-        recording.add_events(&self.setup, &self.messages, &events);
+        let mut log = RecoveryLog::default();
+        FairRun::new(self, state.clone()).with_log(Some(&mut log)).finish_operations().ok()?;
+
+        recording.add_recovery(&self.setup, &self.messages, &log.steps());
         Some(recording.into_interrupted_run(&self.setup))
     }
 

@@ -105,6 +105,12 @@ impl Waits {
         self.arrivals.iter().any(|(_, latest)| *latest < time)
     }
 
+    fn pass_time_of_arrivals(&mut self, time: Duration) {
+        for (_, latest) in &mut self.arrivals {
+            *latest = latest.saturating_sub(time);
+        }
+    }
+
     /// Lets each timer await the messages of a step too. The step is no later than any message that the timer still awaits, or that it delivers.
     fn await_step(&mut self, delivered: Option<MessageId>, sent: &[MessageId], hop: Duration) {
         for awaited in self.timers.iter_mut().flatten().map(|timer| &mut timer.awaited) {
@@ -175,6 +181,14 @@ impl StateSpace {
         self.set_waits(state, waits);
     }
 
+    /// Notes a part of a [jump](super::jumps) of the one clock.
+    pub(super) fn pass_time_of_arrivals(&mut self, state: &mut State, time: Duration) {
+        let Some(mut waits) = self.waits(state).cloned() else { return };
+
+        waits.pass_time_of_arrivals(time);
+        self.set_waits(state, waits);
+    }
+
     /// Updates what time waits for after a step, or notes that the step has exceeded the bound.
     pub(super) fn follow_delays(&mut self, state: &mut State, delayed: &DelayedStep) {
         let (Some(delays), Some(waits)) = (&self.delays, self.waits(state)) else { return };
@@ -234,6 +248,7 @@ impl StateSpace {
         hop: Duration,
     ) -> Option<bool> {
         let elapsed = step.elapsed();
+        let jump = elapsed + self.rest_of_jump;
         let fired = || waits.timers[node.index()].iter().filter(|timer| timer.remaining <= elapsed);
         let has_one_clock = self.rules.has_synchronized_clocks;
         let is_exact = has_one_clock && fired().next().is_some() && fired().all(|timer| timer.is_exact);
@@ -245,13 +260,11 @@ impl StateSpace {
                 None
             }
             // The timer of another node has moved this clock, past a timer whose messages would have come first.
-            Cause::Wait { .. } if has_sent && fired().any(|timer| timer.remaining + hop < elapsed) => None,
+            Cause::Wait { .. } if has_sent && fired().any(|timer| timer.remaining + hop < jump) => None,
             Cause::Wait { .. } => Some(is_exact),
             Cause::Timers | Cause::NextTimer if has_one_clock && waits.holds_clock(elapsed) => None,
             Cause::Timers | Cause::NextTimer => {
-                for (_, latest) in &mut waits.arrivals {
-                    *latest = latest.saturating_sub(elapsed);
-                }
+                waits.pass_time_of_arrivals(elapsed);
                 Some(is_exact)
             }
             Cause::Start | Cause::Message(_) | Cause::Join(_) | Cause::Change(_) => Some(false),

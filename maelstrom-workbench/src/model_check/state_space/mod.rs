@@ -28,6 +28,7 @@ mod clients;
 mod delays;
 mod events;
 mod fair_run;
+mod jumps;
 mod network;
 mod properties;
 pub(super) mod pruning;
@@ -39,7 +40,7 @@ mod transitions;
 mod unanswered;
 mod verdicts;
 
-use std::rc::Rc;
+use std::{rc::Rc, time::Duration};
 
 use self::{
     clients::Clients,
@@ -54,7 +55,10 @@ use self::{
     verdicts::Verdicts,
 };
 pub(crate) use self::{clients::RequestError, steps::ImpossibleStep};
-pub(super) use self::{fair_run::RecoveryLog, pruning::Limits};
+pub(super) use self::{
+    fair_run::{FairTiming, RecoveryLog},
+    pruning::Limits,
+};
 use super::{
     ids::{Address, ClientIndex, DelaysId, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
     local_steps::{Cause, Input, Merging},
@@ -83,6 +87,8 @@ pub(crate) struct StateSpace {
     pub(super) verdicts: Verdicts,
     pub(super) recovery: Recovery,
     pub(super) pruning: Pruning,
+    /// Only a replay has one.
+    pub(super) fair_timing: Option<FairTiming>,
     delays: Option<Delays>,
     /// Whether a transition is under way in which synchronized clocks advance one after the other.
     are_clocks_advancing: bool,
@@ -90,6 +96,8 @@ pub(crate) struct StateSpace {
     are_delays_followed: bool,
     /// Whether that transition leaves a copy of its message in flight.
     is_duplicating: bool,
+    /// The time that follows the current step within a [jump](jumps) of the one clock.
+    rest_of_jump: Duration,
 }
 
 /// A path from the initial state to a violation.
@@ -158,10 +166,12 @@ impl StateSpace {
             verdicts: Verdicts::default(),
             recovery,
             pruning: Pruning::new(reductions, limits),
+            fair_timing: None,
             delays: None,
             are_clocks_advancing: false,
             are_delays_followed: false,
             is_duplicating: false,
+            rest_of_jump: Duration::ZERO,
         }
     }
 

@@ -59,16 +59,24 @@ impl StateSpace {
         let outcomes = self.apply(state, choice).outcomes;
         let step = TraceStep { event, outcome: Outcome(choice.outcome.0 % outcomes) };
 
-        let shown = match choice.action.actor(&self.messages) {
+        let actor = choice.action.actor(&self.messages);
+        let shown = match actor {
             Some(Address::Node(node)) => self.servers.show(state, node, &self.messages),
             _ => Shown::default(),
         };
+
+        let has_one_clock = self.rules.has_synchronized_clocks;
+        let others =
+            self.servers.node_indices().filter(|node| has_one_clock && Some(Address::Node(*node)) != actor);
+        let others = others.map(|node| (node, self.servers.show(state, node, &self.messages))).collect();
+
         Transition {
             choice,
             step,
             sent: self.network.last_sent.clone(),
             dropped: self.network.last_dropped.clone(),
             shown,
+            others,
             violation: self.check(state).err(),
         }
     }

@@ -39,7 +39,26 @@ impl StateSpace {
 
         let is_awaited =
             matches!(choice.action, Action::Deliver(message) if self.is_awaited_by_timer(state, message));
-        let mut applied = self.apply_alone(state, choice.action, self.rules.in_version(choice.outcome));
+
+        self.network.begin_transition();
+        let goes_on = self.fire_earlier_timers(state, choice.action);
+        let mut applied = if goes_on { self.apply_with_clocks(state, choice) } else { Applied::CHANGED };
+
+        self.recovery.note_earlier_step(&self.network.last_sent, &self.messages);
+        self.are_clocks_advancing = false;
+
+        if mem::take(&mut self.are_delays_followed) {
+            self.forget_lost_messages(state);
+            applied.is_ignored &= !is_awaited;
+        }
+        applied
+    }
+
+    /// Performs a choice, and lets its time pass at the other nodes if all have one clock.
+    #[inline]
+    fn apply_with_clocks(&mut self, state: &mut State, choice: Choice) -> Applied {
+        let mut applied =
+            self.perform_and_forget(state, choice.action, self.rules.in_version(choice.outcome));
 
         if self.rules.has_synchronized_clocks && !applied.elapsed.is_zero() {
             let actor = choice.action.actor(&self.messages);
@@ -53,21 +72,17 @@ impl StateSpace {
                 self.properties.observe_step(state, &mut self.servers, &self.clients, &self.messages);
             }
         }
-
-        self.recovery.note_earlier_step(&self.network.last_sent, &self.messages);
-        self.are_clocks_advancing = false;
-
-        if mem::take(&mut self.are_delays_followed) {
-            self.forget_lost_messages(state);
-            applied.is_ignored &= !is_awaited;
-        }
         applied
     }
 
     /// Like [`apply`](Self::apply), but no time passes at other nodes.
     pub(super) fn apply_alone(&mut self, state: &mut State, action: Action, outcome: Outcome) -> Applied {
         self.network.begin_transition();
+        self.perform_and_forget(state, action, outcome)
+    }
 
+    #[inline]
+    fn perform_and_forget(&mut self, state: &mut State, action: Action, outcome: Outcome) -> Applied {
         let applied = self.perform(state, action, outcome);
         if state.stranded != StrandedId::NONE {
             self.network.forget_settled(state, &self.clients.histories, &self.messages);

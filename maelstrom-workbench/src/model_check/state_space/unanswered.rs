@@ -41,13 +41,14 @@ impl UnansweredCalls {
         }
     }
 
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.0.values().map(|UnansweredCall { description, trace }| {
+    /// Returns each type of request with its warning.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = (&String, String)> {
+        self.0.iter().map(|(kind, UnansweredCall { description, trace })| {
             let warning = format!("{description}. Unless it may block, the nodes are stuck");
-            let Some(trace) = trace else { return warning };
+            let Some(trace) = trace else { return (kind, warning) };
 
             let steps = trace.to_string().trim_end().replace('\n', "\n    ");
-            format!("{warning} after this trace:\n    {steps}")
+            (kind, format!("{warning} after this trace:\n    {steps}"))
         })
     }
 }

@@ -13,11 +13,12 @@ pub(crate) mod reproduce;
 mod text;
 mod typed;
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use crate::{
     base::{input::InputError, layout::NodeChange},
-    timed::strategy::Named,
+    harness::schedule::Schedule,
+    timed::{config::RunConfig, strategy::Named},
 };
 
 /// The size of a file with steps, in MiB.
@@ -52,6 +53,7 @@ pub(crate) struct LineNumbers {
     pub(crate) origin: Option<usize>,
     pub(crate) start_outcomes: Option<usize>,
     pub(crate) warm_up: Option<usize>,
+    pub(crate) shrunk: Option<usize>,
     /// Empty if the trace was not read.
     pub(crate) steps: Vec<usize>,
 }
@@ -73,6 +75,15 @@ pub(crate) struct Settings {
     /// The outcome of each node's first start. Empty if all have the first.
     pub(crate) start_outcomes: Vec<Outcome>,
     pub(crate) warm_up: Option<WarmUp>,
+    /// What takes the place of the [timed run](Origin::TimedRun).
+    pub(crate) shrunk: Option<ShrunkRun>,
+}
+
+/// What a timed run was shrunk to. A trace has all of it, since shrinking with more or less time ends at another run.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct ShrunkRun {
+    pub(crate) time_limit: Duration,
+    pub(crate) schedule: Arc<Schedule>,
 }
 
 /// The time for which nodes run before the first step, without clients and faults.
@@ -196,6 +207,22 @@ impl Trace {
         self.origin.filter(|origin| !matches!(origin, Origin::TimedRun { .. }))
     }
 }
+
+impl ShrunkRun {
+    /// Returns what the options of a shrunk run have changed.
+    pub(crate) fn of(config: &RunConfig) -> Option<Self> {
+        Some(Self { time_limit: config.time_limit, schedule: config.schedule.clone()? })
+    }
+
+    /// Returns its options, given those of the run that was shrunk.
+    pub(crate) fn config(&self, original: &RunConfig) -> RunConfig {
+        let replay = original.replaying(Schedule::clone(&self.schedule));
+        RunConfig { time_limit: self.time_limit, seed: self.schedule.seed, ..replay }
+    }
+}
+
+/// The values of a schedule are JSON, which has no NaN.
+impl Eq for ShrunkRun {}
 
 impl WarmUp {
     /// The longest warm-up. It needs a limit because each rebuilt node repeats it, and a replay has no time limit that would end it.

@@ -1,10 +1,10 @@
 //! The parser and the writer of `steps.txt`.
 
-use std::{fmt, str::FromStr, time::Duration};
+use std::{fmt, str::FromStr, sync::Arc, time::Duration};
 
 use super::{
-    Caption, EFFECT_MARK, Fate, Label, Origin, Outcome, Sample, Settings, Trace, TraceEvent, TraceStep,
-    Version, WarmUp,
+    Caption, EFFECT_MARK, Fate, Label, Origin, Outcome, Sample, Settings, ShrunkRun, Trace, TraceEvent,
+    TraceStep, Version, WarmUp,
     typed::{canonical_body, split_at_arrow, with_plain_spaces, without_number},
 };
 use crate::{
@@ -13,7 +13,7 @@ use crate::{
         input::{InputError, excerpt, is_invisible, numbered_lines, without_colours},
         layout::NodeChange,
     },
-    harness::checker::format::count,
+    harness::{checker::format::count, schedule::Schedule},
     timed::strategy::{self, Named, PLAIN, SWARM},
 };
 
@@ -23,6 +23,7 @@ const REMOTE_CLIENTS: &str = "the messages of clients take time";
 const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
 const START_OUTCOMES: &str = "the nodes start with outcomes ";
 const SHORT: &str = "short ";
+const SHRUNK: &str = "it is shrunk to ";
 const WARM_UP: &str = "the nodes first run for ";
 
 const TIMER_AND_KILL: &str = " fires (and it is killed while it syncs its disk, and restarts)";
@@ -104,6 +105,12 @@ impl Reader {
         } else if line.starts_with(WARM_UP) {
             settings.warm_up = Some(WarmUp::parse(line)?);
             lines.warm_up.replace(number)
+        } else if line.starts_with(SHRUNK) {
+            if !matches!(origin, Some(Origin::TimedRun { .. })) {
+                return Err(format!("`{SHRUNK}…` has to follow `the run of seed …`"));
+            }
+            settings.shrunk = Some(ShrunkRun::parse(line)?);
+            lines.shrunk.replace(number)
         } else if !settings.parse_line(line) {
             return Ok(false);
         } else if line.starts_with(START_OUTCOMES) {
@@ -241,8 +248,34 @@ impl Settings {
             self.has_synchronized_clocks.then(|| SYNCHRONIZED_CLOCKS.to_owned()),
             (!outcomes.is_empty()).then(|| format!("{START_OUTCOMES}{}", outcomes.join(", "))),
             self.warm_up.map(|warm_up| warm_up.to_string()),
+            self.shrunk.as_ref().map(ShrunkRun::to_string),
         ];
         lines.into_iter().flatten()
+    }
+}
+
+impl ShrunkRun {
+    fn parse(line: &str) -> Result<Self, String> {
+        let read = || {
+            let (nanos, schedule) = line.strip_prefix(SHRUNK)?.split_once(" ns of ")?;
+            Some((Duration::from_nanos(nanos.parse().ok()?), schedule))
+        };
+        let Some((time_limit, schedule)) = read() else {
+            return Err(format!("`{}` has to look like `{SHRUNK}25 ns of {{…}}`", excerpt(line)));
+        };
+
+        let schedule: Schedule = schedule.parse().map_err(|error| format!("in the schedule, {error}"))?;
+        if schedule.nodes.is_empty() {
+            return Err("the schedule has no nodes".to_owned());
+        }
+        Ok(Self { time_limit, schedule: Arc::new(schedule) })
+    }
+}
+
+impl fmt::Display for ShrunkRun {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{SHRUNK}{} ns of", self.time_limit.as_nanos())?;
+        self.schedule.to_string().lines().try_for_each(|line| write!(f, " {}", line.trim_start()))
     }
 }
 
@@ -532,6 +565,8 @@ n0 → n1: n2 leaves
             "the short run of seed 3 is left after 25 ns\n",
             "the varied run of seed 3 is left after 25 ns\n",
             "the run of seed 3 is left after 25 ns, with a client for each caller\n",
+            "the run of seed 3 is left after 25 ns\nit is shrunk to 90 ns of { \"seed\": 4, \"nodes\": [\"n0\"], \"concurrency\": 1, \
+             \"steps\": [ {\"time\": 7, \"worker\": 0, \"f\": \"echo\", \"value\": \"a  b\"} ] }\n",
         ] {
             for version in [1, 2] {
                 let file = format!("# format-version: {version}\n{origin}{STEPS}");
@@ -543,6 +578,22 @@ n0 → n1: n2 leaves
                     "{trace:?}"
                 );
             }
+        }
+    }
+
+    #[test]
+    fn a_shrunk_run_needs_a_timed_run_and_a_schedule() {
+        let timed = "the run of seed 3 is left after 25 ns\nit is shrunk to ";
+        let without_nodes = r#"9 ns of {"seed": 4, "nodes": [], "concurrency": 1, "steps": []}"#;
+
+        for (text, cause) in [
+            ("it is shrunk to 9 ns of {}".to_owned(), "has to follow `the run of seed …`"),
+            (format!("{timed}nothing"), "has to look like"),
+            (format!("{timed}9 ns of {{"), "in the schedule, "),
+            (format!("{timed}{without_nodes}"), "the schedule has no nodes"),
+        ] {
+            let error = text.parse::<Trace>().unwrap_err();
+            assert!(error.cause.contains(cause), "{error}");
         }
     }
 

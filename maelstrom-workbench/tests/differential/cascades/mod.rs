@@ -16,7 +16,8 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Bounds, ClusterView,
+    __private::every_order_within_delay,
+    Bounds, ClusterView, Simulation,
     checker::Verdict,
     network::Distribution,
     random::{Stream, Streams},
@@ -47,9 +48,14 @@ const BOUND_WITH_ONE_CLOCK: &str = "the bound skips a state with one clock";
 const MERE_READER: &str = "a node without timers needs one clock to see an expiry";
 const HARD_CASES: [&str; 5] = [CUT_TRACE, CUT_RUN, BOUND_WITH_FREE_CLOCKS, BOUND_WITH_ONE_CLOCK, MERE_READER];
 
-// What the model checker does not promise is only counted.
 const TIME_BETWEEN_TIMERS: &str = "gap: the bound skips a state that needs time to pass between timers";
 const NEEDS_ONE_CLOCK: &str = "gap: free clocks miss a state of one clock, at a node with timers";
+const FINER_JUMPS: &str = "gap: with an assumption, the bound knows the times within a jump of the one clock";
+
+/// What the model checker does not promise, each with the most of 500 cascades that may have it.
+const GAPS: [(&str, u64); 3] = [(TIME_BETWEEN_TIMERS, 41), (NEEDS_ONE_CLOCK, 4), (FINER_JUMPS, 6)];
+/// Other cascades than the default ones may have this many times the share, by chance.
+const SPREAD_OF_GAPS: u64 = 2;
 
 type Agreement = Result<(), String>;
 
@@ -83,6 +89,15 @@ fn deep_assumptions_delays_and_clocks_agree_with_an_enumeration_and_with_timed_r
     if count >= DEFAULT_CASCADES {
         let missing: Vec<_> = HARD_CASES.iter().filter(|case| !coverage.contains_key(*case)).collect();
         assert!(missing.is_empty(), "no cascade covers {missing:?}");
+
+        let spread = if (first, count) == (0, DEFAULT_CASCADES) { 1 } else { SPREAD_OF_GAPS };
+        for (gap, ceiling) in GAPS {
+            let found = coverage.get(gap).copied().unwrap_or_default();
+            assert!(
+                found * DEFAULT_CASCADES <= spread * ceiling * count,
+                "{found} of {count} cascades have the {gap}"
+            );
+        }
     }
 }
 
@@ -116,7 +131,39 @@ impl Case {
         let timed = &simulated | &self.runs_of_oracle(&[]);
 
         self.compare_bounded(Clocks::Free, &with_free_clocks, &timed)?;
-        self.compare_bounded(Clocks::One, &with_one_clock, &timed)
+        self.compare_bounded(Clocks::One, &with_one_clock, &timed)?;
+        self.compare_with_true_assumption()
+    }
+
+    /// An assumption that always holds lets a search judge the same states. That shows only if the bound on timers ends some traces.
+    fn compare_with_true_assumption(&mut self) -> Agreement {
+        let cascade = Cascade { assumed_order: None, ..self.cascade.clone() };
+        let timers = u8::try_from(1 + self.random.below(3)).expect("it is small");
+
+        for clocks in [Clocks::Free, Clocks::One] {
+            for max_delay in [None, Some(MAX_DELAY)] {
+                let [plain, assuming] = [false, true].map(|has_assumption| {
+                    let (_, states) = observe(&cascade, None, |test| {
+                        let test = if has_assumption { test.assume("anything", |_| true) } else { test };
+                        let test = max_delay.into_iter().fold(test, Simulation::max_delay);
+
+                        every_order_within_delay(&test, bounds(clocks).timers(timers))
+                    });
+                    BTreeSet::from_iter(states)
+                });
+
+                // `compare_bounded` shows that the bound still skips no state of a run. A search with free clocks may add one with one clock.
+                if max_delay.is_some() {
+                    self.note_if(plain != assuming, FINER_JUMPS);
+                    continue;
+                }
+
+                let search = format!("with {timers} timers and {clocks:?} clocks");
+                is_within(&plain, &assuming, &format!("a true assumption hides a state {search}"))?;
+                is_within(&assuming, &plain, &format!("a true assumption adds a state {search}"))?;
+            }
+        }
+        Ok(())
     }
 
     /// The bound skips no state that both a timed run and a trace reach. Time passes only with timers, so a run can reach more.
@@ -149,9 +196,8 @@ impl Case {
 
         let (result, _) = observe(&self.cascade, None, |test| {
             let is_known = move |cluster: ClusterView<'_>| !added.contains(&subject::logs(cluster));
-            test.always_in_cluster("the state is known", is_known)
-                .max_delay(MAX_DELAY)
-                .every_order(bounds(clocks))
+            let test = test.always_in_cluster("the state is known", is_known).max_delay(MAX_DELAY);
+            every_order_within_delay(&test, bounds(clocks))
         });
         if result.failure.is_some() { Err(format!("the bound adds a state\n{result}")) } else { Ok(()) }
     }
@@ -200,7 +246,7 @@ impl Case {
     /// Returns the states that a complete search has judged.
     fn search(&self, clocks: Clocks, max_delay: Option<Duration>) -> Result<BTreeSet<Logs>, String> {
         let (result, states) = observe(&self.cascade, None, |test| match max_delay {
-            Some(delay) => test.max_delay(delay).every_order(bounds(clocks)),
+            Some(delay) => every_order_within_delay(&test.max_delay(delay), bounds(clocks)),
             None => test.every_order(bounds(clocks)),
         });
 

@@ -1,5 +1,6 @@
 //! Tests that are derived from a node's declaration. `verdicts` has generated ones, with planted mistakes.
 
+mod assumptions;
 mod changes;
 mod guided;
 mod hints;

@@ -230,5 +230,38 @@ fn time_passes_at_a_node_that_only_reads_its_clock() {
     let states = workers(1).every_order(bounds).states;
     let limited = workers(1).every_order(bounds.states(states + 1));
     assert_eq!(limited.verdict(), Verdict::Valid, "{limited}");
-    assert!(limited.to_string().contains("That did not finish"), "{limited}");
+    assert!(
+        limited.to_string().contains("; some orders with one clock, although a node reads its clock"),
+        "{limited}"
+    );
+}
+
+#[test]
+fn a_pass_that_rests_on_the_bound_warns_if_a_node_reads_its_clock() {
+    let warnings = |max_delay| {
+        let result = Simulation::<Worker>::without_model()
+            .nodes(1)
+            .config(|_| 1)
+            .role::<Server>("server", 1)
+            .scenario(async |cluster| {
+                for _ in 0..2 {
+                    assert!(cluster.client("n0").work().timeout(ms(5_000)).await.is_ok());
+                }
+                Ok(())
+            })
+            .max_delay(max_delay)
+            .every_order(Bounds::default().timers(2).synchronized_clocks());
+
+        let text = result.to_string();
+        (
+            result.verdict(),
+            text.matches(
+                "warning      the search does not pass without `max_delay`, and a node reads its clock",
+            )
+            .count(),
+        )
+    };
+
+    assert_eq!(warnings(ms(10)), (Verdict::Valid, 1));
+    assert_eq!(warnings(ms(200)), (Verdict::Invalid, 0));
 }

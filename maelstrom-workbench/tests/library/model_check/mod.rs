@@ -12,6 +12,7 @@ mod ordered_traces;
 mod own_workload;
 mod pending_events;
 mod recoveries;
+mod recovery_steps;
 mod reductions;
 mod released_traces;
 mod restart_orders;

@@ -16,6 +16,7 @@ use maelstrom::{
 };
 
 use super::{
+    assumptions::Past,
     series::{STEP_TIME, Step},
     writes::{self, Write},
 };
@@ -25,6 +26,7 @@ use crate::{
     harness::{
         derived::{DerivedLoad, Replies, calls::Call},
         node::{NodeInput, NodeStart, SIMULATED_EPOCH, SimulatedNode},
+        properties::{Condition, Member, Property},
         record::{ProblemKind, TimerFindings},
     },
 };
@@ -49,6 +51,7 @@ pub(crate) struct Subject<'t> {
     pub(crate) name: &'t str,
     /// Starts it as a run with this seed would.
     pub(crate) start: &'t dyn Fn(NodeStart, u64) -> Box<dyn SimulatedNode>,
+    pub(crate) assumptions: Vec<Property>,
     pub(crate) has_restarts: bool,
     pub(crate) has_jumps: bool,
     /// No more calls than this are open at once.
@@ -65,6 +68,7 @@ pub(in crate::harness::derived) struct Machine {
     pub(super) elapsed: Duration,
     starts: u32,
     has_jumped: bool,
+    past: Past,
 }
 
 pub(in crate::harness::derived) struct Driver<'s> {
@@ -118,6 +122,8 @@ pub(crate) enum Stop {
     },
     /// The node has sent a message to this service.
     Message(String),
+    /// The assumption of this name does not hold, so the step is not judged.
+    Assumption(Arc<str>),
 }
 
 impl Effects {
@@ -171,8 +177,9 @@ impl<'s> Driver<'s> {
     fn start(&mut self, effects: &mut Effects) {
         // The old life ends first, as with a kill.
         self.life = None;
+        self.check_assumptions(effects);
 
-        let Machine { disk, elapsed, starts, has_jumped } = self.machine.clone();
+        let Machine { disk, elapsed, starts, has_jumped, .. } = self.machine.clone();
         let running_at_start = writes::running_time(&disk);
         let start = NodeStart {
             restarts: starts,
@@ -193,6 +200,8 @@ impl<'s> Driver<'s> {
             open: BTreeMap::new(),
             inbox: VecDeque::new(),
         });
+
+        self.check_assumptions(effects);
 
         let name = Value::from(self.subject.name);
         let init = format!(
@@ -244,17 +253,60 @@ impl<'s> Driver<'s> {
         self.life.as_mut().expect("a series begins with a start")
     }
 
-    /// Gives the node one input, and takes its output.
+    /// Gives the node one input, and judges what follows in the order of a run: the assumptions, the step, and then its replies.
     fn turn(&mut self, input: &NodeInput, effects: &mut Effects) {
+        self.give(input, effects);
+        self.check_assumptions(effects);
+
+        if let Some(failure) = self.output.failures.first() {
+            let text = format!("{} {failure}", self.subject.name);
+            effects.stop.get_or_insert(Stop::Failure { kind: ProblemKind::of_failure(failure, &text), text });
+        }
+
+        let earlier_replies = effects.replies.len();
+        self.take_messages(effects);
+
+        if !self.subject.assumptions.is_empty() {
+            self.note_successes(&effects.replies[earlier_replies..]);
+            self.check_assumptions(effects);
+        }
+    }
+
+    /// As in a run, the assumptions see nothing before the end of the first start.
+    fn check_assumptions(&mut self, effects: &mut Effects) {
+        let Self { subject, machine, life, .. } = self;
+
+        let has_begun = match life {
+            Some(life) => life.is_up || machine.starts > 1,
+            None => machine.starts > 0,
+        };
+        if !has_begun || effects.stop.is_some() {
+            return;
+        }
+
+        let condition = Condition::of(life.as_ref().map(|life| &*life.node));
+        let node = Member { name: subject.name, version: 0, condition, storage: &machine.disk };
+        effects.stop =
+            machine.past.observe(&subject.assumptions, node, machine.elapsed).map(Stop::Assumption);
+    }
+
+    fn note_successes(&mut self, replies: &[Reply]) {
+        for Reply { call, result } in replies {
+            let Ok(reply) = result else { continue };
+
+            let mut request = call.fields.clone();
+            self.replies.follow_links(&mut request);
+            self.machine.past.add_success(self.subject.name, &call.kind, [&request, reply]);
+        }
+    }
+
+    /// Lets the node make a step, and stores its writes.
+    fn give(&mut self, input: &NodeInput, effects: &mut Effects) {
         let Self { subject, machine, life, output, .. } = self;
         let life = life.as_mut().expect("a series begins with a start");
         life.node.give(life.now, input).expect("an engine takes any input");
         life.node.take_output(output);
 
-        if let Some(failure) = output.failures.first() {
-            let text = format!("{} {failure}", subject.name);
-            effects.stop.get_or_insert(Stop::Failure { kind: ProblemKind::of_failure(failure, &text), text });
-        }
         for notice in Notice::in_output(output).drain(..) {
             if let Notice::Timer(event, change @ TimerChange::Succeeded) = notice {
                 subject.timers.borrow_mut().note_step(&event, &change);
@@ -267,6 +319,11 @@ impl<'s> Driver<'s> {
         };
         writes::add(&output.writes, &machine.disk, clocks, &mut effects.writes);
         machine.disk.apply(&output.writes);
+    }
+
+    fn take_messages(&mut self, effects: &mut Effects) {
+        let Self { subject, life, output, .. } = self;
+        let life = life.as_mut().expect("a series begins with a start");
 
         for (receiver, line) in output.messages() {
             match &**receiver {

@@ -4,14 +4,21 @@
 //! known way there, as a copy of the disk and of the load's memory. To go on from such a *checkpoint* is a restart, which the test
 //! allows. Therefore each way is a legal [`series`] from an empty disk, whatever the node keeps in volatile fields.
 //!
+//! Features are shapes of replies and writes, such as another variant or a list that is no longer empty. They tell the branches of a
+//! handler apart well enough, whereas code coverage would need compiler flags in the user's build.
+//!
+//! The phase follows the simulated runs, and replaces none of them. It has no network, so only those runs can test a retry after a lost
+//! reply. Its failure counts only if a simulated run of the same calls fails too, so it needs no verdict, shrinker or report of its own.
+//!
 //! It runs on one thread and counts steps, so its result depends only on its seed.
 
+mod assumptions;
 pub(super) mod driver;
 pub(super) mod features;
 pub(super) mod series;
 pub(super) mod writes;
 
-use std::{collections::BTreeMap, rc::Rc, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, ops::ControlFlow, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::__private::Fact;
 
@@ -25,7 +32,10 @@ pub(crate) use self::{
     series::FailingSeries,
 };
 use super::{Caller, DerivedCalls, Outcomes, style::weighted};
-use crate::base::random::{Stream, Streams};
+use crate::{
+    base::random::{Stream, Streams},
+    harness::properties::EarlyEnds,
+};
 
 /// These three bound the memory. The cost of a series is the number of its steps that write, and more for long requests.
 const MAX_FEATURES_PER_CAUSE: usize = 300;
@@ -52,6 +62,7 @@ pub(crate) struct GuidedSearch<'s> {
     /// By the handler that was called. Waits and restarts have a group each.
     groups: BTreeMap<u64, BTreeMap<u64, Entry>>,
     steps: u64,
+    pub(crate) early_ends: EarlyEnds,
 }
 
 /// Why a search has ended before its last step.
@@ -83,7 +94,8 @@ pub(super) struct Checkpoint {
 
 impl<'s> GuidedSearch<'s> {
     pub(crate) fn new(subject: &'s Subject<'s>, seed: u64) -> Self {
-        Self { subject, seed, random: Streams::new(seed).stream("guided"), groups: BTreeMap::new(), steps: 0 }
+        let random = Streams::new(seed).stream("guided");
+        Self { subject, seed, random, groups: BTreeMap::new(), steps: 0, early_ends: EarlyEnds::default() }
     }
 
     /// Makes about this many steps, unless it `is_late` before, and adds what handlers have done to the outcomes.
@@ -122,7 +134,9 @@ impl<'s> GuidedSearch<'s> {
         let longest_wait_s = self.random.one_of(&LONGEST_WAITS_S);
 
         let mut driver = Driver::stopped(self.subject, self.seed, here.machine.clone());
-        self.perform(Step::Start, &mut driver, &mut here, outcomes)?;
+        if self.perform(Step::Start, &mut driver, &mut here, outcomes)?.is_break() {
+            return Ok(());
+        }
 
         for _ in 0..length {
             let step = if self.may_wait(&driver) && self.random.below(steps_per_wait) == 0 {
@@ -135,12 +149,14 @@ impl<'s> GuidedSearch<'s> {
                 let caller = Caller { unix_time: driver.unix_time(), ..Caller::default() };
                 Step::Call(Rc::new(here.calls.next_call(caller, &mut self.random)))
             };
-            self.perform(step, &mut driver, &mut here, outcomes)?;
+            if self.perform(step, &mut driver, &mut here, outcomes)?.is_break() {
+                return Ok(());
+            }
         }
 
         // A timer that should have been cancelled does harm only when it fires.
         if self.may_wait(&driver) && driver.time_to_next_timer().is_some() {
-            self.perform(Step::Wait(LONGEST_WAIT / 3), &mut driver, &mut here, outcomes)?;
+            _ = self.perform(Step::Wait(LONGEST_WAIT / 3), &mut driver, &mut here, outcomes)?;
         }
         Ok(())
     }
@@ -158,13 +174,14 @@ impl<'s> GuidedSearch<'s> {
         Duration::from_secs(seconds + 1)
     }
 
+    /// Breaks if an assumption ends the series.
     fn perform(
         &mut self,
         step: Step,
         driver: &mut Driver<'_>,
         here: &mut Checkpoint,
         outcomes: &mut Outcomes,
-    ) -> Result<(), Interruption> {
+    ) -> Result<ControlFlow<()>, Interruption> {
         self.steps += 1;
         let mut effects = driver.perform(&step);
         here.series.push(step.clone());
@@ -174,6 +191,10 @@ impl<'s> GuidedSearch<'s> {
             Some(Stop::Failure { kind, text }) => {
                 let steps = std::mem::take(&mut here.series);
                 return Err(Interruption::Failure(FailingSeries { steps, seed: self.seed, kind, text }));
+            }
+            Some(Stop::Assumption(name)) => {
+                self.early_ends.add(&name);
+                return Ok(ControlFlow::Break(()));
             }
             None => {}
         }
@@ -194,7 +215,7 @@ impl<'s> GuidedSearch<'s> {
                 ..here.clone()
             });
         }
-        Ok(())
+        Ok(ControlFlow::Continue(()))
     }
 
     fn add_outcomes(&self, step: &Step, effects: &Effects, outcomes: &mut Outcomes) {

@@ -1,6 +1,11 @@
 //! A recorded behaviour: short series of calls with their replies and writes, which a test replays and compares.
 //!
-//! The file has the calls, so neither the load nor the literals of the source matter once it is written.
+//! The file has the calls, and not a seed. A load takes some arguments from the literals of the source, so a seed would give other calls
+//! after a harmless edit, or after a change of the generator. Each call's writes stand beside its reply, so a wrong write shows even if
+//! no later call reads it.
+//!
+//! A value counts as random if it differs between replays with several seeds. That needs no annotation, and also recognises a value
+//! that is computed from a random one, such as a salted hash.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -48,6 +53,32 @@ const SEEDS_OF_CHANGE: u64 = 12;
 const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
 
 impl RecordFile {
+    /// Ends each series before the step after which an assumption does not hold. Returns a warning if any has such a step.
+    pub(crate) fn keep_to_assumptions(&mut self, subject: &Subject<'_>) -> Option<String> {
+        let mut first = None;
+        let mut count = 0;
+
+        for series in self.series.iter_mut().filter(|_| !subject.assumptions.is_empty()) {
+            let mut effects = replay(subject, 0, &series.steps);
+            let Some(Stop::Assumption(name)) = effects.pop().and_then(|last| last.stop) else { continue };
+
+            first.get_or_insert((name, series.place()));
+            count += 1;
+
+            // The first start has no block.
+            let blocks = effects.len().saturating_sub(1);
+            series.blocks.truncate(blocks);
+            series.steps.truncate(blocks + 1);
+        }
+
+        let (name, place) = first?;
+        self.series.retain(|series| series.calls().next().is_some());
+
+        Some(format!(
+            "has {count} series in which an assumption does not hold, such as \"{name}\" in the series at {place}. Only the steps before count"
+        ))
+    }
+
     /// Describes how the node differs from the record, if it does.
     pub(crate) fn difference(&self, subject: &Subject<'_>) -> Option<String> {
         let changed = self.series.iter().filter_map(|series| Some((series, series.changed(subject)?)));

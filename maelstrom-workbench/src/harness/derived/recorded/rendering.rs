@@ -259,6 +259,7 @@ fn block(step: &Step, effects: &Effects, items: Vec<Item>, names: &mut Names<'_>
     block.details.extend(effects.stop.as_ref().map(|stop| match stop {
         Stop::Failure { text, .. } => text.replace('\n', " "),
         Stop::Message(receiver) => format!("a message to {receiver}, which a record can't have"),
+        Stop::Assumption(name) => format!("the assumption \"{name}\" does not hold"),
     }));
     block
 }

@@ -1,117 +1,97 @@
 //! The steps of a recovery, for a counterexample that fails in it or after it.
-//!
-//! Most of them are heartbeats. A step *matters* if it fails, concerns a client or changes what a node shows, and so do the
-//! timer and the messages that led to such a step.
-//!
-//! The steps that follow from the trace's own messages end by themselves, and are part of the order that fails, so nearly all of them are
-//! listed. Timers can cause steps without end, so only the most telling of their steps are.
-
-use std::{collections::BTreeSet, iter, time::Duration};
 
 use super::FairRun;
-use crate::{
-    harness::checker::format,
-    model_check::{
-        Action, Address, NodeIndex,
-        hashing::{Digest, FastMap},
-        ids::MessageId,
-        messages::Messages,
-        participant::Shown,
-        violation::{Defect, Violation},
-    },
+use crate::model_check::{
+    Action, Address, NodeIndex,
+    hashing::{Digest, FastMap},
+    ids::MessageId,
+    participant::Shown,
+    recording::RecoveryStep,
 };
-
-const MAX_LISTED_STEPS: usize = 24;
-const MAX_STEPS_WITHOUT_TIMER: usize = 200;
-const MAX_CHARS_PER_STEP: usize = 300;
 
 #[derive(Default)]
 pub(crate) struct RecoveryLog {
-    steps: Vec<LoggedStep>,
+    /// Only the last one may be [idle](LoggedStep::is_idle).
+    pub(super) steps: Vec<LoggedStep>,
     /// The position of the step that has last sent each message.
     senders: FastMap<MessageId, usize>,
     /// A hash of each node's `Debug` text.
     states: FastMap<NodeIndex, Digest>,
+    statuses: FastMap<NodeIndex, String>,
+    /// The position of each participant's last step among those that a report omits.
+    last_omitted: FastMap<Address, usize>,
+    has_final_phase_begun: bool,
 }
 
 /// A step without its text, since most recoveries pass, and few steps of the others are listed.
-struct LoggedStep {
-    /// Since the beginning of the recovery.
-    time: Duration,
-    action: Action,
-    actor: Address,
+pub(super) struct LoggedStep {
+    pub(super) made: RecoveryStep,
+    pub(super) actor: Address,
     /// The handlers that timers have run.
-    fired: Option<String>,
+    pub(super) fired: Option<String>,
     /// The replies that have reached clients within it.
-    replies: Vec<MessageId>,
+    pub(super) replies: Vec<MessageId>,
     /// The position of the step that has sent its message.
-    cause: Option<usize>,
+    pub(super) cause: Option<usize>,
     /// Whether it is the step of a timer, or one of its causes is.
-    follows_timer: bool,
+    pub(super) follows_timer: bool,
     has_changed_state: bool,
+    pub(super) new_status: Option<String>,
+    pub(super) is_in_final_phase: bool,
 }
 
 impl RecoveryLog {
+    pub(crate) fn steps(&self) -> Vec<&RecoveryStep> {
+        self.steps.iter().map(|step| &step.made).collect()
+    }
+
     /// Records the state of a node. Returns whether it differs from the last one.
     fn update_state(&mut self, node: NodeIndex, shown: &Shown) -> bool {
         let state = Digest::of(&shown.state);
         self.states.insert(node, state) != Some(state)
     }
 
-    /// Returns the lines of the steps that matter most, in their order.
-    pub(crate) fn explain(&self, violation: &Violation, messages: &Messages) -> Vec<String> {
-        let latest_first = (0..self.steps.len()).rev();
-        let has_failed_in_step = matches!(violation, Violation::Defect(Defect::DuringRecovery(_)));
+    /// Records the status of a node. Returns it if it differs from the last one.
+    fn update_status(&mut self, node: NodeIndex, shown: &Shown) -> Option<String> {
+        let status = shown.status.as_ref().filter(|status| self.statuses.get(&node) != Some(status))?;
 
-        let failing = latest_first.clone().next().filter(|_| has_failed_in_step);
-        let with_clients = latest_first.clone().filter(|step| self.steps[*step].concerns_client());
-        let changes = latest_first.filter(|step| self.steps[*step].has_changed_state);
+        self.statuses.insert(node, status.clone());
+        Some(status.clone())
+    }
 
-        let mut relevant = BTreeSet::new();
-        let mut listed = Vec::new();
-        for effect in failing.into_iter().chain(with_clients).chain(changes) {
-            let causes = iter::successors(Some(effect), |step| self.steps[*step].cause);
-            listed.extend(causes.take_while(|step| relevant.insert(*step)));
+    fn push(&mut self, step: LoggedStep) {
+        self.steps.pop_if(|last| last.is_idle());
+
+        let position = self.steps.len();
+        self.senders.extend(step.made.sent.iter().map(|message| (*message, position)));
+        self.steps.push(step);
+
+        self.drop_omitted_state();
+    }
+
+    /// Frees a `Debug` text that no report will show, so that their number is bounded.
+    fn drop_omitted_state(&mut self) {
+        let Some(position) = RecoveryStep::omitted(self.steps.len()).next_back() else { return };
+        let earlier = self.last_omitted.insert(self.steps[position].actor, position);
+
+        if let Some(earlier) = earlier.filter(|earlier| *earlier < position) {
+            self.steps[earlier].made.shown = None;
         }
-
-        listed.truncate(MAX_LISTED_STEPS);
-        let without_timer = relevant.iter().filter(|step| !self.steps[**step].follows_timer);
-        listed.extend(without_timer.take(MAX_STEPS_WITHOUT_TIMER));
-
-        listed.sort_unstable();
-        listed.dedup();
-
-        let mut lines: Vec<String> =
-            listed.iter().flat_map(|step| self.steps[*step].describe(messages)).collect();
-        if relevant.len() > listed.len() {
-            let omitted = format::count(relevant.len() - listed.len(), "more step");
-            lines.insert(0, format!("(the recovery has {omitted} with an effect)"));
-        }
-        lines
     }
 }
 
 impl LoggedStep {
-    fn concerns_client(&self) -> bool {
+    pub(super) fn concerns_client(&self) -> bool {
         self.actor.is_client() || !self.replies.is_empty()
     }
 
-    /// Returns a line for the step, and one for each of its replies.
-    fn describe(&self, messages: &Messages) -> impl Iterator<Item = String> {
-        let actor = messages.name(self.actor);
-        let text = match (self.action.label(messages), self.action) {
-            (Some(label), Action::TimeOut(_)) => format!("{label} times out"),
-            (Some(label), _) => label.to_string(),
-            (None, _) => match &self.fired {
-                Some(fired) => format!("{actor} {fired}"),
-                None => format!("time passes at {actor}"),
-            },
-        };
-        let replies = self.replies.iter().map(|reply| messages.get(*reply).label().to_string());
+    pub(super) fn has_changed_node(&self) -> bool {
+        self.has_changed_state || self.new_status.is_some()
+    }
 
-        let seconds = self.time.as_secs_f64();
-        let lines = iter::once(text).chain(replies).map(|line| format::truncated(&line, MAX_CHARS_PER_STEP));
-        lines.map(move |line| format!("{seconds:.3} s into the recovery, {line}"))
+    /// Whether time has passed at a node, which has neither sent anything nor changed what it shows.
+    pub(super) fn is_idle(&self) -> bool {
+        self.made.action.message().is_none() && self.made.sent.is_empty() && !self.has_changed_node()
     }
 }
 
@@ -121,7 +101,16 @@ impl FairRun<'_> {
         let Self { space, state, log: Some(log), .. } = self else { return };
 
         for node in space.servers.node_indices() {
-            log.update_state(node, &space.servers.show(state, node, &space.messages));
+            let shown = space.servers.show(state, node, &space.messages);
+
+            log.update_state(node, &shown);
+            log.update_status(node, &shown);
+        }
+    }
+
+    pub(super) fn log_final_phase(&mut self) {
+        if let Some(log) = &mut self.log {
+            log.has_final_phase_begun = true;
         }
     }
 
@@ -130,31 +119,34 @@ impl FairRun<'_> {
         let Self { space, state, scheduler, log: Some(log), .. } = self else { return };
         let Some(actor) = action.actor(&space.messages) else { return };
 
+        let mut shown = None;
         let mut has_changed_state = false;
-        let mut fired = None;
+        let mut new_status = None;
         if let Address::Node(node) = actor {
-            let shown = space.servers.show(state, node, &space.messages);
+            let shown = shown.insert(space.servers.show(state, node, &space.messages));
 
-            has_changed_state = log.update_state(node, &shown);
-            fired = shown.fired.describe();
+            has_changed_state = log.update_state(node, shown);
+            new_status = log.update_status(node, shown);
         }
 
-        let sent = &space.network.last_sent;
-        let replies = space.local_replies(sent).collect();
+        let fired = shown.as_ref().and_then(|shown| shown.fired.describe());
+        let sent = space.network.last_sent.clone();
+        let dropped = space.network.last_dropped.clone();
+        let replies = space.local_replies(&sent).collect();
+
         let cause = action.message().and_then(|message| log.senders.get(&message).copied());
         let follows_timer = cause.map_or(action.message().is_none(), |cause| log.steps[cause].follows_timer);
 
-        let position = log.steps.len();
-        log.steps.push(LoggedStep {
-            time: scheduler.now,
-            action,
+        log.push(LoggedStep {
+            made: RecoveryStep { time: scheduler.now, action, sent, dropped, shown },
             actor,
             fired,
             replies,
             cause,
             follows_timer,
             has_changed_state,
+            new_status,
+            is_in_final_phase: log.has_final_phase_begun,
         });
-        log.senders.extend(sent.iter().map(|message| (*message, position)));
     }
 }

@@ -47,11 +47,11 @@ pub(crate) enum ReportedBy {
 }
 
 impl FairRun<'_> {
-    /// Returns the requests and replies of a recovery and of the final operations, unless the cluster does not recover.
-    pub(crate) fn into_final_events(mut self) -> Option<Vec<MessageId>> {
-        self.recover().ok()?;
-        self.perform_final_phase().ok()?;
-        Some(self.events)
+    /// Lets the cluster recover, and performs the final operations, without the checks at the end.
+    pub(crate) fn finish_operations(&mut self) -> Result<(), Stop> {
+        self.log_states();
+        self.recover()?;
+        self.perform_final_phase()
     }
 
     pub(crate) fn check_end(&mut self, in_flight: ReportedBy) -> Result<(), Stop> {
@@ -226,8 +226,7 @@ impl FairRun<'_> {
     }
 
     fn perform_final_phase(&mut self) -> Result<(), Stop> {
-        // The history shows these operations.
-        self.log = None;
+        self.log_final_phase();
 
         match self.space.recovery.final_phase.clone().as_deref() {
             Some(FinalPhase::Fixed(op)) => {
@@ -251,7 +250,7 @@ impl FairRun<'_> {
             recording.history(),
             workers,
             streams,
-            self.now(),
+            self.now()..self.now() + FINAL_PHASE_LIMIT,
         );
         let Some(mut operations) = operations else { return Ok(()) };
 

@@ -55,6 +55,8 @@ pub(super) enum Liveness {
 enum Occasion {
     Start,
     Step,
+    /// Only assumptions see it.
+    WithinJump,
     /// The node does not run the state that it has in the table.
     Fault(NodeFault),
 }
@@ -97,6 +99,16 @@ impl Properties {
             self.observe(state, &Occasion::Step, None, servers, messages);
             self.observe_replies(state, servers, clients, messages);
         }
+    }
+
+    /// Shows a state within a [jump](super::jumps) of the one clock to the assumptions.
+    pub(super) fn observe_assumptions(
+        &mut self,
+        state: &mut State,
+        servers: &mut Servers,
+        messages: &Messages,
+    ) {
+        self.observe(state, &Occasion::WithinJump, None, servers, messages);
     }
 
     /// Shows the operations that have ended to the properties that see the whole cluster.
@@ -267,13 +279,16 @@ impl Properties {
         let setup = Rc::clone(&self.setup);
         let (moment, fault) = match occasion {
             Occasion::Start => (Moment::Start, None),
-            Occasion::Step => (Moment::EndOfTrace, None),
+            Occasion::Step | Occasion::WithinJump => (Moment::EndOfTrace, None),
             Occasion::Fault(fault) => (Moment::Fault(fault, setup.nodes()), Some(fault)),
         };
         if !waits_for_end {
             let result =
                 self.evaluate(state, &mut past, fault, servers, messages, |monitor, scene, memories| {
-                    monitor.observe(scene, memories, moment)
+                    match occasion {
+                        Occasion::WithinJump => monitor.observe_assumptions(scene, memories),
+                        _ => monitor.observe(scene, memories, moment),
+                    }
                 });
             match result {
                 Err(Defect::Property(violation)) if violation.assumption().is_some() => {

@@ -27,6 +27,8 @@ pub(in crate::model_check) struct Limits {
     pub(crate) watch: Option<Watch>,
     /// The maximum of the [executed steps](Servers::executed_steps).
     pub(crate) steps: Option<usize>,
+    /// Whether a search that grows large also makes random walks.
+    pub(crate) has_walks: bool,
 }
 
 impl Pruning {

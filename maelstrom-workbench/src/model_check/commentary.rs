@@ -1,0 +1,112 @@
+//! The lines of a counterexample that are no steps: their effects, the statuses of nodes, and the recovery.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use super::{
+    Action, Address, StateSpace, TraceRecording, Transition, participant::describe_status,
+    state_space::RecoveryLog, violation::Violation,
+};
+use crate::harness::record::ToldTraceStep;
+
+/// It grows along with the recording of a trace.
+pub(super) struct Commentary {
+    /// The statuses before the first step, if the nodes differ in them.
+    pub(super) start: Option<String>,
+    /// The handlers of timers, the replies and the new statuses in each step.
+    pub(super) effects: Vec<Vec<String>>,
+    /// The steps that matter in a recovery that has failed.
+    pub(super) recovery: Vec<String>,
+    /// All that with the steps and their times, for the story on the page.
+    pub(super) told: Vec<ToldTraceStep>,
+    /// The status of each node, as far as the reader knows.
+    statuses: BTreeMap<String, String>,
+    /// The number of the recording's changes of status that are accounted for.
+    seen_changes: usize,
+}
+
+impl Commentary {
+    /// Takes a recording that has no steps yet.
+    pub(super) fn new(recording: &TraceRecording) -> Self {
+        let mut commentary = Self {
+            start: None,
+            effects: Vec::new(),
+            recovery: Vec::new(),
+            told: Vec::new(),
+            statuses: BTreeMap::new(),
+            seen_changes: 0,
+        };
+        let statuses = commentary.tell_statuses(recording);
+
+        let first = commentary.statuses.values().next();
+        if commentary.statuses.values().any(|status| Some(status) != first) {
+            commentary.start = statuses.map(|statuses| format!("at first {statuses}"));
+        }
+
+        let start = commentary.start.clone();
+        commentary.told.extend(start.map(|text| ToldTraceStep { time: recording.now(), node: None, text }));
+        commentary
+    }
+
+    /// Adds a step to the recording, and notes its effects.
+    pub(super) fn add_step(
+        &mut self,
+        space: &StateSpace,
+        recording: &mut TraceRecording,
+        transition: &Transition,
+    ) {
+        recording.add_transition(&space.setup, &space.messages, transition);
+
+        let mut effects = space.describe_effects(transition);
+        effects.extend(self.tell_statuses(recording));
+
+        let text = [&[transition.step.to_string()], &effects[..]].concat().join("; ");
+        self.tell(space, recording.now(), transition.choice.action, text);
+        self.effects.push(effects);
+    }
+
+    /// Adds a violation to the recording, after the recovery that has led to it, and explains that recovery.
+    pub(super) fn add_failure(
+        &mut self,
+        space: &StateSpace,
+        recording: &mut TraceRecording,
+        log: &RecoveryLog,
+        violation: &Violation,
+    ) {
+        let steps = log.steps();
+        let times = recording.add_recovery(&space.setup, &space.messages, &steps);
+        recording.add_violation(violation);
+
+        for (position, line) in log.explain(violation, &space.messages) {
+            self.tell(space, times[position], steps[position].action, line.clone());
+            self.recovery.push(line);
+        }
+    }
+
+    fn tell(&mut self, space: &StateSpace, time: Duration, action: Action, text: String) {
+        let node = match action.actor(&space.messages) {
+            Some(Address::Node(node)) => Some(node.index()),
+            _ => None,
+        };
+        self.told.push(ToldTraceStep { time, node, text });
+    }
+
+    /// Describes the statuses that are new to the reader, if there are any.
+    fn tell_statuses(&mut self, recording: &TraceRecording) -> Option<String> {
+        let changes = &recording.statuses()[self.seen_changes..];
+        self.seen_changes += changes.len();
+
+        let mut news = BTreeMap::new();
+        for change in changes {
+            let known = self.statuses.insert(change.node.to_string(), change.status.clone());
+
+            // A node that restarts reports its status again.
+            if known.as_ref() != Some(&change.status) {
+                news.insert(&*change.node, &change.status);
+            }
+        }
+
+        let described: Vec<String> =
+            news.iter().map(|(node, status)| describe_status(node, status)).collect();
+        (!described.is_empty()).then(|| described.join(" "))
+    }
+}

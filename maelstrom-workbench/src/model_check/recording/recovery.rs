@@ -1,0 +1,117 @@
+//! The steps of a recovery in a recorded run.
+//!
+//! Each comes at its time in the recovery, or a millisecond after the step before it if that is later. The history has the operations
+//! of all steps. The journal and the states lack the middle of a long recovery.
+
+use std::{collections::BTreeSet, ops::Range, rc::Rc, time::Duration};
+
+use maelstrom_check::__private::CompactCollect;
+
+use super::{Context, STEP_TIME, TraceRecording};
+use crate::{
+    base::journal::{Cause, EventKind},
+    harness::{checker::format::count, record::Warning},
+    model_check::{
+        ids::{Address, MessageId},
+        messages::Messages,
+        participant::Shown,
+        setup::Setup,
+        state::Action,
+    },
+};
+
+/// The number of steps that a report shows of the beginning of a recovery, and again of its end.
+const SHOWN_STEPS: usize = 1_000;
+
+/// What a report says about a step of a recovery.
+pub(crate) struct RecoveryStep {
+    /// Since the beginning of the recovery.
+    pub(crate) time: Duration,
+    pub(crate) action: Action,
+    pub(crate) sent: Vec<MessageId>,
+    /// The messages that were lost because their receiver had stopped.
+    pub(crate) dropped: Vec<MessageId>,
+    /// The node that made the step, after it. Of the [omitted](Self::omitted) steps, only each node's last one needs it.
+    pub(crate) shown: Option<Shown>,
+}
+
+impl RecoveryStep {
+    /// Returns the positions of the steps that a report leaves out of a recovery of this length.
+    pub(crate) fn omitted(length: usize) -> Range<usize> {
+        SHOWN_STEPS..length.saturating_sub(SHOWN_STEPS)
+    }
+}
+
+impl TraceRecording {
+    /// Returns the times that the steps have got.
+    pub(crate) fn add_recovery(
+        &mut self,
+        setup: &Rc<Setup>,
+        messages: &Messages,
+        steps: &[&RecoveryStep],
+    ) -> Vec<Duration> {
+        let context = Context { setup, messages };
+        let start = self.run.duration;
+        let omitted = RecoveryStep::omitted(steps.len());
+        let mut earlier_events = 0;
+        let mut times = Vec::new();
+
+        for (position, step) in steps.iter().enumerate() {
+            if position == omitted.start {
+                earlier_events = self.run.journal.len();
+            }
+
+            self.add_recovery_step(context, step, start);
+            times.push(self.run.duration);
+
+            if omitted.contains(&position) && position + 1 == omitted.end {
+                self.forget_messages_since(earlier_events);
+
+                let steps = count(omitted.len(), "step");
+                let remark = format!("the report leaves out {steps} in the middle of the recovery");
+                self.run.warnings.push(Warning::remark(remark));
+            }
+        }
+        times
+    }
+
+    fn add_recovery_step(&mut self, context: Context<'_>, step: &RecoveryStep, start: Duration) {
+        let due = (start + step.time).max(self.earliest_time(context, step.action));
+        self.run.duration = due.max(self.run.duration + STEP_TIME);
+
+        let cause = self.add_action(context, step.action);
+        self.add_traffic(context, &step.sent, &step.dropped, cause);
+
+        if let (Some(Address::Node(node)), Some(shown)) = (step.action.actor(context.messages), &step.shown) {
+            self.add_state(node.index(), cause.unwrap_or(Cause::Timer), shown.clone());
+        }
+    }
+
+    /// A checker has to see the whole time to recover before the first final operation, though earlier steps were given more time than
+    /// they took.
+    fn earliest_time(&self, context: Context<'_>, action: Action) -> Duration {
+        let op = action.message().and_then(|message| context.messages.get(message).op.as_ref());
+        let entries = self.run.history.operations();
+
+        if !op.is_some_and(|op| op.is_final) || entries.iter().any(|entry| entry.is_final) {
+            return Duration::ZERO;
+        }
+
+        let last = Duration::from_nanos(entries.last().map_or(0, |entry| entry.time));
+        self.run.history_start + last + context.setup.test.config.time_to_recover()
+    }
+
+    /// Removes the messages whose whole flight follows these first events of the journal. Half a flight would look like a loss.
+    fn forget_messages_since(&mut self, earlier_events: usize) {
+        let mut later = self.run.journal.split_off(earlier_events);
+
+        let sent = later.iter().filter(|event| event.kind == EventKind::Send);
+        let mut forgotten: BTreeSet<u64> = sent.map(|event| event.id).compact_collect();
+        for message in &self.in_flight {
+            forgotten.remove(&message.journal_id);
+        }
+
+        later.retain(|event| !forgotten.contains(&event.id));
+        self.run.journal.append(&mut later);
+    }
+}

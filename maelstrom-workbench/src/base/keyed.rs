@@ -4,6 +4,9 @@ use maelstrom::{__private::once::KEYED, RawMessage};
 
 use crate::Value;
 
+/// What begins the key that a test's load gives to an operation.
+pub(crate) const KEY_OF_LOAD: &str = "@operation-";
+
 /// What all attempts of an operation have in common. The node is no part of it, since the nodes of a service may share keys.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct KeyedCall {

@@ -7,6 +7,8 @@ use std::{
     thread,
 };
 
+pub use maelstrom_check::__private::without_colours;
+
 /// Writes to standard error, also in a test whose output is captured.
 pub(crate) fn write_to_terminal(text: &str) {
     // There may be no terminal.
@@ -29,7 +31,7 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
     }
 
     // Other sequences leave a visible mark, so that the reader sees what a node has tried.
-    let plain = remove_sequences(text, skip_colour);
+    let plain = remove_colours(text);
     plain.replace("\r\n", "\n").replace(is_harmful, "\u{fffd}").into()
 }
 
@@ -39,25 +41,20 @@ pub fn harmless_line(text: &str) -> String {
     harmless(text).replace('\t', "    ").replace('\n', "\u{fffd}")
 }
 
-/// Removes the control sequences that come along with text from a terminal, such as `ESC[1;32m` and `ESC[K`.
-pub fn without_colours(text: &str) -> Cow<'_, str> {
-    remove_sequences(text, |sequence| Some(skip_any_sequence(sequence)))
-}
-
 /// Returns the name of the test that calls this. The test harness gives it to the test's thread.
 pub(crate) fn current_test() -> Option<String> {
     thread::current().name().filter(|name| *name != "main").map(str::to_owned)
 }
 
-/// Removes control sequences. `skip` gets the text after an `ESC[`, and returns what follows the sequence, or `None` to keep it.
-fn remove_sequences(text: &str, skip: fn(&str) -> Option<&str>) -> Cow<'_, str> {
+/// Removes the control sequences that set colours, and keeps all others.
+fn remove_colours(text: &str) -> Cow<'_, str> {
     const START: &str = "\x1b[";
 
     let mut pieces = text.split(START);
     let mut plain = Cow::Borrowed(pieces.next().unwrap_or_default());
 
     for piece in pieces {
-        match skip(piece) {
+        match skip_colour(piece) {
             Some(rest) => plain.to_mut().push_str(rest),
             None => plain.to_mut().extend([START, piece]),
         }
@@ -67,9 +64,4 @@ fn remove_sequences(text: &str, skip: fn(&str) -> Option<&str>) -> Cow<'_, str> 
 
 fn skip_colour(sequence: &str) -> Option<&str> {
     sequence.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m')
-}
-
-fn skip_any_sequence(sequence: &str) -> &str {
-    let rest = sequence.trim_start_matches(|c: char| c.is_ascii_digit() || ";:?".contains(c));
-    rest.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(rest)
 }

@@ -1,6 +1,6 @@
 //! The end of a test: faults stop, the cluster has time to recover, and final operations read what is left.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use crate::{
     base::{
@@ -13,7 +13,7 @@ use crate::{
 /// The default time for the cluster to recover before liveness is checked and final operations begin.
 pub(crate) const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
-/// The length of the final phase. Later operations are not begun.
+/// The length of the final phase, unless a test of `kafka` lets its clients wait longer. Later operations are not begun.
 pub const FINAL_PHASE_LIMIT: Duration = Duration::from_secs(10);
 
 /// The final operations of all workers, in the order in which they are due.
@@ -41,13 +41,13 @@ pub(crate) fn has_final_operations(workload: &dyn Workload, history: &History) -
 }
 
 impl FinalOperations {
-    /// Begins the final phase at the time `now`. Returns `None` if the workload has none.
+    /// Begins the final phase, which has this time. Returns `None` if the workload has none.
     pub(crate) fn begin(
         workload: &dyn Workload,
         history: &History,
         workers: usize,
         streams: Streams,
-        now: Duration,
+        Range { start: now, end }: Range<Duration>,
     ) -> Option<Self> {
         let generator = workload.final_generator(history)?;
 
@@ -55,7 +55,6 @@ impl FinalOperations {
         let mut ranks: Vec<usize> = (0..workers).collect();
         random.shuffle(&mut ranks);
 
-        let end = now + FINAL_PHASE_LIMIT;
         let last_due = vec![now; workers];
         let mut operations = Self { generator, random, end, last_due, next: BTreeMap::new(), ranks };
         for worker in 0..workers {

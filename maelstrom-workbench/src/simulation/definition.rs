@@ -24,6 +24,7 @@ use crate::{
     base::options::{InMaelstrom, TestOption},
     harness::{
         checker::{ConsistencyModels, RequiredAvailability},
+        idleness::{Activity, Idleness},
         nemesis::FaultKind,
         network::SIMULATED_HOP,
         schedule::Schedule,
@@ -52,6 +53,8 @@ pub(super) struct TestDefinition {
     /// The types that it covers, with their names.
     pub(super) fingerprinted: Vec<(TypeId, &'static str)>,
     pub(super) lookups: Arc<Lookups>,
+    /// `None` unless the test [watches](Self::watching_activity) it.
+    pub(super) activity: Option<Activity>,
     pub(super) roles: Roles,
     /// Its layout lacks what follows from the roles. Its seed is the model checker's, which no schedule changes.
     pub(super) config: RunConfig,
@@ -101,6 +104,7 @@ impl TestDefinition {
             fingerprint: None,
             fingerprinted: Vec::new(),
             lookups: Arc::default(),
+            activity: None,
             roles,
             config,
             clients_per_node: Some(1),
@@ -149,6 +153,21 @@ impl TestDefinition {
     pub(super) fn has_no_load(&self) -> bool {
         matches!(&self.operations, Operations::Typed(typed) if typed.load.is_none())
             && !self.has_derived_load()
+    }
+
+    /// Returns a copy that notes from now on whether its nodes do anything.
+    pub(super) fn watching_activity(&self) -> Self {
+        // A derived test names what it has not tested, and a schedule takes the place of any load.
+        let is_watched = !self.has_derived_load() && self.config.schedule.is_none();
+
+        Self { activity: is_watched.then(Activity::default), ..self.clone() }
+    }
+
+    /// Returns the warning, if its nodes are known to have done nothing so far.
+    pub(super) fn idleness(&self) -> Option<Idleness> {
+        let cause = if self.has_no_load() { Idleness::MissingLoad } else { Idleness::UnusedLoad };
+
+        self.activity.as_ref()?.is_idle().then_some(cause)
     }
 
     /// Whether there are scenarios beside a workload, whose checker would not know their calls.

@@ -1,19 +1,28 @@
 //! What a test allows: the kinds of faults, their targets and recovery, the bound on delay, the load, and changes of nodes.
 //!
 //! A node is only wrong if it fails within that. So every run that the test has not asked for takes its limits from here: the
-//! runs of strategies, those that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
+//! runs of strategies, the model checks of `explore`, the runs that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
 
 mod load;
+mod single_faults;
 mod strain;
 mod transit;
 
 use std::time::Duration;
 
-pub(crate) use self::{load::LoadLimit, strain::Strain, transit::max_transit};
+pub(crate) use self::{
+    load::LoadLimit,
+    single_faults::{SingleFault, TraceFault},
+    strain::Strain,
+    transit::max_transit,
+};
 use crate::{
     base::layout::Roster,
     harness::nemesis::{FaultKind, LinkFaultKind, Nemesis},
 };
+
+/// The least time between a calm recovery and the next kill, in which messages can be late.
+const LATE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Shorter holds would begin and end more often than any option allows.
 const SHORTEST_HOLD: Duration = Duration::from_millis(2);
@@ -69,6 +78,10 @@ impl Tolerance {
         self.has(FaultKind::Messages(LinkFaultKind::Duplicate))
     }
 
+    pub(crate) fn has_reordering(&self) -> bool {
+        self.has(FaultKind::Messages(LinkFaultKind::Reorder))
+    }
+
     /// Returns the fault of a kind that may hit a node. Of several, the last counts.
     pub(crate) fn at(&self, kind: FaultKind, node: usize, roster: &Roster) -> Option<&Nemesis> {
         let may_hit = |fault: &&Nemesis| roster.has_role(node, fault.aimed_at());
@@ -90,6 +103,32 @@ impl Tolerance {
     pub(crate) fn max_age_of_copies(&self, receiver: usize, roster: &Roster) -> Option<Duration> {
         let holds = self.at(FaultKind::Hold, receiver, roster).filter(|_| self.has_duplicates())?;
         Some(holds.max_length())
+    }
+
+    /// Returns how late a single message may be, if at all: no later than a hold could make it.
+    pub(crate) fn max_lateness(&self, [sender, receiver]: [usize; 2], roster: &Roster) -> Option<Duration> {
+        let holds_at = |node| self.at(FaultKind::Hold, node, roster);
+
+        // No hold affects the messages of a node to itself, but reordering does.
+        let holds = holds_at(receiver).or(holds_at(sender))?;
+        (sender != receiver || self.has_reordering()).then(|| holds.max_length())
+    }
+
+    /// Returns the faults that a run may have while its messages are up to so late. A hold would add to their lateness.
+    pub(crate) fn faults_beside_late_messages(&self, lateness: Duration) -> impl Iterator<Item = Nemesis> {
+        // A calm recovery begins only when the messages from before it have arrived.
+        let wait = if self.calm_recovery().is_some() { lateness + LATE_PERIOD } else { Duration::ZERO };
+
+        self.faults.iter().filter_map(move |fault| match fault.kind {
+            FaultKind::Hold => None,
+            FaultKind::Kill | FaultKind::Node(_) => Some(fault.recovery(fault.time_to_recover() + wait)),
+            _ => Some(*fault),
+        })
+    }
+
+    /// Returns for how long no message may be late after a restart, in a run with the [faults beside](Self::faults_beside_late_messages) them.
+    pub(crate) fn pause_of_late_messages(&self) -> Option<Duration> {
+        self.calm_recovery().map(|calm| calm.saturating_sub(LATE_PERIOD))
     }
 
     /// Whether every link may be slower than the test says. That adds to each hold, and other faults multiply it, so

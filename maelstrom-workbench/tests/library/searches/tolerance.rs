@@ -19,6 +19,8 @@ use maelstrom_workbench::{
 };
 use test_support::time::ms;
 
+use crate::support::panics::panic_of;
+
 /// Measures how late messages are.
 #[derive(Debug, Default)]
 struct Punctual {
@@ -78,6 +80,16 @@ fn delays_can_be_excluded_from_a_search() {
 #[should_panic = "it has delayed messages; if the nodes rely on a bound, declare that with `.max_delay(…)`"]
 fn a_failure_under_undeclared_delays_names_the_option() {
     punctual(ms(10)).find(60).assert_valid();
+}
+
+#[test]
+fn a_test_that_names_delays_is_not_advised_to_bound_them() {
+    for fault in [Nemesis::holds(), Nemesis::reordering()] {
+        for test in [punctual(ms(10)).nemesis(fault), punctual(ms(10)).survives([fault])] {
+            let failure = panic_of(|| test.find(60).assert_valid());
+            assert!(!failure.contains("max_delay"), "{failure}");
+        }
+    }
 }
 
 #[test]

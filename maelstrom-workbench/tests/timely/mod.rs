@@ -1,0 +1,123 @@
+//! `explore` fails no correct design, although a model check knows no times.
+//!
+//! `setting` draws what a test declares, each of the `designs` is correct for any delay that its setting allows, and `protocol` joins the two.
+//!
+//! `PROTOCOLS` sets their number, and `FIRST_PROTOCOL` the first seed.
+
+mod designs;
+mod protocol;
+mod setting;
+
+use std::{collections::BTreeMap, sync::Mutex};
+
+use maelstrom_workbench::{Report, checker::Verdict};
+use test_support::soak::{check_on_all_cores, variable};
+
+use self::{designs::DESIGNS, protocol::Protocol, setting::FEATURES};
+
+/// Fewer protocols than these need not have every feature.
+const DEFAULT_PROTOCOLS: u64 = 200;
+
+const RUNS_OF_EXPLORE: u64 = 30;
+const RUNS_OF_FIND: u64 = 1_000;
+const MAX_PRINTED_FAILURES: usize = 8;
+
+const VALID: &str = "outcome: valid";
+const MODEL_CHECKED: &str = "outcome: model checked";
+const EXCUSED_ORDER: &str = "outcome: an order fails, but does not count";
+
+/// The least percentage of the protocols for each outcome. With fewer, a pass would show little.
+const MIN_SHARES: [(&str, u64); 3] = [(VALID, 90), (MODEL_CHECKED, 40), (EXCUSED_ORDER, 5)];
+
+#[derive(Default)]
+struct Results {
+    /// The number of protocols that have each design, feature and outcome.
+    coverage: BTreeMap<&'static str, u64>,
+    /// The protocols that only `explore` fails.
+    false_alarms: BTreeMap<u64, String>,
+    /// Those that `find` fails too.
+    failed_runs: BTreeMap<u64, String>,
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_explore_fails_no_correct_protocol() {
+    let count = variable("PROTOCOLS", DEFAULT_PROTOCOLS);
+    let first = variable("FIRST_PROTOCOL", 0);
+
+    // `.ci/soak` looks for this line.
+    println!("exploring {count} correct protocols");
+    let Results { coverage, false_alarms, failed_runs } = check_on_all_cores(first..first + count, check);
+    println!("{coverage:#?}");
+
+    for description in failed_runs.values().chain(false_alarms.values()).take(MAX_PRINTED_FAILURES) {
+        println!("{description}\n");
+    }
+    assert!(
+        failed_runs.is_empty(),
+        "`find` fails {} of {count} protocols, so a design or the simulation is wrong",
+        failed_runs.len()
+    );
+    assert!(
+        false_alarms.is_empty(),
+        "`explore` fails {} of {count} protocols that {RUNS_OF_FIND} runs of `find` pass",
+        false_alarms.len()
+    );
+
+    if count >= DEFAULT_PROTOCOLS {
+        assert_covered(&coverage, count);
+    }
+}
+
+fn check(seed: u64, results: &Mutex<Results>) {
+    let protocol = Protocol::draw(seed);
+    let explored = protocol.test.explore(RUNS_OF_EXPLORE);
+
+    // So many runs take long, and matter only to tell who is to blame.
+    let found = is_invalid(&explored).then(|| protocol.test.find(RUNS_OF_FIND));
+    let outcomes = outcomes(&explored);
+
+    let mut results = results.lock().expect("no worker panics with the lock");
+    for covered in protocol.features().into_iter().chain(outcomes) {
+        *results.coverage.entry(covered).or_default() += 1;
+    }
+
+    if let Some(found) = found {
+        let (failures, report) = if is_invalid(&found) {
+            (&mut results.failed_runs, &found)
+        } else {
+            (&mut results.false_alarms, &explored)
+        };
+
+        let reasons = report.first_failure().map(|run| run.explanations().join("\n")).unwrap_or_default();
+        failures
+            .insert(seed, format!("{reasons}\n{protocol}\nreproduce with FIRST_PROTOCOL={seed} PROTOCOLS=1"));
+    }
+}
+
+fn is_invalid(report: &Report) -> bool {
+    report.verdict() == Verdict::Invalid
+}
+
+fn outcomes(report: &Report) -> Vec<&'static str> {
+    // A report has no method for its model checks. If these names change, the shares fall to zero and fail the test.
+    let text = format!("{report:?}");
+    let outcomes = [
+        (VALID, report.verdict() == Verdict::Valid),
+        (MODEL_CHECKED, text.contains("checks: [Check {")),
+        (EXCUSED_ORDER, text.contains("objection: Some(")),
+    ];
+
+    outcomes.into_iter().filter_map(|(outcome, applies)| applies.then_some(outcome)).collect()
+}
+
+fn assert_covered(coverage: &BTreeMap<&str, u64>, count: u64) {
+    let expected = DESIGNS.iter().map(|design| design.name).chain(FEATURES.map(|(name, _)| name));
+    let missing: Vec<_> = expected.filter(|name| !coverage.contains_key(name)).collect();
+    assert!(missing.is_empty(), "no protocol covers {missing:?}");
+
+    for (outcome, percent) in MIN_SHARES {
+        let found = coverage.get(outcome).copied().unwrap_or_default();
+        assert!(100 * found >= percent * count, "only {found} of {count} protocols have the {outcome}");
+    }
+}

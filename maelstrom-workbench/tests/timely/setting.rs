@@ -1,0 +1,259 @@
+//! What a test declares, drawn within what its design needs.
+
+use std::time::Duration;
+
+use maelstrom::{Node, NodeId};
+use maelstrom_workbench::{
+    AnyCall, ClusterView, Simulation,
+    nemesis::{FaultKind, LinkFaultKind, Nemesis},
+    network::Distribution,
+    random::{Stream, Streams},
+};
+
+use super::protocol::Test;
+
+/// A hop takes an exponential time on top of the latency. This is forty times its mean, which no run will see.
+const MAX_HOP: Duration = Duration::from_millis(20);
+
+pub(super) const LOSS: FaultKind = FaultKind::Messages(LinkFaultKind::Loss);
+pub(super) const DUPLICATES: FaultKind = FaultKind::Messages(LinkFaultKind::Duplicate);
+pub(super) const REORDERING: FaultKind = FaultKind::Messages(LinkFaultKind::Reorder);
+
+const BYSTANDER: &str = "bystander";
+const TIME_LIMIT: Duration = Duration::from_secs(3);
+/// With the default, most runs would end before their first fault.
+const FAULT_INTERVAL: Duration = Duration::from_secs(1);
+const CALLS_OF_SCENARIO: usize = 4;
+/// It is enough even if each of those calls times out.
+const TIME_FOR_CALLS: Duration = Duration::from_secs(25);
+
+type Feature = (&'static str, fn(&Setting) -> bool);
+
+pub(super) const FEATURES: [Feature; 15] = [
+    ("latency: none", |setting| setting.latency.is_zero()),
+    ("latency: constant", |setting| setting.has_latency(Distribution::Constant)),
+    ("latency: uniform", |setting| setting.has_latency(Distribution::Uniform)),
+    ("latency: exponential", |setting| setting.has_latency(Distribution::Exponential)),
+    ("delays: any", |setting| matches!(setting.delays, Delays::Any)),
+    ("delays: max_delay", |setting| matches!(setting.delays, Delays::AtMost(_))),
+    ("delays: own holds", |setting| matches!(setting.delays, Delays::OwnHolds(_))),
+    ("clients: a load", |setting| setting.scenario.is_none()),
+    ("clients: a scenario", |setting| setting.scenario.is_some()),
+    ("faults: none", |setting| setting.faults().is_empty()),
+    ("faults: injected", |setting| !setting.faults().is_empty() && setting.injects_faults),
+    ("faults: survived", |setting| !setting.faults().is_empty() && !setting.injects_faults),
+    ("faults: of links", |setting| !setting.link_faults.is_empty()),
+    ("faults: at a role", |setting| setting.bystander_fault.is_some()),
+    ("faults: ruled out by an assumption", |setting| setting.assumes_no_kill),
+];
+
+/// What the correctness of a design rests on.
+pub(super) struct Needs {
+    pub(super) timing: Timing,
+    /// The faults that it tolerates between its own nodes.
+    pub(super) link_faults: &'static [FaultKind],
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Timing {
+    Any,
+    /// No message takes longer than [`Setting::max_transit`].
+    Bounded,
+    /// No message is faster than the latency, which is not zero.
+    NeverEarly,
+    /// Each message takes at least the latency, and less than twice that.
+    Steady,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Delays {
+    Any,
+    AtMost(Duration),
+    /// The test has holds that last at most this long.
+    OwnHolds(Duration),
+}
+
+#[derive(Debug)]
+pub(super) struct Setting {
+    /// For the designs that work with either two or three.
+    pub(super) nodes: usize,
+    /// The design's own time, such as the term of a lease.
+    pub(super) period: Duration,
+    /// What a design adds to the least timeout that is safe.
+    pub(super) margin: Duration,
+    pub(super) latency: Duration,
+    distribution: Distribution,
+    delays: Delays,
+    link_faults: Vec<FaultKind>,
+    /// It hits only a further role, on which no design depends.
+    bystander_fault: Option<FaultKind>,
+    injects_faults: bool,
+    /// The test declares kills, which no design has to survive, and assumes that they spare the design's nodes.
+    assumes_no_kill: bool,
+    /// The seed of a scenario that takes the place of the load.
+    scenario: Option<u64>,
+}
+
+#[derive(Debug, Default, Hash)]
+struct Bystander {
+    is_odd: bool,
+}
+
+#[maelstrom::node]
+impl Bystander {
+    #[every(700ms)]
+    fn tick(&mut self) {
+        self.is_odd = !self.is_odd;
+    }
+}
+
+impl Setting {
+    pub(super) fn draw(needs: &Needs, random: &mut Stream) -> Self {
+        let (latency, distribution) = draw_latency(needs.timing, random);
+        let bystander_faults = [FaultKind::Kill, FaultKind::Pause, FaultKind::Partition];
+
+        Self {
+            nodes: 2 + random.index(2),
+            period: millis(random, &[5, 50, 200, 600]),
+            margin: millis(random, &[1, 30, 500]),
+            latency,
+            distribution,
+            delays: draw_delays(needs.timing, random),
+            link_faults: needs.link_faults.iter().copied().filter(|_| random.below(4) == 0).collect(),
+            bystander_fault: (random.below(3) == 0).then(|| one_of(random, &bystander_faults)),
+            injects_faults: random.coin(),
+            assumes_no_kill: random.below(5) == 0,
+            scenario: (random.below(5) == 0).then(|| random.below(1 << 32)),
+        }
+    }
+
+    pub(super) fn features(&self) -> impl Iterator<Item = &'static str> {
+        FEATURES.into_iter().filter_map(|(name, applies)| applies(self).then_some(name))
+    }
+
+    /// Returns the longest time that a message may take, if it meets each delay that the test allows.
+    pub(super) fn max_transit(&self) -> Duration {
+        let (Delays::AtMost(hold) | Delays::OwnHolds(hold)) = self.delays else {
+            panic!("a design with timeouts has to ask for a bound");
+        };
+
+        let mut transit = hold + self.latency + MAX_HOP;
+        if self.distribution == Distribution::Uniform {
+            transit += self.latency;
+        }
+        if self.link_faults.contains(&REORDERING) {
+            transit += 2 * self.latency + Duration::from_millis(20);
+        }
+        transit
+    }
+
+    /// Completes a design's test, with clients that make the given call.
+    pub(super) fn complete<N: Node, C: IntoFuture + Into<AnyCall>>(
+        &self,
+        test: Simulation<N>,
+        call: impl Fn(N::Client<'_, NodeId>, &mut Stream) -> C + Send + Sync + 'static,
+    ) -> Box<dyn Test> {
+        self.complete_lasting(TIME_LIMIT, test, call)
+    }
+
+    /// Like [`complete`](Self::complete), for a design that needs this much time.
+    pub(super) fn complete_lasting<N: Node, C: IntoFuture + Into<AnyCall>>(
+        &self,
+        time: Duration,
+        test: Simulation<N>,
+        call: impl Fn(N::Client<'_, NodeId>, &mut Stream) -> C + Send + Sync + 'static,
+    ) -> Box<dyn Test> {
+        let test = self.declare(test);
+        let Some(seed) = self.scenario else {
+            return Box::new(test.time_limit(time).load(move |node, random| call(node, random).into()));
+        };
+
+        Box::new(test.time_limit(time + TIME_FOR_CALLS).scenario(async move |cluster| {
+            let mut random = Streams::new(seed).stream("scenario");
+            let nodes: Vec<_> = cluster.nodes().iter().filter(|node| node.starts_with('n')).collect();
+
+            for _ in 0..CALLS_OF_SCENARIO {
+                let node = one_of(&mut random, &nodes);
+
+                // A fault may fail a call. The properties and the model judge what follows.
+                let _ = call(cluster.client(node), &mut random).await;
+            }
+            cluster.sleep(time).await;
+            Ok(())
+        }))
+    }
+
+    /// Adds everything but the clients.
+    pub(super) fn declare<N: Node>(&self, test: Simulation<N>) -> Simulation<N> {
+        let mut test = test.latency(self.latency).distribution(self.distribution);
+
+        test = match self.delays {
+            Delays::Any => test,
+            Delays::AtMost(longest) => test.max_delay(longest),
+            Delays::OwnHolds(longest) => test.nemesis(Nemesis::holds().interval(longest / 2)),
+        };
+
+        if self.bystander_fault.is_some() {
+            test = test.role::<Bystander>(BYSTANDER, 1);
+        }
+
+        // Injected kills would end nearly every run.
+        if self.assumes_no_kill {
+            test = test.survives([Nemesis::kills()]).assume("only bystanders are killed", spares_design);
+        }
+
+        if self.injects_faults { test.nemeses(self.faults()) } else { test.survives(self.faults()) }
+    }
+
+    fn faults(&self) -> Vec<Nemesis> {
+        let of_links = self.link_faults.iter().copied().map(Nemesis::new);
+        let at_role = self.bystander_fault.map(|kind| Nemesis::new(kind).role(BYSTANDER));
+
+        of_links.chain(at_role).map(|fault| fault.interval(FAULT_INTERVAL)).collect()
+    }
+
+    fn has_latency(&self, distribution: Distribution) -> bool {
+        !self.latency.is_zero() && self.distribution == distribution
+    }
+}
+
+fn spares_design(cluster: ClusterView<'_>) -> bool {
+    cluster.nodes().all(|node| node.role() == BYSTANDER || !node.is_down())
+}
+
+fn draw_latency(timing: Timing, random: &mut Stream) -> (Duration, Distribution) {
+    use Distribution::{Constant, Exponential, Uniform};
+
+    let (means, distributions): (&[u64], &[Distribution]) = match timing {
+        Timing::Any => (&[0, 1, 10, 50], &[Constant, Uniform, Exponential]),
+        // An exponential latency has no maximum.
+        Timing::Bounded => (&[0, 1, 5, 20], &[Constant, Uniform]),
+        Timing::NeverEarly => (&[1, 10, 50], &[Constant]),
+        // These exceed the longest hold and hop together.
+        Timing::Steady => (&[45, 80, 200], &[Constant]),
+    };
+    (millis(random, means), one_of(random, distributions))
+}
+
+fn draw_delays(timing: Timing, random: &mut Stream) -> Delays {
+    let holds: &[u64] = if timing == Timing::Steady { &[10, 20] } else { &[10, 40, 100] };
+    let needs_bound = matches!(timing, Timing::Bounded | Timing::Steady);
+
+    if !needs_bound && random.below(3) > 0 {
+        return Delays::Any;
+    }
+
+    match random.below(6) {
+        0 => Delays::AtMost(Duration::ZERO),
+        1 | 2 => Delays::OwnHolds(millis(random, holds)),
+        _ => Delays::AtMost(millis(random, holds)),
+    }
+}
+
+fn millis(random: &mut Stream, choices: &[u64]) -> Duration {
+    Duration::from_millis(one_of(random, choices))
+}
+
+fn one_of<T: Copy>(random: &mut Stream, choices: &[T]) -> T {
+    choices[random.index(choices.len())]
+}

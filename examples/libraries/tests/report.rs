@@ -17,7 +17,7 @@ fn the_first_screen_explains_the_stale_read(driver: &Driver) {
     let shrunk =
         cluster::cluster(Reads::ReadIndex).journal().find(600).shrink().expect("the search finds a failure");
     let info = RunInfo { shrunk: Some(shrunk.reduction), ..RunInfo::new("lin-kv") };
-    let screen = Screen::of_page(driver, &ReportPage::new(&shrunk.run, info).html());
+    let screen = Screen::of_diagram(driver, &ReportPage::new(&shrunk.run, info).html());
     screen.keep("stale-read");
 
     let labels = screen.legible_labels();

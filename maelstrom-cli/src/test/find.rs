@@ -90,6 +90,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     let _interrupt = signal.map(|_| interrupt);
 
     let plan_of_found = plan.of_found(&found, options.survives.as_deref());
+    let name_of_run = found.name_of_run();
     let Found { run, config, transcript, runs, coverage, .. } = found;
     let transcribed = Transcribed { run, transcript, config };
 
@@ -111,9 +112,9 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
 
     if transcribed.run.verdict() == Verdict::Unknown {
         transcribed.run.warnings.iter().for_each(warn);
-        println!("the verdict of run {runs} of the search is unknown:\n");
+        println!("the verdict of {name_of_run} of the search is unknown:\n");
     } else {
-        println!("run {runs} of the search fails:\n");
+        println!("{name_of_run} of the search fails:\n");
     }
     run_tests(plan_of_found, Diagnosing::with(AFTER_SEARCH), Some(transcribed))
 }

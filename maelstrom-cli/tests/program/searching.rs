@@ -21,12 +21,23 @@ const FORGETFUL: &str = r#"
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_copy() {
+    assert_repeated("--strategy late-copies", "late-copies");
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_short_run_is_repeated_by_its_command() {
+    assert_repeated("", "stragglers");
+}
+
+/// Searches with these options, and expects this strategy to find the failure.
+fn assert_repeated(options: &str, strategy: &str) {
     let sandbox = sandbox!();
     sandbox.script(&NODE.replace("case $line in receive*)", FORGETFUL).replace("ECHO", "$text$garbled"));
 
     let test =
         "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate --find 90";
-    let found = sandbox.run(test);
+    let found = sandbox.run(format!("{test} {options}").trim_end());
     assert_eq!(found.status, 1, "{}{}", found.stdout, found.stderr);
     assert_eq!(found.stdout.matches("a copy of 'told' from ").count(), 1, "{}", found.stdout);
 
@@ -42,7 +53,7 @@ fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_co
     assert_eq!(history(""), shrunk);
 
     assert!(
-        command("reproduce").contains(" --survives duplicate --strategy late-copies --find 1 "),
+        command("reproduce").contains(&format!(" --survives duplicate --strategy {strategy} --find 1 ")),
         "{}",
         found.stdout
     );

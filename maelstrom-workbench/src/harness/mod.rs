@@ -38,6 +38,7 @@ pub mod checker;
 pub(crate) mod derived;
 pub(crate) mod handler_coverage;
 pub(crate) mod handshake;
+pub(crate) mod idleness;
 pub(crate) mod nemesis;
 pub mod network;
 pub(crate) mod node;

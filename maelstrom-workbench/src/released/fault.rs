@@ -434,7 +434,12 @@ mod tests {
             let mut generator = FaultGenerator::new(Nemesis::of_kind(kind), Opening::new(), Streams::new(1));
             steps.extend((0..20).map(|_| generator.next(Duration::ZERO, &roster).expect("it can happen")));
         }
-        for fate in [Fate::Drop, Fate::Delay(Duration::from_millis(3)), Fate::Copy(Duration::from_secs(1))] {
+        for fate in [
+            Fate::Drop,
+            Fate::Delay(Duration::from_millis(3)),
+            Fate::Copy(Duration::from_secs(1)),
+            Fate::Hold { latency: Duration::from_millis(4) },
+        ] {
             steps.push(FaultStep::Message(inner::MessageFault {
                 skip: 2,
                 ..inner::MessageFault::new("n0", "n1", "vote", fate)

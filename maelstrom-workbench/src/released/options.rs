@@ -11,7 +11,7 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        config::{self, Experiment, Recorded, RunConfig, RunLimits, Variation},
+        config::{self, Experiment, FormerRules, Recorded, RunConfig, RunLimits, Variation},
         strategy::{self, Steering},
     },
 };
@@ -124,9 +124,10 @@ impl From<ClusterOptions> for RunConfig {
             compat: options.compat,
             nemeses,
             schedule: options.schedule.map(|schedule| Arc::new(Arc::unwrap_or_clone(schedule).into())),
+            former: FormerRules { faults: steering.is_some(), ..FormerRules::default() },
             variation: Variation { steering, ..Variation::default() },
             experiment: Experiment { redraw, quick_checks, ..Experiment::default() },
-            recorded: Recorded { lapses: false, journal, states, observer },
+            recorded: Recorded { journal, states, observer, ..Recorded::default() },
             ..Self::new([""; 0])
         }
     }

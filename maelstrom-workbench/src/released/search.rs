@@ -30,7 +30,7 @@ pub struct SearchOutcome {
     pub found: Found,
     /// The steps of that run.
     pub transcript: Transcript,
-    /// The number of runs with which a search that begins with the seed of that run repeats it.
+    /// The number of runs with which a search that begins with the seed of that run repeats it, unless an earlier run fails.
     pub runs_to_repeat: u64,
     /// What its runs have covered. After a failure, that may include a few later runs.
     pub coverage: Coverage,
@@ -72,9 +72,11 @@ impl Search {
         let with_records =
             |config: RunConfig| run(config.into()).map(|(run, transcript)| (run.record(), transcript));
 
-        let inner::Found { run, config, transcript, runs, runs_to_repeat, coverage, strategy } =
-            inner::find(self, &config, &with_records)?;
-        let found = Found { run: run.into(), options: config.into(), is_varied: strategy != PLAIN, runs };
+        let found = inner::find(self, &config, &with_records)?;
+        let is_varied = found.strategy() != PLAIN;
+
+        let inner::Found { run, config, transcript, runs, runs_to_repeat, coverage, .. } = found;
+        let found = Found { run: run.into(), options: config.into(), is_varied, runs };
 
         Ok(SearchOutcome { found, transcript, runs_to_repeat, coverage })
     }

@@ -110,8 +110,8 @@ impl<N: Node> Simulation<N> {
         self.property(When::Always, Sight::Cluster, name, holds)
     }
 
-    /// Like [`eventually`](Self::eventually), over the [whole cluster](ClusterView). It has to hold only at the end, but is evaluated
-    /// throughout the run, so that it can record earlier states in its [memory](ClusterView::memory).
+    /// Like [`eventually`](Self::eventually), over the [whole cluster](ClusterView). It has to hold only at the end. If it uses its
+    /// [memory](ClusterView::memory), it is evaluated throughout the run, so that it can record earlier states.
     #[must_use]
     pub fn eventually_in_cluster(
         self,
@@ -147,8 +147,8 @@ impl<N: Node> Simulation<N> {
     ///     .assert_valid();
     /// ```
     ///
-    /// It is evaluated like [`always_in_cluster`](Self::always_in_cluster), before all properties. Seeds, searches, shrinking, replays
-    /// and model checks all obey it. A bound on the delay of messages is declared with [`max_delay`](Self::max_delay) instead.
+    /// It is evaluated like [`always_in_cluster`](Self::always_in_cluster), before all properties. Seeds, searches, shrinking, replays,
+    /// model checks and records all obey it, and it does nothing but end them. A bound on the delay of messages is declared with [`max_delay`](Self::max_delay) instead.
     ///
     /// A run that has ended so has an unknown verdict, but does not fail its test. The result says how many did. It is unknown if fewer
     /// than one run in ten kept to the assumptions, or if a model check had no trace left to judge.
@@ -167,7 +167,13 @@ impl<N: Node> Simulation<N> {
     ) -> Self {
         let rule = DeclaredRule::Holds(Arc::new(holds));
 
-        self.test.add_property(DeclaredProperty { when, name: name.into(), rule, sight });
+        self.test.add_property(DeclaredProperty {
+            when,
+            name: name.into(),
+            rule,
+            sight,
+            remembers: Arc::default(),
+        });
         self
     }
 }

@@ -105,7 +105,13 @@ impl<N: Node> Simulation<N> {
         };
 
         let rule = DeclaredRule::Converges(Arc::new(replicas));
-        self.test.add_property(DeclaredProperty { when: When::Eventually, name, rule, sight });
+        self.test.add_property(DeclaredProperty {
+            when: When::Eventually,
+            name,
+            rule,
+            sight,
+            remembers: Arc::default(),
+        });
         self
     }
 }

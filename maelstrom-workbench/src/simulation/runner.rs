@@ -27,7 +27,7 @@ use crate::{
     harness::{
         checker::{Options, Verdict},
         derived::Outcomes,
-        nemesis::{FaultKind, check_fitness},
+        nemesis::{FaultKind, FaultStep, LinkFaultKind, check_fitness},
         node::{NodeStart, SimulatedNode, node_seed},
         panics::{once_at_each, without_messages},
         properties::{Property, When},
@@ -39,8 +39,8 @@ use crate::{
     timed::{
         backend::{HandlerNames, PropertyChecks, ScenarioRun, SimulatedBackend, StepHandlers},
         config::{Recorded, RunConfig},
-        search::{self, Found, Rounds, Search, Turn},
-        strategy::{PLAIN, SWARM},
+        search::{self, Found, OtherWork, Rounds, Search},
+        strategy::{PLAIN, STRAGGLERS, SWARM},
         transcript::{Transcriber, Transcript},
     },
 };
@@ -55,10 +55,10 @@ impl<N: Node> Simulation<N> {
     /// nothing, or if there are no seeds.
     #[track_caller]
     pub fn run(&self) -> Report {
-        self.test.run()
+        self.test.watching_activity().run()
     }
 
-    /// Searches for a rare bug, which [`explore`](Self::explore) does too, beside model checks. It makes up to `runs` runs, and stops at the first that fails. Strategies take turns,
+    /// Searches for a rare bug: makes up to `runs` runs, and stops at the first that fails. [`explore`](Self::explore) adds model checks to this search. Strategies take turns,
     /// starting from the first of the [seeds](Self::seeds). Some keep the test's options, some draw their load, latency
     /// and faults, and some react to the nodes. `docs/guide/search.md` in the repository lists them.
     ///
@@ -110,7 +110,7 @@ impl<N: Node> Simulation<N> {
     #[doc(alias("randomized search", "swarm testing"))]
     #[track_caller]
     pub fn find(&self, runs: u64) -> Report {
-        self.test.find(runs)
+        self.test.watching_activity().find(runs)
     }
 
     /// Runs one seed.
@@ -174,11 +174,7 @@ impl TestDefinition {
 
     /// Searches, and gives turns to any other work.
     #[track_caller]
-    pub(super) fn find_beside(
-        &self,
-        runs: u64,
-        other_work: Option<&mut dyn FnMut(Turn) -> ControlFlow<()>>,
-    ) -> Report {
+    pub(super) fn find_beside(&self, runs: u64, other_work: Option<OtherWork<'_>>) -> Report {
         self.check_setup();
         let search = Search { runs, ..self.search.clone() };
         let config = self.config_of(self.seeds.start, self.config.recorded.journal);
@@ -188,23 +184,26 @@ impl TestDefinition {
 
         let start = AwakeInstant::now();
         let outcomes = Mutex::new(Outcomes::default());
-        let make_run = |config| {
+        let make_run = |config: RunConfig| {
+            let load = self.derived_load().filter(|_| !config.variation.is_extra);
             let (run, transcript) = self.run_transcribed(config, Transcriber::for_search());
-            if let Some(load) = self.derived_load() {
+
+            if let Some(load) = load {
                 outcomes.lock().unwrap_or_else(PoisonError::into_inner).add(&run, &load);
             }
             Ok((run, transcript))
         };
         let found = search::find_in_turns(&search, &config, &make_run, other_work);
-        let Found { mut run, transcript, runs, mut coverage, strategy, config, .. } =
-            found.expect("no run returns an error");
+        let found = found.expect("no run returns an error");
+        let (strategy, origin) = (found.strategy(), Origin::Strategy { name_of_run: found.name_of_run() });
+        let Found { mut run, transcript, runs, mut coverage, config, .. } = found;
 
         let mut simulation = Self { strategy, ..self.clone() };
         simulation.config.variation.shrinks_from = config.variation.shrinks_from;
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());
-        let mut searched = Searched { runs, coverage, origin: Origin::Strategy };
+        let mut searched = Searched { runs, coverage, origin };
         let mut outcomes = outcomes.into_inner().unwrap_or_else(PoisonError::into_inner);
 
         let is_late = || search.time_limit.is_some_and(|limit| start.elapsed() >= limit);
@@ -346,7 +345,7 @@ impl TestDefinition {
 
     /// A schedule brings its own nodes and clients, but the test has to know their types.
     #[track_caller]
-    fn check_schedule(&self, Schedule { nodes, concurrency, .. }: &Schedule) {
+    pub(super) fn check_schedule(&self, Schedule { nodes, concurrency, .. }: &Schedule) {
         assert!(!nodes.is_empty(), "the schedule has no nodes");
 
         let roles: Vec<&str> = self.roles.iter().map(|role| &*role.name).collect();
@@ -371,8 +370,11 @@ impl TestDefinition {
         let handlers =
             (transcriber.handlers.is_some() || self.has_derived_load()).then(NodeHandlers::default);
         let test = self.with_new_lookups();
-        let backend = test.backend(config, &stopwatch, handlers.clone());
+        let mut backend = test.backend(config.clone(), &stopwatch, handlers.clone());
         let evidence = backend.evidence.clone();
+        if let Some(properties) = &mut backend.properties {
+            properties.may_defer_liveness = !config.recorded.lapses;
+        }
 
         let mut run = backend.run(&self.checks(), transcriber);
         let coverage = handlers.map(|handlers| handlers.coverage(&self.roles));
@@ -382,6 +384,12 @@ impl TestDefinition {
             self.report_misfits(&mut run);
         }
         transcriber.handlers = transcriber.handlers.take().and(coverage);
+
+        // Now the property is known to remember. It changes no step, so the transcript stays right.
+        if run.has_deferred_wrongly {
+            let recorded = Recorded { observer: None, ..config.recorded.clone() };
+            return self.run_with(RunConfig { recorded, ..config }, &mut Transcriber::default());
+        }
 
         run.warnings.extend(test.lookups.warnings(Some(&run)).into_iter().map(Warning::remark));
         run.warnings.extend(self.unused_declarations(&run));
@@ -460,14 +468,17 @@ impl TestDefinition {
         let of_backend = Rc::clone(&handlers);
         let evidence = self.new_evidence();
         let of_engines = evidence.clone();
+        let activity = self.activity.clone().unwrap_or_default();
         let start = move |start: NodeStart| {
             // The test names the handlers of its own role only.
             let evidence =
                 of_engines.clone().filter(|_| *role_of(&names[start.node]) == *self.roles.own().name);
             let (mut measure, handled) = (of_nodes.observer(), Rc::clone(&handled));
             let handlers = Rc::clone(&of_backend);
+            let mut note_activity = activity.observer();
             let after_handler = move |handler: &dyn fmt::Display| {
                 measure(handler);
+                note_activity();
                 handlers.add(handler);
                 if has_properties {
                     handled.add(handler);
@@ -584,14 +595,19 @@ impl TestDefinition {
     /// Whether a search has delayed messages in a run, though the test neither asks for delays nor bounds them.
     pub(super) fn has_undeclared_delays(&self, run: &RunRecord) -> bool {
         let mut declared = self.config.nemeses.iter().chain(&self.search.survives);
-        let has_bound =
-            self.config.max_delay.is_some() || declared.any(|fault| fault.kind == FaultKind::Hold);
-        let has_holds = run.schedule.faults().any(|(_, step)| step.kind() == FaultKind::Hold);
+        let delays = [FaultKind::Hold, FaultKind::Messages(LinkFaultKind::Reorder)];
+        let is_declared =
+            self.config.max_delay.is_some() || declared.any(|fault| delays.contains(&fault.kind));
+        let is_delay = |step: &FaultStep| match step {
+            FaultStep::Message(fault) => self.strategy == STRAGGLERS && fault.fate.latency().is_some(),
+            _ => step.kind() == FaultKind::Hold,
+        };
+        let has_holds = run.schedule.faults().any(|(_, step)| is_delay(step));
 
         // The clients of a derived load expect nothing of time, so only delays between nodes can matter.
         let may_matter = !self.has_derived_load() || run.servers.sent > 0;
 
-        self.strategy != PLAIN && may_matter && !has_bound && (has_holds || run.schedule.latency.is_some())
+        self.strategy != PLAIN && may_matter && !is_declared && (has_holds || run.schedule.latency.is_some())
     }
 
     /// Prepares one of its runs for reruns.

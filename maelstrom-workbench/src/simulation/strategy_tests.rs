@@ -125,14 +125,14 @@ fn the_schedule_of_a_run_replays_it_to_the_byte() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_only_the_faults_are_used_that_nodes_survive() {
-    assert_eq!(fault_names(&cluster()), ["start-hold", "stop-hold"]);
+    assert_eq!(fault_names(&cluster()), ["hold-message", "start-hold", "stop-hold"]);
     assert_eq!(
         fault_names(&cluster().survives([Nemesis::kills()])),
-        ["kill", "start", "start-hold", "stop-hold"]
+        ["hold-message", "kill", "start", "start-hold", "stop-hold"]
     );
     assert_eq!(
         fault_names(&cluster().nemesis(Nemesis::partitions())),
-        ["start-hold", "start-partition", "stop-hold", "stop-partition"]
+        ["hold-message", "start-hold", "start-partition", "stop-hold", "stop-partition"]
     );
     assert!(fault_names(&cluster().survives([Nemesis::duplication()])).contains(&"copy-message"));
 }

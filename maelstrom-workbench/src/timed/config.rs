@@ -1,8 +1,12 @@
 //! The configuration of a run.
 
-use std::{ops::RangeInclusive, sync::Arc, time::Duration};
+use std::{
+    ops::{RangeFrom, RangeInclusive},
+    sync::Arc,
+    time::Duration,
+};
 
-use super::strategy::Steering;
+use super::strategy::{STRAGGLERS, Steering};
 use crate::{
     base::layout::Layout,
     harness::{
@@ -78,9 +82,11 @@ pub struct Variation {
     pub has_varied_latency: bool,
     /// The test's own rate, if the search has chosen the rate of this run.
     pub own_rate: Option<f64>,
-    /// A part of the run's schedule that fails too, with a load that the test could have made. Shrinking begins there, since it might
-    /// otherwise end with a mere overload.
+    /// A schedule that fails too, with a load and a length that the test could have had. Shrinking begins there, since it might otherwise
+    /// end with a mere overload, or a mere lack of time.
     pub shrinks_from: Option<Arc<Schedule>>,
+    /// Whether it is a short run between the runs of a search, or a control run of one.
+    pub is_extra: bool,
 }
 
 /// How a run differs that is one of many, made to answer a question about the test.
@@ -103,10 +109,21 @@ pub struct Recorded {
     pub journal: bool,
     /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
     pub states: Option<RangeInclusive<Duration>>,
+    /// The numbers of the steps in that time which record a state, if not all. Then the last five thousand are not the only ones kept.
+    pub steps_with_states: Option<RangeFrom<u64>>,
     /// Whether a liveness property that fails says when it stopped holding. That takes an evaluation after each step.
     pub lapses: bool,
     /// An observer of operations and messages.
     pub observer: Option<Arc<dyn RunObserver>>,
+}
+
+impl Recorded {
+    /// Whether the step with this number, at this time, records its node's state.
+    #[inline]
+    pub(crate) fn has_state(&self, time: Duration, step: u64) -> bool {
+        self.states.as_ref().is_some_and(|times| times.contains(&time))
+            && self.steps_with_states.as_ref().is_none_or(|steps| steps.contains(&step))
+    }
 }
 
 /// The rules of earlier releases that a run keeps, so that saved steps and seeds still mean the same run.
@@ -230,6 +247,12 @@ impl RunConfig {
 
     /// Returns the opening of one of its faults.
     pub(crate) fn opening(&self, nemesis: &Nemesis) -> Opening {
+        // After a kill at the very beginning, most of a short run would be a recovery without late messages.
+        let is_short = self.variation.steering.as_ref().is_some_and(|it| it.strategy == STRAGGLERS);
+        if is_short && nemesis.kind == FaultKind::Kill && self.tolerance().calm_recovery().is_some() {
+            return Opening::from([Duration::ZERO..self.time_limit / 2]);
+        }
+
         // Without a load, a scenario ends the run at a time that is not known.
         let has_length = !self.scenario || self.rate > 0.0;
 

@@ -103,12 +103,7 @@ impl<'r> ControlRuns<'r> {
 
     /// Runs two schedules, with a recovery between them.
     fn run_in_turn(&mut self, kind: &ProblemKind, first: &Schedule, second: &Schedule) -> Option<Duration> {
-        let mut steps = first.steps.clone();
-        let begun = first.faults().filter(|(_, step)| matches!(step, FaultStep::Begin(_)));
-        for fault in begun.map(|(_, step)| step.kind()).collect::<BTreeSet<_>>() {
-            steps.push(Step { time: first.length(), action: Scheduled::Fault(FaultStep::End(fault)) });
-        }
-
+        let mut steps = with_faults_ended(first).steps;
         let start = first.length() + self.config.time_to_recover();
         steps.extend(second.steps.iter().map(|step| Step { time: start + step.time, ..step.clone() }));
 
@@ -134,6 +129,17 @@ impl<'r> ControlRuns<'r> {
         let control = (self.rerun)(config)?;
         control.problems.iter().find(|problem| problem.kind == *kind).map(|problem| problem.time)
     }
+}
+
+/// Ends all faults at the end of a schedule, so that they don't last any longer if something follows.
+pub(super) fn with_faults_ended(schedule: &Schedule) -> Schedule {
+    let begun = schedule.faults().filter(|(_, step)| matches!(step, FaultStep::Begin(_)));
+    let mut ended = schedule.clone();
+
+    for fault in begun.map(|(_, step)| step.kind()).collect::<BTreeSet<_>>() {
+        ended.steps.push(Step { time: schedule.length(), action: Scheduled::Fault(FaultStep::End(fault)) });
+    }
+    ended
 }
 
 /// Upgrades, joins and leaves stay, since a property may wait for them as it waits for operations.

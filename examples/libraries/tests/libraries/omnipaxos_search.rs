@@ -5,14 +5,17 @@ mod cluster;
 
 use libraries::omnipaxos_kv::OmniPaxosKv;
 
-const PROMISES: &str = "no node has promised more than to follow the leader";
+const PROMISES: &str = "no node stays behind with a higher promise than the leader's";
 
 /// The second property only tells the cause. It does not fail without the first.
 #[test]
 fn a_node_stays_behind_with_a_higher_promise_than_the_leaders() {
     let follow_the_leader = |nodes: &[&OmniPaxosKv]| {
         let mut leaders = nodes.iter().filter(|node| node.leads());
-        leaders.all(|leader| nodes.iter().all(|node| node.promise() <= leader.promise()))
+
+        leaders.all(|leader| {
+            nodes.iter().all(|node| node.applied() == leader.applied() || node.promise() <= leader.promise())
+        })
     };
     let report = cluster::cluster().eventually(PROMISES, follow_the_leader).find(20_000);
 

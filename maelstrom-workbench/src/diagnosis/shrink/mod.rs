@@ -121,7 +121,14 @@ pub(crate) fn shrink(
     rerun: TranscribedRerun<'_>,
 ) -> Option<(Shrunk, Transcript)> {
     let failure = Failure::of(original)?;
-    let scope = Scope::from_control_runs(original, config, |control| rerun(control).map(|(run, _)| run));
+    let first = config.variation.shrinks_from.as_deref();
+    let mut scope = Scope::from_control_runs(original, config, |control| rerun(control).map(|(run, _)| run));
+
+    // A short run has been replayed with the test's whole time.
+    let whole_time = first.map(Schedule::length).filter(|length| *length > config.time_limit);
+    if let Some(length) = whole_time {
+        scope.lengthen_original(length);
+    }
 
     let mut shrinker = Shrinker {
         failure,
@@ -134,13 +141,13 @@ pub(crate) fn shrink(
         runs: 0,
         steps: 0,
         best: original.schedule.clone(),
-        time_limit: config.time_limit,
+        time_limit: whole_time.unwrap_or(config.time_limit),
         length: original.schedule.length(),
         pause: None,
         found: None,
         smaller: None,
     };
-    if !shrinker.begin(original, config.variation.shrinks_from.as_deref()) {
+    if !shrinker.begin(original, first) {
         return None;
     }
     shrinker.length = shrinker.best.length();

@@ -1,5 +1,7 @@
 //! What a smaller run may leave out, so that only the bug makes it fail.
 
+use std::time::Duration;
+
 use maelstrom_check::__private::needs_all_operations;
 
 use crate::{
@@ -58,6 +60,11 @@ impl Scope {
         }
     }
 
+    /// Lets a smaller run that keeps the load have this length, in place of the original's.
+    pub(super) fn lengthen_original(&mut self, length: Duration) {
+        self.original.end = Some(length);
+    }
+
     /// Returns the scope for another run of the same test, which fails in the same way.
     pub(super) fn of_other_run(&self, run: &RunRecord) -> Self {
         Self {
@@ -92,11 +99,19 @@ impl Scope {
 
     /// Returns the schedule with the length that it has to have.
     pub(super) fn lengthened(&self, smaller: Schedule) -> Schedule {
-        let length = self.original.length();
-        let is_too_short = self.keeps_load && smaller.length() < length;
+        let of_load = self.keeps_load.then(|| self.original.length());
+        // A late message must not take the time of the recovery.
+        let of_messages = last_late_arrival(&smaller).filter(|_| last_late_arrival(&self.original).is_some());
 
-        if is_too_short { Schedule { end: Some(length), ..smaller } } else { smaller }
+        match of_load.max(of_messages) {
+            Some(length) if smaller.length() < length => Schedule { end: Some(length), ..smaller },
+            _ => smaller,
+        }
     }
+}
+
+fn last_late_arrival(schedule: &Schedule) -> Option<Duration> {
+    schedule.steps.iter().filter_map(|step| Some(step.time + step.message_fault()?.fate.latency()?)).max()
 }
 
 fn as_played(schedule: &Schedule, run: &RunRecord) -> Schedule {
@@ -114,8 +129,6 @@ fn changes(schedule: &Schedule) -> impl Iterator<Item = &Scheduled> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::harness::nemesis::{Fault, Nemesis};
 

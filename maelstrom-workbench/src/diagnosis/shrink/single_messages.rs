@@ -23,9 +23,6 @@ use crate::{
     },
 };
 
-/// How much earlier than its message a drop or a delay begins to wait, at most. In a smaller run the message may come early.
-const MAX_LEAD: Duration = Duration::from_millis(50);
-
 /// A message between nodes, or between a node and a service.
 struct Message<'j> {
     sent: Duration,
@@ -52,9 +49,12 @@ pub(super) fn with_single_messages(run: &RunRecord, fixes_latencies: bool) -> Op
     let start = start_of_main_phase(run)?;
     let messages = messages(run);
     let reorderings = if fixes_latencies { vec![start..Duration::MAX] } else { reorderings(run) };
-    let events = run.faults.messages.iter();
-    let delayed: HashSet<u64> =
-        events.filter(|it| matches!(it.fault.fate, Fate::Delay(_))).map(|it| it.id).collect();
+    let late = || run.faults.messages.iter().filter(|it| it.fault.fate.latency().is_some());
+    let delayed: HashMap<u64, Fate> = late().map(|it| (it.id, it.fault.fate)).collect();
+
+    // Once a hold is removed, a delay that it has caused would let other messages overtake.
+    let holds = late().filter(|it| matches!(it.fault.fate, Fate::Hold { .. }));
+    let held_links: HashSet<[&str; 2]> = holds.map(|it| [&*it.fault.from, &*it.fault.to]).collect();
 
     let mut series: HashMap<[&str; 3], Series> = HashMap::new();
     for (id, message) in &messages {
@@ -75,9 +75,13 @@ pub(super) fn with_single_messages(run: &RunRecord, fixes_latencies: bool) -> Op
     for (id, message) in &messages {
         let series = series.get_mut(&message.series())?;
         let is_reordered =
-            delayed.contains(id) || reorderings.iter().any(|window| window.contains(&message.sent));
+            delayed.contains_key(id) || reorderings.iter().any(|window| window.contains(&message.sent));
 
-        if let Some(fate) = message.fate(is_reordered) {
+        let [src, dest, _] = message.series();
+        let is_held = held_links.contains(&[src, dest]);
+
+        // A late message may still be in flight when a failure ends the run.
+        if let Some(fate) = message.fate(is_reordered, is_held).or(delayed.get(id).copied()) {
             let (time, skip) = series.approach(message.sent);
             add(time, MessageFault { skip, ..message.fault(fate) });
         }
@@ -111,26 +115,26 @@ impl Message<'_> {
 
     /// Returns what has to happen to it, apart from copies. The journal does not tell which latencies a fault has changed, so
     /// all are fixed that it may have.
-    fn fate(&self, is_reordered: bool) -> Option<Fate> {
+    fn fate(&self, is_reordered: bool, is_held: bool) -> Option<Fate> {
         let first = self.ends.first()?;
         if first.kind == EventKind::Lost {
             return Some(Fate::Drop);
         }
 
         let latency = self.arrivals().next().unwrap_or(first.time).saturating_sub(self.sent);
-        (is_reordered || self.ends.len() > 1).then_some(Fate::Delay(latency))
+        let fate = if is_held { Fate::Hold { latency } } else { Fate::Delay(latency) };
+        (is_reordered || self.ends.len() > 1).then_some(fate)
     }
 }
 
 impl Series {
-    /// Returns when a fault begins to wait for the next message, and how many it passes over. That is midway from the
-    /// previous one, which allows the most change in the times of both.
+    /// Returns when a fault begins to wait for the next message, and how many it passes over.
     fn approach(&self, sent: Duration) -> (Duration, u32) {
         let earlier = self.sent.partition_point(|other| *other < sent);
-        let gap = earlier.checked_sub(1).map_or(sent, |previous| sent.saturating_sub(self.sent[previous]));
+        let previous = self.sent[..earlier].last().copied().unwrap_or_default();
 
         let skip = u32::try_from(self.sent.len() - earlier).unwrap_or(u32::MAX);
-        (sent.saturating_sub(MAX_LEAD.min(gap / 2)), skip)
+        (MessageFault::start_of_wait(sent, previous), skip)
     }
 
     /// Returns the number of messages that arrived at a time before the one with this id.

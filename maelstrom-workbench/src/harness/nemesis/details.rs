@@ -195,7 +195,12 @@ mod tests {
         faults.extend(FaultKind::all().filter(|kind| kind.is_lasting()).map(FaultStep::End));
         faults.push(FaultStep::TimeJump(Duration::from_secs(86_400)));
         faults.extend(NodeChange::ALL.iter().map(|change| FaultStep::Node(*change, 11)));
-        for fate in [Fate::Drop, Fate::Delay(Duration::from_nanos(7)), Fate::Copy(Duration::from_secs(2))] {
+        for fate in [
+            Fate::Drop,
+            Fate::Delay(Duration::from_nanos(7)),
+            Fate::Copy(Duration::from_secs(2)),
+            Fate::Hold { latency: Duration::from_nanos(9) },
+        ] {
             let fault = MessageFault::new("n1", "lin-kv", "raft/Vote", fate);
             faults.extend([fault.clone(), MessageFault { skip: 2, ..fault }].map(FaultStep::Message));
         }

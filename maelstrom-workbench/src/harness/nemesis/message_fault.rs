@@ -11,6 +11,9 @@ use crate::{Value, base::history::nanos::nanos};
 /// How many faults a summary lists; earlier ones are counted.
 const MAX_LISTED: usize = 4;
 
+/// How much earlier than its message a fault begins to wait, at most. In a smaller run the message may come early.
+const MAX_LEAD: Duration = Duration::from_millis(50);
+
 /// A fault of one message between nodes, or between a node and a service.
 ///
 /// It finds its message by link, kind and time. Unlike the message's id, these hardly change when other steps of a
@@ -39,6 +42,12 @@ pub enum Fate {
     Delay(Duration),
     /// The message that arrived about this long ago arrives again now, also through a partition.
     Copy(Duration),
+    /// The next such message has at least this latency, and keeps its place: the later messages of its link wait for it.
+    #[non_exhaustive]
+    Hold {
+        /// The time from its sending to its arrival.
+        latency: Duration,
+    },
 }
 
 /// A fault that has hit a message.
@@ -56,11 +65,18 @@ pub struct MessageEvent {
 
 impl MessageFault {
     /// The names in histories and schedules.
-    pub(crate) const NAMES: [&'static str; 3] = ["drop-message", "delay-message", "copy-message"];
+    pub(crate) const NAMES: [&'static str; 4] =
+        ["drop-message", "delay-message", "copy-message", "hold-message"];
 
     /// Creates the fault of the first message that fits.
     pub(crate) fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
         Self { from: from.into(), to: to.into(), kind: kind.into(), skip: 0, fate }
+    }
+
+    /// Returns when a fault begins to wait for a message. That is midway from the `previous` one of its link and kind, which allows the most
+    /// change in the times of both.
+    pub(crate) fn start_of_wait(sent: Duration, previous: Duration) -> Duration {
+        sent.saturating_sub(MAX_LEAD.min(sent.saturating_sub(previous) / 2))
     }
 
     /// Returns its value in a schedule, or with the `id` of its message the value in a history.
@@ -73,7 +89,7 @@ impl MessageFault {
 
         match self.fate {
             Fate::Drop => {}
-            Fate::Delay(latency) => members.push(("latency", nanos(latency).into())),
+            Fate::Delay(latency) | Fate::Hold { latency } => members.push(("latency", nanos(latency).into())),
             Fate::Copy(age) => members.push(("age", nanos(age).into())),
         }
         match id {
@@ -95,9 +111,10 @@ impl MessageFault {
             number(member).map(Duration::from_nanos).ok_or_else(|| format!("its `{member}` in nanoseconds"))
         };
 
-        let [_, delay, copy] = Self::NAMES;
+        let [_, delay, copy, hold] = Self::NAMES;
         let fate = match name {
             _ if name == delay => Fate::Delay(time("latency")?),
+            _ if name == hold => Fate::Hold { latency: time("latency")? },
             _ if name == copy => Fate::Copy(time("age")?),
             _ => Fate::Drop,
         };
@@ -112,12 +129,21 @@ impl MessageFault {
 impl Fate {
     /// The name in histories and schedules.
     pub(crate) fn name(self) -> &'static str {
-        let [drop, delay, copy] = MessageFault::NAMES;
+        let [drop, delay, copy, hold] = MessageFault::NAMES;
 
         match self {
             Self::Drop => drop,
             Self::Delay(_) => delay,
             Self::Copy(_) => copy,
+            Self::Hold { .. } => hold,
+        }
+    }
+
+    /// Returns the latency that it gives its message, if it makes that message late.
+    pub(crate) fn latency(self) -> Option<Duration> {
+        match self {
+            Self::Delay(latency) | Self::Hold { latency } => Some(latency),
+            Self::Drop | Self::Copy(_) => None,
         }
     }
 
@@ -127,6 +153,7 @@ impl Fate {
             Self::Drop => LinkFaultKind::Loss,
             Self::Delay(_) => LinkFaultKind::Reorder,
             Self::Copy(_) => LinkFaultKind::Duplicate,
+            Self::Hold { .. } => LinkFaultKind::Slow,
         }
     }
 }
@@ -144,6 +171,9 @@ impl MessageEvent {
             Fate::Drop => format!("`{kind}` from {from} to {to} was dropped"),
             Fate::Delay(latency) => {
                 format!("`{kind}` from {from} to {to} took {}", format::time(nanos(latency)))
+            }
+            Fate::Hold { latency } => {
+                format!("`{kind}` from {from} to {to} held up its link for {}", format::time(nanos(latency)))
             }
             Fate::Copy(age) => {
                 format!("a copy of `{kind}` from {from} reached {to} {} late", format::time(nanos(age)))

@@ -196,7 +196,8 @@ impl Nemesis {
 
     /// Reorders messages.
     ///
-    /// A message that is hit gets an extra delay of up to 20 ms plus twice the mean latency.
+    /// A message that is hit gets an extra delay of up to 20 ms plus twice the mean latency. If a test names this fault, a [search](crate::Simulation::find)
+    /// also lets messages be overtaken for up to 2 s, within `max_delay`.
     pub fn reordering() -> Self {
         Self::of_kind(FaultKind::Messages(LinkFaultKind::Reorder))
     }

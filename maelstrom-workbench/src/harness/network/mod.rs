@@ -95,6 +95,8 @@ struct Link {
     stream: u64,
     sent: u64,
     last: Duration,
+    /// When its last [held](Fate::Hold) message arrives. No later message arrives before.
+    held_until: Duration,
 }
 
 impl Link {
@@ -219,6 +221,7 @@ impl Network {
         let arrivals = match fate {
             Some(Fate::Drop) => [None, None],
             Some(Fate::Delay(latency)) => [Some(self.keep_order([src, dest], now + latency)), None],
+            Some(Fate::Hold { latency }) => [Some(self.hold_up([src, dest], now + latency)), None],
             Some(Fate::Copy(_)) | None => drawn,
         };
         let restarts = self.participants[dest.0].restarts;
@@ -235,6 +238,14 @@ impl Network {
     fn keep_order(&mut self, [src, dest]: [Address; 2], at: Duration) -> Duration {
         let link = self.links.get_mut(&(src, dest)).filter(|_| self.is_ordered);
         link.map_or(at, |link| link.in_order(at))
+    }
+
+    /// Returns when a message arrives that is held until a time, and lets the later messages of its link wait for it.
+    fn hold_up(&mut self, [src, dest]: [Address; 2], until: Duration) -> Duration {
+        let link = self.links.get_mut(&(src, dest)).expect("the message has drawn its latency");
+
+        link.held_until = link.in_order(until);
+        link.held_until
     }
 
     /// The messages in flight, in no particular order.
@@ -259,10 +270,11 @@ impl Network {
         let participants = &self.participants;
         let link = self.links.entry((src, dest)).or_insert_with(|| {
             let (src, dest) = (&participants[src.0].name, &participants[dest.0].name);
-            Link { stream: hash(format!("{src}>{dest}").as_bytes()), sent: 0, last: Duration::ZERO }
+            let stream = hash(format!("{src}>{dest}").as_bytes());
+            Link { stream, sent: 0, last: Duration::ZERO, held_until: Duration::ZERO }
         });
         let latency @ Latency { mean, distribution, hop } = self.latency;
-        let (stream, number) = (link.stream, link.sent);
+        let (stream, number, held_until) = (link.stream, link.sent, link.held_until);
         link.sent += 1;
         let faults = &self.faults;
         let has_faults = !is_client && !faults.is_empty();
@@ -278,7 +290,7 @@ impl Network {
         let mut draw = || {
             let between = if is_client { Duration::ZERO } else { latency.draw(mean, whole_ms, latencies) };
             let extra = if hop.is_zero() { Duration::ZERO } else { latencies.exponential(hop) };
-            now + between + extra
+            held_until.max(now + between + extra)
         };
         let mut first = draw();
         if !has_faults {

@@ -20,11 +20,14 @@ mod traffic;
 mod values;
 mod violation;
 
-use std::sync::Arc;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering::Relaxed},
+};
 
 pub use self::values::with_values;
 pub(crate) use self::{
-    assumptions::EarlyEnds,
+    assumptions::{BrokenAssumption, EarlyEnds, Reach},
     convergence::Replicas,
     memory::Memory,
     scene::{Condition, Member, Scene},
@@ -64,6 +67,8 @@ pub(crate) struct Property {
     pub(crate) rule: Rule,
     /// Whether it uses more than the states of the nodes that are up.
     pub(crate) sees_cluster: bool,
+    /// Whether it has used its memory in any run of its test.
+    pub(crate) remembers: Arc<AtomicBool>,
 }
 
 /// Evaluates the properties of a test in the scenes that a scheduler shows it.
@@ -113,6 +118,19 @@ impl Monitor {
         }
     }
 
+    /// From now on, evaluates the liveness properties that have never used their memories only at the end.
+    pub(crate) fn defer_liveness_without_memory(&mut self) {
+        for watched in self.watched.iter_mut().filter(|watched| !watched.is_convergence()) {
+            let Property { when, remembers, .. } = &watched.property;
+            watched.is_deferred |= *when == When::Eventually && !remembers.load(Relaxed);
+        }
+    }
+
+    /// Whether a deferred property has used its memory after all, which then lacked the earlier scenes.
+    pub(crate) fn has_deferred_wrongly(&self) -> bool {
+        self.watched.iter().any(|watched| watched.is_deferred && watched.has_used_memory)
+    }
+
     /// Returns the memories with which a run begins.
     pub(crate) fn empty_memories(&self) -> Vec<Memory> {
         vec![Memory::default(); self.watched.len()]
@@ -145,6 +163,11 @@ impl Monitor {
     /// Whether a liveness property has shown that it depends on the scenes before the end.
     pub(crate) fn has_liveness_with_memory(&self) -> bool {
         self.of_kind(When::Eventually).any(|watched| watched.has_used_memory)
+    }
+
+    /// Whether the property with this name has used its memory in this run.
+    pub(crate) fn has_used_memory(&self, name: &str) -> bool {
+        self.watched.iter().any(|watched| watched.has_used_memory && *watched.property.name == *name)
     }
 
     pub(crate) fn has_liveness(&self) -> bool {
@@ -210,6 +233,16 @@ impl Monitor {
             watched.holds = holds;
         }
         Ok(())
+    }
+
+    /// Like [`observe`](Self::observe), for a scene that no other property sees.
+    pub(crate) fn observe_assumptions(
+        &mut self,
+        scene: &Scene<'_>,
+        memories: &mut [Memory],
+    ) -> Result<(), PropertyViolation> {
+        let assumptions = self.of_kind(When::Assumed).count();
+        self.observe(scene, &mut memories[..assumptions], Moment::EndOfTrace)
     }
 
     /// Returns the liveness properties that do not hold in the last observed scene.
@@ -308,7 +341,11 @@ impl Watched {
         let (result, values) =
             values::collect(|| self.property.guarded(scene, moment, || holds(scene, memory)));
         self.values = values;
-        self.has_used_memory |= memory.is_used();
+
+        if memory.is_used() && !self.has_used_memory {
+            self.has_used_memory = true;
+            self.property.remembers.store(true, Relaxed);
+        }
 
         // All that it remembers from then on may rest on a time that is none.
         if scene.time.is_none() && memory.has_read_time.get() {

@@ -161,7 +161,7 @@ fn check_details(
             let mut known = vec!["from", "to", "type", "skip"];
             match fault.fate {
                 Fate::Drop => {}
-                Fate::Delay(_) => known.push("latency"),
+                Fate::Delay(_) | Fate::Hold { .. } => known.push("latency"),
                 Fate::Copy(_) => known.push("age"),
             }
             check_names(&details.members()?, &known, warnings)

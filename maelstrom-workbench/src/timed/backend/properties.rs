@@ -5,7 +5,6 @@ use std::{
     collections::BTreeMap,
     fmt::{self, Write},
     rc::Rc,
-    sync::Arc,
     time::Duration,
 };
 
@@ -19,7 +18,9 @@ use crate::{
     harness::{
         checker::format,
         node::{NodeInput, without_tasks_of_events},
-        properties::{Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene},
+        properties::{
+            BrokenAssumption, Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene,
+        },
         record::{RunRecord, Warning},
     },
     timed::config::Recorded,
@@ -38,8 +39,9 @@ pub(crate) struct PropertyChecks {
     known_entries: Option<usize>,
     /// When a kill has last lost a write of each node.
     pub(super) lost_writes: BTreeMap<usize, Duration>,
-    /// The assumption that has ended the run, and when.
-    broken_assumption: Option<(PropertyViolation, Duration)>,
+    broken_assumption: Option<BrokenAssumption>,
+    /// Whether the run can be made again if a liveness property turns out to need its memory.
+    pub(crate) may_defer_liveness: bool,
 }
 
 /// The names of the handlers that have run in the current step, one on each line.
@@ -66,27 +68,25 @@ impl PropertyChecks {
             known_entries: None,
             lost_writes: BTreeMap::new(),
             broken_assumption: None,
+            may_defer_liveness: false,
         }
     }
 
     /// Adds to a run the properties that it has reached. Returns the liveness properties that do not hold at its end.
     pub(super) fn conclude(&self, run: &mut RunRecord) -> Vec<PropertyViolation> {
         run.reached.extend(self.monitor.reached().map(str::to_owned));
+        run.has_deferred_wrongly = self.monitor.has_deferred_wrongly();
 
-        // The step that has broken an assumption is not judged, nor are the others of its moment.
-        if let Some((_, time)) = self.broken_assumption {
-            run.problems.retain(|problem| problem.time < time || problem.failed_node.is_none());
+        if let Some(broken) = &self.broken_assumption {
+            broken.drop_unjudged_problems(run);
         }
         self.monitor.unmet_liveness().collect()
     }
 
     /// Gives a judged run the assumption that has ended it, if one has.
     pub(super) fn name_broken_assumption(&self, run: &mut RunRecord) {
-        if let Some((violation, time)) = &self.broken_assumption
-            && let Some(name) = violation.assumption()
-        {
-            let explanation = format!("{violation}, so the run ended {}", run.clock().read(*time));
-            run.end_by_assumption(Arc::clone(name), explanation);
+        if let Some(broken) = &self.broken_assumption {
+            broken.end(run);
         }
     }
 
@@ -98,6 +98,15 @@ impl PropertyChecks {
         for (&node, &time) in &self.lost_writes {
             let (node, time) = (&run.schedule.nodes[node], clock.read(time));
             write!(problem.text, "\nthe kill of {node} {time} lost a write that was not synced yet, and that only properties had seen").expect("a string accepts everything");
+        }
+
+        // A property without a memory has forgotten the write as well.
+        let remembers = problem.kind.property().is_some_and(|name| self.monitor.has_used_memory(name));
+        if remembers && !self.lost_writes.is_empty() {
+            problem.text.push_str(
+                "\na correct node can lose such a write, so let a property remember only what was synced or acknowledged: \
+                 use `node.stored(…)` or `cluster.acknowledged(…)` in place of the node's fields",
+            );
         }
     }
 
@@ -181,7 +190,7 @@ impl SimulatedBackend<'_> {
         let Some(checks) = self.properties.as_mut().filter(|_| self.cluster.has_begun()) else { return };
         let RunRecord { history, schedule, .. } = self.cluster.run();
         let Some(known) = checks.known_entries.replace(history.len()) else {
-            return self.observe(Moment::Start);
+            return self.observe_start();
         };
 
         let entries = history.outline().operations()[known..].iter();
@@ -195,6 +204,15 @@ impl SimulatedBackend<'_> {
 
         if !acknowledgements.is_empty() {
             self.observe(Moment::Other(&|| format::list(&acknowledgements, "and")));
+        }
+    }
+
+    /// Most properties that have a memory show that here.
+    fn observe_start(&mut self) {
+        self.observe(Moment::Start);
+
+        if let Some(checks) = self.properties.as_mut().filter(|checks| checks.may_defer_liveness) {
+            checks.monitor.defer_liveness_without_memory();
         }
     }
 
@@ -232,8 +250,8 @@ impl SimulatedBackend<'_> {
         if let Err(violation) = monitor.observe(&scene, memories, moment)
             && !is_prefix
         {
-            if violation.assumption().is_some() {
-                *broken_assumption = Some((violation, self.now));
+            if let Some(broken) = BrokenAssumption::of(&violation, self.now) {
+                *broken_assumption = Some(broken);
                 return self.cluster.end_early();
             }
 

@@ -13,7 +13,7 @@ use crate::{
         properties::EarlyEnds,
         record::RunRecord,
     },
-    timed::transcript::Transcript,
+    timed::{strategy::STRAGGLERS, transcript::Transcript},
 };
 
 /// What the runs of a [search](crate::Simulation::find) have covered, and what they have not. It prints as a line for each.
@@ -25,8 +25,12 @@ pub struct Coverage {
     reached: BTreeSet<String>,
     handlers: HandlerCoverage,
     pub(crate) has_valid_run: bool,
+    /// The number of the [short runs](super::short_runs), which no other count includes, and how many more were skipped.
+    short_runs: usize,
+    skipped_short_runs: usize,
     /// The length of the guided phase, if the search has had one.
     pub(crate) guided_steps: Option<u64>,
+    pub(crate) guided_early_ends: EarlyEnds,
     /// The number of excused runs, by what has failed in them. They cover nothing.
     excused: BTreeMap<String, usize>,
     pub(crate) early_ends: EarlyEnds,
@@ -42,7 +46,9 @@ struct StrategyRuns {
 
 impl Coverage {
     pub(super) fn new(rounds: &Rounds<'_>) -> Self {
-        let strategies = rounds.strategies().map(|(name, lack)| StrategyRuns { name, runs: 0, lack });
+        let counted =
+            rounds.strategies().filter(|(name, _)| *name != STRAGGLERS.name || !rounds.has_short_runs());
+        let strategies = counted.map(|(name, lack)| StrategyRuns { name, runs: 0, lack });
         Self { strategies: strategies.collect(), ..Self::default() }
     }
 
@@ -56,6 +62,16 @@ impl Coverage {
         }
         self.reached.extend(run.reached.iter().cloned());
         self.handlers.add(&transcript.handlers);
+    }
+
+    pub(super) fn add_short_run(&mut self, run: &RunRecord, transcript: &Transcript) {
+        self.short_runs += 1;
+        self.reached.extend(run.reached.iter().cloned());
+        self.handlers.add(&transcript.handlers);
+    }
+
+    pub(super) fn skip_short_run(&mut self) {
+        self.skipped_short_runs += 1;
     }
 
     pub(crate) fn add_handlers(&mut self, handlers: &HandlerCoverage) {
@@ -100,7 +116,7 @@ impl Coverage {
         self.reached.iter().cloned().collect()
     }
 
-    /// Returns the name of each strategy that suits the test, with the number of its runs.
+    /// Returns the name of each strategy that suits the test, with the number of its runs. The short runs between them are left out.
     pub fn runs_by_strategy(&self) -> impl Iterator<Item = (&'static str, u64)> {
         let used = self.strategies.iter().filter(|strategy| strategy.lack.is_none());
         used.map(|strategy| (strategy.name, strategy.runs))
@@ -130,6 +146,14 @@ impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "runs by strategy: {}", self.runs())?;
 
+        if self.short_runs + self.skipped_short_runs > 0 {
+            let runs = format::count(self.short_runs, "short run");
+            write!(f, "\nbetween them: {runs} with late messages ({})", STRAGGLERS.name)?;
+        }
+        if self.skipped_short_runs > 0 {
+            write!(f, ", and {} that may have failed for lack of time or load", self.skipped_short_runs)?;
+        }
+
         // Strategies with the same lack share a line.
         for same in self.strategies.chunk_by(|one, other| one.lack == other.lack) {
             if let Some(lack) = same[0].lack {
@@ -140,6 +164,9 @@ impl fmt::Display for Coverage {
 
         if let Some(steps) = self.guided_steps {
             write!(f, "\nguided phase: {steps} steps")?;
+        }
+        if let Some(ended) = self.guided_early_ends.describe("walk") {
+            write!(f, "\nin the guided phase, {ended}")?;
         }
         for line in
             self.early_ends.describe("run").into_iter().chain(self.excused()).chain(self.handlers.lines())

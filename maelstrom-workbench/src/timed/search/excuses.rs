@@ -1,4 +1,8 @@
 //! Failures that a search does not count, since the load that it has chosen may be their cause.
+//!
+//! "A seat is sold" can hold only if clients buy seats, while "all nodes agree" needs no client. Users could mark the first kind of
+//! property, but a forgotten mark would fail a correct node. So a failed property is rerun with other loads. If it also fails in an idle
+//! cluster, but holds once the test's own load is added, it only lacked load.
 
 use std::{io, sync::Arc};
 
@@ -37,6 +41,11 @@ enum LoadChange {
 }
 
 impl Excuse {
+    /// For a [short run](super::short_runs) that passes with more time.
+    pub(super) fn of_shortness() -> Self {
+        Self { expectation: "a final check".to_owned(), is_doubtful: false }
+    }
+
     /// Makes a failing run unknown if its `varied` load may explain each of its problems. If an overloaded run is the fault of the
     /// nodes after all, `varied` gets the smaller schedule that shows it.
     pub(super) fn apply(

@@ -5,25 +5,27 @@ mod excuses;
 mod progress;
 mod released_round;
 mod round;
+mod short_runs;
 mod thinning;
 
 use std::{
+    cell::Cell,
     collections::BTreeSet,
     io,
     ops::ControlFlow,
-    sync::{Mutex, OnceLock, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
-use self::excuses::Excuse;
 pub(crate) use self::round::Rounds;
 pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
+use self::{excuses::Excuse, short_runs::Allowance};
 use crate::{
     base::{
         clock::AwakeInstant,
         history::Kind,
         parallel::{cores, for_each},
-        progress::ProgressLines,
+        progress::{ProgressLines, Searcher},
     },
     harness::{
         checker::{Verdict, format::count},
@@ -33,7 +35,7 @@ use crate::{
     },
     timed::{
         config::RunConfig,
-        strategy::{Named, PLAIN, SWARM},
+        strategy::{Named, PLAIN, STRAGGLERS, SWARM},
         transcript::Transcript,
     },
 };
@@ -44,20 +46,30 @@ const MAX_RUNS_WITHOUT_SUCCESS: u64 = 30;
 /// The number of runs before the first [`Turn`].
 const RUNS_BEFORE_FIRST_TURN: u64 = 8;
 
+/// Beside other work, the short runs after a run get at least these steps. A search of a tiny protocol then takes several times as long.
+const MIN_STEPS_OF_SHORT_RUNS: u64 = 2_000;
+
 /// A pause of a search in which no run has failed, for other work. Pauses come after the same runs on every machine.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Turn {
-    /// The steps of all runs so far.
+    pub(crate) runs: u64,
+    /// The steps of those runs.
     pub(crate) steps: u64,
     /// When the first run has first served an operation, by the clock of its history.
     pub(crate) first_success: Option<Duration>,
+    /// A search gives up unless one of its first runs has served an operation, or had none to serve.
+    pub(crate) has_success: bool,
     pub(crate) is_last: bool,
+    pub(crate) progress: Arc<Mutex<ProgressLines>>,
 }
+
+/// Takes a turn, and may end the search.
+pub(crate) type OtherWork<'w> = &'w mut dyn FnMut(&Turn) -> ControlFlow<()>;
 
 /// A search for the first run that fails.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
-    /// The maximum number of runs.
+    /// The maximum number of runs, apart from short ones.
     pub runs: u64,
     /// The time after which no further run begins, by the wall clock.
     pub time_limit: Option<Duration>,
@@ -74,13 +86,13 @@ pub struct Found {
     pub config: RunConfig,
     /// The run's steps.
     pub transcript: Transcript,
-    /// The number of runs up to it, or of all.
+    /// The number of runs up to it, or of all. Short runs do not count.
     pub runs: u64,
     /// The number of runs with which a search that begins with its seed repeats it.
     pub runs_to_repeat: u64,
     /// What the runs have covered. After a failure, that may include a few later runs.
     pub coverage: Coverage,
-    pub(crate) strategy: &'static Named,
+    place: Place,
 }
 
 /// A run with its transcript, if it could be made.
@@ -90,7 +102,7 @@ type Attempt = io::Result<(RunRecord, Transcript)>;
 struct Findings {
     runs: u64,
     coverage: Coverage,
-    progress: ProgressLines,
+    progress: Arc<Mutex<ProgressLines>>,
     /// The numbers of the runs that were skipped, as they are neither valid nor wrong. Strategies that react starve some
     /// runs on purpose, so theirs do not count.
     unknown: BTreeSet<u64>,
@@ -102,16 +114,35 @@ struct Findings {
     /// The gaps of all runs, since each may have hidden a failure.
     gaps: BTreeSet<Warning>,
     timers: TimerFindings,
-    turn: Turn,
+    steps: u64,
+    first_success: Option<Duration>,
     /// The run to return.
     best: Option<RankedRun>,
 }
 
 struct RankedRun {
     rank: Rank,
-    number: u64,
+    place: Place,
     run: Attempt,
     config: RunConfig,
+}
+
+/// Where a run stands in its search.
+#[derive(Clone, Copy, Debug)]
+struct Place {
+    number: u64,
+    strategy: &'static Named,
+    /// Whether it is a short run that follows the run with that number.
+    is_extra: bool,
+}
+
+impl Place {
+    /// Of two failures, a search returns the one that comes first by this. No short run comes before a run of the first round, since
+    /// saved commands repeat such runs.
+    fn order(self) -> (u64, bool, u64) {
+        let Self { number, is_extra, .. } = self;
+        (if is_extra { number.max(RUNS_PER_ROUND) } else { number }, is_extra, number)
+    }
 }
 
 /// A search returns the first run of the first rank that it has.
@@ -145,38 +176,52 @@ impl Search {
 impl Found {
     /// Returns the name of the strategy that makes its run from its seed.
     pub fn strategy_name(&self) -> &'static str {
-        self.strategy.name
+        self.place.strategy.name
+    }
+
+    /// Returns which run of the search it is: `run 7`, or `a short run after run 7`.
+    pub fn name_of_run(&self) -> String {
+        let runs = self.runs;
+        if self.place.is_extra { format!("a short run after run {runs}") } else { format!("run {runs}") }
+    }
+
+    pub(crate) fn strategy(&self) -> &'static Named {
+        self.place.strategy
     }
 }
 
 impl Findings {
-    fn add(
-        &mut self,
-        number: u64,
-        strategy: &Named,
-        run: Attempt,
-        config: RunConfig,
-        excuse: Option<Excuse>,
-    ) {
+    fn add(&mut self, place: Place, run: Attempt, config: RunConfig, excuse: Option<Excuse>) {
         if run.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::Interrupted) {
             self.is_interrupted = true;
             return;
         }
 
+        // Unless it fails, a short run only adds to what the search has reached.
+        let Place { number, strategy, is_extra } = place;
+        if is_extra {
+            return match &run {
+                Ok(_) if excuse.is_some() => self.coverage.skip_short_run(),
+                Ok((run, transcript)) if !is_wrong(run, false) => {
+                    self.coverage.add_short_run(run, transcript);
+                }
+                _ => self.keep_if_best(RankedRun { rank: Rank::Failure, place, run, config }),
+            };
+        }
+
         self.runs += 1;
         if let Ok((run, _)) = &run {
-            self.turn.steps += run.steps;
-            self.turn.first_success = if number == 0 { first_success(run) } else { self.turn.first_success };
+            self.steps += run.steps;
+            self.first_success = if number == 0 { first_success(run) } else { self.first_success };
         }
 
         let is_as_given = strategy == PLAIN;
         let is_excused = excuse.is_some();
-        let is_wrong = |run: &RunRecord| !run.problems.is_empty() || run.has_wrong_history(is_as_given);
 
         let rank = match &run {
             Ok(_) if excuse.as_ref().is_some_and(|excuse| excuse.is_doubtful) => Rank::Doubtful,
             Ok(_) if is_excused => Rank::Unknown,
-            Ok((run, transcript)) if !is_wrong(run) => {
+            Ok((run, transcript)) if !is_wrong(run, is_as_given) => {
                 self.coverage.add(strategy.name, run, transcript);
                 self.timers.add(&run.timers);
                 self.has_success = self.has_success || !run.tally().total().lacks_success();
@@ -196,8 +241,12 @@ impl Findings {
         };
 
         self.gaps.extend(run.iter().flat_map(|(run, _)| run.gaps().cloned()));
-        if let Some(excuse) = excuse {
-            self.coverage.add_excused(excuse.expectation);
+        match excuse {
+            Some(Excuse { is_doubtful: false, .. }) if strategy == STRAGGLERS => {
+                self.coverage.skip_short_run();
+            }
+            Some(excuse) => self.coverage.add_excused(excuse.expectation),
+            None => {}
         }
         if let (Rank::Stalled | Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
             self.unused_faults.add(run);
@@ -205,26 +254,43 @@ impl Findings {
         if rank == Rank::Unknown && [PLAIN, SWARM].contains(&strategy) && !is_excused {
             self.unknown.insert(number);
         }
-        if self.best.as_ref().is_none_or(|best| (rank, number) < (best.rank, best.number)) {
-            self.best = Some(RankedRun { rank, number, run, config });
-        }
+        self.keep_if_best(RankedRun { rank, place, run, config });
+
         if self.first_failure().is_none() {
-            self.progress.show(&|| progress::describe(&self.coverage));
+            let mut lines = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+            lines.show(Searcher::Runs, &|| progress::describe(&self.coverage));
         }
     }
 
-    fn first_failure(&self) -> Option<u64> {
-        self.best.as_ref().filter(|best| best.rank == Rank::Failure).map(|best| best.number)
+    fn keep_if_best(&mut self, run: RankedRun) {
+        let key = |run: &RankedRun| (run.rank, run.place.order());
+
+        if self.best.as_ref().is_none_or(|best| key(&run) < key(best)) {
+            self.best = Some(run);
+        }
     }
 
-    /// Whether the run with this number is not needed.
-    fn is_over_before(&self, number: u64) -> bool {
-        self.is_interrupted || self.first_failure().is_some_and(|failure| failure < number)
+    fn begin_turn(&self, is_last: bool) -> Turn {
+        let Self { runs, steps, first_success, has_success, .. } = *self;
+
+        let mut lines = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        lines.note(Searcher::Runs, progress::describe(&self.coverage));
+
+        Turn { runs, steps, first_success, has_success, is_last, progress: Arc::clone(&self.progress) }
+    }
+
+    fn first_failure(&self) -> Option<Place> {
+        self.best.as_ref().filter(|best| best.rank == Rank::Failure).map(|best| best.place)
+    }
+
+    /// Whether the run at this place is not needed.
+    fn is_over_before(&self, place: Place) -> bool {
+        self.is_interrupted || self.first_failure().is_some_and(|failure| failure.order() <= place.order())
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
         let Self { mut runs, coverage, unknown, unused_faults, gaps, timers, best, .. } = self;
-        let RankedRun { rank, number, run, config } = best.ok_or(io::ErrorKind::Interrupted)?;
+        let RankedRun { rank, place, run, config } = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
 
@@ -247,19 +313,11 @@ impl Findings {
             run.reached = coverage.reached();
         }
         if matches!(rank, Rank::Failure | Rank::Doubtful | Rank::Unknown) {
-            runs = number + 1;
+            runs = place.number + 1;
         }
 
-        let strategy = rounds.strategy_of(number);
-        Ok(Found {
-            run,
-            config,
-            runs,
-            transcript,
-            runs_to_repeat: rounds.runs_until(strategy),
-            coverage,
-            strategy,
-        })
+        let runs_to_repeat = rounds.runs_until(place.strategy);
+        Ok(Found { run, config, transcript, runs, runs_to_repeat, coverage, place })
     }
 }
 
@@ -292,17 +350,18 @@ pub(crate) fn find_in_turns(
     search: &Search,
     config: &RunConfig,
     run: &(dyn Fn(RunConfig) -> Attempt + Sync),
-    mut other_work: Option<&mut dyn FnMut(Turn) -> ControlFlow<()>>,
+    mut other_work: Option<OtherWork<'_>>,
 ) -> io::Result<Found> {
     let start = AwakeInstant::now();
     let rounds = search.rounds(config).map_err(io::Error::other)?;
     let findings = Mutex::new(Findings {
         gaps: BTreeSet::new(),
         timers: TimerFindings::default(),
-        turn: Turn::default(),
+        steps: 0,
+        first_success: None,
         runs: 0,
         coverage: Coverage::new(&rounds),
-        progress: ProgressLines::new(start),
+        progress: Arc::new(Mutex::new(ProgressLines::new(start))),
         unknown: BTreeSet::new(),
         has_success: false,
         is_interrupted: false,
@@ -317,26 +376,67 @@ pub(crate) fn find_in_turns(
         own_load.get_or_init(|| plain.schedule);
     }
 
-    let make = |number| {
-        let strategy = rounds.strategy_of(number);
-        let mut varied = rounds.config_of(number);
-        let mut excuse = None;
+    let place_of = |number| Place { number, strategy: rounds.strategy_of(number), is_extra: false };
+    let is_needed = |place| {
+        let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);
+        !is_late && !lock().is_over_before(place)
+    };
 
+    // Returns the work that it has taken.
+    let make_one = |place: Place, mut varied: RunConfig| {
+        let cost = Cell::new(0);
+        let run = &|mut config: RunConfig| {
+            config.variation.is_extra = place.is_extra;
+
+            let attempt = run(config);
+            cost.set(cost.get() + attempt.as_ref().map_or(0, |(run, _)| short_runs::cost_of(run)));
+            attempt
+        };
+
+        let mut excuse = None;
         let attempt = without_messages(|| {
             let (mut record, transcript) = run(varied.clone())?;
 
             // Otherwise the first run has the options as given. It ends before any other begins.
             let own_load = own_load.get_or_init(|| record.schedule.clone());
-            if strategy != PLAIN {
+            if place.strategy == STRAGGLERS
+                && short_runs::excuse_shortness(&mut record, &mut varied, config, run)?
+            {
+                excuse = Some(Excuse::of_shortness());
+            } else if place.strategy != PLAIN {
                 excuse = Excuse::apply(&mut record, config, &mut varied, own_load, run)?;
             }
             Ok((record, transcript))
         });
-        lock().add(number, strategy, attempt, varied, excuse);
+
+        lock().add(place, attempt, varied, excuse);
+        cost.get()
+    };
+
+    let min_steps = if other_work.is_some() { MIN_STEPS_OF_SHORT_RUNS } else { 0 };
+    // The first run ends before any other begins, so only its short runs can decide this in the same way on every machine.
+    let runs_to_pay = OnceLock::new();
+    let make = |number: u64| {
+        let cost = make_one(place_of(number), rounds.config_of(number));
+
+        let paying_runs = *runs_to_pay.get().unwrap_or(&1);
+        if !number.is_multiple_of(paying_runs) {
+            return;
+        }
+
+        let place = Place { number, strategy: STRAGGLERS, is_extra: true };
+        let mut allowance = Allowance::new(cost.max(min_steps).saturating_mul(paying_runs));
+        let mut index = 0;
+
+        while rounds.has_short_runs() && allowance.has_room() && is_needed(place) {
+            let seed = short_runs::seed_of(config.seed, number, index);
+            allowance.spend(make_one(place, rounds.config_for(STRAGGLERS, seed)));
+            index += 1;
+        }
+        runs_to_pay.get_or_init(|| allowance.runs_to_pay());
     };
     let work = |number| {
-        let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);
-        if is_late || lock().is_over_before(number) {
+        if !is_needed(place_of(number)) {
             return ControlFlow::Break(());
         }
         make(number);
@@ -350,12 +450,12 @@ pub(crate) fn find_in_turns(
     let mut next = 1;
     let mut next_turn = if other_work.is_some() { RUNS_BEFORE_FIRST_TURN } else { u64::MAX };
     let mut give_turn = |is_last| {
-        let turn = Turn { is_last, ..lock().turn };
+        let turn = lock().begin_turn(is_last);
         let has_failed = lock().first_failure().is_some();
-        other_work.as_mut().filter(|_| !has_failed).map_or(ControlFlow::Continue(()), |work| work(turn))
+        other_work.as_mut().filter(|_| !has_failed).map_or(ControlFlow::Continue(()), |work| work(&turn))
     };
 
-    while !lock().is_over_before(next) && next < search.runs {
+    while !lock().is_over_before(place_of(next)) && next < search.runs {
         if next == next_turn {
             next_turn += next_turn / 2;
             if give_turn(false).is_break() {
@@ -375,6 +475,10 @@ pub(crate) fn find_in_turns(
     _ = give_turn(true);
 
     findings.into_inner().unwrap_or_else(PoisonError::into_inner).conclude(&rounds)
+}
+
+fn is_wrong(run: &RunRecord, is_as_given: bool) -> bool {
+    !run.problems.is_empty() || run.has_wrong_history(is_as_given)
 }
 
 fn first_success(run: &RunRecord) -> Option<Duration> {

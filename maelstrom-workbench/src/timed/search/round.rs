@@ -4,8 +4,6 @@
 //! kill, short faults cause no election, and frequent faults stall Raft. The strategies take turns and do not learn
 //! from earlier runs, so a strategy and a seed identify a run.
 
-use std::time::Duration;
-
 use super::released_round::{MAX_SHORT_SEARCH, RELEASED_ROUND};
 use crate::{
     base::random::Streams,
@@ -14,7 +12,7 @@ use crate::{
         config::RunConfig,
         strategy::{
             self, AFTER_ACK, AMNESIA, BEFORE_REPLY, Conditions, GAPS, LATE_COPIES, LATE_MESSAGE, LONE_WRITES,
-            NEW_LEADER, Named, PLAIN, PRIORITIES, SWARM, Test,
+            NEW_LEADER, Named, PLAIN, PRIORITIES, STRAGGLERS, SWARM, Test,
         },
     },
 };
@@ -80,7 +78,8 @@ impl<'o> Rounds<'o> {
             has_schedule: given.schedule.is_some(),
         };
 
-        let mut rounds = Self { given, test, places: Vec::new(), listed: VARIED.to_vec() };
+        let listed = [&VARIED[..], &[STRAGGLERS]].concat();
+        let mut rounds = Self { given, test, places: Vec::new(), listed };
         rounds.places = with_plain_runs(&rounds.suitable(&VARIED));
         rounds
     }
@@ -106,6 +105,11 @@ impl<'o> Rounds<'o> {
         Ok(Self { places: vec![strategy], listed: Vec::new(), ..self })
     }
 
+    /// Whether each run is followed by [short runs](super::short_runs), which have no place in a round.
+    pub(super) fn has_short_runs(&self) -> bool {
+        self.listed.contains(&STRAGGLERS) && self.suits(STRAGGLERS)
+    }
+
     /// Returns each strategy of the search, with what the test lacks for it.
     pub(super) fn strategies(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
         let is_used = |strategy: &&Named| self.places.contains(strategy) || self.listed.contains(strategy);
@@ -114,9 +118,9 @@ impl<'o> Rounds<'o> {
         used.map(|strategy| (strategy.name, (strategy.lack)(&self.test)))
     }
 
-    /// See [`Tolerance::max_general_delay`].
-    pub(crate) fn max_general_delay(&self) -> Option<Duration> {
-        self.test.tolerance.max_general_delay()
+    /// Returns what the test allows its search.
+    pub(crate) fn tolerance(&self) -> &Tolerance {
+        &self.test.tolerance
     }
 
     pub(crate) fn suits(&self, strategy: &Named) -> bool {
@@ -146,6 +150,9 @@ impl<'o> Rounds<'o> {
 
     /// Returns the number of runs with which a search gets to the first of a strategy, which has the search's first seed.
     pub(crate) fn runs_until(&self, strategy: &Named) -> u64 {
+        if strategy == STRAGGLERS && self.has_short_runs() {
+            return MAX_SHORT_SEARCH + 1;
+        }
         let runs = self.places.iter().take_while(|other| **other != strategy).count() + 1;
 
         if self.suitable(&RELEASED_ROUND).starts_with(&self.places[..runs]) {
@@ -216,7 +223,7 @@ fn count(strategy: &Named, places: &[&Named]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use std::{collections::BTreeSet, time::Duration};
 
     use super::*;
     use crate::base::layout::Layout;

@@ -10,6 +10,7 @@
 //! A steps file names a run by its strategy and its seed, so such files rely on what each strategy draws.
 
 mod after_ack;
+mod aims;
 mod before_reply;
 mod conditions;
 mod controls;
@@ -20,6 +21,7 @@ mod news;
 mod plain;
 mod priorities;
 mod reactor;
+mod stragglers;
 mod swarm;
 
 use self::controls::Controls;
@@ -33,11 +35,12 @@ pub(crate) use self::{
     plain::PLAIN,
     priorities::PRIORITIES,
     reactor::{Admission, Reactor, Surroundings},
+    stragglers::STRAGGLERS,
     swarm::SWARM,
 };
 use crate::{
     base::random::Stream,
-    harness::nemesis::{FaultKind, Nemesis},
+    harness::nemesis::{Fate, FaultKind, Nemesis},
 };
 
 /// A way to choose the load and the faults of one run. All its choices follow from the run's seed.
@@ -49,6 +52,17 @@ trait Strategy {
     /// Called with each event of the main phase.
     fn react(&mut self, event: Stimulus<'_>, controls: &mut Controls<'_>) {
         let _ = (event, controls);
+    }
+
+    /// Whether it is asked for the [fate](Self::fate) of each message. That takes time.
+    fn chooses_fates(&self) -> bool {
+        false
+    }
+
+    /// Returns what happens to a message that one node sends to another, or to itself, if anything.
+    fn fate(&mut self, link: [usize; 2], controls: &mut Controls<'_>) -> Option<Fate> {
+        let _ = (link, controls);
+        None
     }
 
     /// Returns the share of the writes that are made at nodes which are not cut off. The others are left out.
@@ -135,7 +149,7 @@ impl PartialEq for Named {
 impl Eq for Named {}
 
 /// All strategies, also the retired ones.
-pub(crate) const ALL: [&Named; 14] = [
+pub(crate) const ALL: [&Named; 15] = [
     PLAIN,
     SWARM,
     AFTER_ACK,
@@ -150,6 +164,7 @@ pub(crate) const ALL: [&Named; 14] = [
     BEFORE_REPLY,
     GAPS,
     PRIORITIES,
+    STRAGGLERS,
 ];
 
 /// Returns the strategy with this name.

@@ -2,14 +2,17 @@
 
 use std::time::Duration;
 
+use smol_str::SmolStr;
+
 use super::{
     Offer, Steering, Stimulus, Strategy,
+    aims::Aims,
     controls::{Controls, Order, State},
 };
 use crate::{
-    base::{layout::Roster, random::Streams},
+    base::{journal::message_kind, layout::Roster, random::Streams},
     harness::{
-        nemesis::FaultStep,
+        nemesis::{FaultStep, MessageFault},
         network::{Inboxes, Latency},
         tolerance::Tolerance,
     },
@@ -21,6 +24,7 @@ pub(crate) struct Reactor {
     state: State,
     has_started: bool,
     has_reads: bool,
+    aims: Aims,
 }
 
 /// What a strategy's faults depend on.
@@ -59,7 +63,7 @@ impl Reactor {
         let strategy = (steering.strategy.draw)(&mut random);
         let state = State::new(tolerance, time_limit, random);
 
-        Self { strategy, state, has_started: false, has_reads: false }
+        Self { strategy, state, has_started: false, has_reads: false, aims: Aims::default() }
     }
 
     pub(crate) fn may_copy(&self) -> bool {
@@ -82,6 +86,21 @@ impl Reactor {
             controls.count_message(node);
         }
         self.strategy.react(event, &mut controls);
+    }
+
+    /// Returns the fault of a message that one node sends to another now, if it has one, and the time of that fault in the schedule.
+    pub(crate) fn fault_of(
+        &mut self,
+        link @ [node, peer]: [usize; 2],
+        message: &str,
+        run: Surroundings<'_>,
+    ) -> Option<(Duration, MessageFault)> {
+        let kind = self.strategy.chooses_fates().then(|| SmolStr::new(message_kind(message)))?;
+        let (time, skip) = self.aims.add(link, kind.clone(), run.now)?;
+
+        let fate = self.strategy.fate(link, &mut Controls::new(&mut self.state, run))?;
+        let fault = MessageFault::new(&run.names[node], &run.names[peer], &kind, fate);
+        Some((time, MessageFault { skip, ..fault }))
     }
 
     /// Removes the next fault, if it is due.

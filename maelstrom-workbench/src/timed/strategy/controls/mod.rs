@@ -294,6 +294,25 @@ impl<'c> Controls<'c> {
         self.order(wait, Order::Fault(FaultStep::Message(fault)));
     }
 
+    /// Returns a fate that makes a message late by a random time of less than `max_lateness`, and within the main phase. Others
+    /// overtake it only if the test names reordering.
+    pub(super) fn make_late(&mut self, link: [usize; 2], max_lateness: Duration) -> Option<Fate> {
+        let Surroundings { now, all_up_since, roster, .. } = self.run;
+        let tolerance = &self.state.tolerance;
+
+        let is_recovering = |calm| all_up_since.is_none_or(|since| !since.is_zero() && now < since + calm);
+        let rest = self.state.end.saturating_sub(now);
+        if rest.is_zero() || tolerance.pause_of_late_messages().is_some_and(is_recovering) {
+            return None;
+        }
+
+        let longest = tolerance.max_lateness(link, roster)?.min(max_lateness).min(rest);
+        let may_overtake = tolerance.has_reordering();
+
+        let latency = self.round_trip() / 2 + self.state.random.uniform(longest);
+        Some(if may_overtake { Fate::Delay(latency) } else { Fate::Hold { latency } })
+    }
+
     pub(super) fn count_message(&mut self, sender: usize) {
         if self.is_cut_off(sender) {
             return;

@@ -1,0 +1,60 @@
+//! Whether the nodes of a test have done anything but start. If not, its properties were never tried.
+//!
+//! The warning is only printed. It is not among the warnings of a run or of a model check, which a test may assert to be empty.
+
+use std::{
+    fmt, mem,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
+
+/// Whether a handler, a timer or a task of any node has run. All runs and model checks of one test share it.
+///
+/// Engines report these themselves, so it also covers a node that is written by hand, and the timers of gossip and replication.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Activity(Arc<AtomicBool>);
+
+/// The warning that no handler or timer has run, by its likely cause.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Idleness {
+    /// The test has no load.
+    MissingLoad,
+    /// It has one, which has reached no node.
+    UnusedLoad,
+}
+
+impl Activity {
+    /// Returns the function for one engine to call after each handler.
+    pub(crate) fn observer(&self) -> impl FnMut() + use<> {
+        let activity = self.clone();
+        let mut has_started = false;
+
+        move || {
+            // The first call is for `#[init]`, which an engine reports even if the node has none.
+            let is_work = mem::replace(&mut has_started, true);
+
+            // Runs on other cores share the flag, so each write would slow them down.
+            if is_work && activity.is_idle() {
+                activity.0.store(true, Relaxed);
+            }
+        }
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        !self.0.load(Relaxed)
+    }
+}
+
+impl fmt::Display for Idleness {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let advice = match self {
+            Self::MissingLoad => "The test has no load: add `.load(…)`, or call the nodes in a scenario",
+            Self::UnusedLoad => {
+                "No request of the load reached a node: raise `rate` or `time_limit`, or `operations` in a model check"
+            }
+        };
+        write!(f, "no handler or timer of any node ran, so only their start was tested. {advice}")
+    }
+}

@@ -1,0 +1,122 @@
+//! The runs of `stragglers`, which are shorter than the test's own. They follow each run of a search, and do not count as its runs.
+
+use std::{io, sync::Arc};
+
+use super::{Attempt, is_wrong};
+use crate::{
+    base::random::hash,
+    harness::{
+        checker::CheckResult,
+        record::{ProblemKind, RunRecord},
+        schedule::Schedule,
+    },
+    timed::{config::RunConfig, control::with_faults_ended},
+};
+
+/// What it takes to set up a run and to judge it, and to make one message late, in steps.
+const STEPS_OF_SET_UP: u64 = 100;
+const STEPS_OF_LATE_MESSAGE: u64 = 2;
+
+/// The work for the short runs that follow one run. It is counted in steps, so that each machine makes the same runs.
+pub(super) struct Allowance {
+    steps: u64,
+    spent: u64,
+    last_cost: u64,
+}
+
+impl Allowance {
+    pub(super) fn new(steps: u64) -> Self {
+        Self { steps, spent: 0, last_cost: 0 }
+    }
+
+    /// Whether at least half of another run fits. So the runs use up their allowance on average.
+    pub(super) fn has_room(&self) -> bool {
+        self.steps > self.spent + self.last_cost / 2
+    }
+
+    pub(super) fn spend(&mut self, cost: u64) {
+        self.spent += cost;
+        self.last_cost = cost;
+    }
+
+    /// Returns how many runs it takes to pay for what was spent. That is more than one if a short run needed long control runs.
+    pub(super) fn runs_to_pay(&self) -> u64 {
+        ((self.spent + self.steps / 2) / self.steps.max(1)).max(1)
+    }
+}
+
+/// Returns the work that a run has taken, in steps.
+pub(super) fn cost_of(run: &RunRecord) -> u64 {
+    STEPS_OF_SET_UP + run.steps + STEPS_OF_LATE_MESSAGE * run.faults.messages.len() as u64
+}
+
+/// Returns the seed of a short run that follows the run with this number. The very first has the seed of the search, as with each strategy.
+pub(super) fn seed_of(first_seed: u64, number: u64, index: u64) -> u64 {
+    if (number, index) == (0, 0) {
+        return first_seed;
+    }
+
+    // A user has to type it, and a JSON reader has to keep it exact.
+    hash(format!("{first_seed} {number} {index}").as_bytes()) % 1_000_000_000
+}
+
+/// Makes a wrong short run unknown, unless it is also wrong with the test's whole time. Returns whether it has done so.
+pub(super) fn excuse_shortness(
+    run: &mut RunRecord,
+    short: &mut RunConfig,
+    given: &RunConfig,
+    make_run: &dyn Fn(RunConfig) -> Attempt,
+) -> io::Result<bool> {
+    if short.time_limit >= given.time_limit
+        || !is_wrong(run, false)
+        || has_open_fault(run)
+        || has_final_problem(run)
+    {
+        return Ok(false);
+    }
+
+    let played = Schedule { end: Some(run.main_phase), ..run.schedule.clone() };
+    let schedule = Schedule { end: Some(given.time_limit), ..with_faults_ended(&played) };
+    let whole = make_run(replay_of(run, &schedule, short))?.0;
+
+    // A crash hides whether the run would have recovered, and is a bug too.
+    if has_final_problem(&whole) {
+        return Ok(false);
+    }
+
+    // Nodes that are slow to begin ignore the same requests again. Only later requests would tell.
+    let recurs = |kind: &ProblemKind| whole.problems.iter().any(|other| other.kind == *kind);
+    run.problems.retain(|problem| problem.kind != ProblemKind::Silence && recurs(&problem.kind));
+
+    if run.problems.iter().any(|problem| problem.kind.is_lack_of_progress()) {
+        short.variation.shrinks_from = Some(Arc::new(schedule));
+    }
+    if !run.problems.is_empty() || run.has_wrong_history(false) && whole.has_wrong_history(false) {
+        return Ok(false);
+    }
+
+    let text = "the run fails, but not in this way with the test's whole `time_limit`".to_owned();
+    run.check_results = vec![("time".to_owned(), CheckResult::failed(text))];
+    Ok(true)
+}
+
+/// Checks only the properties that have failed. An invariant that requests uphold would end the replay while the cluster idles.
+fn replay_of(run: &RunRecord, schedule: &Schedule, short: &RunConfig) -> RunConfig {
+    let failed = run.problems.iter().filter_map(|problem| problem.kind.property());
+    let mut config = short.replaying(schedule.clone()).with_journal(false);
+
+    config.time_limit = schedule.length();
+    config.experiment.only_properties = Some(failed.map(str::to_owned).collect());
+    config
+}
+
+/// Whether it has a problem that more time can't undo, such as a crash or a breach of the protocol.
+fn has_final_problem(run: &RunRecord) -> bool {
+    run.problems.iter().any(|problem| !problem.kind.is_of_test() && problem.kind != ProblemKind::Silence)
+}
+
+/// Whether a problem has ended the run while a fault lasted.
+fn has_open_fault(run: &RunRecord) -> bool {
+    let mut windows = run.fault_windows().into_iter().flat_map(|fault| fault.windows);
+    !run.problems.is_empty() && windows.any(|(_, end)| end.is_none())
+}

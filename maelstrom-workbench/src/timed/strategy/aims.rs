@@ -1,0 +1,36 @@
+//! Where the fault of a single message stands in a schedule, so that a replay hits the same message.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use smol_str::SmolStr;
+
+use crate::harness::nemesis::MessageFault;
+
+/// The last messages of each link and kind. Times count from the beginning of the main phase.
+#[derive(Default)]
+pub(super) struct Aims(BTreeMap<([usize; 2], SmolStr), Series>);
+
+#[derive(Default)]
+struct Series {
+    last_time: Duration,
+    /// The number of messages of that time.
+    at_once: u32,
+    /// When a fault begins to wait for those.
+    start: Duration,
+}
+
+impl Aims {
+    /// Notes a message. Returns when its fault begins to wait, and how many messages it passes over, if there is such a time.
+    pub(super) fn add(&mut self, link: [usize; 2], kind: SmolStr, now: Duration) -> Option<(Duration, u32)> {
+        let series = self.0.entry((link, kind)).or_default();
+
+        if series.last_time < now {
+            let start = MessageFault::start_of_wait(now, series.last_time);
+            *series = Series { last_time: now, at_once: 0, start };
+        }
+        series.at_once += 1;
+
+        // At the same instant, a replay could send the message first.
+        (series.start < now).then_some((series.start, series.at_once - 1))
+    }
+}

@@ -4,11 +4,12 @@
 //! 2. Rerun with the states and the statuses of the nodes, and store the run.
 //! 3. [Shrink](mod@shrink) it, and repeat the shrunk run.
 //! 4. Search for the [turning point](mod@turning_point), if the caller wants it. It rarely explains more than a shrunk run.
-//! 5. Rerun the shrunk run with a journal and states, and store that too.
+//! 5. Rerun the shrunk run with a journal and the states of all its steps, and store that too.
 //!
 //! Each rerun is compared with the run that it repeats. If one differs, all findings are dropped, and only the
 //! [`Evidence`] is stored.
 
+mod all_states;
 mod evidence;
 mod progress;
 mod real_clock;
@@ -66,6 +67,8 @@ pub struct Diagnosis {
     pub turning_point: Option<TurningPoint>,
     /// A smaller run that fails in the same way.
     pub shrunk: Option<Shrunk>,
+    /// The steps of that run.
+    pub shrunk_transcript: Transcript,
     /// The whole run with the statuses of its nodes, if it was repeated to be stored.
     pub with_statuses: Option<RunRecord>,
     /// Whether the deadline or a signal has ended the search for a smaller run.
@@ -146,12 +149,14 @@ impl FirstRun<'_> {
         let Some((mut shrunk, transcript)) = shrunk else { return Ok(diagnosis) };
         if let Some(destination) = destination.filter(|_| diagnosis.store_error.is_none()) {
             let smaller = self.of_shrunk(&shrunk, &transcript);
-            let statuses = destination
+            let told = destination
                 .write_shrunk(&smaller, &shrunk, &mut diagnosis)
                 .map_err(Divergence::of_shrunk_run)?;
-            shrunk.run.statuses = statuses;
+            if let Some(RunRecord { journal, statuses, states, .. }) = told {
+                shrunk.run = RunRecord { journal, statuses, states, ..shrunk.run };
+            }
         }
-        Ok(Diagnosis { shrunk: Some(shrunk), ..diagnosis })
+        Ok(Diagnosis { shrunk: Some(shrunk), shrunk_transcript: transcript, ..diagnosis })
     }
 
     /// Repeats the run several times, if it is short, unless it is known not to repeat.
@@ -261,7 +266,7 @@ impl FirstRun<'_> {
         let mut run = self.run.clone();
         run.take_liveness_texts(&rerun);
 
-        let RunRecord { journal, logs, statuses, states, .. } = rerun;
-        RunRecord { journal, logs, statuses, states, ..run }
+        let RunRecord { journal, logs, statuses, states, timer_handlers, .. } = rerun;
+        RunRecord { journal, logs, statuses, states, timer_handlers, ..run }
     }
 }

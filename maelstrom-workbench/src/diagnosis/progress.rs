@@ -128,8 +128,9 @@ impl Progress {
             Stage::TurningPoint => "looking for the turning point".to_owned(),
             Stage::Storing => "writing the report".to_owned(),
             Stage::Shrinking(None) => "shrinking".to_owned(),
-            Stage::Shrinking(Some(Size { operations, faults, .. })) => {
-                format!("shrunk to {} and {}", count(operations, "operation"), count(faults, "fault"))
+            // The number of faults would mislead: shrinking first splits a fault of all links into many faults of single messages.
+            Stage::Shrinking(Some(Size { operations, .. })) => {
+                format!("shrunk to {} so far", count(operations, "operation"))
             }
         }
     }

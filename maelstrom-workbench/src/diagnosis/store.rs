@@ -8,7 +8,7 @@ use crate::{
         repeat::{Divergence, FirstRun, RerunError},
         shrink::Shrunk,
     },
-    harness::record::{RunRecord, StatusChange, Warning},
+    harness::record::{RunRecord, Warning},
     report::{html::RunInfo, results::Store},
 };
 
@@ -59,7 +59,7 @@ impl Destination<'_> {
                 run.warnings.extend(diagnosis.warning.clone());
                 let written = run.write(self.store, None, info);
 
-                diagnosis.with_statuses = Some(RunRecord { journal: Vec::new(), states: Vec::new(), ..run });
+                diagnosis.with_statuses = Some(run.into_story());
                 written
             }
             Err(RerunError::Differs(divergence)) => return Err(divergence),
@@ -77,16 +77,15 @@ impl Destination<'_> {
         Ok(())
     }
 
-    /// The same for the shrunk run. Returns the statuses of its nodes.
+    /// The same for the shrunk run. Returns it with what its story needs.
     pub(super) fn write_shrunk(
         &self,
         smaller: &FirstRun<'_>,
         shrunk: &Shrunk,
         diagnosis: &mut Diagnosis,
-    ) -> Result<Vec<StatusChange>, Divergence> {
-        let mut statuses = Vec::new();
+    ) -> Result<Option<RunRecord>, Divergence> {
+        let mut told = None;
         let mut write = |mut run: RunRecord| {
-            statuses.clone_from(&run.statuses);
             let (store, whole_run) = self.store.shrunk()?;
             let info = RunInfo {
                 shrunk: Some(shrunk.reduction),
@@ -97,10 +96,13 @@ impl Destination<'_> {
 
             run.warnings.extend(diagnosis.warning.clone());
             run.warnings.extend(shrunk.is_of_other_run.then(|| Warning::remark(OTHER_RUN)));
-            write_with_journal(&run, &store, Journal::Missing, info)
+            let written = write_with_journal(&run, &store, Journal::Missing, info);
+
+            told = Some(run.into_story());
+            written
         };
 
-        let written = match smaller.with_details(Journal::Missing) {
+        let written = match smaller.with_all_states() {
             Ok(run) => write(run),
             Err(RerunError::Differs(divergence)) => return Err(divergence),
             Err(RerunError::NotMade(error)) if error.kind() == io::ErrorKind::Interrupted => {
@@ -110,7 +112,7 @@ impl Destination<'_> {
         };
 
         diagnosis.store_error = written.err().map(StoreError::Shrunk);
-        Ok(statuses)
+        Ok(told)
     }
 
     /// Writes a run that does not repeat, in place of what the folder has. If it is a rerun, `first` is the first run.

@@ -1,6 +1,10 @@
 //! What a property sees of the nodes that are up.
 
-use std::{any::TypeId, fmt, sync::Arc};
+use std::{
+    any::TypeId,
+    fmt,
+    sync::{Arc, atomic::AtomicBool},
+};
 
 use maelstrom::Node;
 
@@ -18,6 +22,7 @@ pub(super) struct DeclaredProperty {
     pub(super) name: Arc<str>,
     pub(super) rule: DeclaredRule,
     pub(super) sight: Sight,
+    pub(super) remembers: Arc<AtomicBool>,
 }
 
 type OfCluster<T> = Arc<dyn Fn(ClusterView<'_>) -> T + Send + Sync>;
@@ -67,6 +72,7 @@ impl DeclaredProperty {
             name: Arc::clone(&self.name),
             rule,
             sees_cluster: self.sight == Sight::Cluster,
+            remembers: Arc::clone(&self.remembers),
         }
     }
 }

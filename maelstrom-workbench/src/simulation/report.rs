@@ -9,7 +9,10 @@ use std::{
     sync::Arc,
 };
 
-use super::{TestDefinition, diagnosis, explore::ModelChecks};
+use super::{
+    TestDefinition, diagnosis,
+    explore::{Check, ModelChecks},
+};
 use crate::{
     Difference, Quirk,
     base::{
@@ -25,13 +28,14 @@ use crate::{
     harness::{
         checker::Verdict,
         derived::{Assessment, Outcomes},
+        idleness::Idleness,
         properties::EarlyEnds,
         record::{
             MessageBytes, RunRecord, Telling, TimerFindings, UnusedFaults, WarningKind, is_lack_of_operations,
         },
         unseen_errors::UnseenErrors,
     },
-    model_check::{Exploration, debugger, trace::reproduce::debugger_command},
+    model_check::{debugger, trace::reproduce::debugger_command},
     released::{Run, Shrunk},
     report::{html::RunInfo, results::Store},
     timed::{search::Coverage, transcript::Transcript},
@@ -61,6 +65,7 @@ pub struct Report {
     warnings: Option<(u64, Vec<String>)>,
     /// The warnings that also show if cargo captures the output, each with the first seed that has it.
     visible_warnings: BTreeMap<String, u64>,
+    idleness: Option<Idleness>,
     /// The properties that have to hold in one of the runs.
     sometimes: Vec<String>,
     /// What a derived load has not tested.
@@ -84,9 +89,11 @@ pub(super) struct Searched {
 }
 
 /// What has made the run that a search has kept.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Origin {
-    Strategy,
+    Strategy {
+        name_of_run: String,
+    },
     GuidedPhase,
     /// The search for the series of a record.
     Recording,
@@ -131,6 +138,8 @@ impl Report {
                 .map(|run| (run.seed, other_warnings(run, &unused_faults, has_all_operations)))
                 .find(|(_, texts)| !texts.is_empty()),
             visible_warnings: visible_warnings(&runs, &unused_faults),
+            // A search ends at its failure, and later runs might have reached a handler.
+            idleness: test.idleness().filter(|_| failure.is_none_or(|run| run.verdict() != Verdict::Invalid)),
             bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
@@ -151,7 +160,7 @@ impl Report {
 
     /// Adds the checks that took turns with its search. The trace of a failing check takes the place of the search's run.
     pub(super) fn with_model_checks(mut self, checks: ModelChecks) -> Self {
-        if let Some(failure) = checks.failure.as_ref().and_then(|(result, _)| result.failure.as_ref()) {
+        if let Some(failure) = checks.failure().and_then(|check| check.result.failure.as_ref()) {
             self.runs = vec![failure.run.clone().into()];
             self.ended_early.clear();
             self.failure = None;
@@ -181,8 +190,9 @@ impl Report {
     /// but show no wrong behaviour. A [derived load](crate::Simulation::derived_load) can lack evidence too, and so can
     /// a test whose [assumptions](crate::Simulation::assume) end nearly all runs.
     pub fn verdict(&self) -> Verdict {
-        let has_evidence =
-            self.unreached().is_none() && self.assessment.causes.is_empty() && !self.has_too_few_whole_runs();
+        let has_evidence = self.unreached().is_none()
+            && self.assessment.causes.is_empty()
+            && self.doubt_about_early_ends().is_none();
         let reached = if has_evidence { Verdict::Valid } else { Verdict::Unknown };
         self.whole_runs().map(Run::verdict).fold(reached, Verdict::max)
     }
@@ -206,7 +216,7 @@ impl Report {
 
     /// The name of the property that the first invalid run violates, if it violates one.
     pub fn violated_property(&self) -> Option<&str> {
-        let of_trace = || Some(&self.failed_check()?.0.failure.as_ref()?.run);
+        let of_trace = || Some(&self.failed_check()?.result.failure.as_ref()?.run);
         let run = self.failure.as_ref().map(|(run, _)| run).or_else(of_trace)?;
         run.problems.iter().find_map(|problem| problem.kind.property())
     }
@@ -244,7 +254,7 @@ impl Report {
     #[track_caller]
     pub fn assert_valid_or_unknown(&self, max_unknown: usize) {
         let caller = Location::caller();
-        if let Some((result, call)) = self.failed_check() {
+        if let Some(Check { result, call, .. }) = self.failed_check() {
             result.assert_not_found_by(Some(&format!("`{call}` at {caller}")));
         }
 
@@ -262,6 +272,9 @@ impl Report {
         // Before the diagnosis, which takes long for a node that never waits.
         for (warning, seed) in &self.visible_warnings {
             warn_of_seed(*seed, warning);
+        }
+        if let Some(idleness) = &self.idleness {
+            warn_visibly(&format!("in the {} runs", self.workload()), idleness);
         }
         if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {
             panic!("{}", harmless(&self.describe_failure(run, transcript, caller)));
@@ -282,14 +295,19 @@ impl Report {
             println!("of {} runs, {ended}", self.runs.len());
         }
         if let Some(checks) = &self.model_checks {
-            println!("  {}", harmless(&checks.summary).replace('\n', "\n  "));
+            println!("  {}", harmless(&checks.summary().join("\n  ")));
+
+            for warning in checks.warnings(|text| self.visible_warnings.contains_key(text)) {
+                warn_visibly("in a model check", &warning);
+            }
         }
-        assert!(
-            !self.has_too_few_whole_runs(),
-            "the {} test is unknown: {}, and too few are left. Add runs, or inject faults that keep to the assumption more often",
-            self.workload(),
-            harmless(&self.early_ends.describe("run").unwrap_or_default())
-        );
+        if let Some(ended) = self.doubt_about_early_ends() {
+            panic!(
+                "the {} test is unknown: {}, and too few are left. Add runs, or inject faults that keep to the assumption more often",
+                self.workload(),
+                harmless(&ended)
+            );
+        }
         for (warning, seed) in &self.assessment.warnings {
             match seed {
                 Some(seed) => warn_of_seed(*seed, warning),
@@ -318,13 +336,13 @@ impl Report {
         runs.filter(|(position, _)| !self.ended_early.contains(position)).map(|(_, run)| run)
     }
 
-    fn has_too_few_whole_runs(&self) -> bool {
+    fn doubt_about_early_ends(&self) -> Option<String> {
         let of_search = self.searched.as_ref().and_then(|it| usize::try_from(it.coverage.judged_runs()).ok());
-        self.early_ends.leave_too_few(of_search.unwrap_or(self.runs.len()))
+        self.early_ends.doubt_about_runs(of_search.unwrap_or(self.runs.len()))
     }
 
-    fn failed_check(&self) -> Option<&(Exploration, String)> {
-        self.model_checks.as_ref()?.failure.as_ref()
+    fn failed_check(&self) -> Option<&Check> {
+        self.model_checks.as_ref()?.failure()
     }
 
     /// Fails if a run surely depends on a quirk of Maelstrom, and warns once of each quirk on which a run may depend.
@@ -393,9 +411,10 @@ impl Report {
             let strategy = self.test.strategy.name;
 
             match origin {
-                Origin::Strategy => {
-                    (format!("{seeds}.strategy({strategy:?}).find(1)"), format!("run {runs} of the search"))
-                }
+                Origin::Strategy { name_of_run } => (
+                    format!("{seeds}.strategy({strategy:?}).find(1)"),
+                    format!("{name_of_run} of the search"),
+                ),
                 Origin::GuidedPhase => {
                     (format!("{seeds}.find({runs})"), "the guided phase of the search".to_owned())
                 }
@@ -432,7 +451,7 @@ impl Report {
 
         if debugger::is_requested() && diagnosis.evidence.is_none() {
             write_to_terminal(&describe(&diagnosis).join("\n  "));
-            let divergence = self.test.open_by_hand(&first, diagnosis.turning_point.as_ref());
+            let divergence = self.test.open_by_hand(&first, &diagnosis);
             (diagnosis, report) = self.diagnose(&first, &heading, &command, Some(divergence));
         }
 
@@ -450,7 +469,7 @@ impl Report {
             None if self.searched.is_some() => (EFFORT_AFTER_SEARCH, SHRINKING_AFTER_SEARCH),
             None => (Effort::BRIEF, Effort::BRIEF),
         };
-        // The step debugger opens there. A derived test fails at a call, and other futures would only draw other calls.
+        // The step debugger opens there without a shrunk run. A derived test fails at a call, and other futures would only draw other calls.
         let turning_point = (debugger::is_requested() && !self.test.has_derived_load()).then_some(reruns);
 
         let deadline =

@@ -42,7 +42,7 @@ struct Item<'t> {
 
 /// What makes items of different nodes counterparts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Key<'t> {
+pub(super) enum Key<'t> {
     Name(&'t str),
     Position(usize),
 }
@@ -63,6 +63,25 @@ pub(super) fn abridged(text: &str, others: &[&str]) -> String {
 
     let differing = Abridger { depth: 0, keeps_shared_fields: false }.value(text, others);
     truncated(&differing, if others.is_empty() { MAX_CHARS } else { MAX_DIFFERING_CHARS })
+}
+
+/// Returns the innermost values of a text, each with the keys that lead to it. The name before a bracket counts as a value.
+pub(super) fn leaves(text: &str) -> Vec<(Vec<Key<'_>>, &str)> {
+    let mut leaves = Vec::new();
+    let mut unopened = vec![(Vec::new(), text)];
+
+    while let Some((path, text)) = unopened.pop() {
+        let Some(own) = Bracketed::parse(text).filter(|_| path.len() < MAX_DEPTH) else {
+            leaves.push((path, text));
+            continue;
+        };
+
+        for item in items_of(&own) {
+            unopened.push(([&path[..], &[item.key]].concat(), item.value));
+        }
+        leaves.push((path, own.opening));
+    }
+    leaves
 }
 
 impl Abridger {

@@ -12,7 +12,11 @@ mod timers;
 mod unused_faults;
 mod verdict;
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+    time::Duration,
+};
 
 use maelstrom::__private::Evidence;
 use maelstrom::engine::LogLine;
@@ -24,6 +28,7 @@ pub(crate) use self::{
     problem::{Gist, Limit, ProblemKind, TRAFFIC_STOPS},
     read_back::read_back_differences,
     status::{StatusChange, with_statuses},
+    story::{Entry, ToldTraceStep},
     timers::{TimerFindings, TimerWatch},
     unused_faults::UnusedFaults,
     verdict::{all_warnings, differences, is_lack_of_operations, per_operation, verdict},
@@ -33,7 +38,7 @@ pub use self::{
     minority::MinorityActivity,
     problem::{Problem, Warning, WarningKind},
     reasons::Reason,
-    story::Telling,
+    story::{StoryTarget, Telling},
     verdict::judge,
 };
 use super::possible_cause::PossibleCause;
@@ -67,6 +72,8 @@ pub struct RunRecord {
     pub(crate) is_unchecked: bool,
     /// What a run of processes has cost, in its nodes and in the workbench, if the system tells.
     pub cpu_time: Option<Duration>,
+    /// By how much a busy machine may have delayed a message, in a run of processes.
+    pub lateness: Duration,
     /// What makes the run invalid whatever its history says, such as panics and messages to unknown nodes.
     pub problems: Vec<Problem>,
     /// The problem that a search has not counted, since the load that it chose may be the cause.
@@ -102,12 +109,18 @@ pub struct RunRecord {
     pub logs: Vec<LogLine>,
     /// The changes of their statuses, in a run for a report.
     pub(crate) statuses: Vec<StatusChange>,
+    /// Its steps in words, if it is the replay of a trace.
+    pub(crate) trace_steps: Vec<ToldTraceStep>,
     /// The states of simulated nodes after each of their steps, in order, if they were
     /// recorded; the last five thousand.
     pub states: Vec<NodeState>,
+    /// The handlers that ran in those steps without a message, by the time and the node's index.
+    pub(crate) timer_handlers: BTreeMap<(Duration, usize), Vec<String>>,
     /// The number of messages and timers that simulated nodes have handled: the work that the run took, on
     /// any machine.
     pub steps: u64,
+    /// Whether a liveness property was evaluated only at the end, although it depends on the past. The run has to be made again.
+    pub(crate) has_deferred_wrongly: bool,
     /// The properties that have to hold [sometimes](crate::Simulation::sometimes), and did in this run.
     pub reached: Vec<String>,
 }
@@ -210,6 +223,18 @@ impl RunRecord {
                 problem.text.clone_from(&explained.text);
             }
         }
+    }
+
+    /// Whether each of its problems may be due to timeouts, which a busy machine can cause.
+    pub fn has_only_problems_of_time(&self) -> bool {
+        use ProblemKind::{Crash, Handshake, Machine, NodeFailure, Silence};
+
+        self.problems.iter().all(|problem| {
+            matches!(
+                problem.kind,
+                Handshake { is_timeout: true, .. } | Silence | NodeFailure(_) | Crash | Machine
+            )
+        })
     }
 
     /// Whether it has ended because it took too much work or space.

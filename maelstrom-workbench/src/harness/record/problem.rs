@@ -1,7 +1,7 @@
 //! Problems and warnings of a run. Their kinds are for logic, and their texts for people.
 //!
 //! No logic reads the wording of a problem, a warning or a fault, in Rust or in the viewer. There are two exceptions.
-//! `read_back.rs` parses the texts of runs that come from files or from the released API. `story.rs` shortens texts for
+//! `read_back.rs` parses the texts of runs that come from files or from the released API. `story` shortens texts for
 //! printing: it leaves out a client's address, and does not repeat the text of an error.
 
 use std::{fmt, sync::Arc, time::Duration};
@@ -170,6 +170,12 @@ impl ProblemKind {
             Self::Traffic => Some(TRAFFIC_STOPS),
             _ => None,
         }
+    }
+
+    /// Whether the user has written what does not hold: a property, an `#[invariant]` or an assertion of a scenario.
+    pub(crate) fn is_own_property(&self) -> bool {
+        self.property().is_some()
+            || matches!(self, Self::BrokenRule(Rule::Invariant(_)) | Self::ScenarioFailure(_))
     }
 
     /// Whether the test has set this expectation, for its own cluster and its own load.

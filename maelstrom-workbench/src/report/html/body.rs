@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
-use maelstrom::{__private::once::KEYED, RawPayload};
+use maelstrom::__private::once::KEYED;
 use serde::{
     Deserialize, Deserializer,
     de::{MapAccess, Visitor},
@@ -13,6 +13,7 @@ use super::{compact_json::compact_json, text};
 use crate::base::{
     envelope::{Envelope, Text},
     journal::{Clues, RELIABLE, types_in},
+    keyed::KEY_OF_LOAD,
 };
 
 /// The length of a body, and of a name, in bytes.
@@ -21,18 +22,28 @@ const MAX_TEXT: usize = 160;
 const MAX_BODY: usize = 4_000;
 /// The type of a message that has none.
 const NO_TYPE: &str = "?";
+/// The name under which a whole body has the key that its caller chose.
+const CHOSEN_KEY: &str = "(idempotency key)";
 
-/// A message of the journal. Values are not parsed, however deep they are.
+/// A message of the journal, as its handler gets it: a request with a key is without its wrapper. Values are not parsed, however deep
+/// they are.
 pub(super) struct Line<'l> {
     pub(super) src: Cow<'l, str>,
     pub(super) dest: Cow<'l, str>,
     body: Fields<'l>,
+    /// Its idempotency key as JSON, unless that was generated.
+    chosen_key: Option<&'l RawValue>,
 }
 
 impl<'l> Line<'l> {
     pub(super) fn read(line: &'l str) -> Option<Self> {
         let Envelope { src: Text(src), dest: Text(dest), body } = Envelope::parse(line)?;
-        Some(Self { src, dest, body })
+        let line = Self { src, dest, body, chosen_key: None };
+
+        Some(match line.body.keyed_request() {
+            Some(request) => Self { chosen_key: line.body.chosen_key(), body: request, ..line },
+            None => line,
+        })
     }
 
     /// Returns the type as JSON.
@@ -42,7 +53,7 @@ impl<'l> Line<'l> {
 
     /// Returns a field of the body as JSON.
     fn field(&self, name: &str) -> Option<&str> {
-        self.body.0.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.get())
+        self.body.get(name).map(RawValue::get)
     }
 
     pub(super) fn id(&self, name: &str) -> Option<u64> {
@@ -50,8 +61,10 @@ impl<'l> Line<'l> {
     }
 
     fn json(&self) -> String {
-        let fields =
-            self.body.0.iter().map(|(name, value)| format!("{}:{value}", serde_json::Value::from(&**name)));
+        let key = self.chosen_key.map(|key| (CHOSEN_KEY, key));
+        let fields = self.body.0.iter().map(|(name, value)| (&**name, *value)).chain(key);
+
+        let fields = fields.map(|(name, value)| format!("{}:{value}", serde_json::Value::from(name)));
         format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
     }
 
@@ -70,11 +83,6 @@ impl<'l> Line<'l> {
             && let Some(types) = self.field("messages").and_then(types_in)
         {
             kind.to_mut().extend(["/", &types]);
-        }
-        if kind == KEYED
-            && let Some(Ok(request)) = self.field("request").map(serde_json::from_str::<RawPayload<'_>>)
-        {
-            kind.to_mut().extend(["/", request.kind()]);
         }
         text::cut(&kind, MAX_TEXT)
     }
@@ -150,6 +158,35 @@ impl Kept {
 /// The fields of an object in their order.
 struct Fields<'l>(Vec<(Cow<'l, str>, &'l RawValue)>);
 
+impl<'l> Fields<'l> {
+    fn get(&self, name: &str) -> Option<&'l RawValue> {
+        self.0.iter().rfind(|(known, _)| known == name).map(|(_, value)| *value)
+    }
+
+    fn text(&self, name: &str) -> Option<Cow<'l, str>> {
+        serde_json::from_str(self.get(name)?.get()).ok().map(|Text(text)| text)
+    }
+
+    /// Returns the request within a body that has a key, with the ids of that body. A malformed one is shown as it was sent.
+    fn keyed_request(&self) -> Option<Self> {
+        self.text("type").filter(|kind| kind == KEYED)?;
+        let mut request: Self = serde_json::from_str(self.get("request")?.get()).ok()?;
+        request.text("type")?;
+
+        let is_id = |name: &str| matches!(name, "msg_id" | "in_reply_to");
+        request.0.retain(|(name, _)| !is_id(name));
+        request.0.extend(self.0.iter().filter(|(name, _)| is_id(name)).cloned());
+        Some(request)
+    }
+
+    fn chosen_key(&self) -> Option<&'l RawValue> {
+        let is_generated = self.get("generated").is_some_and(|value| value.get() == "true");
+
+        self.text("key").filter(|key| !is_generated && !key.starts_with(KEY_OF_LOAD))?;
+        self.get("key")
+    }
+}
+
 impl<'de: 'l, 'l> Deserialize<'de> for Fields<'l> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Members;
@@ -184,6 +221,32 @@ mod tests {
         assert_eq!(line.text(), "messages: [1,2], at: null");
         let ids = ["in_reply_to", "msg_id"].map(|name| line.id(name));
         assert_eq!((&*line.kind(), ids), ("read_ok", [Some(3), None]));
+    }
+
+    #[test]
+    fn a_request_is_shown_without_its_wrapper_and_only_its_body_has_a_chosen_key() {
+        let plain = r#"{"type":"add","key":5,"msg_id":3}"#;
+        let with_key = r#"{"type":"add","key":5,"msg_id":3,"(idempotency key)":"order-17"}"#;
+
+        for (key, body) in [
+            (r#""@operation-6""#, plain),
+            (r#""f3a9","generated":true"#, plain),
+            (r#"["c7",12]"#, plain),
+            (r#""order-17""#, with_key),
+        ] {
+            let sent =
+                format!(r#"{{"type":"$once","key":{key},"request":{{"type":"add","key":5}},"msg_id":3}}"#);
+            let line = format!(r#"{{"src":"c1","dest":"n0","body":{sent}}}"#);
+            let line = Line::read(&line).unwrap();
+
+            assert_eq!([line.kind(), line.text(), line.json()], ["add", "key: 5", body]);
+        }
+    }
+
+    #[test]
+    fn a_wrapper_without_a_request_is_shown_as_it_is() {
+        let line = Line::read(r#"{"src":"c1","dest":"n0","body":{"type":"$once","request":7}}"#).unwrap();
+        assert_eq!([line.kind(), line.text()], ["$once", "request: 7"]);
     }
 
     #[test]

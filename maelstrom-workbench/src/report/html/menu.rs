@@ -12,6 +12,18 @@ pub(crate) struct Menu {
     pub(crate) path: Vec<Anchor>,
     /// The ends of other paths.
     pub(crate) others: Vec<Anchor>,
+    pub(crate) earlier: EarlierSteps,
+    /// The headline of the failing run that was opened.
+    pub(crate) failure: Option<String>,
+}
+
+/// The steps of the timed run that the debugger continues.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct EarlierSteps {
+    /// With their times, in µs by the history's clock.
+    pub(crate) listed: Vec<(u64, String)>,
+    /// The number of the others.
+    pub(crate) unlisted: usize,
 }
 
 /// A message or a node, with what can happen to it.
@@ -61,6 +73,7 @@ impl Menu {
             next: controls.next.iter().map(entry).collect(),
             path: anchors(&controls.path),
             others: anchors(&controls.others),
+            ..Self::default()
         }
     }
 

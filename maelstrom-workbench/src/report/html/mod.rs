@@ -5,7 +5,7 @@
 //! | `data`, `evidence`, `figures` | what a report has, the operations that it centres on, and its figures for `results.json` |
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
-//! | `headline`, `story` | the failure in one line, and the steps that led to it |
+//! | `headline`, `story`, `clues` | the failure in one line, and the steps that led to it |
 //! | `recorded_faults` | the faults in the history of a file |
 //! | `log_files` | the ends of the logs of nodes |
 //! | `labels`, `menu` | short names and kinds, so that the viewer has to read no sentence |
@@ -14,6 +14,7 @@
 mod body;
 mod causality;
 mod charts;
+mod clues;
 mod compact_json;
 mod data;
 mod evidence;

@@ -46,6 +46,8 @@ pub struct ReportPage {
     #[serde(flatten)]
     data: ReportData,
     statuses: Vec<ShownStatus>,
+    /// The handlers of the steps that handled no message, by their positions among the states.
+    timers: Vec<(usize, String)>,
     legal_order: Option<LegalOrder>,
     labels: Labels,
     /// By process, for those that have one.
@@ -72,6 +74,7 @@ impl RunRecord {
     pub fn page(&self, data: ReportData) -> ReportPage {
         ReportPage {
             statuses: steps::statuses(self),
+            timers: steps::timers(self),
             legal_order: Focus::of(self).evidence.legal_order,
             labels: Labels::of(self, &data),
             client_names: client_names(&self.history).clone(),
@@ -105,6 +108,7 @@ impl ReportPage {
         Self {
             data,
             statuses: Vec::new(),
+            timers: Vec::new(),
             legal_order: None,
             labels: Labels::default(),
             client_names: BTreeMap::new(),

@@ -3,7 +3,7 @@
 //! The table of states is built from `Debug` texts. Nodes implement `Debug` anyway, so the table needs no further trait
 //! and no schema. In return, a handwritten `Debug` in another format appears as a single column of text.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use maelstrom::engine::LogLine;
 use serde::{Deserialize, Serialize};
@@ -12,17 +12,18 @@ use super::{history_time, micros, text, window};
 use crate::{
     base::journal::Cause,
     harness::{
+        checker::{Verdict, format},
         node::SIMULATED_EPOCH,
-        record::{RunRecord, StatusChange},
+        record::{NodeState, RunRecord, StatusChange},
     },
 };
 
 /// The number of log lines, and the length of one, in bytes.
 const MAX_LOGS: usize = 3_000;
 const MAX_LOG: usize = 500;
-/// The length of a status, in bytes.
+/// The length of a status, and of the names of a step's timers, in bytes.
 const MAX_STATUS: usize = 100;
-/// The length of a state, and of all states, in bytes.
+/// The length of a state, and of all different states, in bytes.
 const MAX_STATE: usize = 10_000;
 const MAX_STATES_SIZE: usize = 8_000_000;
 
@@ -64,6 +65,17 @@ pub(super) fn statuses(run: &RunRecord) -> Vec<ShownStatus> {
     run.statuses.iter().map(shown).collect()
 }
 
+/// Returns the handlers of the steps that handled no message, by their positions in [`States::steps`].
+pub(super) fn timers(run: &RunRecord) -> Vec<(usize, String)> {
+    let of_timers = shown_states(run).iter().enumerate().filter(|(_, state)| state.cause == Cause::Timer);
+
+    let named = of_timers.filter_map(|(position, state)| {
+        let handlers = run.timer_handlers.get(&(state.time, state.node))?;
+        Some((position, text::cut(&format::list(handlers, "and"), MAX_STATUS)))
+    });
+    named.collect()
+}
+
 fn time_of(run: &RunRecord, line: &LogLine) -> i64 {
     history_time(line.time.saturating_sub(SIMULATED_EPOCH), run.history_start)
 }
@@ -80,17 +92,36 @@ pub(super) fn logs(run: &RunRecord, focus: Option<u64>) -> Vec<LogEntry> {
     all.drain(window(at, all.len(), MAX_LOGS)).collect()
 }
 
-impl States {
-    /// The last states of a run that fit.
-    pub(super) fn of(run: &RunRecord) -> Self {
-        let mut size = 0;
-        let fits = |state: &&crate::harness::record::NodeState| {
+/// Returns all states of a run if they fit, and otherwise those that lead to its failure.
+fn shown_states(run: &RunRecord) -> &[NodeState] {
+    let last = last_that_fit(&run.states);
+    if last.len() == run.states.len() || run.verdict() != Verdict::Invalid {
+        return last;
+    }
+
+    let end = *run.failure_window().end();
+    match run.states.partition_point(|state| state.time <= end) {
+        0 => last,
+        until_failure => last_that_fit(&run.states[..until_failure]),
+    }
+}
+
+fn last_that_fit(states: &[NodeState]) -> &[NodeState] {
+    let (mut size, mut counted) = (0, HashSet::new());
+    let fitting = states.iter().rev().take_while(|&state| {
+        if counted.insert(&state.text) {
             size += state.text.len().min(MAX_STATE);
-            size <= MAX_STATES_SIZE
-        };
-        let count = run.states.iter().rev().take_while(fits).count();
+        }
+        size <= MAX_STATES_SIZE
+    });
+
+    &states[states.len() - fitting.count()..]
+}
+
+impl States {
+    pub(super) fn of(run: &RunRecord) -> Self {
         let (mut states, mut known) = (Self::default(), HashMap::new());
-        for state in &run.states[run.states.len() - count..] {
+        for state in shown_states(run) {
             let text = *known.entry(&*state.text).or_insert_with(|| {
                 states.texts.push(text::cut(&state.text, MAX_STATE));
                 states.texts.len() - 1

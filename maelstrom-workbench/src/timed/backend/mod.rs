@@ -13,6 +13,7 @@ mod restarted_copy;
 mod scenario;
 mod second_start;
 mod startup;
+mod states;
 mod statuses;
 mod time_jumps;
 mod transcribing;
@@ -26,7 +27,10 @@ use maelstrom::{
 use maelstrom_check::__private::shortened_with_size;
 
 pub use self::scenario::ScenarioError;
-use self::{deadlines::Deadlines, node::NodeSlot, recent::Recent, startup::StartupHolds, statuses::Statuses};
+use self::{
+    deadlines::Deadlines, node::NodeSlot, recent::Recent, startup::StartupHolds, states::States,
+    statuses::Statuses,
+};
 pub(crate) use self::{
     prefix::Prefix,
     properties::{PropertyChecks, StepHandlers},
@@ -59,8 +63,6 @@ use crate::{
 
 /// The maximum number of log lines that a run keeps. Older ones are dropped.
 const MAX_LOG_LINES: usize = 10_000;
-/// The maximum number of states that a run keeps. Older ones are dropped.
-const MAX_STATES: usize = 5_000;
 /// The number of failures of nodes, such as panics, at which a run ends.
 const MAX_FAILURES: usize = 10_000;
 /// The maximum length of a failure's text, in characters.
@@ -100,7 +102,7 @@ pub(crate) struct SimulatedBackend<'h> {
     other_seed: Option<u64>,
     /// The time after which it is left.
     until: Duration,
-    states: Recent<NodeState>,
+    states: States,
     /// Only in a run for a report.
     statuses: Option<Statuses>,
     now: Duration,
@@ -117,7 +119,7 @@ impl<'h> SimulatedBackend<'h> {
             redraw: config.experiment.redraw,
             other_seed: None,
             until: Duration::MAX,
-            states: Recent::new(MAX_STATES, |state| &mut state.text),
+            states: States::new(&config.recorded),
             statuses: config.is_for_report().then(|| Statuses::new(&names)),
             timers: TimerWatch::new(config.seed),
             data_owners: BTreeMap::new(),
@@ -157,7 +159,7 @@ impl<'h> SimulatedBackend<'h> {
         let run = &mut cluster.recording.run;
         run.duration = now;
         run.logs = logs.into_vec();
-        run.states = states.into_vec();
+        states.add_to(run);
         if let Some(statuses) = statuses {
             run.statuses = statuses.into_changes();
         }
@@ -480,8 +482,7 @@ impl<'h> SimulatedBackend<'h> {
         let slot = &mut self.nodes[node];
         let Some(stepped) = &mut slot.node else { return };
         self.cluster.recording.run.steps += 1;
-        let recording = &self.cluster.config.recorded.states;
-        let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
+        let is_recorded = self.cluster.config.recorded.has_state(self.now, self.cluster.run().steps);
         let now = self.now.saturating_sub(slot.started_at);
         if let Some(stopwatch) = &self.stopwatch {
             stopwatch.begin_step();
@@ -503,7 +504,7 @@ impl<'h> SimulatedBackend<'h> {
             Err(error) => return self.give_up(node, &error),
         };
         if let Some(text) = state {
-            self.states.push(NodeState { time: self.now, node, cause, text });
+            self.states.push(NodeState { time: self.now, node, cause, text }, &self.handlers);
         }
         if let Some(statuses) = &mut self.statuses {
             statuses.after_step(self.now, node, &**stepped);

@@ -31,6 +31,10 @@ impl HandlerNames {
         }
     }
 
+    pub(super) fn to_vec(&self) -> Vec<String> {
+        self.names.borrow().clone()
+    }
+
     pub(crate) fn take(&self) -> Vec<String> {
         self.names.take()
     }

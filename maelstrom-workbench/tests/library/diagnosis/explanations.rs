@@ -98,6 +98,15 @@ fn a_node_that_is_silent_since_its_restart_is_named() {
 }
 
 #[test]
+fn no_cause_is_guessed_for_a_property_of_the_test() {
+    let seed = silent_after_restarts().seeds(0..20).run().first_failure().unwrap().seed;
+    let run = silent_after_restarts().eventually("something else", |_| false).run_seed(seed);
+
+    assert!(run.explanations()[0].contains("something else"));
+    assert_eq!(run.possible_causes, []);
+}
+
+#[test]
 fn a_stale_answer_behind_a_wrong_read_is_named() {
     let simulation = Simulation::<ReadsStale>::new(GCounter).time_limit(Duration::from_secs(10));
     let run = simulation.seeds(0..20).run().first_failure().unwrap().clone();

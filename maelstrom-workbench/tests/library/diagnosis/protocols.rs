@@ -105,6 +105,13 @@ fn a_run_that_is_not_shrunk_tells_its_end_without_the_refused_operations() {
             13.550 s  process 0 (at n0): write → ok after 1.4 ms
             13.901 s  process 0 (at n0): write → ok after 1.2 ms
             13.979 s    [n0: follower, term 19] [n1: leader, term 20]
+            the last messages of n0 and n1:
+            10.979 s  n0 → n2: lead {"term":15}
+            11.000 s  n2 → n0: lead {"term":16}
+            11.980 s  n0 → n2: lead {"term":17}
+            12.000 s  n2 → n1: lead {"term":18}
+            12.991 s  n1 → n0: lead {"term":19}
+            13.979 s  n0 → n1: lead {"term":20}
             so the invariant "terms stay low" is violated after n1 handled `lead` from n0 (at 13.979 s)
               n0: Member { term: 19, leads: false, streak: 0 }
               n1: Member { term: 20, leads: true, streak: 0 }

@@ -166,7 +166,7 @@ fn mistakes_in_faults_and_times() {
     let after_kill =
         |step| with_steps(&format!("{{\"time\": 1, \"fault\": \"kill\", \"value\": [\"n0\"]}},\n{{{step}}}"));
     expect![[r#"
-        line 3: step 2: there is no fault `kil`; there are start-partition, stop-partition, start-one-way, stop-one-way, start-hold, stop-hold, kill, start, pause, resume, start-loss, stop-loss, start-duplicate, stop-duplicate, start-reorder, stop-reorder, start-slow, stop-slow, start-clock, stop-clock, upgrade, downgrade, disk-loss, join, leave, time-jump, drop-message, delay-message, copy-message
+        line 3: step 2: there is no fault `kil`; there are start-partition, stop-partition, start-one-way, stop-one-way, start-hold, stop-hold, kill, start, pause, resume, start-loss, stop-loss, start-duplicate, stop-duplicate, start-reorder, stop-reorder, start-slow, stop-slow, start-clock, stop-clock, upgrade, downgrade, disk-loss, join, leave, time-jump, drop-message, delay-message, copy-message, hold-message
         line 3: step 2: there is no node "n7"; there are n0, n1
         warning: line 3: step 2: killing n0 again has no effect without a `start` in between
         warning: line 3: step 2: `start` has no effect without a `kill` before it

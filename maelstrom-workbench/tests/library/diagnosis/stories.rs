@@ -222,19 +222,26 @@ fn a_repeated_panic_is_printed_once_and_told_once() {
 
 #[test]
 fn a_write_that_a_kill_has_lost_is_named() {
-    let test = branches()
-        .rate(200.0)
-        .load(|node, _| node.charge().into())
-        .nemesis(Nemesis::kills().interval(Duration::from_millis(100)))
-        .always_in_cluster("debts only grow", |cluster| {
-            let mut last = cluster.memory::<BTreeMap<String, i64>>();
-            cluster
-                .states::<Branch>()
-                .all(|(name, node)| last.insert(name.into(), -node.balance) <= Some(-node.balance))
-        });
+    let killed = || {
+        let kills = Nemesis::kills().interval(Duration::from_millis(100));
+        branches().rate(200.0).load(|node, _| node.charge().into()).nemesis(kills)
+    };
+    let test = killed().always_in_cluster("debts only grow", |cluster| {
+        let mut last = cluster.memory::<BTreeMap<String, i64>>();
+        cluster
+            .states::<Branch>()
+            .all(|(name, node)| last.insert(name.into(), -node.balance) <= Some(-node.balance))
+    });
 
     let run = (0..200).map(|seed| test.run_seed(seed)).find(|run| !run.problems.is_empty()).unwrap();
-    assert!(run.explanations()[0].contains("lost a write that was not synced"), "{:?}", run.explanations());
+    let explanation = &run.explanations()[0];
+    assert!(explanation.contains("lost a write that was not synced"), "{explanation}");
+    assert!(explanation.contains("remember only what was synced or acknowledged"), "{explanation}");
+
+    let without_memory = killed().eventually("no debts", |nodes| nodes.iter().all(|node| node.balance == 0));
+    let explanation = &without_memory.run_seed(run.seed).explanations()[0];
+    assert!(explanation.contains("lost a write that was not synced"), "{explanation}");
+    assert!(!explanation.contains("remember"), "{explanation}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod message_kinds;
 mod propagation;
-mod report;
+pub(crate) mod report;
 mod report_steps;
+mod shrunk_runs;
 mod statuses;

@@ -352,7 +352,7 @@ fn messages_that_did_not_arrive_were_stopped_by_a_known_fault() {
 }
 
 /// The data that a page holds.
-fn unpack(page: &str) -> ReportData {
+pub(crate) fn unpack(page: &str) -> ReportData {
     serde_json::from_slice(&json_of(page)).unwrap()
 }
 

@@ -48,18 +48,28 @@ fn the_steps_of_a_lost_value_have_the_messages_that_were_stopped() {
     assert_steps(
         &LOST_VALUE,
         &expect![[r#"
-        15 ms, operation: n2: broadcast 0 → ok
-        15 ms, message: `gossip` with 0 from n2 to n4 was partitioned, and not sent again
-        29990 ms, operation: n4: read misses 0 and 91 more"#]],
+            2 ms, run: a partition separated n4 from n0, n1, n2 and n3
+            15 ms, operation: process 2 (at n2): broadcast 0 → ok after 1.1 ms
+            15 ms, message: `gossip` with 0 from n2 to n4 was partitioned, and not sent again
+            2434 ms, run: the partition healed
+            7319 ms, run: a partition separated n2 from n0, n1, n3 and n4
+            12569 ms, run: the partition healed
+            17850 ms, run: n0 received nothing from n1 and n2, n1 received nothing from n0 and n3, n2 received nothing from n0 and n4, n3 received nothing from n1 and n4 and n4 received nothing from n2 and n3
+            19990 ms, run: the partition healed
+            29990 ms, operation: process 1 (at n1): read → ok [0,1,3,4,6,7,8,9,10,11,13,14,15,16,17,19,21,22,23,25,26,27,2… after 0.1 ms
+            29990 ms, operation: process 2 (at n2): read → ok [0,1,3,4,6,7,8,9,10,11,13,14,15,16,17,19,21,22,23,25,26,27,2… after 1 ms
+            29990 ms, operation: process 4 (at n4): read → ok [2,5,12,18,20,24,28,34,38,45,49,55,61,62,63,64,65,66,67,68,6… after 0 ms; it misses 0 and 91 more"#]],
     );
     assert_steps(
         &SHRUNK,
         &expect![[r#"
             1 ms, run: a partition separated n4 from n2 and n3
-            1 ms, operation: n3: broadcast 0 → ok
+            1 ms, operation: process 1 (at n3): broadcast 0 → ok after 1 ms
             1 ms, message: `gossip` with 0 from n3 to n4 was partitioned, and not sent again
             88 ms, run: the partition healed
-            10088 ms, operation: n4: read misses 0"#]],
+            10088 ms, operation: process 0 (at n2): read → ok [0] after 1.3 ms
+            10088 ms, operation: process 1 (at n3): read → ok [0] after 0.9 ms
+            10088 ms, operation: process 2 (at n4): read → ok [] after 0.3 ms; it misses 0"#]],
     );
 }
 
@@ -69,12 +79,17 @@ fn the_steps_of_a_node_that_is_silent_since_its_restart_have_the_restart() {
     assert_steps(
         &failure(simulation),
         &expect![[r#"
-        9285 ms, node: n3 restarted, and has sent no `gossip` since, nor received `topology`
-        12928 ms, operation: n3: broadcast 35 → ok
-        12928 ms, node: n0, n1, n2, n4 never got a message with 35
-        15942 ms, node: n1 was killed
-        19667 ms, node: n1 restarted, and has sent no `gossip` since, nor received `topology`
-        31086 ms, operation: n1: read misses 35 and 1 more"#]],
+            9285 ms, node: n3 was killed
+            9285 ms, node: n3 restarted
+            9285 ms, node: n3 was restarted at 9.29 s and has sent no `gossip` since, nor received `topology` (a possible cause)
+            12928 ms, operation: process 3 (at n3): broadcast 35 → ok after 0.3 ms
+            12928 ms, node: n0, n1, n2, n4 never got a message with 35
+            15942 ms, node: n1 was killed
+            19667 ms, node: n1 restarted
+            19667 ms, node: n1 was restarted at 19.67 s and has sent no `gossip` since, nor received `topology` (a possible cause)
+            31083 ms, operation: process 3 (at n3): read → ok [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,… after 1.6 ms
+            31083 ms, operation: process 4 (at n4): read → ok [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,… after 1 ms
+            31086 ms, operation: process 6 (at n1): read → ok [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,… after 3.1 ms; it misses 35 and 1 more"#]],
     );
 }
 
@@ -84,8 +99,11 @@ fn the_steps_of_malformed_replies_have_one_of_each_kind() {
     assert_steps(
         &failure(simulation),
         &expect![[r#"
-            1 ms, operation: n0: read: malformed reply: it has the field `values` instead of `messages`
-            533 ms, operation: n2: broadcast 0 failed: error 12 (malformed-request): `broadcast`: the field `value` is missing; the message has `message`"#]],
+            531 ms, operation: process 2 (at n2): broadcast 0 → fail after 2.1 ms: error 12 (malformed-request): `broadcast`: the field `value` is missing; the message has `message`
+            19997 ms, operation: process 28 (at n3): read → info after 0.8 ms: malformed reply: it has the field `values` instead of `messages`
+            19997 ms, operation: process 19 (at n4): read → info after 1.3 ms: malformed reply: it has the field `values` instead of `messages`
+            19997 ms, operation: process 31 (at n1): read → info after 0.3 ms: malformed reply: it has the field `values` instead of `messages`
+            19999 ms, run: clients tried to add 29 values, but none was read"#]],
     );
 }
 
@@ -94,9 +112,10 @@ fn the_steps_of_a_cycle_are_its_transactions() {
     assert_steps(
         &TXN_CYCLE,
         &expect![[r#"
-        81 ms, operation: T2 at n0: txn [["append",1,9],["r",1,null]] → [["append",1,9],["r",1,[1,3,5,9]]]
-        96 ms, operation: T1 at n0: txn [["r",1,null],["append",0,11],["r",1,null],["append",0,12]] → [["r",1,[1,3,5]],["append",0,11],["r",1,[1,3,5]],["append",0,12]]
-        104 ms, operation: T3 at n0: txn [["r",0,null],["r",1,null],["append",1,13],["r",1,null]] → [["r",0,[2,7,8]],["r",1,[1,3,5,9]],["append",1,13],["r",1,[1,3,5,9,13]]]"#]],
+            81 ms, operation: T2, process 3 (at n0): txn [["append",1,9],["r",1,null]] → ok [["append",1,9],["r",1,[1,3,5,9]]] after 20 ms
+            96 ms, operation: T1, process 7 (at n0): txn [["r",1,null],["append",0,11],["r",1,null],["append",0,12]] → ok [["r",1,[1,3,5]],["append",0,11],["r",1,[1,3,5]],["append",0… after 21 ms
+            124 ms, operation: process 3 (at n0): txn [["r",2,null],["r",2,null]] → ok [["r",2,[]],["r",2,[]]] after 21 ms
+            124 ms, operation: T3, process 0 (at n0): txn [["r",0,null],["r",1,null],["append",1,13],["r",1,null]] → ok [["r",0,[2,7,8]],["r",1,[1,3,5,9]],["append",1,13],["r",1,[1… after 20 ms"#]],
     );
 }
 

@@ -1,14 +1,20 @@
 //! A failing run in words: one list of its operations and faults in the order of time, and then what is wrong.
 //!
-//! [`steps`] fits that list to a number of lines, and [`statuses`] adds what the nodes say of themselves.
+//! The text and the page have the same [entries](entry). [`steps`] fits them to a number of lines for the text, [`statuses`] adds what
+//! the nodes say of themselves, and [`ending`] the last messages. A model checker's [`trace`] brings its own steps.
 
+mod ending;
+mod entry;
 mod statuses;
 mod steps;
+mod trace;
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
 use maelstrom_check::__private::{CompactSort, client_names, sent_requests};
 
+pub use self::entry::StoryTarget;
+pub(crate) use self::{entry::Entry, trace::ToldTraceStep};
 use self::{
     statuses::Statuses,
     steps::{StepKind, Steps, ToldStep},
@@ -25,7 +31,7 @@ use crate::{
     },
     harness::{
         checker::{Verdict, format},
-        nemesis::{FaultSubject, ToldFault},
+        nemesis::{Fate, FaultSubject, ToldFault},
     },
 };
 
@@ -88,8 +94,33 @@ impl RunRecord {
         }
 
         let taken = conclusions.len() + self.unseen_errors().count();
-        [self.steps_within(telling, MAX_LINES.saturating_sub(taken).max(MIN_LINES_OF_STEPS)), conclusions]
-            .concat()
+        [self.lines_of_steps(telling, taken), conclusions].concat()
+    }
+
+    /// Returns the steps of the [story](Self::story) in the order of time, with those for which a screen has no room.
+    pub(crate) fn story_entries(&self, telling: Telling) -> Vec<Entry> {
+        if !self.trace_steps.is_empty() {
+            return self.trace_entries();
+        }
+
+        // The failure of a shrunk run needs all faults that it has kept.
+        let max_faults = if telling == Telling::Shrunk { usize::MAX } else { telling.max_steps_of_faults() };
+        let statuses = Statuses::of(self);
+        let steps = self.steps(telling, max_faults, &statuses);
+
+        // A message comes before the status that it has changed.
+        let mut entries = self.ending(telling, steps.length()).map(|it| it.messages).unwrap_or_default();
+        entries.extend(steps.entries(&statuses, false));
+        entries.compact_sort_by_key(|entry| entry.time);
+        entries
+    }
+
+    /// Returns the entry of the operation whose invocation has this index.
+    pub(crate) fn operation_entry(&self, index: usize, telling: Telling) -> Option<Entry> {
+        let invocation = &self.history.outline().operations()[self.history.position(index)?];
+        let text = self.describe_operation(invocation, telling);
+
+        Some(Entry::new(invocation.time, text, StoryTarget::Operation(index)))
     }
 
     /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
@@ -104,26 +135,34 @@ impl RunRecord {
     }
 
     /// Returns a line for each operation, each fault and the changes of status between them, in the order of time. If some are left
-    /// out, the first line counts them.
+    /// out, the first line counts them. The last messages of a long run follow, if it has its journal.
     pub fn told_steps(&self, telling: Telling) -> Vec<String> {
-        self.steps_within(telling, MAX_LINES)
+        self.lines_of_steps(telling, 0)
     }
 
-    fn steps_within(&self, telling: Telling, max_lines: usize) -> Vec<String> {
+    /// `taken` is the number of other lines on the screen.
+    fn lines_of_steps(&self, telling: Telling, taken: usize) -> Vec<String> {
+        let statuses = Statuses::of(self);
+        let steps = self.steps(telling, telling.max_steps_of_faults(), &statuses);
+        let ending = self.ending(telling, steps.length()).map(|ending| ending.lines()).unwrap_or_default();
+
+        let max_lines = MAX_LINES.saturating_sub(taken + ending.len()).max(MIN_LINES_OF_STEPS);
+        [steps.into_lines(&statuses, max_lines), ending].concat()
+    }
+
+    fn steps(&self, telling: Telling, max_faults: usize, statuses: &Statuses<'_>) -> Steps {
         let (operations_until, faults_until) = match telling {
             // Final reads follow a panic, and explain nothing about it.
             Telling::Shrunk if !self.problems.is_empty() => (self.time_of_failure(), u64::MAX),
             Telling::Shrunk => (u64::MAX, u64::MAX),
             Telling::Excerpt => (self.time_of_failure(), self.time_of_failure()),
         };
-        let statuses = Statuses::of(self);
         let (mut told, further_operations) = self.operation_steps(operations_until, telling);
-        let (faults, further_faults) =
-            self.fault_steps(faults_until, telling.max_steps_of_faults(), &statuses);
+        let (faults, further_faults) = self.fault_steps(faults_until, max_faults, statuses);
 
         told.extend(faults);
         told.compact_sort_by_key(|step| (step.time, step.position));
-        Steps { told, further_operations, further_faults }.into_lines(&statuses, max_lines)
+        Steps { told, further_operations, further_faults }
     }
 
     /// Returns the texts of the reasons that are no steps. A problem that repeats is there once.
@@ -197,21 +236,25 @@ impl RunRecord {
         };
         invocations.compact_sort_by_key(|(position, _)| Reverse((kind(*position), *position)));
 
-        let step = |&(position, invocation): &(usize, &Operation)| {
-            let client = history.describe_process(invocation.process);
-            let completion = history.completion(invocation);
-            let outcome = self.outcome(invocation, completion.as_deref(), telling);
-            let mark = if self.is_open_at_broken_rule(completion.as_deref()) {
-                " (open at the failure)"
-            } else {
-                ""
-            };
-
-            let text =
-                format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.value_of(invocation));
-            ToldStep { time: invocation.time, position, kind: kind(position), text }
+        let step = |&(position, invocation): &(usize, &Operation)| ToldStep {
+            time: invocation.time,
+            position,
+            kind: kind(position),
+            text: self.describe_operation(invocation, telling),
+            target: StoryTarget::Operation(invocation.index),
         };
         (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))
+    }
+
+    /// `process 1 (at n1): read → ok [0,3] after 20 ms`.
+    fn describe_operation(&self, invocation: &Operation, telling: Telling) -> String {
+        let client = self.history.describe_process(invocation.process);
+        let completion = self.history.completion(invocation);
+        let outcome = self.outcome(invocation, completion.as_deref(), telling);
+        let mark =
+            if self.is_open_at_broken_rule(completion.as_deref()) { " (open at the failure)" } else { "" };
+
+        format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.value_of(invocation))
     }
 
     fn is_refusal_before_problem(&self, completion: &Operation) -> bool {
@@ -241,8 +284,24 @@ impl RunRecord {
                 StepKind::Fault
             },
             text: statuses.at(time, &hit).map(|status| format!("{text} {status}")).unwrap_or(text),
+            target: self.target_of_fault(subject),
         };
         (faults.into_iter().skip(further).map(step).collect(), further)
+    }
+
+    fn target_of_fault(&self, subject: FaultSubject<'_>) -> StoryTarget {
+        match subject {
+            FaultSubject::Cluster => StoryTarget::Run,
+            FaultSubject::Node(node) => StoryTarget::Node(node),
+            FaultSubject::Message(event) => {
+                // The arrow of a message ends where the original has arrived, and not its copy.
+                let to = event.fault.to.to_string();
+                let is_at_node =
+                    matches!(event.fault.fate, Fate::Copy(_)) && self.schedule.nodes.contains(&to);
+
+                if is_at_node { StoryTarget::Node(to) } else { StoryTarget::Message(event.id) }
+            }
+        }
     }
 
     /// `ok [0,3] after 20 ms`.

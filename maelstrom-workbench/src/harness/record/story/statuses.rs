@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use maelstrom_check::__private::CompactSort;
 
+use super::entry::{Entry, StoryTarget};
 use crate::{
     base::history::nanos::nanos,
     harness::{checker::format, record::RunRecord},
@@ -62,11 +63,11 @@ impl<'r> Statuses<'r> {
 }
 
 impl Narrator<'_> {
-    /// Describes the changes before a time that were not told yet, with the time of the last one.
+    /// Describes the changes before a time that were not told yet, with the time and the node of the last one.
     ///
     /// Each node has its last status. The first word of a status is the node's role, so the last status of an earlier role is there too,
     /// unless the narrator `is_catching_up` with steps that were left out.
-    pub(super) fn tell(&mut self, before: u64, is_catching_up: bool) -> Option<(u64, String)> {
+    pub(super) fn tell(&mut self, before: u64, is_catching_up: bool) -> Option<Entry> {
         let (due, later) = self.untold.split_at(self.untold.partition_point(|change| change.time < before));
         self.untold = later;
 
@@ -90,8 +91,10 @@ impl Narrator<'_> {
         }
 
         news.compact_sort_by_key(|(time, ..)| *time);
-        let (time, ..) = *news.last()?;
-        Some((time, grouped(news.into_iter().map(|(_, node, text)| (node, text)).collect())?))
+        let (time, node, _) = *news.last()?;
+        let text = grouped(news.into_iter().map(|(_, node, text)| (node, text)).collect())?;
+
+        Some(Entry { time, text, target: StoryTarget::Node(node.to_owned()), is_status: true })
     }
 }
 

@@ -1,8 +1,9 @@
 //! The steps of a story as lines. If they are too many, the story tells its end, and prefers what had an effect.
 
-use std::time::Duration;
-
-use super::statuses::Statuses;
+use super::{
+    entry::{self, Entry, StoryTarget},
+    statuses::Statuses,
+};
 use crate::harness::checker::format;
 
 /// Steps that are closer, in ns, are one event, such as a kill and its restart.
@@ -20,6 +21,7 @@ pub(super) struct ToldStep {
     pub(super) position: usize,
     pub(super) kind: StepKind,
     pub(super) text: String,
+    pub(super) target: StoryTarget,
 }
 
 /// The kinds of operations are in the order of how much they tell.
@@ -48,6 +50,11 @@ impl StepKind {
 }
 
 impl Steps {
+    /// Returns their number, with those that are not told.
+    pub(super) fn length(&self) -> usize {
+        self.told.len() + self.further_operations + self.further_faults
+    }
+
     /// Returns a line for each step, and one between two steps if statuses have changed. If some are left out, the first line counts them.
     pub(super) fn into_lines(mut self, statuses: &Statuses<'_>, max_lines: usize) -> Vec<String> {
         let whole = self.lines(statuses, false);
@@ -97,11 +104,16 @@ impl Steps {
         self.told.iter().filter(|step| is_counted(step.kind)).count()
     }
 
-    /// With `joins_faults`, the faults of one moment share a line.
     fn lines(&self, statuses: &Statuses<'_>, joins_faults: bool) -> Vec<String> {
-        let omission = self.omission();
+        let entries = self.entries(statuses, joins_faults);
+        self.omission().into_iter().chain(entry::lines(&entries)).collect()
+    }
+
+    /// With `joins_faults`, the faults of one moment share an entry.
+    pub(super) fn entries(&self, statuses: &Statuses<'_>, joins_faults: bool) -> Vec<Entry> {
+        let has_omission = self.length() > self.told.len();
         let mut narrator = statuses.narrator();
-        let mut lines: Vec<(u64, String)> = Vec::new();
+        let mut entries: Vec<Entry> = Vec::new();
         let mut previous: Option<&ToldStep> = None;
 
         for step in &self.told {
@@ -111,27 +123,22 @@ impl Steps {
 
             if !is_same_event {
                 // The statuses with which nodes begin come before a step at the very beginning.
-                let changes = narrator.tell(step.time.max(1), previous.is_none() && omission.is_some());
-                lines.extend(changes.map(|(time, text)| (time.max(since), format!("  {text}"))));
+                let changes = narrator.tell(step.time.max(1), previous.is_none() && has_omission);
+                entries.extend(changes.map(|entry| Entry { time: entry.time.max(since), ..entry }));
             }
-            match lines.last_mut() {
-                Some((_, line)) if joins_faults && is_same_event && follows_fault && step.kind.is_fault() => {
-                    line.extend(["; ", &step.text]);
+            match entries.last_mut() {
+                Some(last) if joins_faults && is_same_event && follows_fault && step.kind.is_fault() => {
+                    last.text.extend(["; ", &step.text]);
                 }
-                _ => lines.push((step.time, step.text.clone())),
+                _ => entries.push(Entry::new(step.time, step.text.clone(), step.target.clone())),
             }
             previous = Some(step);
         }
 
         let since = previous.map_or(0, |previous| previous.time);
-        lines.extend(
-            narrator.tell(u64::MAX, false).map(|(time, text)| (time.max(since), format!("  {text}"))),
-        );
-
-        let seconds = |time: u64| format!("{:.3} s", Duration::from_nanos(time).as_secs_f64());
-        let width = lines.last().map_or(0, |(time, _)| seconds(*time).len());
-        let lines = lines.into_iter().map(|(time, text)| format!("{:>width$}  {text}", seconds(time)));
-        omission.into_iter().chain(lines).collect()
+        let changes = narrator.tell(u64::MAX, false);
+        entries.extend(changes.map(|entry| Entry { time: entry.time.max(since), ..entry }));
+        entries
     }
 
     /// Says what the list lacks, if anything.

@@ -1,0 +1,58 @@
+//! The states of a whole run, for the report of a shrunk run. Its cause may be long before its failure.
+//!
+//! Formatting a state can cost far more than the step itself. So the states around the failure come first, and their size decides
+//! how many steps a second rerun records.
+
+use std::time::Duration;
+
+use super::Journal;
+use crate::{
+    diagnosis::repeat::{FirstRun, RerunError},
+    harness::record::{NodeState, RunRecord},
+};
+
+/// The number of steps that record a state, and the expected size of these states together, in bytes.
+const MAX_STEPS: usize = 50_000;
+const MAX_SIZE: usize = 32_000_000;
+
+impl FirstRun<'_> {
+    /// Like [`with_details`](Self::with_details), with a journal, and with the states of all steps, or of as many of the last ones
+    /// as the limits allow.
+    pub(super) fn with_all_states(&self) -> Result<RunRecord, RerunError> {
+        let run = self.with_details(Journal::Missing)?;
+        let all_times = Duration::ZERO..=Duration::MAX;
+        if self.run.failure_window() == all_times {
+            return Ok(run);
+        }
+
+        let mut config = self.recording(Journal::Recorded);
+        config.recorded.states = Some(all_times);
+        config.recorded.steps_with_states =
+            Some(run.steps.saturating_sub(affordable_steps(&run.states)) + 1..);
+
+        match self.rerun(config) {
+            Ok(RunRecord { states, timer_handlers, .. }) if covers(&states, &run.states) => {
+                Ok(RunRecord { states, timer_handlers, ..run })
+            }
+            // The end of a very long run says less than the time around its failure.
+            Ok(_) | Err(RerunError::NotMade(_)) => Ok(run),
+            Err(differs) => Err(differs),
+        }
+    }
+}
+
+/// Returns the number of steps that may record states like these.
+fn affordable_steps(sample: &[NodeState]) -> u64 {
+    let size: usize = sample.iter().map(|state| state.text.len()).sum();
+    let mean_size = size / sample.len().max(1);
+
+    (MAX_SIZE / mean_size.max(1)).min(MAX_STEPS) as u64
+}
+
+/// Whether the states span all the time of the others.
+fn covers(states: &[NodeState], others: &[NodeState]) -> bool {
+    let span = |states: &[NodeState]| Some(states.first()?.time..=states.last()?.time);
+    let Some(needed) = span(others) else { return true };
+
+    span(states).is_some_and(|span| span.contains(needed.start()) && span.contains(needed.end()))
+}

@@ -6,7 +6,7 @@ import { BAND, lanes } from "./lanes.js";
 import { hueOf } from "./legend.js";
 import { messages } from "./messages.js";
 import { selection } from "./selection.js";
-import { along, fillHead, strokeCross, strokeLine } from "./shapes.js";
+import { along, fillHead, strokeBox, strokeCross, strokeLine } from "./shapes.js";
 import { statuses } from "./statuses.js";
 import { time } from "./time.js";
 
@@ -51,7 +51,7 @@ function lineTo(plot, k, arrival) {
  */
 export function arrowOf(plot, k) {
   const line = lineTo(plot, k, messages.arrival(k));
-  if (!messages.isStopped(k)) return line;
+  if (messages.isReceived(k)) return line;
 
   const height = Math.abs(line[1][1] - line[0][1]);
   return [line[0], along(line, height ? 1 - Math.min((lanes.nodeHeight * 0.3) / height, 0.5) : 0.8)];
@@ -89,7 +89,9 @@ function drawArrow(plot, k, width) {
   strokeLine(c, line);
   c.setLineDash([]);
 
-  if (!messages.isStopped(k)) return fillHead(c, line);
+  if (messages.isReceived(k)) return fillHead(c, line);
+  if (messages.isInFlight(k)) return strokeBox(c, line[1], 2 + width / 2);
+
   c.strokeStyle = plot.colours.lost;
   strokeCross(c, line[1], 2.5 + width / 2);
 }

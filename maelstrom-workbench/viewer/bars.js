@@ -25,7 +25,7 @@ const barHeight = () => Math.min(BAND - 2, lanes.clientHeight - 2);
 export function drawBars(plot) {
   const operations = visibleOperations();
   const ofSteps = report.story.flatMap(({ target }) => (target.kind === "operation" ? target.id : []));
-  const evidence = new Set([...report.evidence, ...ofSteps]);
+  const evidence = new Set(report.evidence.length ? report.evidence : ofSteps);
   const isEvidence = (/** @type {Operation} */ it) => evidence.has(it.index);
 
   // On the lane that clients share, and in a fold, operations can't be told apart.

@@ -4,7 +4,12 @@
 const TOKEN = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)'|[()[\]{},]/g;
 /** Strings, characters, brackets, and the colons after keys. */
 const KEY_TOKEN = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)'|[()[\]{}]|: /g;
+/** Strings, and the innermost wrappers outside of them. */
+const WRAPPER = /"(?:[^"\\]|\\.)*"|\b(?:Some|Number|String|Bool)\(("(?:[^"\\]|\\.)*"|[^()]*)\)/g;
 const CELL = /^(?:(?:Ref)?Cell \{ value: (.*) \}|(?:Mutex|RwLock) \{ data: (.*), poisoned: false, \.\. \})$/s;
+
+/** No state is nested deeper, unless it is meant to stop this page. */
+export const MAX_DEPTH = 20;
 
 /**
  * The outermost level of a value. A map is a set of `key: value`.
@@ -35,6 +40,18 @@ export function partsOf(text) {
 
   const kind = bracket === "[" ? "list" : bracket === "(" ? "tuple" : name ? "struct" : "set";
   return { kind, name, items: split(text.slice(opening.length, isCut ? undefined : -1)) };
+}
+
+/**
+ * Like `partsOf`, without cells and locks. What only looks like a struct, such as `Raft { term=1 }`, is a set.
+ * @param {string} text
+ * @returns {Parts}
+ */
+export function shapeOf(text) {
+  const parts = partsOf(unwrapped(text));
+  const isField = (/** @type {string} */ item) => item.includes(": ") || item === ".." || item.endsWith("…");
+
+  return parts.kind === "struct" && !parts.items.every(isField) ? { ...parts, kind: "set" } : parts;
 }
 
 /**
@@ -88,8 +105,8 @@ export const fieldsOf = ({ items }) =>
  * @param {string} text
  */
 export function simplified(text) {
-  const wrapper = /\b(?:Some|Number|String|Bool)\(([^()]*)\)/g;
-  return text.replace(wrapper, "$1").replace(wrapper, "$1");
+  const once = (/** @type {string} */ it) => it.replace(WRAPPER, (string, inner) => inner ?? string);
+  return once(once(text));
 }
 
 /**
@@ -99,8 +116,7 @@ export function simplified(text) {
 export function firstAtom(text) {
   let value = text;
 
-  // No state is nested that deep, unless it is meant to stop this page.
-  for (let depth = 0; depth < 20; depth += 1) {
+  for (let depth = 0; depth < MAX_DEPTH; depth += 1) {
     const parts = partsOf(value);
     const first = parts.kind === "struct" ? fieldsOf(parts)[0]?.[1] : parts.items[0];
     if (first === undefined) break;

@@ -1,10 +1,10 @@
 // The controls of the step debugger: what can happen next, operations of clients, and the steps so far.
 
 import { by, make, prose, section } from "./dom.js";
-import { cut } from "./format.js";
+import { clock, cut, plain, plural, withoutEscapes } from "./format.js";
 import { report } from "./report.js";
 
-/** @import { Anchor, MenuEntry } from "./types.js" */
+/** @import { Anchor, Menu, MenuEntry } from "./types.js" */
 
 /** @param {[string, string]} link */
 const anchor = ([text, href]) => make("a", { href }, text);
@@ -89,13 +89,44 @@ function operationForm(at, examples) {
   return form;
 }
 
+/**
+ * Creates the list of what happened before the first step that a person can choose.
+ * @param {Menu["earlier"]} earlier
+ */
+function earlierSteps({ listed, unlisted }) {
+  if (!listed.length) return [];
+
+  const steps = listed.map(([time, text]) => make("li", {}, `${clock(time)}: ${text}`));
+  return [
+    make("h2", {}, "Earlier in the test's run"),
+    ...(unlisted ? [make("p", {}, `The list leaves out ${plural(unlisted, "step")}.`)] : []),
+    make("ul", { id: "earlier-steps" }, ...steps),
+  ];
+}
+
+/**
+ * Replaces the verdict on the steps so far, which would be taken for that of the failing run.
+ * @param {string} failure
+ */
+function announce(failure) {
+  const text = `The test's run went on to fail: ${withoutEscapes(failure)}`;
+
+  document.title = `no failure yet: ${report.info.workload}`;
+  by("verdict").textContent = "no failure yet";
+  by("verdict").className = "unknown";
+  by("cause").replaceChildren(...prose(text));
+  by("cause").title = plain(text);
+}
+
 /** Shows the controls, if this page is the step debugger. */
 export function showControls() {
   const { by_hand: controls, menu } = report;
   by("by-hand").hidden = !controls;
   if (!controls || !menu) return;
   const { at, first_step, further, problem, requests, test, text } = controls;
-  const { next, others, path } = menu;
+  const { earlier, failure, next, others, path } = menu;
+  if (failure !== null && report.verdict !== "invalid") announce(failure);
+
   const [about, after] = text ?? [];
   const parts = [
     ...(problem ? [make("p", { className: "lost" }, ...prose(problem))] : []),
@@ -106,6 +137,7 @@ export function showControls() {
     make("h2", {}, "What happens next?"),
     make("div", { id: "next-steps" }, ...nextSteps(next)),
     make("p", { className: "actions" }, ...further.map(anchor)),
+    ...earlierSteps(earlier),
     make("h2", {}, "Steps so far (click one to go back)"),
     make("ol", { start: first_step }, ...path.map((step) => make("li", {}, stepAnchor(step)))),
     ...section("Other paths", others.map(stepAnchor)),

@@ -18,6 +18,10 @@ export const filter = {
   typeOf: new Int32Array(),
   /** @type {Set<string>} The names of hidden types. */
   hidden: new Set(),
+  /** @type {Set<string>} The fields and the nodes that the table of changes hides. */
+  hiddenFields: new Set(),
+  /** @type {Set<string>} */
+  hiddenNodes: new Set(),
   /** 1 for each message of the set-up, such as `init`. */
   setUp: new Uint8Array(),
   showsSetUp: false,

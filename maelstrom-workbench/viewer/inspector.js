@@ -27,6 +27,7 @@ export function inspect() {
 /** @param {Selected} item */
 function detailsOf(item) {
   if (item.kind === "node") return nodeDetails(item.id, item.time);
+  if (item.kind === "time") return timeDetails(item.time);
   if (item.kind === "message") return messageDetails(item.id);
   return item.kind === "operation" ? operationDetails(item.id) : valueDetails(item.id);
 }
@@ -48,13 +49,13 @@ function stepItem(step) {
   return make("li", {}, link(text, selectionOf(step)), when);
 }
 
-/** Lists the numbered steps. The earlier ones of a long story are folded, so that they do not push its end out of view. */
+/** Lists the numbered steps. The others of a long story are folded, so that they do not push its end out of view. */
 function storySteps() {
   const numbered = numberedSteps();
   if (!numbered.length) return [];
 
   const earlier = report.story.filter((step) => !numbered.includes(step));
-  const summary = make("summary", {}, plural(earlier.length, "earlier step"));
+  const summary = make("summary", {}, plural(earlier.length, "other step"));
   const folded = make("details", { id: "earlier" }, summary, make("ul", {}, ...earlier.map(stepItem)));
 
   const steps = make("ol", { className: "story" }, ...numbered.map(stepItem));
@@ -64,8 +65,7 @@ function storySteps() {
 function overview() {
   const suspects = (report.linearization_failure?.suspects ?? []).flatMap(({ index, failed }) => {
     const operation = operationAt(index);
-    const isStep = report.story.some(({ target }) => target.kind === "operation" && target.id === index);
-    if (!operation || isStep) return [];
+    if (!operation || report.evidence.includes(index)) return [];
     const open = link(describeAt(operation), { kind: "operation", id: operation.index });
     return [make("span", {}, open, failed ? " (failed, but took effect?)" : "")];
   });
@@ -217,6 +217,20 @@ function valueDetails(value) {
   ];
 }
 
+/** @param {number} at */
+function timeDetails(at) {
+  // Both times were rounded to µs.
+  const steps = report.story.filter(({ time }) => Math.abs(time - at) <= 1).map(({ text }) => withoutEscapes(text));
+  const active = report.faults.filter(({ start, end }) => start <= at && at <= (end ?? Infinity));
+  const faults = active.map(({ what, start, end }) => `${what} ${interval(start, end)}`);
+
+  const nodes = report.nodes.map((name) => {
+    const status = statuses.at(name, at);
+    return link(status ? `${name}: ${status}` : name, { kind: "node", id: name, time: at });
+  });
+  return [heading(`At ${clock(at)}`), list(steps), ...section("Faults", faults), ...section("Nodes", nodes)];
+}
+
 /**
  * @param {string} name
  * @param {number} at
@@ -267,6 +281,6 @@ const noStates = () =>
     "p",
     { className: "hint" },
     report.states.steps.length
-      ? "No state was recorded here: states are recorded around the failure."
+      ? "No state was recorded here: a long run has states only around its failure."
       : "States are recorded in simulations that fail, of nodes that implement Debug.",
   );

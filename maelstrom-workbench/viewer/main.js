@@ -1,6 +1,7 @@
 // The page: opens the run where it went wrong, and connects the controls.
 
 import { newAnomaly } from "./anomaly.js";
+import { Changes, hasChanges } from "./changes.js";
 import { newLatency, newPropagation, newThroughput } from "./charts.js";
 import { showControls } from "./debugger.js";
 import { Diagram } from "./diagram.js";
@@ -77,7 +78,8 @@ const tabs = [...document.querySelectorAll("[role=tab]")].map((tab) => /** @type
 /** @param {HTMLElement} tab */
 const tabName = (tab) => tab.dataset.tab ?? "";
 
-function showTab() {
+/** @param {Changes | null} changes */
+function showTab(changes) {
   // Charts are about the times between the steps, too.
   time.mayFold = selection.tab === "diagram";
 
@@ -87,6 +89,12 @@ function showTab() {
     tab.tabIndex = isOpen ? 0 : -1;
     by(`tab-${tabName(tab)}`).hidden = !isOpen;
   }
+
+  const isOnChanges = selection.tab === "changes";
+  const hasDetails = selection.item || inputOf("search").value;
+  by("inspector").hidden = isOnChanges && !hasDetails && !changes?.leavesRoomForPanel;
+  document.body.classList.toggle("on-changes", isOnChanges);
+  if (isOnChanges) changes?.show();
 }
 
 function controls() {
@@ -158,7 +166,9 @@ async function main() {
     ...(propagation && { propagation }),
   };
   const hasTimes = !report.by_hand && !report.file?.unit;
+  const changes = hasChanges() ? new Changes() : null;
   const isShown = {
+    changes,
     anomaly,
     propagation,
     latency: hasTimes,
@@ -176,11 +186,12 @@ async function main() {
   for (const type of /** @type {("svg" | "png")[]} */ (["svg", "png"])) {
     by(`save-${type}`).addEventListener("click", () => (plots[selection.tab] ?? plots.diagram).save(type));
   }
-  selection.listeners.push(showTab, inspect);
+  selection.listeners.push(() => showTab(changes), inspect);
   time.listeners.push(fillTable);
   if (!selection.restore()) {
     // Messages explain how a node went wrong, but not what is wrong with a cycle.
     if (anomaly && !report.by_hand && (report.cycle || !messages.count)) selection.tab = "anomaly";
+    if (changes && report.verdict === "invalid") selection.tab = "changes";
     showStory();
     selection.set(null);
   }

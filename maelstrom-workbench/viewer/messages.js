@@ -123,6 +123,11 @@ export const messages = {
     });
   },
 
+  /** @param {number} k */
+  end(k) {
+    return ENDS[this.all.end[k]];
+  },
+
   /**
    * Describes the outcome: `received after 2.1 ms`.
    * @param {number} k
@@ -130,7 +135,7 @@ export const messages = {
   outcome(k) {
     const fault = this.fault(k);
     const took = this.all.took[k] > 0 ? ` after ${duration(this.all.took[k])}` : "";
-    return ENDS[this.all.end[k]] + took + (fault ? `, as ${plain(fault.what)}` : "");
+    return this.end(k) + took + (fault ? `, as ${plain(fault.what)}` : "");
   },
 
   /**

@@ -24,11 +24,12 @@ export const selection = {
   timer: 0,
 
   /**
-   * Selects an item, and moves the visible time to it.
+   * Selects an item, and moves the visible time to it. The table of changes gives way to the diagram.
    * @param {Selected | null} item
    */
   select(item) {
     this.leave();
+    if (item && this.tab === "changes") this.tab = "diagram";
     if (item?.kind === "message" && messages.at(item.id) >= 0) filter.reveal(messages.at(item.id));
     this.set(item);
     const span = spanOf(item);
@@ -64,6 +65,8 @@ export const selection = {
     if (time.folds.length) address.set("folded", "1");
     if (filter.showsSetUp) address.set("set-up", "1");
     for (const name of filter.hidden) address.append("hide", name);
+    for (const name of filter.hiddenFields) address.append("hide-field", name);
+    for (const name of filter.hiddenNodes) address.append("hide-node", name);
     if (this.item) address.set("select", JSON.stringify(this.item));
     return `#${address}`;
   },
@@ -77,6 +80,8 @@ export const selection = {
   restore() {
     const address = new URLSearchParams(location.hash.slice(1));
     if (!address.has("from")) return false;
+    filter.hiddenFields = new Set(address.getAll("hide-field"));
+    filter.hiddenNodes = new Set(address.getAll("hide-node"));
     filter.set(address.getAll("hide"), address.has("set-up"));
     time.setEven(address.has("even"));
     this.tab = address.get("tab") ?? "diagram";
@@ -113,7 +118,7 @@ export const link = (text, item) =>
  */
 export function spanOf(item) {
   if (!item) return null;
-  if (item.kind === "node") return [item.time, item.time];
+  if (item.kind === "node" || item.kind === "time") return [item.time, item.time];
   if (item.kind === "message") {
     const k = messages.at(item.id);
     return k < 0 ? null : [messages.all.sent[k], messages.arrival(k)];
@@ -133,7 +138,7 @@ export const propagationOf = (value) => report.propagation?.values.find((it) => 
 
 /** @param {Selected} item */
 function relatedTo(item) {
-  if (item.kind === "node") return null;
+  if (item.kind === "node" || item.kind === "time") return null;
   if (item.kind === "message") return messages.at(item.id) < 0 ? new Set() : messages.chain(messages.at(item.id));
   const own = item.kind === "operation" ? messages.where((k) => messages.all.operation[k] === item.id) : [];
   const { propagation } = report;
@@ -148,6 +153,10 @@ function relatedTo(item) {
 
 /**
  * @param {Pick<Step, "target" | "time">} step
- * @returns {Selected | null}
+ * @returns {Selected}
  */
-export const selectionOf = ({ target, time }) => (target.kind === "run" ? null : { ...target, time });
+export function selectionOf({ target, time }) {
+  // A long run's report may lack the message or the operation.
+  const item = target.kind === "run" ? null : { ...target, time };
+  return item && spanOf(item) ? item : { kind: "time", time };
+}

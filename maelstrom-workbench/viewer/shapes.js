@@ -49,6 +49,15 @@ export function strokeCross(c, [x, y], radius) {
  * @param {Point} centre
  * @param {number} radius
  */
+export function strokeBox(c, [x, y], radius) {
+  c.strokeRect(x - radius, y - radius, 2 * radius, 2 * radius);
+}
+
+/**
+ * @param {CanvasRenderingContext2D} c
+ * @param {Point} centre
+ * @param {number} radius
+ */
 export function fillCircle(c, [x, y], radius) {
   c.beginPath();
   c.arc(x, y, radius, 0, 2 * Math.PI);

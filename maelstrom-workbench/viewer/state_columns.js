@@ -7,6 +7,8 @@ import { entryLabels, keyLabel, summaryOf, valueLabels } from "./state_labels.js
 const MAX_DEPTH = 4;
 /** The number of cells in a row of a list or a set. */
 const MAX_CELLS = 10;
+/** The number of cells up to which they have room for whole entries. */
+const FEW_CELLS = 2;
 /** The number of shared entries that are shown before the first difference, if there is room. */
 const SHARED_CELLS = 2;
 const KEY_ORDER = new Intl.Collator("en", { numeric: true });
@@ -101,7 +103,7 @@ function listCells(lists) {
   const shown = shownPositions(entries, lists);
 
   const columns = shown.map((position) =>
-    cellsOf(entries[position], lists, entryLabels).map(
+    cellsOf(entries[position], lists, (texts) => entryLabels(texts, length <= FEW_CELLS)).map(
       (cell) => cell && { ...cell, text: `[${position}] ${cell.text}`, tint: tintKey(cell.text) },
     ),
   );
@@ -121,7 +123,7 @@ function setCells(lists) {
   const entries = keys.map((key) => maps.map((map) => map.get(key)));
 
   const columns = shownPositions(entries, lists).map((position) =>
-    cellsOf(entries[position], lists, itemLabels).map(
+    cellsOf(entries[position], lists, (items) => itemLabels(items, keys.length <= FEW_CELLS)).map(
       (cell) => cell && { ...cell, tint: tintKey(entryOf(cell.text)[1] ?? "") },
     ),
   );
@@ -131,10 +133,14 @@ function setCells(lists) {
 /**
  * Labels the items that maps or sets have for one key.
  * @param {string[]} items distinct
+ * @param {boolean} hasRoom
  */
-function itemLabels(items) {
+function itemLabels(items, hasRoom) {
   const entries = items.map(entryOf);
-  const labels = entryLabels(entries.map(([, value = ""]) => value));
+  const labels = entryLabels(
+    entries.map(([, value = ""]) => value),
+    hasRoom,
+  );
   return entries.map(([key], k) => (labels[k] ? `${keyLabel(key)}: ${labels[k]}` : keyLabel(key)));
 }
 

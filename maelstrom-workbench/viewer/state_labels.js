@@ -2,11 +2,14 @@
 
 import { entryOf, firstAtom, partsOf, simplified } from "./debug_text.js";
 import { cut } from "./format.js";
+import { compact } from "./shown_values.js";
 
 /** The length of a label for a value, for an item of a set or a key of a map, and for an entry that has no conflict. */
 const MAX_VALUE = 22;
 const MAX_KEY = 12;
 const MAX_SUMMARY = 8;
+/** The length up to which an entry is shown whole, if there is room. */
+const MAX_WHOLE = 40;
 /** The number of equal characters that are shown before a difference. */
 const CONTEXT = 6;
 /** The depth up to which a difference is searched in fields and items. */
@@ -48,12 +51,26 @@ export function valueLabels(texts) {
 }
 
 /**
- * Returns a label for each of the entries that nodes have at one position or key: its summary, if that tells them apart.
+ * Returns a label for each of the entries that nodes have at one position or key: all of it if there is room, or else
+ * its summary if that tells them apart.
  * @param {string[]} texts distinct
+ * @param {boolean} hasRoom
  */
-export function entryLabels(texts) {
-  const summaries = texts.map(summaryOf);
-  return areDistinct(summaries) ? summaries : differenceLabels(texts);
+export function entryLabels(texts, hasRoom) {
+  const wholes = texts.map((text) => compact(text).replace(/^\w+ (?=\{)/, ""));
+  if (hasRoom && areDistinct(wholes) && wholes.every((text) => text.length <= MAX_WHOLE)) return wholes;
+
+  return areDistinct(texts.map(summaryOf)) ? texts.map(markedSummary) : differenceLabels(texts);
+}
+
+/**
+ * Returns the summary of an entry, with `…` if that entry has further values.
+ * @param {string} text
+ */
+function markedSummary(text) {
+  const summary = summaryOf(text);
+  const isWhole = !text.includes(", ") || !partsOf(text).items.length || summary.endsWith("…");
+  return isWhole ? summary : `${summary}…`;
 }
 
 /**

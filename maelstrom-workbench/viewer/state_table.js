@@ -8,7 +8,7 @@ import { isDown, report } from "./report.js";
 import { selection, spanOf } from "./selection.js";
 import { columnsOf } from "./state_columns.js";
 import { stepsAt } from "./states.js";
-import { statuses } from "./statuses.js";
+import { statuses, statusLabel } from "./statuses.js";
 
 /** @import { Diagram } from "./diagram.js" */
 /** @import { Cell, Column } from "./state_columns.js" */
@@ -16,8 +16,6 @@ import { statuses } from "./statuses.js";
 /** The number of nodes up to which the table is open at first. */
 const MAX_OPEN = 9;
 const MAX_COLUMNS = 40;
-/** The length of a status that is shown. */
-const MAX_STATUS = 64;
 /** Heights in pixels, the first as in the style sheet. */
 const ROW_HEIGHT = 22;
 const SCROLL_BAR = 12;
@@ -106,15 +104,11 @@ function tableOf(nodes) {
 
   const rows = nodes.map(({ name, status }, k) => {
     const cells = columns.map((column) => make("td", {}, ...contentOf(column, k)));
-    const own = hasStatus ? [make("td", {}, ...(status === undefined ? [] : [statusOf(status)]))] : [];
+    const own = hasStatus ? [make("td", {}, ...(status === undefined ? [] : [statusLabel(status)]))] : [];
     return make("tr", {}, make("th", { scope: "row" }, name), ...own, ...cells);
   });
   return make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows));
 }
-
-/** @param {string} status */
-const statusOf = (status) =>
-  make("span", { className: "status", style: `background: var(--${statuses.tint(status)})` }, cut(status, MAX_STATUS));
 
 /**
  * @param {Column} column

@@ -1,6 +1,8 @@
 // What nodes say they are, such as "leader, term 3": a coloured band on each lane.
 
+import { make } from "./dom.js";
 import { TINTS } from "./drawing.js";
+import { cut } from "./format.js";
 import { BAND } from "./lanes.js";
 import { isDown, killsOf, lastUntil, report } from "./report.js";
 import { time } from "./time.js";
@@ -8,11 +10,14 @@ import { time } from "./time.js";
 /** @import { Plot } from "./plot.js" */
 /** @import { Point, StatusChange } from "./types.js" */
 
+/** The length of a status in a table. */
+const MAX_STATUS = 64;
+
 /**
  * Returns the first word of a status, which decides its colour.
  * @param {string} status
  */
-const kindOf = (status) => /^[\p{L}_-]*/u.exec(status)?.[0] ?? "";
+const kindOf = (status) => /^[\p{L}\p{N}_-]*/u.exec(status)?.[0] ?? "";
 
 export const statuses = {
   /** @type {Map<string, StatusChange[]>} */
@@ -56,6 +61,13 @@ export const statuses = {
     return isDown(node, at) ? undefined : changes[lastChange(changes, at)]?.status;
   },
 };
+
+/**
+ * Creates the label of a status for a table, in its colour.
+ * @param {string} status
+ */
+export const statusLabel = (status) =>
+  make("span", { className: "status", style: `background: var(--${statuses.tint(status)})` }, cut(status, MAX_STATUS));
 
 /**
  * Returns the position of the last change until a time, or -1.

@@ -33,9 +33,10 @@ export function numberedSteps() {
   const { story } = report;
   if (!isLongStory()) return story;
 
-  // Steps at one time stay together.
-  const start = story[story.length - LAST_STEPS].time;
-  return story.filter((step) => step.time >= start || isEvidence(step));
+  // The run may have gone on after its failure, which is the last step. Steps at one time stay together.
+  const { time: end } = story[story.length - 1];
+  const start = story.filter((step) => step.time <= end).at(-LAST_STEPS)?.time ?? -Infinity;
+  return story.filter((step) => (start <= step.time && step.time <= end) || isEvidence(step));
 }
 
 const isLongStory = () => report.story.length > MAX_WHOLE_STORY && !report.by_hand;
@@ -46,7 +47,8 @@ const isLongStory = () => report.story.length > MAX_WHOLE_STORY && !report.by_ha
  */
 function isEvidence({ target }) {
   const stopped = report.propagation?.trace?.stopped ?? [];
-  return target.kind === "operation" || (target.kind === "message" && stopped.some(([id]) => id === target.id));
+  if (target.kind === "operation") return report.evidence.includes(target.id);
+  return target.kind === "message" && stopped.some(([id]) => id === target.id);
 }
 
 /** Shows the numbered steps. A short run, and one without a story, is shown whole. */

@@ -63,6 +63,7 @@ export interface Report {
   logs: { time: Time; node: string; text: string }[];
   log_files: LogFile[];
   states: { texts: string[]; steps: [Time, number, number, number][] };
+  timers?: [number, string][];
   by_hand: Controls | null;
   left_out: string[];
   statuses: StatusChange[];
@@ -70,7 +71,7 @@ export interface Report {
   labels: Labels;
   client_names: Record<number, string>;
   bytes: { total: number; "per-op": number | null; types: { type: string; messages: number; bytes: number }[] } | null;
-  menu: { next: MenuEntry[]; path: Anchor[]; others: Anchor[] } | null;
+  menu: Menu | null;
   file: { name: string; unit: string | null } | null;
 }
 
@@ -135,6 +136,16 @@ export interface Interval {
 }
 
 /** Pairs are texts with addresses. */
+export interface Menu {
+  next: MenuEntry[];
+  path: Anchor[];
+  others: Anchor[];
+  /** The steps of the timed run that the debugger continues. */
+  earlier: { listed: [Time, string][]; unlisted: number };
+  /** The headline of the failing run that was opened. */
+  failure: string | null;
+}
+
 export interface Controls {
   at: string;
   text: [string, string | null] | null;
@@ -213,4 +224,6 @@ export interface Step {
 
 /** What is selected. Times are in µs. */
 export type Selected =
-  { kind: "message" | "operation" | "value"; id: number; time?: Time } | { kind: "node"; id: string; time: Time };
+  | { kind: "message" | "operation" | "value"; id: number; time?: Time }
+  | { kind: "node"; id: string; time: Time }
+  | { kind: "time"; time: Time };

@@ -144,7 +144,7 @@ pub(crate) fn figure_8_shows_five_logs(driver: &Driver) {
     // Each log has one entry, of this term.
     let column = screen.texts("#state-table thead th").iter().position(|name| name == "log").unwrap() + 2;
     let logs = screen.texts(&format!("#state-table tbody tr > :nth-child({column})"));
-    assert_eq!(logs, ["1", "1", "2", "2", "2"]);
+    assert_eq!(logs, ["1…", "1…", "2…", "2…", "2…"]);
 
     let labels = screen.legible_labels();
     assert!(on_lane(&labels, "n4").iter().any(|label| label.text == "leader, term 4"), "{labels:?}");

@@ -79,6 +79,7 @@ pub(crate) fn tab_reaches_every_control_and_shows_the_focus(driver: &Driver) {
 
     // Of the tabs, only the open one is reached by the tab key; arrows lead to the others, in a circle.
     let tabs = page.tabs();
+    page.open_tab(&tabs[0]);
     for (key, tabs) in [
         (Key::Right, tabs[1..].iter().chain(&tabs[..1]).collect::<Vec<_>>()),
         (Key::Left, tabs.iter().rev().collect()),

@@ -6,6 +6,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod changes;
 mod controls;
 mod copies;
 mod expected;
@@ -46,6 +47,15 @@ fn main() {
         story::a_long_story_opens_at_its_end,
         story::a_long_story_keeps_its_early_evidence,
         story::a_fold_is_in_the_diagram_only_and_opens_when_zoomed_into,
+        changes::a_failure_opens_on_the_wrong_decision,
+        changes::a_run_without_states_has_no_table,
+        changes::each_row_leads_to_the_diagram_and_back,
+        changes::nothing_is_hidden_without_a_note,
+        changes::a_change_within_a_large_value_shows_only_that_entry,
+        changes::variants_queues_and_undone_changes_are_shown,
+        changes::a_last_state_has_its_variants,
+        changes::states_that_end_early_are_not_called_the_last,
+        changes::a_long_run_of_ten_nodes_is_folded_and_opens_at_its_end,
         logs::a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it,
         logs::a_report_that_is_made_again_links_only_logs_below_it,
         logs::shrunk_and_aborted_runs_link_their_own_logs,

@@ -39,18 +39,37 @@ pub(crate) struct Label {
 }
 
 impl<'p> Page<'p> {
-    /// Opens a report from disk.
+    /// Opens a report from disk, at the diagram instead of the table of changes.
     pub(crate) fn open(driver: &'p Driver, data: &'p ReportData) -> Self {
+        let page = Self::open_as_it_is(driver, data);
+        page.leave_changes();
+        page
+    }
+
+    pub(crate) fn open_as_it_is(driver: &'p Driver, data: &'p ReportData) -> Self {
         let page = Self { browser: driver.open().unwrap(), data, sandbox: sandbox!() };
         fs::write(page.sandbox.path().join("report.html"), data.clone().page()).unwrap();
         page.browser.resize(1280, 800).unwrap();
         page.browser.prefer("light").unwrap();
-        page.go("");
+        page.load("");
         page
     }
 
-    /// Opens the same file with this view in the address.
+    /// Opens the same file with this view in the address, or else as [`open`](Self::open) does.
     pub(crate) fn go(&self, view: &str) {
+        self.load(view);
+        if view.is_empty() {
+            self.leave_changes();
+        }
+    }
+
+    /// Unlike a click, it adds nothing to the browser's history.
+    fn leave_changes(&self) {
+        let leave = "if (selection.tab === 'changes') { selection.tab = 'diagram'; selection.changed(); }";
+        self.run(leave, &json!([]));
+    }
+
+    fn load(&self, view: &str) {
         // A page at the same address would not load again.
         self.browser.go("about:blank").unwrap();
         let file = self.sandbox.path().join("report.html");

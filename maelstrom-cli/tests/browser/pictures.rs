@@ -11,7 +11,7 @@ use crate::{
 };
 
 fn screen_of<'d>(driver: &'d Driver, data: &LazyLock<ReportData>) -> Screen<'d> {
-    Screen::of_page(driver, &ReportData::clone(data).page())
+    Screen::of_diagram(driver, &ReportData::clone(data).page())
 }
 
 /// Opens the report that `check` writes for an invalid history.
@@ -80,7 +80,7 @@ pub(crate) fn a_set_up_that_fails_is_not_folded_away(driver: &Driver) {
     // The first `init` is lost.
     data.messages.end[0] = 1;
 
-    let screen = Screen::of_page(driver, &data.clone().page());
+    let screen = Screen::of_diagram(driver, &data.clone().page());
     assert_eq!(screen.arrows()[1], data.messages.total);
 }
 
@@ -103,8 +103,9 @@ pub(crate) fn states_stand_side_by_side_with_their_differences(driver: &Driver) 
     };
 
     assert_eq!(screen.texts("#state-table thead th"), ["term", "log", "seen"]);
-    assert_eq!(row(2, "span"), ["1", "1", "1", "1", "2"]);
-    assert_eq!(row(3, "span"), ["2", "2", "", "", "2"]);
+    let [first, second] = [1, 2].map(|term| format!(r#"{{term: {term}, text: "a, ]"}}"#));
+    assert_eq!(row(2, "span"), ["1", &first, &first, "1", "2"]);
+    assert_eq!(row(3, "span"), ["2", &second, "", "", "2"]);
     assert_eq!([1, 2, 3].map(|node| row(node, ".differs").len()), [0, 1, 2]);
 
     // The table follows the pointer to an earlier time.
@@ -151,8 +152,13 @@ pub(crate) fn labels_of_states_keep_what_differs(driver: &Driver) {
 
     let rows = labels_of_states(driver, [state(7), state(8), state(7)]);
 
-    assert_eq!(rows[0], ["32: value: 7", r#"…ords: 7""#]);
-    assert_eq!(rows[1], ["32: value: 8", r#"…ords: 8""#]);
+    assert_eq!(rows[0], ["32: {epoch: 4, value: 7}", r#"…ords: 7""#]);
+    assert_eq!(rows[1], ["32: {epoch: 4, value: 8}", r#"…ords: 8""#]);
+
+    // Beside many entries, a label says that it leaves something out.
+    let record = |value: u64| format!("Record {{ epoch: 4, value: {value} }}");
+    let state = |value| format!("Node {{ log: [{}, {}, {}] }}", record(1), record(2), record(value));
+    assert_eq!(labels_of_states(driver, [state(7), state(8), state(7)])[1], ["4…", "4…", "value: 8"]);
 }
 
 pub(crate) fn a_history_alone_shows_its_longest_legal_order(driver: &Driver) {

@@ -69,8 +69,12 @@ pub(crate) fn a_register_that_is_not_linearizable(driver: &Driver) {
     page.go("");
     for suspect in suspects {
         let operation = expected::operation(page.data, suspect.index);
-        let name = format!("{}: {} {}", page.data.nodes[operation.node], operation.f, operation.value);
-        assert!(page.text_of("inspector").contains(&name), "{name}");
+        let (node, call) = (&page.data.nodes[operation.node], format!("{} {}", operation.f, operation.value));
+
+        // It is in the list of suspects, or a step of the story.
+        let names = [format!("{node}: {call}"), format!("(at {node}): {call}")];
+        let shown = page.text_of("inspector");
+        assert!(names.iter().any(|name| shown.contains(name)), "{names:?} in {shown}");
     }
 }
 
@@ -139,6 +143,7 @@ fn assert_shows_everything(page: &Page<'_>) {
     for tab in page.tabs() {
         page.open_tab(&tab);
         match &*tab {
+            "changes" => assert!(rows(&tab) > 0),
             "diagram" => assert_eq!(page.marks(&tab), data.messages.len()),
             "anomaly" => assert_eq!(page.marks(&tab), data.cycle.as_ref().unwrap().transactions.len()),
             "latency" => assert_eq!(page.marks(&tab), operations),

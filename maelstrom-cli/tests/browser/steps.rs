@@ -118,7 +118,8 @@ pub(crate) fn a_failing_simulation_opens_at_its_last_good_step(driver: &Driver) 
     let browser = driver.open().unwrap();
     browser.go(&address).unwrap();
     browser.wait_for("document.body?.dataset.ready === 'yes'").unwrap();
-    let script = "return [by('verdict').textContent, report.operations.length > 0];";
+    let script = "return [by('verdict').textContent, by('cause').textContent.split(':')[0],
+        report.operations.length];";
     let shown = browser.run(&with_imports(script), &json!([]));
-    assert_eq!(shown.unwrap(), json!(["✓ valid", true]));
+    assert_eq!(shown.unwrap(), json!(["no failure yet", "The test's run went on to fail", 1]));
 }

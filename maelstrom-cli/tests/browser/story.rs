@@ -70,8 +70,7 @@ fn assert_in_view(screen: &Screen<'_>, name: &str) {
 }
 
 fn assert_opens_in_view(driver: &Driver, name: &str, html: &str) {
-    let screen = Screen::of_page(driver, html);
-    screen.run("document.querySelector('[data-tab=diagram]').click();");
+    let screen = Screen::of_diagram(driver, html);
     screen.keep(&format!("story-{name}"));
 
     for (width, height) in SIZES {
@@ -162,7 +161,7 @@ pub(crate) fn a_long_story_opens_at_its_end(driver: &Driver) {
     page.click("#failure");
     assert_eq!(view(), [11_040_000, 20_960_000, 0]);
 
-    assert_eq!(page.get::<String>("by('earlier').firstChild.textContent"), "11 earlier steps");
+    assert_eq!(page.get::<String>("by('earlier').firstChild.textContent"), "11 other steps");
     page.click("#earlier summary");
     page.click("#earlier .link");
     assert_eq!(page.get::<i64>("selection.item.time"), 1_000_000);
@@ -170,7 +169,7 @@ pub(crate) fn a_long_story_opens_at_its_end(driver: &Driver) {
 
 pub(crate) fn a_long_story_keeps_its_early_evidence(driver: &Driver) {
     let mut data = with_long_story();
-    data.story[0].target = StoryTarget::Operation(data.operations[0].index);
+    data.story[0].target = StoryTarget::Operation(data.evidence[0]);
     let page = Page::open(driver, &data);
 
     assert_eq!(numbered_steps(&page)[..2], ["fault 1", "fault 12"]);
@@ -178,7 +177,11 @@ pub(crate) fn a_long_story_keeps_its_early_evidence(driver: &Driver) {
 }
 
 pub(crate) fn a_fold_is_in_the_diagram_only_and_opens_when_zoomed_into(driver: &Driver) {
-    let page = Page::open(driver, &fixtures::LOST_VALUE);
+    // The partitions would divide the fold.
+    let mut data = fixtures::LOST_VALUE.clone();
+    data.story.retain(|step| step.target != StoryTarget::Run);
+
+    let page = Page::open(driver, &data);
     let folds = || page.get::<usize>("time.shownFolds.length");
 
     // The value is lost within milliseconds, and missed half a minute later. Both have names.

@@ -13,6 +13,7 @@ pub enum Key {
     Escape,
     Left,
     Right,
+    Up,
     Space,
     Letter(char),
 }
@@ -23,6 +24,7 @@ impl Key {
             Self::Tab => '\u{e004}',
             Self::Enter => '\u{e007}',
             Self::Escape => '\u{e00c}',
+            Self::Up => '\u{e013}',
             Self::Left => '\u{e012}',
             Self::Right => '\u{e014}',
             Self::Space => ' ',

@@ -74,6 +74,13 @@ impl<'d> Screen<'d> {
         screen
     }
 
+    /// Opens a page from disk, at its diagram.
+    pub fn of_diagram(driver: &'d Driver, html: &str) -> Self {
+        let screen = Self::of_page(driver, html);
+        screen.run("document.querySelector('[data-tab=diagram]').click();");
+        screen
+    }
+
     pub fn wait_until_drawn(&self) {
         self.browser.wait_for("document.body?.dataset.ready === 'yes'").unwrap();
         self.browser.wait_for_frames(3).unwrap();

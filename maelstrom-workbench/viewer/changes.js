@@ -1,0 +1,320 @@
+// The table of changes, on which a failure opens: a column for each node, and a row for each step that changed something.
+
+import { finalLines, linesOf, waitingLines } from "./change_cells.js";
+import { allEvents, faultsWithRows, shownEvents, timeOfFailure } from "./change_events.js";
+import { fieldOf } from "./differences.js";
+import { by, make, prose } from "./dom.js";
+import { filter } from "./filter.js";
+import { clock, cut, plural, withoutEscapes } from "./format.js";
+import { messages } from "./messages.js";
+import { isDown, labelOf, report } from "./report.js";
+import { selection } from "./selection.js";
+
+/** @import { NodeEvent } from "./change_events.js" */
+/** @import { Fault, Selected } from "./types.js" */
+
+/** The number of rows that are shown at first, and that each click on "earlier rows" adds. */
+const ROWS_AT_ONCE = 300;
+/** The time within which steps of different nodes may share a row, in µs. */
+const SHARED_TIME = 20_000;
+/** The number of columns up to which the panel fits beside the table. */
+const MAX_BESIDE_PANEL = 3;
+/** The length of the failure's text, and the number of fields that can be hidden. */
+const MAX_FAILURE = 400;
+const MAX_FIELDS = 60;
+
+/**
+ * A row has the events of some nodes, or a text across all columns.
+ * @typedef {{ time: number, events: Map<string, NodeEvent>, text?: string, className?: string }} Row
+ */
+
+/** Whether the report can have the table. The step debugger lists its own steps. */
+export const hasChanges = () => report.states.steps.length > 0 && !report.by_hand;
+
+export class Changes {
+  constructor() {
+    /** @type {NodeEvent[]} */
+    this.events = [];
+    /** @type {string[]} Those that change in any step. */
+    this.fields = [];
+    this.foldsRepeats = true;
+    this.maxRows = ROWS_AT_ONCE;
+    this.isBuilt = false;
+
+    /** @type {Map<string, string>} The last state of each node. */
+    this.states = new Map(
+      report.states.steps.map(([, node, , text]) => [report.nodes[node], report.states.texts[text]]),
+    );
+    this.nodes = report.nodes.filter((node) => this.states.has(node));
+
+    filter.listeners.push(() => this.isBuilt && this.fill());
+    by("changes").addEventListener("keydown", moveFocus);
+  }
+
+  get leavesRoomForPanel() {
+    return this.nodes.length <= MAX_BESIDE_PANEL;
+  }
+
+  /** Builds the table when it is first shown, since comparing states takes time. */
+  show() {
+    if (this.isBuilt) return;
+
+    this.isBuilt = true;
+    this.events = allEvents();
+    this.fields = [...new Set(this.events.flatMap(({ changes }) => changes.map(fieldOf)))];
+    this.addSwitches();
+    this.fill();
+    this.scrollToFailure();
+  }
+
+  /** Shows the end of the table, unless the failure is then out of view. */
+  scrollToFailure() {
+    const frame = by("changes");
+    frame.scrollTop = frame.scrollHeight;
+
+    const failure = frame.querySelector(".failing") ?? frame.querySelector(".failure");
+    const { top, height } = frame.getBoundingClientRect();
+    const above = top + height / 2 - (failure?.getBoundingClientRect().top ?? Infinity);
+    frame.scrollTop -= Math.max(above, 0);
+  }
+
+  addSwitches() {
+    const types = filter.types.filter(({ count }) => count).map(({ name }) => name);
+    const groups = /** @type {const} */ ([
+      ["Fields", this.fields.slice(0, MAX_FIELDS), () => filter.hiddenFields],
+      ["Nodes", this.nodes, () => filter.hiddenNodes],
+      ["Messages", types, () => filter.hidden],
+    ]);
+
+    for (const [title, names, hidden] of groups) {
+      const boxes = names.map((name) => switchOf(name, hidden));
+      by("switches").append(make("fieldset", {}, make("legend", {}, title), ...boxes));
+    }
+
+    by("fold").addEventListener("change", () => {
+      this.foldsRepeats = !this.foldsRepeats;
+      this.fill();
+    });
+  }
+
+  fill() {
+    const nodes = this.nodes.filter((node) => !filter.hiddenNodes.has(node));
+    const { events, leftOut } = shownEvents(this.events, this.foldsRepeats);
+    const rows = rowsOf(events);
+
+    // The last rows are those up to the failure, however much follows it.
+    const failure = rows.findIndex(({ className }) => className === "failure");
+    const first = Math.max((failure < 0 ? rows.length : failure) - this.maxRows, 0);
+    const body = rows.slice(first).map((row) => rowElement(row, nodes));
+    if (first) body.unshift(this.earlierRows(first, nodes));
+
+    const head = make("tr", {}, make("td"), ...nodes.map((node) => make("th", { scope: "col" }, node)));
+    const parts = [make("thead", {}, head), make("tbody", {}, ...body), make("tfoot", {}, ...this.lastRows(nodes))];
+    by("changes").replaceChildren(make("table", { style: `--columns: ${nodes.length}` }, ...parts));
+    by("changes-note").textContent = noteOf(leftOut);
+
+    // The table is one stop for the Tab key, and the arrow keys move within it.
+    const start = by("changes").querySelector(".failing") ?? [...by("changes").querySelectorAll("button")].at(-1);
+    if (start instanceof HTMLElement) start.tabIndex = 0;
+  }
+
+  /**
+   * @param {number} count
+   * @param {string[]} nodes
+   */
+  earlierRows(count, nodes) {
+    const onclick = () => {
+      this.maxRows += ROWS_AT_ONCE;
+      this.fill();
+      by("changes").querySelector("button")?.focus();
+    };
+
+    const button = make(
+      "button",
+      { type: "button", className: "link", tabIndex: -1, onclick },
+      plural(count, "earlier row"),
+    );
+    return make("tr", {}, make("td"), make("td", { colSpan: nodes.length }, button));
+  }
+
+  /** @param {string[]} nodes */
+  lastRows(nodes) {
+    const row = (/** @type {string} */ title, /** @type {Node[][]} */ cells) =>
+      make("tr", {}, make("th", { scope: "row" }, title), ...cells.map((lines) => make("td", {}, ...lines)));
+
+    // What was sent in the last step has had no chance to arrive.
+    const end = lastTime();
+    const waiting = filter.shown(messages.where((k) => messages.isInFlight(k) && messages.all.sent[k] < end));
+    const inboxes = nodes.map((node) => waitingLines(waiting.filter((k) => messages.word("dest", k) === node)));
+
+    const until = endsEarly() ? end : report.end;
+    const states = nodes.map((node) => (isDown(node, until) ? undefined : this.states.get(node)));
+    const finals = finalLines(states, this.fields).map((lines, k) => [...absenceOf(nodes[k], until), ...lines]);
+
+    return [
+      ...(inboxes.some((lines) => lines.length) ? [row("never arrived", inboxes)] : []),
+      row(endsEarly() ? `at ${clock(until)}` : "at the end", finals),
+    ];
+  }
+}
+
+const lastTime = () => report.states.steps[report.states.steps.length - 1][0];
+
+/** Whether nodes have made steps after the last recorded state. Both times were rounded to µs. */
+function endsEarly() {
+  const isLater = (/** @type {number} */ time) => time > lastTime() + 1;
+  const isStep = (/** @type {number} */ k) => messages.isReceived(k) && report.nodes.includes(messages.word("dest", k));
+
+  const later = messages.where((k) => isStep(k) && isLater(messages.arrival(k)));
+  return later.length > 0 || report.statuses.some(({ time }) => isLater(time));
+}
+
+/**
+ * Says why a node is not running at a time after its last recorded step, if it is not.
+ * @param {string} node
+ * @param {number} time
+ */
+function absenceOf(node, time) {
+  const [lastStep] = report.states.steps.findLast((step) => report.nodes[step[1]] === node) ?? [0];
+  const isLater = (/** @type {Fault} */ fault) => fault.node === node && fault.start > lastStep && fault.start <= time;
+
+  const change = report.faults.findLast((fault) => isLater(fault) && labelOf(fault).kind === "change");
+  const text = isDown(node, time) ? "down" : change?.what;
+  return text ? [make("b", { className: "line lost" }, ...prose(text))] : [];
+}
+
+/**
+ * Creates the box that shows or hides a field, a node or a type of message.
+ * @param {string} name
+ * @param {() => Set<string>} hidden
+ */
+function switchOf(name, hidden) {
+  const onchange = () => {
+    if (!hidden().delete(name)) hidden().add(name);
+    filter.set(filter.hidden, filter.showsSetUp);
+  };
+
+  const box = make("input", { type: "checkbox", checked: !hidden().has(name), onchange });
+  filter.listeners.push(() => {
+    box.checked = !hidden().has(name);
+  });
+  return make("label", {}, box, ` ${cut(name, 40)}`);
+}
+
+/**
+ * Says all that the table lacks.
+ * @param {NodeEvent[]} leftOut the events that changed nothing
+ */
+function noteOf(leftOut) {
+  const hidden = [...filter.hiddenFields, ...filter.hiddenNodes, ...filter.hidden];
+  const [start] = report.states.steps[0];
+  const stopped = leftOut.filter(({ isStopped }) => isStopped).length;
+  const counts = [
+    ...(leftOut.length > stopped ? [`${plural(leftOut.length - stopped, "step")} without a change`] : []),
+    ...(stopped ? [`${plural(stopped, "message")} that did not arrive`] : []),
+  ];
+
+  return [
+    hidden.length ? `Hidden: ${hidden.join(", ")}.` : "",
+    counts.length ? `Left out: ${counts.join(", and ")}.` : "",
+    start > 0 ? `No states were recorded before ${clock(start)}.` : "",
+    endsEarly() ? `No states were recorded after ${clock(lastTime())}.` : "",
+    report.states.texts.some((text) => text.endsWith("…"))
+      ? "Changes at the end of a very long state are missing."
+      : "",
+  ].join(" ");
+}
+
+/**
+ * Returns the rows of the events, with those of the faults and of the failure between them.
+ * @param {NodeEvent[]} events
+ */
+function rowsOf(events) {
+  const singles = events.map((event) => ({ time: event.time, events: new Map([[event.node, event]]) }));
+  /** @type {Row[]} */
+  const rows = [];
+
+  for (const row of [...faultRows(), ...singles, ...failureRows()].sort((a, b) => a.time - b.time)) {
+    const [event] = row.events.values();
+    const last = rows.at(-1);
+
+    if (event && last && canJoin(event, last)) last.events.set(event.node, event);
+    else rows.push(row);
+  }
+  return rows;
+}
+
+/**
+ * Steps of different nodes share a row, unless one may have led to the other.
+ * @param {NodeEvent} event
+ * @param {Row} row
+ */
+function canJoin(event, row) {
+  if (row.text !== undefined || row.events.has(event.node) || event.isFailing) return false;
+  if (event.repeats && [...row.events.values()].every(({ repeats }) => repeats)) return true;
+
+  const isCaused = event.k >= 0 && messages.all.sent[event.k] >= row.time;
+  return !isCaused && event.time - row.time <= SHARED_TIME;
+}
+
+/** @returns {Row[]} */
+function faultRows() {
+  return faultsWithRows().map(({ what, start, end }) => {
+    const text = end !== null && end > start ? `${what}, until ${clock(end)}` : what;
+    return { time: start, events: new Map(), text, className: "fault" };
+  });
+}
+
+/** @returns {Row[]} */
+function failureRows() {
+  if (report.verdict !== "invalid") return [];
+
+  const [why] = withoutEscapes(report.explanations[0] ?? report.headline).split("\n", 1);
+  // Its step may be a µs later, since both times were rounded.
+  const time = timeOfFailure() + 1;
+  return [{ time, events: new Map(), text: `✕ ${cut(why, MAX_FAILURE)}`, className: "failure" }];
+}
+
+/**
+ * @param {Row} row
+ * @param {string[]} nodes
+ */
+function rowElement({ time, events, text, className = "" }, nodes) {
+  const when = make("th", { scope: "row" }, clock(time));
+  if (text !== undefined) {
+    const button = buttonTo({ kind: "time", time }, className, prose(text));
+    return make("tr", {}, when, make("td", { colSpan: nodes.length }, button));
+  }
+
+  const cellOf = (/** @type {NodeEvent} */ event) => {
+    const { node, k, time, isStopped, isFailing } = event;
+    /** @type {Selected} */
+    const item = isStopped ? { kind: "message", id: messages.all.id[k] } : { kind: "node", id: node, time };
+    return buttonTo(item, isFailing ? "step failing" : isStopped ? "stopped" : "step", linesOf(event));
+  };
+  const cells = nodes.map((node) => events.get(node)).map((event) => make("td", {}, ...(event ? [cellOf(event)] : [])));
+  return make("tr", {}, when, ...cells);
+}
+
+/**
+ * @param {Selected} item
+ * @param {string} className
+ * @param {(Node | string)[]} content
+ */
+const buttonTo = (item, className, content) =>
+  make("button", { type: "button", className, tabIndex: -1, onclick: () => selection.select(item) }, ...content);
+
+/** @param {KeyboardEvent} event */
+function moveFocus(event) {
+  const buttons = [...by("changes").querySelectorAll("button")];
+  const from = buttons.indexOf(/** @type {HTMLButtonElement} */ (event.target));
+  const places = { ArrowUp: from - 1, ArrowDown: from + 1, Home: 0, End: buttons.length - 1 };
+
+  const next = buttons[/** @type {Record<string, number>} */ (places)[event.key]];
+  if (!next || from < 0) return;
+
+  event.preventDefault();
+  buttons[from].tabIndex = -1;
+  next.tabIndex = 0;
+  next.focus();
+}

@@ -290,6 +290,14 @@ fn is_option_of_test_in_challenge(error: &clap::Error, words: &[String]) -> bool
     is_challenge && error.kind() == ErrorKind::UnknownArgument && has_option(&Cli::command(), "test", option)
 }
 
+/// Maelstrom and `test` take the arguments of a node without `--`.
+fn argument_for_node_in_challenge<'e>(error: &'e clap::Error, words: &[String]) -> Option<&'e str> {
+    let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else { return None };
+    let is_challenge = words.first().is_some_and(|command| command == "challenge");
+
+    (is_challenge && error.kind() == ErrorKind::UnknownArgument && !word.starts_with('-')).then_some(word)
+}
+
 fn has_option(program: &clap::Command, command: &str, option: &str) -> bool {
     let mut arguments = program.find_subcommand(command).into_iter().flat_map(clap::Command::get_arguments);
 
@@ -324,6 +332,10 @@ fn describe(error: &clap::Error, words: &[String]) -> String {
         return format!("{refusal}; a challenge fixes its settings, so use `test` to choose others");
     }
 
+    if let Some(word) = argument_for_node_in_challenge(error, words) {
+        return format!("{text}; to pass it to the node, write `-- {word}`");
+    }
+
     match intended(error, words) {
         Some(intended) => {
             format!("{}; did you mean `{intended}`?", text.split(';').next().unwrap_or_default())
@@ -354,6 +366,7 @@ mod tests {
             "test --upgrade",
             "tset",
             "challenge 3b --seeds 0..5",
+            "challenge 1 --bin node echo",
             "demo this",
             "demo --time-limit 5",
             "analyze -w echo",
@@ -377,6 +390,8 @@ mod tests {
               unrecognized subcommand 'tset'; some similar subcommands exist: 'step', 'test'; see `--help`
             challenge 3b --seeds 0..5
               unexpected argument '--seeds' found; a challenge fixes its settings, so use `test` to choose others
+            challenge 1 --bin node echo
+              unexpected argument 'echo' found; to pass it to the node, write `-- echo`
             demo this
               unexpected argument 'this' found; see `--help`
             demo --time-limit 5

@@ -1,8 +1,9 @@
 //! Tests that the command lines of earlier releases are still accepted.
 
-use std::{fs, path::Path};
+use std::fs;
 
 use clap::{Parser, error::ErrorKind};
+use test_support::releases;
 
 use crate::{
     Cli,
@@ -50,11 +51,8 @@ fn help_and_version_are_displayed() {
 }
 
 fn lines_of_all_releases(name: &str) -> Vec<String> {
-    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data");
-    let files = fs::read_dir(data).unwrap().map(|release| release.unwrap().path().join(name));
-    let text: String =
-        files.filter(|file| file.exists()).map(|file| fs::read_to_string(file).unwrap()).collect();
-    assert!(!text.is_empty(), "no release has {name}");
+    let files = releases::with(name).into_iter().map(|release| releases::data(release).join(name));
+    let text: String = files.map(|file| fs::read_to_string(file).unwrap()).collect();
 
     text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned).collect()
 }

@@ -208,11 +208,10 @@ fn run_tests(
 /// Opens a failing simulation in the step debugger, if the environment asks for it.
 fn open_debugger(plan: &Plan, outcome: &Outcome) {
     let first = outcome.first_run(plan);
-    let turning_point = outcome.diagnosis.turning_point.as_ref();
 
-    let opened = plan.program().and_then(|program| {
-        program.open_by_hand(first.run, Some(&first), turning_point, outcome.store.path())
-    });
+    let opened = plan
+        .program()
+        .and_then(|program| program.open_diagnosed(&first, &outcome.diagnosis, outcome.store.path()));
     if let Err(error) = opened {
         eprintln!("the run can't be opened: {error}");
     }

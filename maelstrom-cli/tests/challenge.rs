@@ -6,11 +6,12 @@
 
 mod challenge_nodes;
 
-use std::{collections::BTreeSet, env, fs, time::Duration};
+use std::{collections::BTreeSet, env, fs, io::Write};
 
 use maelstrom::Context;
 use maelstrom_workbench::Value;
 use test_support::{
+    further_runs,
     lazy::{Laziness, Lazy},
     sandbox,
     sandbox::{Outcome, Sandbox},
@@ -34,6 +35,7 @@ fn main() {
         an_unknown_challenge_is_reported_with_the_known_ones,
         invalid_arguments_are_reported_before_a_run,
         a_missing_program_is_reported,
+        a_command_gets_the_options_that_run_it,
         a_passed_challenge_has_a_summary_line,
         a_challenge_can_have_two_tests,
         a_missed_criterion_shows_the_difference,
@@ -81,6 +83,10 @@ impl Gossip {
         if is("mute") {
             return Err(maelstrom::Error::new(maelstrom::ErrorCode::TemporarilyUnavailable, "not today"));
         }
+
+        if let (Some(path), None) = (env::var_os("STARTS_IN_REAL_TIME"), env::var_os("MAELSTROM_LOCKSTEP")) {
+            fs::File::options().create(true).append(true).open(path).unwrap().write_all(b"\n").unwrap();
+        }
         Ok(Self::default())
     }
 
@@ -127,7 +133,7 @@ fn last_line(outcome: &Outcome) -> &str {
 
 /// Returns the rows with the criteria.
 fn criteria(outcome: &Outcome) -> Vec<&str> {
-    let labels = ["met ", "MISSED ", "open ", "        "];
+    let labels = ["met ", "MISSED ", "unknown ", "        "];
     let rows = outcome.stdout.rsplit("\n\n").nth(1).unwrap().lines();
     rows.filter(|row| labels.iter().any(|label| row.starts_with(label))).collect()
 }
@@ -180,6 +186,15 @@ fn a_missing_program_is_reported() {
     let outcome = challenge("1 --bin no-such-node");
     assert_eq!(outcome.status, 255);
     assert!(outcome.stderr.contains("there is no such program"), "{}", outcome.stderr);
+}
+
+fn a_command_gets_the_options_that_run_it() {
+    let sandbox = sandbox!();
+    fs::write(sandbox.path().join("node.sh"), "").unwrap();
+
+    let outcome = sandbox::run(&mut sandbox.command(["challenge", "1", "--bin", "sh node.sh fast"]), "");
+    let script = sandbox.path().join("node.sh").canonicalize().unwrap();
+    assert!(outcome.stderr.contains(&format!("/sh -- {} fast`", script.display())), "{}", outcome.stderr);
 }
 
 fn a_passed_challenge_has_a_summary_line() {
@@ -274,20 +289,21 @@ fn a_failed_handshake_ends_the_challenge() {
     assert_eq!(outcome.status, 255, "{}", outcome.stdout);
     let marks = criteria(&outcome);
     assert!(
-        marks[0].starts_with("MISSED  correct ") && marks[1].starts_with("open    correct under partitions")
+        marks[0].starts_with("MISSED  correct ") && marks[1].starts_with("unknown correct under partitions")
     );
     assert!(last_line(&outcome).starts_with("3d: failed · "), "{}", last_line(&outcome));
 }
 
 fn processes_are_the_default() {
-    let began = std::time::Instant::now();
-    let outcome = challenge("1 --bin NODE");
-    assert!(began.elapsed() >= Duration::from_secs(9), "{:?}", began.elapsed());
-    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
-    assert!(outcome.stdout.contains("valid (1 node, processes, seed "), "{}", outcome.stdout);
+    let sandbox = sandbox!();
+    let starts = sandbox.path().join("starts");
+    let mut command =
+        sandbox.command(["challenge", "1", "--bin", env::current_exe().unwrap().to_str().unwrap()]);
 
-    let opening = "1: passed · 1 node, 10 s at rate 5 · correct · correct in ";
-    assert!(last_line(&outcome).starts_with(opening), "{}", outcome.stdout);
+    let outcome = sandbox::run(command.env("NODE_UNDER_TEST", "").env("STARTS_IN_REAL_TIME", &starts), "");
+
+    further_runs::assert_all_made_and_correct(&outcome, fs::read_to_string(starts).unwrap().lines().count());
+    assert!(outcome.stdout.contains("valid (1 node, processes, seed "), "{}", outcome.stdout);
 
     let command =
         format!("maelstrom-workbench challenge 1 --bin {} --simulate", env::current_exe().unwrap().display());
@@ -323,12 +339,14 @@ fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
     assert!(last_line(&outcome).ends_with(end), "{}", outcome.stdout);
 }
 
-/// Runs challenge 3b in real time. Also returns whether a run fell behind, in which case the verdict has to say so.
+/// Runs challenge 3b in real time. Also returns whether the output says that the machine may have been too slow.
 fn challenge_in_python(node_args: &str) -> (Outcome, bool) {
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/challenge_nodes/offers.py");
     let outcome = challenge(&format!("3b --bin {node} -- {node_args}"));
 
-    let fell_behind = last_line(&outcome).contains(" fell behind");
+    let fell_behind = [" fell behind", "the machine was up to", "slowness may be the cause"]
+        .iter()
+        .any(|it| outcome.stdout.contains(it));
     (outcome, fell_behind)
 }
 
@@ -341,8 +359,10 @@ fn deep_a_correct_node_in_python_is_never_missed() {
 
 fn deep_a_wrong_node_in_python_fails_a_further_run() {
     let (outcome, fell_behind) = challenge_in_python("hasty");
-    if fell_behind {
-        return assert!(matches!(outcome.status, 0..=2), "{}", outcome.stdout);
+
+    // On a busy machine its failures may stay undecided, but it never passes.
+    if fell_behind && outcome.status == 2 {
+        return;
     }
 
     assert_eq!(outcome.status, 1, "{}", outcome.stdout);

@@ -40,7 +40,7 @@ pub use crate::{
         with_only_free_clocks,
     },
     report::{html, results},
-    simulation::single_strategy::SingleStrategy,
+    simulation::{every_order::every_order_within_delay, single_strategy::SingleStrategy},
     timed::{
         config::{Experiment, FormerRules, Recorded, RunConfig, Variation, clients},
         search::{Found, Search, check_strategy, find},

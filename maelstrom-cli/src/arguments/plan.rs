@@ -58,6 +58,8 @@ pub(crate) struct Plan {
     pub(crate) diagnosis_time: Option<Duration>,
     /// Whether a valid run leaves its report to `serve`.
     pub(crate) defers_report: bool,
+    /// The size of the messages in the journal, in bytes.
+    pub(crate) max_journal: usize,
     pub(super) source: Source,
 }
 
@@ -276,6 +278,7 @@ impl Plan {
             test_count,
             diagnosis_time,
             defers_report: crate::demo::is_running(),
+            max_journal: usize::MAX,
             source: Source::Arguments,
         })
     }

@@ -10,6 +10,8 @@ use std::{
 
 use serde::Deserialize;
 
+use super::command_line::quoted;
+
 /// The extensions of other languages whose source code is compiled, so that `chmod` would not help.
 const COMPILED: [&str; 4] = ["go", "java", "c", "cpp"];
 
@@ -22,10 +24,15 @@ pub(crate) fn find(program: &Path) -> io::Result<PathBuf> {
 pub(super) fn find_for(option: &str, program: &Path) -> io::Result<PathBuf> {
     let path = program.canonicalize().map_err(|error| match error.kind() {
         ErrorKind::NotFound => {
+            if let Some(options) = options_for_command(program).filter(|_| option == "--bin") {
+                return format!("there is no such program: to run a command, write `{options}`");
+            }
+
             let hint = Package::current().and_then(|package| package.hint_for_missing(option, program));
             // Such a value looks like a command of a shell.
             let is_bare_name = program.parent() == Some(Path::new(""));
-            let is_command = is_bare_name && (option != "--bin" || hint.is_none() && is_in_path(program));
+            let is_command =
+                is_bare_name && (option != "--bin" || hint.is_none() && find_in_path(program).is_some());
             let by_path = is_command.then(|| "name it by its path, as `PATH` is not searched".to_owned());
             let hint =
                 [by_path, hint].into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
@@ -41,9 +48,23 @@ pub(super) fn find_for(option: &str, program: &Path) -> io::Result<PathBuf> {
     .map_err(|error| io::Error::other(format!("{option} {}: {error}", program.display())))
 }
 
-fn is_in_path(name: &Path) -> bool {
-    let path = env::var_os("PATH").unwrap_or_default();
-    env::split_paths(&path).any(|directory| directory.join(name).is_file())
+fn find_in_path(name: &Path) -> Option<PathBuf> {
+    let path = env::var_os("PATH")?;
+    env::split_paths(&path).map(|directory| directory.join(name)).find(|file| file.is_file())
+}
+
+/// Returns the options that run a command such as `python3 node.py`, if the value is one.
+fn options_for_command(command: &Path) -> Option<String> {
+    let (name, arguments) = command.to_str()?.split_once(' ')?;
+    let program =
+        Some(PathBuf::from(name)).filter(|path| path.is_file()).or_else(|| find_in_path(name.as_ref()))?;
+
+    // Nodes run in another directory.
+    let absolute = |word: &str| Path::new(word).canonicalize().unwrap_or_else(|_| word.into());
+    let words = |path: PathBuf| quoted(&path.to_string_lossy()).into_owned();
+
+    let arguments: Vec<String> = arguments.split_whitespace().map(absolute).map(words).collect();
+    Some(format!("--bin {} -- {}", words(program), arguments.join(" ")))
 }
 
 /// Returns why a file can't be started, as far as can be seen.

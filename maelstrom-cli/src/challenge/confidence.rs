@@ -38,9 +38,24 @@ pub(super) fn assess(
         runs_in_words(runs, "further run"),
         challenge.further_latency_ms
     );
-    let mut results = FurtherRuns::make(challenge, passed, runs)?;
-    if let Some(failure) = results.failure.take().filter(|_| results.signal.is_none()) {
+    let mut results = FurtherRuns::make(challenge, passed, run)?;
+    if let Some(failure) = results.failure.take_if(|_| results.signal.is_none()) {
         return report_failure(challenge, failure, runs, warnings);
+    }
+
+    if !results.undecided.is_empty() && results.signal.is_none() {
+        let doubt = format!(
+            "; {} stayed undecided, since slowness may be the cause",
+            count(results.undecided.len(), "failed run")
+        );
+        results.undecided.sort_by_key(|run| run.number);
+
+        let (mut assessment, signal) =
+            report_failure(challenge, results.undecided.remove(0), runs, warnings)?;
+        assessment.verdict = Some(Verdict::Unknown);
+        assessment.value.push_str(&doubt);
+        assessment.short.push_str(&doubt);
+        return Ok((assessment, signal));
     }
 
     let mut assessment = of_passing_runs(&results, passed.test.simulate);
@@ -62,7 +77,7 @@ fn of_one_run(seed: u64, runs: u64) -> Assessment {
 }
 
 fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
-    let &FurtherRuns { planned, valid, unknown, fell_behind, late, unavailable, .. } = results;
+    let &FurtherRuns { planned, valid, unknown, late, unavailable, .. } = results;
 
     // In real time the second chance is another run, which may have passed by luck.
     let lateness = if is_simulated {
@@ -70,12 +85,14 @@ fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
     } else {
         "failed at first, but not with more time to recover"
     };
+    let failed = results.undecided.iter().chain(&results.failure).count() as u64;
+    let cause = results.commonest_cause().map(|cause| format!(" ({cause})")).unwrap_or_default();
     let reservations = [
         (late, lateness),
         (unavailable, "had to be repeated without latency to be available"),
-        (fell_behind, "fell behind, and did not count"),
-        (unknown, "had no verdict"),
-        (planned - valid - unknown - fell_behind, "did not take place"),
+        (unknown, &format!("had no verdict{cause}")),
+        (failed, "had failed before the interruption"),
+        (planned - valid - unknown - failed, "did not take place"),
     ];
     let reservations: Vec<String> = reservations
         .into_iter()
@@ -84,11 +101,16 @@ fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
         .collect();
     let reservations = reservations.concat();
 
+    let support = match valid {
+        0 => "not confirmed by a further run".to_owned(),
+        _ => format!("correct in {}", runs_in_words(valid, "further run")),
+    };
+
     Assessment {
         label: LABEL.to_owned(),
         value: format!("{valid} of {planned} are correct, with latency{reservations}"),
-        short: format!("correct in {}{reservations}", runs_in_words(valid, "further run")),
-        verdict: (valid > 0).then_some(Verdict::Valid),
+        short: format!("{support}{reservations}"),
+        verdict: (valid > 0 && failed == 0).then_some(Verdict::Valid),
         remark: results.limit.clone().unwrap_or_default(),
     }
 }

@@ -5,6 +5,10 @@ use maelstrom_workbench::checker::Verdict;
 use super::figures::{self, Figures};
 use crate::{arguments::Test, test::Outcome};
 
+/// With fewer messages per operation, a log is efficient by itself. The common solution of 5b needs about six. Without this bound, a
+/// program that solves both challenges would be compared with itself.
+const EFFICIENT_BELOW: f64 = 2.0;
+
 /// What a challenge demands of a correct run.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Criterion {
@@ -14,9 +18,9 @@ pub(super) enum Criterion {
     MedianLatency { below_ms: f64 },
     /// Maximum time until a value is stable on all nodes.
     MaximumLatency { below_ms: f64 },
-    /// Fewer messages per operation than in the latest correct run of another challenge.
+    /// Fewer messages per operation than in the latest correct run of another challenge, or [very few](EFFICIENT_BELOW).
     FewerMessagesThan { challenge: &'static str },
-    /// A lower median latency of operations than there.
+    /// A lower median latency of operations than there, unless the solution has very few messages.
     LowerLatencyThan { challenge: &'static str },
     /// Requests to a service: reported only, since no test can tell whether the solution is built on it.
     Uses { service: &'static str },
@@ -71,27 +75,39 @@ impl Criterion {
             Self::MedianLatency { below_ms } => Some(format!("median latency below {below_ms} ms")),
             Self::MaximumLatency { below_ms } => Some(format!("maximum latency below {below_ms} ms")),
             Self::FewerMessagesThan { challenge } => Some(format!("fewer messages/op than {challenge}")),
-            Self::LowerLatencyThan { challenge } => Some(format!("lower latency than {challenge}")),
+            Self::LowerLatencyThan { challenge } => {
+                Some(format!("lower latency than {challenge}, or else messages/op below {EFFICIENT_BELOW}"))
+            }
             Self::Uses { service } => Some(format!("built on {service}")),
             Self::ReportMessages | Self::ReportLatency => None,
         }
     }
 
     pub(super) fn assess(self, test: &Test, figures: &Figures, outcome: &Outcome) -> Assessment {
+        let is_efficient = figures.messages_per_op.is_some_and(|messages| messages < EFFICIENT_BELOW);
+        let leeway = outcome.run.lateness.as_secs_f64() * 1_000.0;
+        let [median, maximum, operation] =
+            [MEDIAN, MAXIMUM, OPERATION].map(|latency| Quantity { leeway, ..latency });
+
         match self {
             Self::Messages { below } => MESSAGES.below(figures.messages_per_op, below),
-            Self::MedianLatency { below_ms } => MEDIAN.below(figures.median_latency_ms, below_ms),
-            Self::MaximumLatency { below_ms } => MAXIMUM.below(figures.maximum_latency_ms, below_ms),
+            Self::MedianLatency { below_ms } => median.below(figures.median_latency_ms, below_ms),
+            Self::MaximumLatency { below_ms } => maximum.below(figures.maximum_latency_ms, below_ms),
+            Self::FewerMessagesThan { .. } if is_efficient => {
+                MESSAGES.below(figures.messages_per_op, EFFICIENT_BELOW)
+            }
+            Self::LowerLatencyThan { .. } if is_efficient => operation.report(figures.operation_latency_ms),
             Self::FewerMessagesThan { challenge } => {
                 let other = latest(test, challenge, |figures| figures.messages_per_op);
                 MESSAGES.compare(figures.messages_per_op, challenge, other)
             }
             Self::LowerLatencyThan { challenge } => {
                 let other = latest(test, challenge, |figures| figures.operation_latency_ms);
-                OPERATION.compare(figures.operation_latency_ms, challenge, other)
+                operation.compare(figures.operation_latency_ms, challenge, other)
             }
             Self::Uses { service } => {
                 let value = match figures::requests_to(service, outcome.store.path()) {
+                    Ok(count) if outcome.is_journal_cut => format!("at least {count} requests"),
                     Ok(count) => format!("{count} requests"),
                     Err(error) => format!("unknown number of requests ({error})"),
                 };
@@ -99,19 +115,29 @@ impl Criterion {
                 Assessment { label: service.to_owned(), value, short, verdict: None, remark: String::new() }
             }
             Self::ReportMessages => MESSAGES.report(figures.messages_per_op),
-            Self::ReportLatency => OPERATION.report(figures.operation_latency_ms),
+            Self::ReportLatency => operation.report(figures.operation_latency_ms),
         }
     }
 }
 
-const MESSAGES: Quantity =
-    Quantity { label: "messages", short: "", unit: " messages/op", digits: 2, excess: "too many" };
-const MEDIAN: Quantity =
-    Quantity { label: "median latency", short: "median ", unit: " ms", digits: 0, excess: "too long" };
-const MAXIMUM: Quantity =
-    Quantity { label: "maximum latency", short: "maximum ", unit: " ms", digits: 0, excess: "too long" };
-const OPERATION: Quantity =
-    Quantity { label: "median operation", short: "operations ", unit: " ms", digits: 2, excess: "too long" };
+const MESSAGES: Quantity = Quantity {
+    label: "messages",
+    short: "",
+    unit: " messages/op",
+    digits: 2,
+    excess: "too many",
+    leeway: 0.0,
+};
+const MEDIAN: Quantity = Quantity {
+    label: "median latency",
+    short: "median ",
+    unit: " ms",
+    digits: 0,
+    excess: "too long",
+    leeway: 0.0,
+};
+const MAXIMUM: Quantity = Quantity { label: "maximum latency", short: "maximum ", ..MEDIAN };
+const OPERATION: Quantity = Quantity { label: "median operation", short: "operations ", digits: 2, ..MEDIAN };
 
 /// A quantity that should be small.
 #[derive(Clone, Copy)]
@@ -123,6 +149,8 @@ struct Quantity {
     digits: usize,
     /// What the difference to the bound is called.
     excess: &'static str,
+    /// How much of it a busy machine may have added.
+    leeway: f64,
 }
 
 impl Quantity {
@@ -145,7 +173,16 @@ impl Quantity {
         let (verdict, remark) = match value {
             Some(value) if value < bound => (Verdict::Valid, String::new()),
             Some(value) => {
-                (Verdict::Invalid, format!("{}{} {}", self.format(value - bound), self.unit, self.excess))
+                let excess = format!("{}{} {}", self.format(value - bound), self.unit, self.excess);
+
+                if value - bound < self.leeway {
+                    (
+                        Verdict::Unknown,
+                        format!("{excess}, but the machine was up to {:.0}{} late", self.leeway, self.unit),
+                    )
+                } else {
+                    (Verdict::Invalid, excess)
+                }
             }
             None => (Verdict::Unknown, "it could not be measured".to_owned()),
         };
@@ -179,6 +216,15 @@ mod tests {
         assert_eq!((assessment.verdict, &*assessment.remark), (Some(Verdict::Invalid), "0 ms too long"));
         assert_eq!(assessment.in_short(), "MISSED: maximum 600 ms (below 600)");
         assert_eq!(MAXIMUM.below(Some(599.0), 600.0).verdict, Some(Verdict::Valid));
+    }
+
+    #[test]
+    fn a_miss_by_less_than_the_delay_of_the_workbench_is_open() {
+        let maximum = Quantity { leeway: 435.0, ..MAXIMUM };
+        let verdicts =
+            [599.0, 618.0, 1_035.0].map(|value| maximum.below(Some(value), 600.0).verdict.unwrap());
+
+        assert_eq!(verdicts, [Verdict::Valid, Verdict::Unknown, Verdict::Invalid]);
     }
 
     #[test]

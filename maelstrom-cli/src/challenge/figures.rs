@@ -131,13 +131,12 @@ mod tests {
 
     #[test]
     fn released_figures_are_read_whole() {
-        let store =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data/4d3c36ea/challenge");
-
-        for (workload, challenge, run, messages, latency) in [
-            ("echo", "1", "20270104T133148.827Z", 0.0, 0.921_007),
-            ("kafka", "5b", "20270104T133243.678Z", 6.379_011_155_488_225, 3.113_262),
+        for (release, workload, challenge, run, messages, latency) in [
+            ("4d3c36ea", "echo", "1", "20270104T133148.827Z", 0.0, 0.921_007),
+            ("4d3c36ea", "kafka", "5b", "20270104T133243.678Z", 6.379_011_155_488_225, 3.113_262),
+            ("2f4e7614", "kafka", "5b", "20270104T201540.746Z", 5.663_562_281_722_934, 2.981_149),
         ] {
+            let store = test_support::releases::data(release).join("challenge");
             let mut test = Test::parse(&format!("-w {workload} --simulate"));
             test.store.clone_from(&store);
 

@@ -76,6 +76,10 @@ pub(super) struct Arguments {
     node_args: Vec<String>,
 }
 
+/// The size of the messages in the journal of a run, in bytes. A correct solution that keeps all its logs in one value
+/// would write gigabytes.
+const MAX_JOURNAL: usize = 300_000_000;
+
 /// What a solution has achieved so far.
 #[derive(Default)]
 struct Attempt {
@@ -96,6 +100,9 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     let challenge = definitions::find(name).map_err(Failure::bad_argument)?;
     let plans = challenge.tests().map(|(options, _)| test::plan(&test_with(options, arguments)));
     let mut plans = plans.collect::<Result<Vec<Plan>, _>>()?;
+    for plan in &mut plans {
+        plan.max_journal = MAX_JOURNAL;
+    }
     // Requests to a service are counted for the report.
     plans[0].defers_report &= !challenge.criteria.iter().any(|it| matches!(it, Criterion::Uses { .. }));
 
@@ -226,7 +233,7 @@ fn print_criteria(assessments: &[Assessment]) {
         let status = match verdict {
             Some(Verdict::Valid) => "met",
             Some(Verdict::Invalid) => "MISSED",
-            Some(Verdict::Unknown) => "open",
+            Some(Verdict::Unknown) => "unknown",
             None => "",
         };
         let separator = if value.is_empty() || remark.is_empty() { "" } else { ": " };

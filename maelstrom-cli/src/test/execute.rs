@@ -5,8 +5,8 @@ use std::{io, process::Stdio, sync::Arc, time::Duration};
 use maelstrom_workbench::{
     __private::{
         Budget, Deadline, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
-        ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript,
-        default_diagnosis_deadline, interrupt_of_simulation, lockstep,
+        ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning,
+        default_diagnosis_deadline, interrupt_of_simulation, lockstep, results::CappedRecorder,
     },
     Value,
     checker::Verdict,
@@ -32,6 +32,8 @@ pub(crate) struct Outcome {
     /// Empty, unless it is a failing simulation.
     pub(crate) diagnosis: Diagnosis,
     pub(crate) store: Store,
+    /// Whether the stored journal ends at the limit of the plan.
+    pub(crate) is_journal_cut: bool,
     /// The processes that ended by themselves.
     pub(super) crashes: Vec<Crash>,
     transcript: Transcript,
@@ -49,6 +51,7 @@ impl Outcome {
             run,
             diagnosis: Diagnosis::default(),
             store,
+            is_journal_cut: false,
             crashes,
             transcript,
         }
@@ -128,13 +131,16 @@ pub(super) fn execute_with(
 
     let mut transcriber =
         found.as_ref().map(|found| Transcriber::comparing(&found.transcript)).unwrap_or_default();
-    let (hosted, journal) =
-        host(plan, &store, interrupt.as_ref(), &mut transcriber).inspect_err(|error| {
+    let Hosted { record, journal, cut_journal } = host(plan, &store, interrupt.as_ref(), &mut transcriber)
+        .inspect_err(|error| {
             // The directory shows the error as well, if it can be written.
             let _ = store.write_failure(error, plan.cluster.seed, options(plan));
         })?;
-    let ProcessRecord { run, crashes, mut interrupted } = hosted;
+    let ProcessRecord { mut run, crashes, mut interrupted } = record;
     let (transcript, difference) = run.transcribe_end(transcriber);
+
+    let is_journal_cut = cut_journal.is_some();
+    run.warnings.extend(cut_journal);
 
     // The run that was found stands if this one was cut off, or is another one, which may even be valid.
     let difference = difference.filter(|_| interrupted.is_none());
@@ -179,7 +185,7 @@ pub(super) fn execute_with(
         run.warnings.insert(0, store::loss(&store, &error));
     }
 
-    let outcome = Outcome { run, status, diagnosis, store, crashes, transcript };
+    let outcome = Outcome { run, status, diagnosis, store, is_journal_cut, crashes, transcript };
     crate::demo::mark_if_replaceable(&outcome);
     Ok(outcome)
 }
@@ -231,13 +237,21 @@ pub(crate) fn run_info(plan: &Plan) -> RunInfo {
     }
 }
 
-/// Runs the nodes. Returns also whether the journal could be written. A simulation has an `interrupt`.
+/// A run that has ended, and what has become of its journal.
+struct Hosted {
+    record: ProcessRecord,
+    /// Whether it could be written.
+    journal: io::Result<()>,
+    cut_journal: Option<Warning>,
+}
+
+/// Runs the nodes. A simulation has an `interrupt`.
 fn host(
     plan: &Plan,
     store: &Store,
     interrupt: Option<&Interrupt>,
     transcriber: &mut Transcriber,
-) -> io::Result<(ProcessRecord, io::Result<()>)> {
+) -> io::Result<Hosted> {
     let test = &plan.test;
     let workload = &*plan.workload;
     let mut cluster = plan.cluster.clone();
@@ -245,7 +259,7 @@ fn host(
     let progress = Progress::new(cluster.time_limit, !test.simulate);
     let header = cluster.header(&run_info(plan), workload);
     let (recorder, begun) = match store.record(header) {
-        Ok(recorder) => (Some(recorder), Ok(())),
+        Ok(recorder) => (Some(CappedRecorder::new(recorder, plan.max_journal)), Ok(())),
         Err(error) => (None, Err(error)),
     };
     let watcher = Arc::new(Watcher::new(recorder, &test.options, progress));
@@ -273,7 +287,9 @@ fn host(
             eprintln!("{line}");
         }
     }
-    Ok((outcome, begun.and_then(|()| watcher.finish())))
+
+    let cut_journal = watcher.cut_journal(outcome.run.history_start);
+    Ok(Hosted { record: outcome, journal: begun.and_then(|()| watcher.finish()), cut_journal })
 }
 
 /// Returns a run of processes whose logs and data go to the store.

@@ -7,11 +7,10 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::with_ticker,
+    __private::{Warning, results::CappedRecorder, with_ticker},
     RunObserver,
     history::Operation,
     journal::{Event, EventKind},
-    results::Recorder,
 };
 
 use super::progress::Progress;
@@ -29,7 +28,7 @@ pub(crate) struct Watcher {
     on_terminal: bool,
     progress: Mutex<Progress>,
     /// `None` if the files could not be created.
-    recorder: Option<Recorder>,
+    recorder: Option<CappedRecorder>,
 }
 
 /// The number of messages that had been received at some time.
@@ -41,7 +40,7 @@ struct Sample {
 
 impl Watcher {
     /// An observer that passes everything on to a recorder.
-    pub(crate) fn new(recorder: Option<Recorder>, options: &Options, progress: Progress) -> Self {
+    pub(crate) fn new(recorder: Option<CappedRecorder>, options: &Options, progress: Progress) -> Self {
         let (shows_sends, shows_receives) = (options.log_net_send, options.log_net_recv);
         let (on_terminal, progress) = (io::stderr().is_terminal(), Mutex::new(progress));
         Self { shows_sends, shows_receives, on_terminal, progress, recorder }
@@ -66,7 +65,12 @@ impl Watcher {
 
     /// Completes the files.
     pub(super) fn finish(&self) -> io::Result<()> {
-        self.recorder.as_ref().map_or(Ok(()), Recorder::finish)
+        self.recorder.as_ref().map_or(Ok(()), CappedRecorder::finish)
+    }
+
+    /// Returns the warning that the journal lacks messages, if it does.
+    pub(super) fn cut_journal(&self, history_start: Duration) -> Option<Warning> {
+        self.recorder.as_ref()?.warning(history_start)
     }
 
     /// Prints a line with the rate of messages since the last sample, and returns the new sample.
@@ -96,7 +100,7 @@ impl Watcher {
 
 impl RunObserver for Watcher {
     fn makes_report(&self) -> bool {
-        self.recorder.as_ref().is_some_and(Recorder::makes_report)
+        self.recorder.is_some()
     }
 
     fn history_begins(&self, time: Duration) {

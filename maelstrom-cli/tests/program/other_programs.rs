@@ -4,7 +4,7 @@ use std::fs;
 
 use expect_test::expect;
 use rustix::process::Pid;
-use test_support::{processes::assert_gone, sandbox, sandbox::NODE};
+use test_support::{further_runs, processes::assert_gone, sandbox, sandbox::NODE};
 
 const TEST: &str = "test -w echo --bin ./node --node-count 1 --time-limit 1";
 
@@ -99,10 +99,16 @@ fn a_sweep_with_an_option_of_a_search_still_runs() {
 #[test]
 fn a_challenge_makes_its_further_runs_in_real_time() {
     let sandbox = sandbox!();
-    sandbox.ordinary_node("$text", "");
+    let starts = sandbox.path().join("starts");
+    let count_start = format!(
+        r#"case $line in *'"type":"init"'*) [ -n "$MAELSTROM_LOCKSTEP" ] || echo >> '{}' ;; esac"#,
+        starts.display()
+    );
+    sandbox.ordinary_node("$text", &count_start);
 
     let outcome = sandbox.run("challenge 1 --bin ./node");
-    assert!(outcome.stdout.contains("\nfly.io's test has passed. Next: "), "{}", outcome.stdout);
+
+    further_runs::assert_all_made_and_correct(&outcome, fs::read_to_string(starts).unwrap().lines().count());
     assert!(!outcome.stdout.contains("--simulate"), "{}", outcome.stdout);
     assert_eq!(
         sandbox

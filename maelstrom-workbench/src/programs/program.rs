@@ -3,16 +3,16 @@
 //! Each restored state of a node gets its own process. Running many nodes in one process would be faster, but they
 //! would share statics, and a node's configuration need not be `Clone`.
 
-use std::{io, path::Path, process::Stdio, sync::Arc};
+use std::{io, path::Path, process::Stdio, sync::Arc, time::Duration};
 
 use super::lockstep::{CutOff, Mode, Timed, start_node, try_each};
 use crate::{
     base::signals::is_interrupted,
-    diagnosis::repeat::FirstRun,
+    diagnosis::{Diagnosis, repeat::FirstRun},
     harness::{checker::Options, record::RunRecord, workload::Workload},
     model_check::{
-        self, Bounds, Exploration, Oracle, Plan, Setup, TestSpec,
-        debugger::{self, ByHand, last_good_time, replay_or_debug},
+        self, Bounds, Exploration, Oracle, Plan, Scripts, Setup, TestSpec,
+        debugger::{self, ByHand, Opening, last_good_time, replay_or_debug},
         trace::{Origin, Trace},
     },
     programs::process::Programs,
@@ -20,6 +20,7 @@ use crate::{
     timed::{
         backend::SimulatedBackend,
         config::{RunConfig, Variation},
+        strategy::PLAIN,
         transcript::Transcriber,
     },
 };
@@ -141,17 +142,78 @@ impl Program {
             return Ok(());
         }
 
-        let setup = self.setup(Mode::Timed(Timed::default()), Stdio::null, &[]);
-        let config = self.test.config.clone().with_journal(true);
-        let backend = SimulatedBackend::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
+        let setup = self.setup_after(self.test.config.clone(), last_good_time(run, turning_point), first)?;
+        ByHand::new(setup).before_failure_of(run).open(&Trace::default(), Some(folder))
+    }
 
-        let time = last_good_time(run, turning_point);
+    /// Like [`open_by_hand`](Self::open_by_hand), and prefers the shrunk run of a diagnosis.
+    ///
+    /// # Errors
+    /// If the program can't be started, if the steps differ, or if saved steps are for other nodes.
+    pub fn open_diagnosed(
+        &self,
+        first: &FirstRun<'_>,
+        diagnosis: &Diagnosis,
+        folder: &Path,
+    ) -> io::Result<()> {
+        if !debugger::is_requested() {
+            return Ok(());
+        }
+
+        let (trace, compared) = match Opening::of(first, diagnosis) {
+            Opening::Saved(trace) => (*trace, None),
+            Opening::Shrunk { run, changes, until } => {
+                let seed = first.run.seed;
+                let origin = Origin::TimedRun {
+                    seed,
+                    strategy: PLAIN,
+                    until,
+                    has_own_clients: false,
+                    fits_faults: false,
+                };
+
+                let mut trace = Trace::starting_at(Some(origin));
+                trace.settings.shrunk = Some(changes);
+                (trace, Some(run))
+            }
+            Opening::Original => (Trace::default(), None),
+        };
+
+        let (Some(Origin::TimedRun { until, .. }), Some(shrunk)) = (trace.origin, &trace.settings.shrunk)
+        else {
+            return self.open_by_hand(first.run, Some(first), diagnosis.turning_point.as_ref(), folder);
+        };
+        if let Some(node) = shrunk.schedule.nodes.iter().find(|node| !self.test.config.nodes.contains(node)) {
+            return Err(io::Error::other(format!(
+                "its steps are for the node {node}, which this test lacks"
+            )));
+        }
+
+        let setup = self.setup_after(shrunk.config(&self.test.config), until, compared.as_deref())?;
+        let scripts = vec![Scripts { clients: Vec::new(), origin: trace.origin }];
+        let told = diagnosis.shrunk.as_ref().map_or(first.run, |shrunk| &shrunk.run);
+
+        ByHand::new(Setup { scripts, ..setup }).before_failure_of(told).open(&trace, Some(folder))
+    }
+
+    /// Returns the setup that continues a timed run from a time. With `first` it compares the steps that it repeats.
+    fn setup_after(
+        &self,
+        config: RunConfig,
+        time: Duration,
+        first: Option<&FirstRun<'_>>,
+    ) -> io::Result<Setup> {
+        let test = TestSpec { config: config.clone(), ..self.test.clone() };
+        let setup = self.setup_of(test, Mode::Timed(Timed::default()), Stdio::null, &[]);
+
+        let config = config.with_journal(true);
+        let backend = SimulatedBackend::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
         let prefix = match first {
             Some(first) => first.repeat_beginning(|transcriber| backend.run_until(time, transcriber))?,
             None => backend.run_until(time, &mut Transcriber::default()),
         };
 
-        ByHand::new(Setup { prefix: Some(prefix), ..setup }).open(&Trace::default(), Some(folder))
+        Ok(Setup { prefix: Some(prefix), ..setup })
     }
 
     fn replay(&self, trace: &Trace) -> Exploration {
@@ -163,16 +225,20 @@ impl Program {
     }
 
     fn setup(&self, mode: Mode, stderr: fn() -> Stdio, origins: &[Origin]) -> Setup {
+        self.setup_of(self.test.clone(), mode, stderr, origins)
+    }
+
+    fn setup_of(&self, test: TestSpec, mode: Mode, stderr: fn() -> Stdio, origins: &[Origin]) -> Setup {
         let bounds = match mode {
             Mode::Untimed(bounds) => bounds,
             Mode::Timed(_) => Bounds::default().without_limits(),
         };
-        let start = start_node(&self.programs, stderr, &self.test.config, mode, None, self.cut_off.clone());
+        let start = start_node(&self.programs, stderr, &test.config, mode, None, self.cut_off.clone());
 
         Setup {
             max_running: MAX_PROCESSES,
             audit_steps: AUDIT_STEPS,
-            ..Setup::of_workload(self.test.clone(), start, bounds, origins)
+            ..Setup::of_workload(test, start, bounds, origins)
         }
     }
 }

@@ -20,14 +20,16 @@ pub(super) struct FurtherRuns {
     pub(super) planned: u64,
     pub(super) valid: u64,
     pub(super) unknown: u64,
-    /// These runs count for nothing.
-    pub(super) fell_behind: u64,
+    /// Why those runs have no verdict.
+    causes: Vec<String>,
     /// The runs that failed at first, but not with more time to recover.
     pub(super) late: u64,
     /// The runs that lacked availability at first, but not without latency.
     pub(super) unavailable: u64,
     /// The failure with the lowest number.
     pub(super) failure: Option<FailingRun>,
+    /// The failures that their second chance has neither cleared nor confirmed.
+    pub(super) undecided: Vec<FailingRun>,
     /// Why not all runs were made.
     pub(super) limit: Option<String>,
     pub(super) signal: Option<i32>,
@@ -48,13 +50,33 @@ pub(super) enum Evidence {
 impl FurtherRuns {
     /// Returns how many runs follow a run that has passed.
     pub(super) fn number(challenge: &Challenge, passed: &Plan, run: &RunRecord) -> u64 {
-        if passed.test.simulate { challenge.further_runs } else { test::real_time::runs_like(run) as u64 }
+        if passed.test.simulate { challenge.further_runs } else { real_time::number(run) }
     }
 
     /// Makes runs side by side, with the seeds after the seed of a run that has passed.
-    pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Result<Self> {
-        let make = if passed.test.simulate { simulated::make } else { real_time::make };
-        Ok(Self { planned: runs, ..make(challenge, passed, runs)? })
+    pub(super) fn make(challenge: &Challenge, passed: &Plan, run: &RunRecord) -> io::Result<Self> {
+        let planned = Self::number(challenge, passed, run);
+
+        let results = if passed.test.simulate {
+            simulated::make(challenge, passed, planned)?
+        } else {
+            real_time::make(challenge, passed, planned, run.history_start)?
+        };
+        Ok(Self { planned, ..results })
+    }
+
+    /// Returns why most of the runs without a verdict have none.
+    pub(super) fn commonest_cause(&self) -> Option<&str> {
+        // Runs differ in their nodes and their times.
+        let gist = |cause: &str| cause.replace(|letter: char| letter.is_ascii_digit(), "");
+        let count = |cause: &&String| self.causes.iter().filter(|other| gist(other) == gist(cause)).count();
+
+        self.causes.iter().filter(|cause| !cause.is_empty()).max_by_key(count).map(String::as_str)
+    }
+
+    fn add_unknown(&mut self, cause: String) {
+        self.unknown += 1;
+        self.causes.push(cause);
     }
 
     /// Notes a run that has had a second chance for this judgement, and has not failed again.
@@ -71,6 +93,13 @@ impl FurtherRuns {
 }
 
 impl Evidence {
+    fn run(&self) -> &RunRecord {
+        match self {
+            Self::Simulated(simulated) => &simulated.run,
+            Self::RealTime(processes) => &processes.1.run,
+        }
+    }
+
     /// Stores the run. A simulation is also shrunk.
     pub(super) fn store(self, plan: &Plan) -> io::Result<Outcome> {
         match self {
@@ -83,5 +112,8 @@ impl Evidence {
 /// Returns the plan of the further run with this number.
 fn plan_of(mut test: Test, passed: &Plan, number: u64) -> Plan {
     test.options.seed = Some(passed.cluster.seed.wrapping_add(number).to_string());
-    Plan::new(&test).expect("the options of a challenge are valid")
+
+    let mut plan = Plan::new(&test).expect("the options of a challenge are valid");
+    plan.max_journal = passed.max_journal;
+    plan
 }

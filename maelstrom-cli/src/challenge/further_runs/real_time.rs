@@ -4,29 +4,36 @@ use std::{
     io,
     ops::ControlFlow,
     sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
+    thread,
+    time::{Duration, Instant},
 };
 
-use maelstrom_workbench::__private::parallel;
+use maelstrom_workbench::__private::{RunRecord, parallel};
 
 use super::{Evidence, FailingRun, FurtherRuns, plan_of};
 use crate::{
     arguments::Plan,
     challenge::{
         definitions::Challenge,
-        judgement::{Judgement, REAL_TIME_PATIENCE_S, fell_behind, with_latency},
+        first_reason,
+        judgement::{Judgement, REAL_TIME_PATIENCE_S, SecondChance, has_impossible_result, with_latency},
     },
     summary::count,
-    test::real_time::{Draft, Supervisor},
+    test::real_time::{Draft, Supervisor, runs_like},
 };
 
 /// A run that takes longer is cut off, and has no verdict.
 const MAX_BATCH_TIME: Duration = Duration::from_secs(180);
 
+/// The runs of a batch start one after the other, within this time. Together, nodes that start slowly would miss their `init`.
+const MAX_TIME_OF_STARTS: Duration = Duration::from_secs(60);
+
+/// How often a run that waits for its turn looks for an interruption.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
 /// A run that has ended.
 struct Ended {
-    /// `None` if it fell behind.
-    judgement: Option<Judgement>,
+    judgement: Judgement,
     run: FailingRun,
 }
 
@@ -36,26 +43,37 @@ struct Batch {
     signal: Option<i32>,
 }
 
-pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Result<FurtherRuns> {
+/// Returns how many runs like this one a batch has.
+pub(super) fn number(run: &RunRecord) -> u64 {
+    let starts = 1 + MAX_TIME_OF_STARTS.as_millis() / run.history_start.as_millis().max(1);
+    u64::try_from(starts).unwrap_or(u64::MAX).min(runs_like(run) as u64)
+}
+
+/// `start` is the time that the nodes of one run take to start.
+pub(super) fn make(
+    challenge: &Challenge,
+    passed: &Plan,
+    runs: u64,
+    start: Duration,
+) -> io::Result<FurtherRuns> {
     let plan = |number| (number, plan_of(with_latency(challenge, &passed.test), passed, number));
-    let Batch { ended, signal } = Batch::run((1..=runs).map(plan).collect())?;
+    let Batch { ended, signal } = Batch::run((1..=runs).map(plan).collect(), start)?;
 
     let mut results = FurtherRuns { signal, ..FurtherRuns::default() };
-    let mut suspects = Vec::new();
+    let (mut suspects, mut plans) = (Vec::new(), Vec::new());
     for Ended { judgement, run } in ended {
-        let Some(judgement) = judgement else {
-            results.fell_behind += 1;
-            continue;
-        };
-
         match judgement.second_chance(challenge, &passed.test) {
-            Some(test) => suspects.push((judgement, (run.number, plan_of(test, passed, run.number)))),
+            Some(test) => {
+                plans.push((run.number, plan_of(test, passed, run.number)));
+                suspects.push(Ended { judgement, run });
+            }
             None if judgement.is_failure() => results.fail(run),
             None if judgement == Judgement::Valid => results.valid += 1,
-            None => results.unknown += 1,
+            None => results.add_unknown(first_reason(run.evidence.run())),
         }
     }
     if suspects.is_empty() || results.failure.is_some() || signal.is_some() {
+        results.undecided.extend(suspects.into_iter().map(|suspect| suspect.run));
         return Ok(results);
     }
 
@@ -63,58 +81,52 @@ pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Resul
         "{} failed. A slow solution may do that, so they are repeated with {REAL_TIME_PATIENCE_S} s to recover, or without latency.\n",
         count(suspects.len(), "run")
     );
-    give_second_chance(&suspects, runs, &mut results)?;
-    Ok(results)
+
+    // A seed need not fail again in real time, so copies fill the batch.
+    let copies = (0..runs).zip(plans.iter().cycle()).map(|(_, numbered)| numbered.clone());
+    let Batch { ended, signal } = Batch::run(copies.collect(), start)?;
+
+    judge_again(suspects, ended, &mut results);
+    Ok(FurtherRuns { signal, ..results })
 }
 
-/// Repeats the runs that have failed. A seed need not fail again in real time, so copies of them fill the batch.
-fn give_second_chance(
-    suspects: &[(Judgement, (u64, Plan))],
-    runs: u64,
-    results: &mut FurtherRuns,
-) -> io::Result<()> {
-    let plans = (0..runs).zip(suspects.iter().cycle()).map(|(_, (_, numbered))| numbered.clone());
-    let Batch { ended, signal } = Batch::run(plans.collect())?;
-    results.signal = signal;
+fn judge_again(suspects: Vec<Ended>, mut repetitions: Vec<Ended>, results: &mut FurtherRuns) {
+    for Ended { judgement, run } in suspects {
+        let mut own: Vec<Ended> =
+            repetitions.extract_if(.., |other| other.run.number == run.number).collect();
+        let judged: Vec<_> = own.iter().map(|other| (other.judgement, other.run.evidence.run())).collect();
 
-    for (first, (number, _)) in suspects {
-        let is_valid = |copy: &Ended| copy.run.number == *number && copy.judgement == Some(Judgement::Valid);
-
-        if ended.iter().any(is_valid) {
-            results.valid += 1;
-            results.excuse(*first);
-        } else {
-            results.unknown += 1;
+        match SecondChance::of(judgement, &judged) {
+            SecondChance::Cleared => {
+                results.valid += 1;
+                results.excuse(judgement);
+            }
+            SecondChance::Failed(position) => results.fail(own.swap_remove(position).run),
+            SecondChance::Undecided => results.undecided.push(run),
         }
     }
-
-    for Ended { judgement, run } in ended {
-        if judgement.is_some_and(Judgement::is_failure) {
-            results.fail(run);
-        }
-    }
-    Ok(())
 }
 
 impl Batch {
-    /// Makes all runs at once.
-    fn run(plans: Vec<(u64, Plan)>) -> io::Result<Self> {
+    /// Makes all runs side by side. Each begins this much later than the previous one.
+    fn run(plans: Vec<(u64, Plan)>, spacing: Duration) -> io::Result<Self> {
         let runs = plans.len();
-        let supervisor = Supervisor::new(MAX_BATCH_TIME)?;
+        let supervisor = Supervisor::new(MAX_BATCH_TIME + MAX_TIME_OF_STARTS)?;
         let ended = Mutex::new(Vec::new());
 
-        let make_run = |(number, plan)| match Ended::make(number, plan, &supervisor) {
-            Ok(run) => {
-                lock(&ended).push(run);
-                ControlFlow::Continue(())
-            }
-            Err(error) => {
-                supervisor.stop();
-                ControlFlow::Break(error)
-            }
-        };
+        let make_run =
+            |(position, (number, plan))| match Ended::make(number, plan, spacing * position, &supervisor) {
+                Ok(run) => {
+                    lock(&ended).push(run);
+                    ControlFlow::Continue(())
+                }
+                Err(error) => {
+                    supervisor.stop();
+                    ControlFlow::Break(error)
+                }
+            };
         let progress = || format!("{} of {runs} further runs", lock(&ended).len());
-        let flow = supervisor.watch(progress, || parallel::for_each_on(runs, plans.into_iter(), make_run));
+        let flow = supervisor.watch(progress, || parallel::for_each_on(runs, (0_u32..).zip(plans), make_run));
         if let ControlFlow::Break(error) = flow {
             return Err(error);
         }
@@ -126,13 +138,18 @@ impl Batch {
 }
 
 impl Ended {
-    fn make(number: u64, plan: Plan, supervisor: &Supervisor) -> io::Result<Self> {
+    fn make(number: u64, plan: Plan, wait: Duration, supervisor: &Supervisor) -> io::Result<Self> {
+        let begun = Instant::now();
+        while begun.elapsed() < wait && !supervisor.is_stopped() {
+            thread::sleep(POLL_INTERVAL);
+        }
+
         let (draft, record) = Draft::run(&plan, &plan.cluster, supervisor)?;
 
         // The nodes have started before. If they don't now, the other runs are in their way, as with a fixed port.
-        let says_nothing = supervisor.is_stopped() || record.run.set_up_failed;
-        let judgement = if says_nothing { Judgement::Unknown } else { Judgement::of(&record.run) };
-        let judgement = (!fell_behind(&record.run)).then_some(judgement);
+        let is_cut_off = supervisor.is_stopped() && !has_impossible_result(&record.run);
+        let says_nothing = is_cut_off || record.run.set_up_failed;
+        let judgement = if says_nothing { Judgement::Unknown } else { Judgement::beside_others(&record.run) };
 
         let evidence = Evidence::RealTime(Box::new((draft, record)));
         Ok(Self { judgement, run: FailingRun { number, plan, evidence } })

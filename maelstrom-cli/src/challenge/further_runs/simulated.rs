@@ -23,14 +23,15 @@ use crate::{
     challenge::{
         definitions::Challenge,
         first_reason,
-        judgement::{Judgement, with_latency, with_patience},
+        judgement::{Judgement, SecondChance, with_latency, with_patience},
     },
     output::show_progress,
     test::Transcribed,
 };
 
-/// No run begins once all runs together have sent this many messages. That does not bound the cost of large messages.
+/// No run begins once all runs together have sent this many messages, or this many gigabytes between nodes and services.
 const MAX_MESSAGES: u64 = 2_000_000;
+const MAX_GIGABYTES: u64 = 2;
 
 struct Attempt {
     plan: Plan,
@@ -38,18 +39,20 @@ struct Attempt {
     judgement: Judgement,
     /// The judgement of the run that this one gives a second chance.
     earlier: Option<Judgement>,
-    /// The messages of both runs.
+    /// Whether it has failed, and its second chance had no verdict.
+    is_undecided: bool,
+    /// The messages of both runs, and their bytes.
     messages: u64,
+    bytes: u64,
 }
 
 pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Result<FurtherRuns> {
     let interrupt = Interrupt::new()?;
     let results = Mutex::new(FurtherRuns::default());
-    let messages = AtomicU64::new(0);
+    let (messages, bytes) = (AtomicU64::new(0), AtomicU64::new(0));
 
     let make_run = |number| {
-        if messages.load(Ordering::Relaxed) >= MAX_MESSAGES {
-            let limit = format!("the runs had sent {MAX_MESSAGES} messages");
+        if let Some(limit) = exceeded_limit(messages.load(Ordering::Relaxed), bytes.load(Ordering::Relaxed)) {
             lock(&results).limit.get_or_insert(limit);
             return ControlFlow::Break(Ok(()));
         }
@@ -60,6 +63,7 @@ pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Resul
             (Some(_), _) => ControlFlow::Break(Ok(())),
             (None, Ok(attempt)) => {
                 messages.fetch_add(attempt.messages, Ordering::Relaxed);
+                bytes.fetch_add(attempt.bytes, Ordering::Relaxed);
                 add(&mut lock(&results), number, attempt).map_break(Ok)
             }
             (None, Err(error)) => ControlFlow::Break(Err(error)),
@@ -72,6 +76,14 @@ pub(super) fn make(challenge: &Challenge, passed: &Plan, runs: u64) -> io::Resul
     Ok(FurtherRuns { signal: interrupt.signal(), ..results })
 }
 
+fn exceeded_limit(messages: u64, bytes: u64) -> Option<String> {
+    if messages >= MAX_MESSAGES {
+        Some(format!("the runs had sent {MAX_MESSAGES} messages"))
+    } else {
+        (bytes >= MAX_GIGABYTES * 1_000_000_000).then(|| format!("the runs had sent {MAX_GIGABYTES} GB"))
+    }
+}
+
 /// Whether a simulated run is valid with much more time. A run in real time would be another run.
 pub(in crate::challenge) fn is_correct_with_patience(plan: &Plan) -> bool {
     let patient = || Attempt::make(plan_of(with_patience(plan.test.clone()), plan, 0));
@@ -79,20 +91,21 @@ pub(in crate::challenge) fn is_correct_with_patience(plan: &Plan) -> bool {
 }
 
 fn add(results: &mut FurtherRuns, number: u64, attempt: Attempt) -> ControlFlow<()> {
-    let Attempt { plan, run, judgement, earlier, .. } = attempt;
+    let Attempt { plan, run, judgement, earlier, is_undecided, .. } = attempt;
 
     match judgement {
         Judgement::Valid => {
             results.valid += 1;
             results.excuse(earlier.unwrap_or(judgement));
         }
-        Judgement::Unknown => results.unknown += 1,
+        Judgement::Unknown => results.add_unknown(first_reason(&run.run)),
         Judgement::TooLarge => {
             results.unknown += 1;
             results.limit.get_or_insert_with(|| first_reason(&run.run));
         }
         Judgement::Wrong | Judgement::MaybeLate | Judgement::Unavailable => {
-            results.fail(FailingRun { number, plan, evidence: Evidence::Simulated(Box::new(run)) });
+            let run = FailingRun { number, plan, evidence: Evidence::Simulated(Box::new(run)) };
+            if is_undecided { results.undecided.push(run) } else { results.fail(run) }
         }
     }
 
@@ -113,15 +126,22 @@ fn confirmed_attempt(challenge: &Challenge, passed: &Plan, number: u64) -> io::R
     if is_same {
         return Ok(first);
     }
-    Ok(Attempt { earlier: Some(first.judgement), messages: first.messages + second.messages, ..second })
+
+    let (messages, bytes) = (first.messages + second.messages, first.bytes + second.bytes);
+    Ok(match SecondChance::of(first.judgement, &[(second.judgement, &second.run.run)]) {
+        SecondChance::Undecided => Attempt { is_undecided: true, messages, bytes, ..first },
+        _ => Attempt { earlier: Some(first.judgement), messages, bytes, ..second },
+    })
 }
 
 impl Attempt {
     fn make(plan: Plan) -> io::Result<Self> {
         let run = Transcribed::simulate(&plan, Stdio::null, plan.cluster.clone(), Transcriber::default())?;
         let messages = run.run.clients.sent + run.run.servers.sent;
+        let bytes = run.run.bytes().map_or(0, |bytes| bytes.total());
 
-        Ok(Self { judgement: Judgement::of(&run.run), plan, run, earlier: None, messages })
+        let judgement = Judgement::of(&run.run);
+        Ok(Self { plan, run, judgement, earlier: None, is_undecided: false, messages, bytes })
     }
 }
 

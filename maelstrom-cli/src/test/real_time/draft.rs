@@ -10,7 +10,7 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{ProcessRecord, RunConfig, RunRecord},
+    __private::{ProcessRecord, RunConfig, RunRecord, results::CappedRecorder},
     results::Store,
     run_report::RunInfo,
 };
@@ -47,14 +47,18 @@ impl Draft {
         let mut draft = Self { store: store::create_below(&root, plan), root, error: None };
 
         let header = config.header(&run_info(plan), &*plan.workload);
-        let recorder = draft.store.record(header).map(Arc::new);
+        let recorder =
+            draft.store.record(header).map(|it| Arc::new(CappedRecorder::new(it, plan.max_journal)));
         let observer = recorder.as_ref().ok().map(|recorder| Arc::clone(recorder) as _);
         let mut config = config.clone();
         config.recorded.observer = observer;
 
         let mut processes = processes(plan, config, &draft.store)?;
         processes.stop = supervisor.stop_flag();
-        let outcome = processes.run()?;
+        let mut outcome = processes.run()?;
+
+        let cut = recorder.as_ref().ok().and_then(|recorder| recorder.warning(outcome.run.history_start));
+        outcome.run.warnings.extend(cut);
         draft.error = recorder.and_then(|recorder| recorder.finish()).err();
 
         Ok((draft, outcome))

@@ -43,15 +43,35 @@ impl Lag {
         }
     }
 
-    /// Returns the warning for a run of this length, if it fell behind.
-    pub(super) fn warning(&self, run: Duration) -> Option<String> {
-        let is_much = |time: Duration| time >= MAX_TOTAL.max(run / 5);
+    /// Returns by how much a message may have been delayed in a run of this length.
+    pub(super) fn lateness(&self, run: Duration) -> Duration {
+        // A longer wait for a processor would have delayed a reply, and the run would have fallen behind.
+        let of_nodes = if self.much_starved(run).is_some() { MAX_DELAY } else { Duration::ZERO };
+        self.longest.max(of_nodes)
+    }
 
-        let evidence = if self.longest >= MAX_DELAY || is_much(self.total) {
+    fn is_late(&self, run: Duration) -> bool {
+        self.longest >= MAX_DELAY || is_much(self.total, run)
+    }
+
+    fn much_starved(&self, run: Duration) -> Option<&(Duration, String)> {
+        self.starved.as_ref().filter(|(time, _)| is_much(*time, run))
+    }
+
+    /// Returns the warning for a run of this length, if it fell behind. Takes the times for which its clients have waited.
+    pub(super) fn warning(&self, run: Duration, waits: &[Duration]) -> Option<String> {
+        let mut of_clients = Self::default();
+        for wait in waits {
+            of_clients.missed_by(*wait);
+        }
+
+        let evidence = if self.is_late(run) {
             let (longest, total) = (self.longest.as_secs_f64(), self.total.as_secs_f64());
             format!("the workbench was up to {longest:.2} s late, and {total:.1} s in all")
         } else {
-            let (time, node) = self.starved.as_ref().filter(|(time, _)| is_much(*time))?;
+            // A thread that serves nothing may wait for long, as the monitor of Go's runtime does.
+            let (time, node) =
+                self.much_starved(run).filter(|_| waits.is_empty() || of_clients.is_late(run))?;
             format!("{node} waited {:.1} s for a processor", time.as_secs_f64())
         };
 
@@ -61,6 +81,19 @@ impl Lag {
              close other programs, use fewer nodes, or send fewer requests"
         ))
     }
+}
+
+fn is_much(time: Duration, run: Duration) -> bool {
+    time >= MAX_TOTAL.max(run / 5)
+}
+
+/// Returns how long each operation of a run has taken.
+pub(super) fn waits_of_clients(run: &RunRecord) -> Vec<Duration> {
+    let invocations = run.history.outline().invocations();
+    let waits =
+        invocations.filter_map(|(invocation, completion)| completion?.time.checked_sub(invocation.time));
+
+    waits.map(Duration::from_nanos).collect()
 }
 
 /// Adds to the warning of a run that fell behind that its own messages may be the cause.
@@ -97,7 +130,7 @@ mod tests {
     fn after(count: usize, delay_ms: u64) -> Option<String> {
         let mut lag = Lag::default();
         (0..count).for_each(|_| lag.missed_by(Duration::from_millis(delay_ms)));
-        lag.warning(RUN)
+        lag.warning(RUN, &[])
     }
 
     #[test]
@@ -112,10 +145,22 @@ mod tests {
     fn the_node_that_waited_longest_for_a_processor_is_named() {
         let mut lag = Lag::default();
         lag.starved("n0", Duration::from_secs(3));
-        assert_eq!(lag.warning(RUN), None);
+        assert_eq!(lag.warning(RUN, &[MAX_DELAY]), None);
 
         lag.starved("n1", Duration::from_secs(9));
         lag.starved("n2", Duration::from_secs(5));
-        assert!(lag.warning(RUN).unwrap().contains("n1 waited 9.0 s for a processor"));
+        assert!(lag.warning(RUN, &[MAX_DELAY]).unwrap().contains("n1 waited 9.0 s for a processor"));
+    }
+
+    #[test]
+    fn a_thread_that_delays_no_reply_only_makes_latencies_doubtful() {
+        let mut lag = Lag::default();
+        lag.missed_by(Duration::from_millis(435));
+        assert_eq!(lag.lateness(RUN), Duration::from_millis(435));
+
+        lag.starved("n0", Duration::from_secs(7));
+        assert_eq!(lag.warning(RUN, &[Duration::from_millis(160); 10]), None);
+        assert!(lag.warning(RUN, &[Duration::from_millis(160); 30]).is_some());
+        assert_eq!(lag.lateness(RUN), MAX_DELAY);
     }
 }

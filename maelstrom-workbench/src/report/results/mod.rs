@@ -3,9 +3,11 @@
 //! | module | job |
 //! | --- | --- |
 //! | `store`, `run_header` | the folder of a run, and what it has from the beginning |
-//! | `recorder` | the history and the journal, written while the run goes on |
+//! | `recorder`, `capped_recorder` | the history and the journal, written while the run goes on |
 //! | `pretty_json`, `edn` | the layout of `results.json`, and Maelstrom's own files |
 
+#[cfg(all(unix, feature = "programs"))]
+mod capped_recorder;
 mod edn;
 mod pretty_json;
 #[cfg(all(unix, feature = "programs"))]
@@ -13,6 +15,8 @@ mod recorder;
 mod run_header;
 mod store;
 
+#[cfg(all(unix, feature = "programs"))]
+pub use capped_recorder::CappedRecorder;
 pub use pretty_json::PrettyJson;
 #[cfg(all(unix, feature = "programs"))]
 pub use recorder::Recorder;

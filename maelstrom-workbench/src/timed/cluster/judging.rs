@@ -95,6 +95,9 @@ impl RunRecord {
             let stall = stall(&run.history, &checks);
             warnings.extend(stall.map(|stall| Warning { text: stall.text, kind: WarningKind::Stall }));
         }
+        if !has_passed {
+            warnings.extend(recording.refusals.warnings().map(Warning::remark));
+        }
         if is_valid {
             warnings.extend(missed_message_fault(&config, run).map(Warning::remark));
         }

@@ -17,10 +17,11 @@ use crate::{
     Difference, Quirk,
     base::journal::{EventKind, Trigger},
     harness::{
-        nemesis::Fate,
+        nemesis::{FaultStep, MessageFault},
         network::{Address, InFlight},
         record::{Limit, ProblemKind},
         reply::body_of,
+        schedule::Scheduled,
         unreadable::Runtime,
     },
     timed::strategy::Stimulus,
@@ -154,11 +155,12 @@ impl Cluster<'_> {
         self.phases.watch_traffic(now, &message, &self.transport, &self.nodes.roster);
         self.transport.announce(&message, &mut self.recording);
 
+        if self.main_phase.has_strategy() {
+            self.let_strategy_aim(&message);
+        }
         let fate = self.faults.take_fate(&message, &self.transport.network, &mut self.recording);
-        match fate {
-            Some(Fate::Delay(latency)) => self.phases.disturb_until(now + latency),
-            Some(_) => self.phases.disturb_until(now),
-            None => {}
+        if let Some(fate) = fate {
+            self.phases.disturb_until(now + fate.latency().unwrap_or_default());
         }
         self.transport.transmit(&message, fate, &mut self.recording);
 
@@ -253,6 +255,18 @@ impl Cluster<'_> {
             // Parsing each message would slow a search down, and a wrong guess only moves a kill.
             let holds_reply = unsent.any(|line| line.contains("\"in_reply_to\""));
             self.tell_strategy(Stimulus::Sync { node, holds_reply });
+        }
+    }
+
+    /// Lets the strategy choose a fault for a message that is about to be sent.
+    fn let_strategy_aim(&mut self, message: &Outgoing) {
+        if message.link.iter().all(|end| self.network().is_node(*end))
+            && let Some((reactor, run)) = self.strategy()
+            && let Some((time, fault)) = reactor.fault_of(message.link.map(|end| end.0), &message.line, run)
+        {
+            // Only a replay has to pass over the earlier messages of this instant.
+            self.inject(&FaultStep::Message(MessageFault { skip: 0, ..fault.clone() }), &mut Vec::new());
+            self.recording.record_earlier_step(time, Scheduled::Fault(FaultStep::Message(fault)));
         }
     }
 

@@ -8,7 +8,7 @@ use super::{NodeSlot, ProcessBackend, State};
 use crate::{
     base::clock::AwakeInstant,
     harness::record::ProblemKind,
-    programs::process::{node::KILL_TIMEOUT, startup::Waiting},
+    programs::process::{activity::activity_of, node::KILL_TIMEOUT, startup::Waiting},
     timed::cluster::Disk,
 };
 
@@ -41,6 +41,9 @@ impl ProcessBackend<'_, '_> {
         }
 
         let process = &mut self.nodes[node].process;
+        self.cpu_time_of_killed +=
+            process.group.and_then(activity_of).map(|it| it.cpu_time).unwrap_or_default();
+
         process.signal(Signal::KILL);
         if let Err(error) = process.reap() {
             self.cluster.recording.problem(ProblemKind::Machine, error.to_string());

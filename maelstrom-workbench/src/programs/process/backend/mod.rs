@@ -21,7 +21,7 @@ use super::{
     Crash,
     activity::activity_of,
     interrupt::Interrupt,
-    lag::{Lag, time_without_processor},
+    lag::{Lag, time_without_processor, waits_of_clients},
     lines::Fill,
     node::{NodeProcess, Pipe},
     startup::Waiting,
@@ -58,6 +58,8 @@ pub(super) struct ProcessBackend<'w, 'h> {
     next_exit_check: Duration,
     exit_check_interval: Duration,
     crashes: Vec<Crash>,
+    /// The CPU time of the processes that were killed.
+    cpu_time_of_killed: Duration,
     lag: Lag,
     lag_measured_at: Duration,
     /// It is there if requests and faults come from outside.
@@ -135,6 +137,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             next_exit_check: MAX_EXIT_CHECK_INTERVAL,
             exit_check_interval: MAX_EXIT_CHECK_INTERVAL,
             crashes: Vec::new(),
+            cpu_time_of_killed: Duration::ZERO,
             lag: Lag::default(),
             lag_measured_at: Duration::ZERO,
             live: None,
@@ -178,7 +181,8 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         // Notices nodes that have crashed just before the end.
         self.check_exits();
         self.report_lag();
-        self.cluster.recording.run.cpu_time = self.cpu_time_of_nodes();
+        self.cluster.recording.run.cpu_time =
+            self.cpu_time_of_nodes().map(|time| time + self.cpu_time_of_killed);
         self.report_suspension();
         if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
@@ -214,7 +218,10 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
                 .starved(&process.name, process.group.and_then(time_without_processor).unwrap_or_default());
         }
 
-        if let Some(warning) = self.lag.warning(self.cluster.run().duration) {
+        let run = &mut self.cluster.recording.run;
+        run.lateness = self.lag.lateness(run.duration);
+
+        if let Some(warning) = self.lag.warning(run.duration, &waits_of_clients(run)) {
             self.cluster.recording.warn(WarningKind::FellBehind, warning);
         }
     }

@@ -1,6 +1,6 @@
 //! A cluster of processes that runs until it is stopped, with requests and faults from outside.
 //!
-//! [`remote`] carries those to the backend, [`data_folder`] has what outlasts the run, and [`recording`] bounds its files.
+//! [`remote`] carries those to the backend, and [`data_folder`] has what outlasts the run.
 //!
 //! This is the cluster of the command `run`. It is the same `Cluster` in the same backend as in a test of processes, and replies
 //! to its callers pass the same detectors of mistakes. Since it may run for ever, its memory does not grow with the number of
@@ -8,7 +8,6 @@
 //! of it.
 
 mod data_folder;
-mod recording;
 mod remote;
 
 use std::{
@@ -18,7 +17,6 @@ use std::{
     time::Duration,
 };
 
-use self::recording::CappedRecorder;
 pub(super) use self::remote::{Command, Inbox};
 pub use self::{
     data_folder::DataFolder,
@@ -31,7 +29,10 @@ use super::{
 use crate::{
     Value,
     harness::{record::RunRecord, workload::Typed},
-    report::{html::RunInfo, results::Store},
+    report::{
+        html::RunInfo,
+        results::{CappedRecorder, Store},
+    },
     timed::{
         cluster::Cluster,
         config::{RunConfig, RunLimits},
@@ -40,6 +41,8 @@ use crate::{
 
 /// The size of a node's log, in bytes.
 const MAX_LOG: u64 = 16 << 20;
+/// The size of the messages in the journal, in bytes.
+const MAX_JOURNAL: usize = 8 << 20;
 
 /// A live cluster before its start.
 #[expect(missing_debug_implementations, reason = "the data has none")]
@@ -110,8 +113,8 @@ impl LiveRun {
 
         let options = Value::object([("workload", Self::WORKLOAD.into()), ("nodes", self.nodes.into())]);
         let info = RunInfo { workload: Self::WORKLOAD.to_owned(), options, ..RunInfo::default() };
-        let recording =
-            Arc::new(CappedRecorder::new(store.record(processes.config.header(&info, &workload))?));
+        let recorder = store.record(processes.config.header(&info, &workload))?;
+        let recording = Arc::new(CappedRecorder::new(recorder, MAX_JOURNAL));
 
         let mut config = processes.config.clone();
         config.recorded.observer = Some(Arc::clone(&recording) as _);
@@ -143,7 +146,7 @@ impl LiveRun {
         let mut run = RunRecord::without_check(cluster);
 
         run.warnings.extend(recording.warning(run.history_start));
-        let stored = recording.recorder.finish().and_then(|()| run.write_recorded(store, interrupted, info));
+        let stored = recording.finish().and_then(|()| run.write_recorded(store, interrupted, info));
         Ok(LiveRecord { run, requests, interrupted, has_failed, stored })
     }
 

@@ -8,6 +8,7 @@ use crate::{
     base::{
         history::Kind,
         journal::{Cause, Trigger},
+        keyed::KEY_OF_LOAD,
     },
     harness::{
         network::Address,
@@ -237,7 +238,7 @@ impl<'w> Worker<'w> {
         let request = self.workload.request(op);
         let has_key = self.call.as_ref().is_some_and(PatientCall::has_key);
 
-        if has_key { request.keyed(&format!("@operation-{invocation}")) } else { request }
+        if has_key { request.keyed(&format!("{KEY_OF_LOAD}{invocation}")) } else { request }
     }
 
     fn further(&self, op: &Op, kind: Kind) -> Further {

@@ -88,7 +88,7 @@ impl Faults {
 
         match fault.fate {
             Fate::Copy(age) => messages::copy(link, fault, age, transport, recording),
-            Fate::Drop | Fate::Delay(_) => {
+            Fate::Drop | Fate::Delay(_) | Fate::Hold { .. } => {
                 self.waiting.add(recording.now, link, fault);
                 None
             }

@@ -20,7 +20,7 @@ use crate::{
         network::Network,
         properties::{SentMessage, TrafficWatch},
         record::{Problem, RunRecord, Warning},
-        recovery::{FinalOperation, FinalOperations},
+        recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations},
         workload::Workload,
     },
     timed::config::RunConfig,
@@ -163,8 +163,12 @@ impl Phases {
         let streams = Streams::new(config.seed);
         let history = &recording.run.history;
 
-        let operations =
-            FinalOperations::begin(workload, history, config.concurrency, streams, recording.now);
+        // A log that may take that long for one poll may also take it for several final ones.
+        let has_polls = workload.name() == "kafka" && !config.compat;
+        let length = config.client_timeout.filter(|_| has_polls).unwrap_or_default().max(FINAL_PHASE_LIMIT);
+        let time = recording.now..recording.now.saturating_add(length);
+
+        let operations = FinalOperations::begin(workload, history, config.concurrency, streams, time);
         self.current = operations.map(Box::new).map_or(Phase::Done, Phase::Final);
     }
 

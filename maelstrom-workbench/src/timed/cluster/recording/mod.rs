@@ -5,10 +5,14 @@
 
 mod differences;
 mod observations;
+mod refusals;
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use self::observations::{FailingOperations, Observations};
+use self::{
+    observations::{FailingOperations, Observations},
+    refusals::Refusals,
+};
 use crate::{
     Difference, Value,
     base::{
@@ -42,6 +46,7 @@ pub(crate) struct Recording {
     /// The memory that the journal takes, in bytes.
     pub(super) journal_bytes: u64,
     observations: Observations,
+    pub(crate) refusals: Refusals,
     pub(super) warnings: BTreeSet<Warning>,
     pub(super) maelstrom_would: BTreeSet<Difference>,
 }
@@ -69,6 +74,7 @@ impl Recording {
             keeps_senders: config.layout.has_calls,
             journal_bytes: 0,
             observations: Observations::default(),
+            refusals: Refusals::default(),
             warnings: BTreeSet::new(),
             maelstrom_would: BTreeSet::new(),
         }
@@ -103,6 +109,12 @@ impl Recording {
     /// Adds a step to the schedule, at a time of the main phase.
     pub(crate) fn record_step(&mut self, time: Duration, action: Scheduled) {
         self.run.schedule.steps.push(Step { time, action });
+    }
+
+    /// Adds a step to the schedule, before the steps of later times.
+    pub(crate) fn record_earlier_step(&mut self, time: Duration, action: Scheduled) {
+        let steps = &mut self.run.schedule.steps;
+        steps.insert(steps.partition_point(|step| step.time <= time), Step { time, action });
     }
 
     /// Makes the schedule last until a time of the main phase, if its steps end earlier.
@@ -229,7 +241,13 @@ impl Recording {
         check_results: &[(String, CheckResult)],
         running: &BTreeSet<usize>,
     ) -> Vec<PossibleCause> {
-        let RunRecord { history, schedule, .. } = &self.run;
+        let RunRecord { history, schedule, problems, .. } = &self.run;
+
+        // The guesses fit the failures of workloads. A property can be about anything, and checkers object to a run that it cuts short.
+        if problems.iter().any(|problem| problem.kind.is_own_property()) {
+            return Vec::new();
+        }
+
         let results = check_results.iter().map(|(_, result)| result);
         let wrong: Vec<_> = results.filter(|result| result.verdict() != Verdict::Valid).collect();
         if wrong.is_empty() {

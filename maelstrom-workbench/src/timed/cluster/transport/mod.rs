@@ -213,6 +213,7 @@ impl Transport {
             served.push((request.body, service, answer.clone()));
         } else if self.network.is_node(message.src) {
             recording.observe_answer(service, request.src, &request.body, answer.stale_since);
+            recording.refusals.add(service, answer.reply.as_deref().unwrap_or_default());
         }
         recording.note_differences(answer.would.map(|(quirk, text)| Difference { quirk, text }));
 

@@ -1,8 +1,10 @@
 //! Which failures of a run count against a solution.
 //!
-//! No correct solution may fail a further run. So such a run has only the challenge's own faults, and only a wrong result counts. A
-//! failure that the latency may explain is tried again: with much more time, or without the latency.
+//! No correct solution may fail a further run. So such a run has only the challenge's own faults, and only a wrong result counts.
+//! Slowness excuses only what slowness can cause. Such a failure is tried again, with much more time or without the latency, and stands
+//! until that has cleared it.
 
+use maelstrom_check::__private::Cause;
 use maelstrom_workbench::{
     __private::{RunRecord, WarningKind, rule},
     checker::Verdict,
@@ -30,7 +32,7 @@ pub(super) enum Judgement {
     TooLarge,
     /// Its results are right, but some operations did not succeed.
     Unavailable,
-    /// Its results are wrong, but the final reads may have come too early.
+    /// It has failed, but the final reads may have come too early, or a busy machine may have caused timeouts.
     MaybeLate,
     Wrong,
 }
@@ -41,7 +43,9 @@ impl Judgement {
         let failed: Vec<&str> = failed.map(|(name, _)| name.as_str()).collect();
         let has_final_reads = run.history.entries().any(|entry| entry.is_final);
 
-        if run.has_hit_size_limit() {
+        if has_impossible_result(run) {
+            Self::Wrong
+        } else if run.has_hit_size_limit() {
             Self::TooLarge
         } else if !run.problems.is_empty() {
             Self::Wrong
@@ -53,6 +57,18 @@ impl Judgement {
             Self::Valid
         } else {
             Self::Unknown
+        }
+    }
+
+    /// Judges a run that has shared the machine with others. A node may end at a timeout that those have caused.
+    pub(super) fn beside_others(run: &RunRecord) -> Self {
+        let has_timed_out = !run.problems.is_empty() && run.has_only_problems_of_time();
+
+        match Self::of(run) {
+            Self::Wrong if fell_behind(run) && has_timed_out && !has_impossible_result(run) => {
+                Self::MaybeLate
+            }
+            judgement => judgement,
         }
     }
 
@@ -69,6 +85,39 @@ impl Judgement {
             _ => None,
         }
     }
+}
+
+/// What the repetitions of a failing run have shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SecondChance {
+    Cleared,
+    /// The repetition at this position has failed without an excuse.
+    Failed(usize),
+    Undecided,
+}
+
+impl SecondChance {
+    pub(super) fn of(first: Judgement, repetitions: &[(Judgement, &RunRecord)]) -> Self {
+        let has_no_excuse = |(judgement, run): &(Judgement, &RunRecord)| match judgement {
+            Judgement::Wrong => true,
+            // Only then was it repeated without latency.
+            Judgement::Unavailable => first == Judgement::Unavailable && !fell_behind(run),
+            _ => judgement.is_failure() && !fell_behind(run),
+        };
+        let judgements = || repetitions.iter().map(|(judgement, _)| *judgement);
+
+        if let Some(position) = repetitions.iter().position(has_no_excuse) {
+            Self::Failed(position)
+        } else if judgements().any(|it| it == Judgement::Valid) && !judgements().any(Judgement::is_failure) {
+            Self::Cleared
+        } else {
+            Self::Undecided
+        }
+    }
+}
+
+pub(super) fn has_impossible_result(run: &RunRecord) -> bool {
+    run.check_results.iter().any(|(_, result)| Cause::Impossible.explains(result))
 }
 
 pub(super) fn fell_behind(run: &RunRecord) -> bool {
@@ -101,3 +150,6 @@ pub(super) fn with_patience(mut test: Test) -> Test {
     }
     test
 }
+
+#[cfg(test)]
+mod tests;

@@ -34,7 +34,7 @@ pub mod every_order {}
 
 /// The step debugger and guided tours.
 ///
-/// With `MAELSTROM_STEP=1`, a failing test opens in the browser at its last good step, and you choose each further
+/// With `MAELSTROM_STEP=1`, a failing test opens in the browser at the last good step of its shrunk run, and you choose each further
 /// event. The steps are saved as a trace, which [`Simulation::in_order`](crate::Simulation::in_order) replays.
 ///
 /// Each branch has a file of its own: `steps.txt`, `steps-2.txt` and so on, in the folder that the test prints. Random

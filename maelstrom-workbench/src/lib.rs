@@ -3,7 +3,17 @@
 //! The workbench runs a whole cluster inside `cargo test`: your nodes, their clients and a faulty network. Time is
 //! virtual, so a test never waits, and a seed decides everything that is random, so a failure can be reproduced.
 //!
-//! This page builds a test step by step. To follow along, add this crate to your `[dev-dependencies]`, and put the
+//! Most tests need only twelve methods of [`Simulation`]:
+//!
+//! | Purpose | Methods |
+//! | --- | --- |
+//! | Create a test | [`new`](Simulation::new) for a ready-made workload, [`model`](Simulation::model) and [`load`](Simulation::load) for your own protocol |
+//! | Choose its size | [`nodes`](Simulation::nodes), [`time_limit`](Simulation::time_limit) |
+//! | Name its faults | [`nemesis`](Simulation::nemesis), [`survives`](Simulation::survives) |
+//! | Say what is correct | [`always`](Simulation::always), [`eventually`](Simulation::eventually), [`assume`](Simulation::assume) |
+//! | Run it | [`run`](Simulation::run) for a quick test, [`explore`](Simulation::explore) to search for rare bugs |
+//!
+//! This page teaches them step by step. To follow along, add this crate to your `[dev-dependencies]`, and put the
 //! statements of each step into a `#[test]` function.
 //!
 //! # 1. Write a node
@@ -60,13 +70,12 @@
 //!
 //! Simulation::<Replica>::new(workload::Broadcast)
 //!     .nodes(3)
-//!     .latency(std::time::Duration::from_millis(100))
-//!     .seeds(0..3)
+//!     .time_limit(std::time::Duration::from_secs(20))
 //!     .run()
 //!     .assert_valid();
 //! ```
 //!
-//! [`run`](Simulation::run) simulates one minute for each seed. A seed always gives the same run, as long as the node
+//! [`run`](Simulation::run) simulates the cluster once, with seed 0. A seed always gives the same run, as long as the node
 //! takes time and randomness from its context, and does not depend on the order of a `HashMap`.
 //!
 //! # 3. Inject faults
@@ -88,9 +97,8 @@
 //!
 //! # 4. Check properties
 //!
-//! A workload sees only what clients see, while a property looks at the nodes' fields. A property must hold after every
-//! step ([`always`](Simulation::always)), after the recovery ([`eventually`](Simulation::eventually)), or at least once
-//! ([`sometimes`](Simulation::sometimes)). The last kind shows that the test reaches an interesting situation.
+//! A workload sees only what clients see, while a property looks at the nodes' fields. It must hold after every
+//! step ([`always`](Simulation::always)), or after the recovery ([`eventually`](Simulation::eventually)).
 //!
 //! ```
 #![doc = include_str!("simulation/gossip.txt")]
@@ -101,7 +109,7 @@
 //!
 //! Simulation::<Replica>::new(workload::Broadcast)
 //!     .nemesis(Nemesis::partitions())
-//!     .sometimes("the sets differ", |nodes| !agree(nodes))
+//!     .always("the sets stay small", |nodes| nodes.iter().all(|node| node.seen.len() < 1000))
 //!     .eventually("the sets are equal", agree)
 //!     .run()
 //!     .assert_valid();
@@ -139,45 +147,98 @@
 //!
 //! # 6. Search for rare bugs
 //!
-//! Some bugs need a fault at one exact moment. [`find`](Simulation::find) makes many runs, and times their faults by
-//! watching the nodes. [`survives`](Simulation::survives) names the faults that it may inject. A serious search takes
-//! thousands of runs, with `cargo test --release`.
+//! Some bugs need a fault at one exact moment, or one exact order of messages. [`explore`](Simulation::explore) makes
+//! many runs, and times their faults by watching the nodes. Between the runs it makes model checks, which try every order
+//! of a few operations. [`survives`](Simulation::survives) names the faults that it may inject.
 //!
 //! ```
 #![doc = include_str!("simulation/gossip.txt")]
 //! # use maelstrom_workbench::nemesis::Nemesis;
 //! Simulation::<Replica>::new(workload::Broadcast)
 //!     .nodes(3)
-//!     .survives([Nemesis::partitions(), Nemesis::duplication()])
-//!     .find(20)
+//!     .time_limit(std::time::Duration::from_secs(5))
+//!     .survives([Nemesis::partitions(), Nemesis::loss()])
+//!     .explore(30)
 //!     .assert_valid();
 //! ```
 //!
-//! # 7. Model check
+//! A serious search takes thousands of runs, with `cargo test --release`. A pass is not a proof: with `-- --show-output`,
+//! the test prints what it has tried. The manual's page `docs/limits.md` lists what a passing test does not show.
 //!
-//! Simulations and searches try only a sample of the possible runs.
-//! The model checker, [`every_order`](Simulation::every_order), tries every
-//! interleaving of messages, timers and faults within small [`Bounds`]. It needs no luck to find the lost number.
+//! # 7. Declare assumptions
+//!
+//! Most designs are correct only under some assumption, and a search breaks any assumption that it does not know.
+//! Declare yours with [`assume`](Simulation::assume). A run ends when the assumption becomes false, and only what happened
+//! before that moment is judged. The node of this page loses numbers in a crash, so this test
+//! judges each run only up to its first kill.
 //!
 //! ```
 #![doc = include_str!("simulation/gossip.txt")]
-//! use maelstrom_workbench::Bounds;
-//!
-//! let cluster = Simulation::<Replica>::new(workload::Broadcast).nodes(3);
-//! cluster.every_order(Bounds::default().operations(1).timers(1).losses(1)).assert_valid();
-//!
-//! let result = cluster.every_order(Bounds::default().operations(1).kills(1));
-//! let counterexample = result.failure.expect("a kill loses the number");
-//! assert_eq!(counterexample.steps.last().unwrap(), "n0 is killed, and restarts");
+//! # use maelstrom_workbench::nemesis::Nemesis;
+//! Simulation::<Replica>::new(workload::Broadcast)
+//!     .nodes(3)
+//!     .time_limit(std::time::Duration::from_secs(5))
+//!     .survives([Nemesis::kills()])
+//!     .assume("no node is down", |cluster| cluster.nodes().all(|node| node.is_up()))
+//!     .explore(30)
+//!     .assert_valid();
 //! ```
 //!
-//! A pass holds only within the bounds. The manual's page `docs/limits.md` lists what a passing test does not show.
+//! # 8. Test your own protocol
+//!
+//! Your own messages have no ready-made workload. Instead, a [`load`](Simulation::load) makes random calls, and a
+//! [`model`](Simulation::model) says what a single, perfect server would reply. The model is a node too. The test passes if
+//! the model can explain all replies of the cluster.
+//!
+//! ```
+//! use maelstrom::{Context, Handle, Result};
+//! use maelstrom_workbench::Simulation;
+//!
+//! /// The first node counts, and the others forward to it.
+//! #[derive(Debug, Default, Hash)]
+//! struct Counter {
+//!     total: u64,
+//! }
+//!
+//! #[maelstrom::node]
+//! impl Counter {
+//!     #[rpc(reply(total))]
+//!     async fn add(node: &Handle<Self>, ctx: &Context<Self>, amount: u64) -> Result<u64> {
+//!         if ctx.id() != "n0" {
+//!             return ctx.peer("n0").add(amount).await;
+//!         }
+//!         node.with(|counter| {
+//!             counter.total += amount;
+//!             Ok(counter.total)
+//!         })
+//!     }
+//! }
+//!
+//! #[derive(Clone, Default, PartialEq, Eq, Hash)]
+//! struct Model {
+//!     total: u64,
+//! }
+//!
+//! #[maelstrom::node]
+//! impl Model {
+//!     #[rpc(reply(total))]
+//!     fn add(&mut self, amount: u64) -> u64 {
+//!         self.total += amount;
+//!         self.total
+//!     }
+//! }
+//!
+//! Simulation::<Counter>::model::<Model>()
+//!     .nodes(3)
+//!     .load(|counter, random| counter.add(random.below(10)).into())
+//!     .run()
+//!     .assert_valid();
+//! ```
 //!
 //! # Next steps
 //!
-//! - Test your own protocol with a [`model`](Simulation::model), a random [`load`](Simulation::load) and
-//!   [scenarios](Simulation::scenario).
-//! - Test clusters with several [roles](Simulation::role) and rolling [upgrades](Simulation::upgrade).
+//! - Find the other methods of [`Simulation`] in its [table by purpose](Simulation#methods-by-purpose). They script
+//!   scenarios, give nodes several roles, test upgrades, and model check within your own [`Bounds`].
 //! - Check a recorded history with [`check`], or with the crate [`maelstrom_check`] alone.
 //! - Find the manual's page for each task in [`guide`].
 //!

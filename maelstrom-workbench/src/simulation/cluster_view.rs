@@ -160,6 +160,9 @@ impl<'c> ClusterView<'c> {
     /// A property may be evaluated any number of times while nothing changes, so remember what you have seen, and not how
     /// often. The model checker keeps states apart whose memories have different hashes.
     ///
+    /// Remember only what was [synced](NodeView::stored) or [acknowledged](Self::acknowledged). A node's fields change before
+    /// its disk does, so a kill can undo their last change even in a correct node.
+    ///
     /// # Panics
     /// If the property holds its memory already, or has used it with another type.
     #[track_caller]

@@ -23,7 +23,7 @@ mod definition;
 mod deprecated;
 mod derived;
 mod diagnosis;
-mod every_order;
+pub(crate) mod every_order;
 mod explore;
 mod guided;
 mod interception;
@@ -236,6 +236,8 @@ impl<N: Node> Simulation<N> {
     ///
     /// The default is 5 s. In the workload `lin-kv` it is 1 s, or ten times the mean latency if that is longer.
     ///
+    /// The final operations of a run, such as the polls of `kafka`, have 10 s in all. A longer timeout raises that limit too.
+    ///
     /// An operation that times out ends as `info` with the error `net-timeout`, and its client continues as a new
     /// process. An operation that changes nothing, such as a read of `broadcast` or `lin-kv`, counts as failed instead.
     ///
@@ -325,11 +327,11 @@ impl<N: Node> Simulation<N> {
     /// Bounds the delays that [`find`](Self::find) adds, for nodes that rely on messages being in time: it then holds no message
     /// for longer than this, and adds no latency. With zero it delays nothing. The test's own latency and faults stay as they are.
     ///
-    /// A model check obeys it too. There a message takes at most this time, plus the test's latency, plus the delays that its faults add,
-    /// such as the length of a pause. A timer does not overtake the messages that were in flight when it was set, nor their consequences, if it is
-    /// longer than their hops. With [one clock](crate::Bounds::synchronized_clocks), no timer overtakes a message of a periodic timer, or of a step
-    /// that has read the clock, by more than the bound. A message's delay does not show in the timers that its receiver sets. If the bound
-    /// leaves the verdict unknown, and the test passes without it, that pass counts. A trace that is [replayed](Self::in_order) may have any delay.
+    /// [`every_order`](Self::every_order) first searches with any delay, for a further tenth of its [time](crate::Bounds::time).
+    /// Unless that passes, it searches again, and skips the orders in which a timer surely
+    /// overtakes a message by more than the bound. There a message takes at most this time, plus the test's latency, plus the delays that its faults add.
+    /// A model check knows no times, so that search can still fail a correct node, and can miss a race. It warns if a node reads its clock.
+    /// A trace that is [replayed](Self::in_order) may have any delay.
     ///
     /// If the test has its own [`Nemesis::holds`] with an interval below 10 s, `find` holds no message for longer than twice that interval.
     /// With a bound of zero and no partitions, only the strategies `plain` and `swarm` run.

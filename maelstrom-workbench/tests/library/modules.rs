@@ -26,7 +26,7 @@ const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", 
 const IN_SIGNATURES: [&str; 5] = ["Exploration", "Fault", "Run", "Schedule", "Shrunk"];
 
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
-const COORDINATORS: [&str; 12] = [
+const COORDINATORS: [&str; 13] = [
     "injection.rs",
     "judging.rs",
     "live.rs",
@@ -37,6 +37,7 @@ const COORDINATORS: [&str; 12] = [
     "checks.rs",
     "delays.rs",
     "fair_run/mod.rs",
+    "jumps.rs",
     "steps.rs",
     "transitions.rs",
 ];

@@ -4,6 +4,10 @@
 /// with many seeds. Where nodes are killed there are many clients, since requests to a dead node time out.
 pub(super) const SIMULATED: &[(&str, &str)] = &[
     (
+        "echo-raw",
+        "-w echo --node-count 3 --time-limit 20 --rate 20 --concurrency 5n --nemesis kill,pause --nemesis-interval 5",
+    ),
+    (
         "broadcast",
         "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency 20 --nemesis-interval 5 --nemesis \
          partition,one-way,hold,pause,loss,duplicate,reorder,slow",

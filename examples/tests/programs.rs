@@ -8,6 +8,8 @@ mod broadcast;
 mod broadcast_fast;
 #[path = "../src/hardened/durable-counter.rs"]
 mod durable_counter;
+#[path = "../src/hardened/echo-raw.rs"]
+mod echo_raw;
 #[path = "../src/hardened/g-counter.rs"]
 mod g_counter;
 #[path = "../src/workloads/g-set.rs"]

@@ -38,8 +38,7 @@ const PROFILES: [(&str, &str); 2] = [
 ];
 
 pub(crate) fn measure(clone: &Project, scratch: &Path, rounds: usize) -> io::Result<()> {
-    let runtime =
-        format!("serde_json = '1'\nmaelstrom.path = '{}'", clone.directory.join("maelstrom-node").display());
+    let runtime = format!("maelstrom.path = '{}'", clone.directory.join("maelstrom-node").display());
     let own = ("node", &*runtime, include_str!("../../src/bin/1-echo.rs"));
 
     for (profile_name, profile) in PROFILES {

@@ -30,7 +30,7 @@ use table::{Row, Unit};
 use test_support::measure;
 
 const ECHO: Workload = Workload {
-    node: env!("CARGO_BIN_EXE_1-echo"),
+    node: env!("CARGO_BIN_EXE_echo-raw"),
     yardstick: "yardstick-echo",
     handshake: messages::INIT,
     request: messages::echo,

@@ -1,4 +1,4 @@
-//! Gossip Glomers 1, echo: a node that replies with the value that it receives.
+//! Gossip Glomers 1, echo: a node that replies with the text that it receives.
 //!
 //! A node is a type with an `impl` block under `#[maelstrom::node]`. A method marked `#[rpc]` answers requests: its
 //! name is the message's `type`, its parameters are the message's fields, and what it returns is the reply. So this
@@ -14,18 +14,15 @@
 //!
 //!     cargo workbench challenge 1 --bin target/release/1-echo
 
-use serde_json::value::RawValue;
-
 /// The node's state: none.
 #[derive(Debug, Default)]
-struct Echo;
+pub(crate) struct Echo;
 
 #[maelstrom::node]
 impl Echo {
-    /// `reply(echo)` names the field that the returned value goes under. A `RawValue` is any JSON, as its text: it is
-    /// borrowed from the request and written straight into the reply, so that even a number of any size stays as it is.
+    /// `reply(echo)` names the field that the returned value goes under.
     #[rpc(reply(echo))]
-    fn echo<'m>(&self, echo: &'m RawValue) -> &'m RawValue {
+    fn echo(&self, echo: String) -> String {
         echo
     }
 }
@@ -40,26 +37,21 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{Bounds, Simulation, TestCluster, workload};
-    use test_support::soak::Soak;
 
-    use super::{Echo, RawValue};
+    use super::Echo;
 
     /// A handler is a plain method, and can be tested as one.
     #[test]
     fn the_handler_returns_what_it_is_given() {
-        let value: &RawValue =
-            serde_json::from_str("[1.50, 340282366920938463463374607431768211457]").unwrap();
-        assert_eq!(Echo.echo(value).get(), value.get());
+        assert_eq!(Echo.echo("hello".to_owned()), "hello");
     }
 
     /// The test kit runs the whole node, from request to reply.
     #[test]
-    fn an_echo_request_is_answered_with_the_same_value() {
+    fn an_echo_request_is_answered_with_the_same_text() {
         let mut node = TestNode::<Echo>::new("n1", ["n1"]);
-        for value in [json!("héllo \"world\"\n"), json!({"a": [null, -1]}), json!(null)] {
-            let reply = node.request(json!({"type": "echo", "echo": value})).unwrap();
-            assert_eq!(reply, json!({"type": "echo_ok", "echo": value}));
-        }
+        let reply = node.request(json!({"type": "echo", "echo": "hello"})).unwrap();
+        assert_eq!(reply, json!({"type": "echo_ok", "echo": "hello"}));
     }
 
     /// The workbench runs a whole cluster with clients, on a virtual clock, and judges what came back.
@@ -75,11 +67,10 @@ mod tests {
     }
 
     #[test]
-    fn each_client_receives_its_own_value_in_every_order() {
-        let client = |json: &'static str| {
+    fn each_client_receives_its_own_text_in_every_order() {
+        let client = |text: &'static str| {
             async move |cluster: TestCluster<Echo>| {
-                let value: &RawValue = serde_json::from_str(json).unwrap();
-                assert_eq!(cluster.client("n0").echo(value).await?.get(), json);
+                assert_eq!(cluster.client("n0").echo(text.to_owned()).await?, text);
                 Ok(())
             }
         };
@@ -89,11 +80,5 @@ mod tests {
             .scenario(client("2"))
             .every_order(Bounds::default().kills(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Echo>::new(workload::Echo);
-        Soak::new(simulation).assert_never_invalid();
     }
 }

@@ -14,7 +14,7 @@
 use maelstrom::{Context, Result, Ulid};
 
 #[derive(Debug, Default)]
-struct UniqueIds;
+pub(crate) struct UniqueIds;
 
 #[maelstrom::node]
 impl UniqueIds {
@@ -57,7 +57,6 @@ mod tests {
     use maelstrom_workbench::{
         Bounds, Simulation, checker::RequiredAvailability, nemesis::Nemesis, workload,
     };
-    use test_support::soak::Soak;
 
     use super::*;
 
@@ -137,11 +136,5 @@ mod tests {
             })
             .every_order(Bounds::default().kills(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<UniqueIds>::new(workload::UniqueIds);
-        Soak::new(simulation).assert_never_invalid();
     }
 }

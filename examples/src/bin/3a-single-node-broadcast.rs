@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 #[derive(Debug, Default)]
-struct Broadcast {
+pub(crate) struct Broadcast {
     seen: BTreeSet<u64>,
 }
 
@@ -35,8 +35,7 @@ fn main() -> maelstrom::Result<()> {
 #[cfg(test)]
 mod tests {
     use maelstrom::testing::{TestNode, json};
-    use maelstrom_workbench::{Bounds, Simulation, TestCluster, nemesis::Nemesis, workload};
-    use test_support::soak::Soak;
+    use maelstrom_workbench::{Bounds, Simulation, TestCluster, workload};
 
     use super::Broadcast;
 
@@ -83,11 +82,5 @@ mod tests {
             .scenario(client(2))
             .every_order(Bounds::default())
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
-        Soak::new(simulation).single_node().without([Nemesis::kills()]).assert_never_invalid();
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use maelstrom::{Context, Result};
 
 #[derive(Debug, Default)]
-struct Broadcast {
+pub(crate) struct Broadcast {
     seen: BTreeSet<u64>,
 }
 
@@ -46,7 +46,6 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis, workload};
-    use test_support::soak::Soak;
 
     use super::Broadcast;
 
@@ -78,13 +77,6 @@ mod tests {
     }
 
     #[test]
-    fn lost_broadcast() {
-        let order = include_str!("../../tours/lost_broadcast.txt");
-        let result = simulation().nodes(3).in_order(order);
-        assert!(result.failure.is_some());
-    }
-
-    #[test]
     fn values_reach_all_nodes_in_every_order() {
         Simulation::<Broadcast>::without_model()
             .nodes(3)
@@ -93,18 +85,5 @@ mod tests {
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
             .every_order(Bounds::default().duplicates(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
-        Soak::new(simulation)
-            .without([
-                Nemesis::partitions(),
-                Nemesis::one_way_partitions(),
-                Nemesis::loss(),
-                Nemesis::kills(),
-            ])
-            .assert_never_invalid();
     }
 }

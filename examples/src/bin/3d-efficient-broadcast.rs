@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use maelstrom::{Context, Result, rand::seq::IteratorRandom};
 
 #[derive(Debug, Default)]
-struct Broadcast {
+pub(crate) struct Broadcast {
     seen: BTreeSet<u64>,
 }
 
@@ -56,7 +56,6 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
-    use test_support::soak::Soak;
 
     use super::Broadcast;
 
@@ -94,11 +93,5 @@ mod tests {
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
             .every_order(Bounds::default().timers(1).losses(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
-        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

@@ -65,7 +65,6 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
-    use test_support::soak::Soak;
 
     use super::Broadcast;
 
@@ -114,11 +113,5 @@ mod tests {
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
             .every_order(Bounds::default().timers(2).losses(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
-        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

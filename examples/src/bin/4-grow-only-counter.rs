@@ -10,7 +10,7 @@
 use maelstrom::{Context, Result};
 
 #[derive(Debug, Default)]
-struct Counter;
+pub(crate) struct Counter;
 
 #[maelstrom::node]
 impl Counter {
@@ -42,7 +42,6 @@ mod tests {
         testing::{TestNode, json},
     };
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
-    use test_support::soak::Soak;
 
     use super::Counter;
 
@@ -110,11 +109,5 @@ mod tests {
             .scenario(async |cluster| Ok(cluster.client("n1").add(1).await?))
             .every_order(Bounds::default())
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Counter>::new(workload::GCounter);
-        Soak::new(simulation).assert_never_invalid();
     }
 }

@@ -14,7 +14,7 @@ type Log = Vec<(usize, u64)>;
 type Offsets = BTreeMap<String, usize>;
 
 #[derive(Debug, Default)]
-struct Logs;
+pub(crate) struct Logs;
 
 #[maelstrom::node]
 impl Logs {
@@ -65,12 +65,10 @@ fn main() -> Result<()> {
 mod tests {
     use std::time::Duration;
 
-    use examples::models;
     use maelstrom::testing::{TestNode, json};
-    use maelstrom_workbench::{Bounds, Simulation, workload::Kafka};
-    use test_support::soak::Soak;
+    use maelstrom_workbench::{Simulation, workload::Kafka};
 
-    use super::{Logs, Offsets};
+    use super::Logs;
 
     /// The test plays the service.
     #[test]
@@ -96,24 +94,5 @@ mod tests {
             .seeds(0..5)
             .run()
             .assert_valid();
-    }
-
-    #[test]
-    #[ignore = "takes minutes; run by .ci/soak"]
-    fn logs_are_linearizable_in_every_order() {
-        Simulation::<Logs>::model::<models::Logs>()
-            .nodes(2)
-            .load(|logs, random| match random.below(2) {
-                0 => logs.send("a".to_owned(), random.below(9)).into(),
-                _ => logs.poll(Offsets::from([("a".to_owned(), 0)])).into(),
-            })
-            .every_order(Bounds::default())
-            .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Logs>::new(Kafka::default());
-        Soak::new(simulation).assert_never_invalid();
     }
 }

@@ -13,7 +13,7 @@ type Entries = BTreeMap<String, Vec<(usize, u64)>>;
 type Offsets = BTreeMap<String, usize>;
 
 #[derive(Debug, Default)]
-struct Logs(Entries);
+pub(crate) struct Logs(Entries);
 
 #[maelstrom::node]
 impl Logs {
@@ -68,12 +68,10 @@ fn main() -> Result<()> {
 mod tests {
     use std::time::Duration;
 
-    use examples::models;
     use maelstrom::testing::{TestNode, json};
-    use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis, workload::Kafka};
-    use test_support::soak::Soak;
+    use maelstrom_workbench::{Simulation, checker::Verdict, workload::Kafka};
 
-    use super::{Logs, Offsets};
+    use super::Logs;
 
     #[test]
     fn the_leader_replies_at_once_and_others_forward() {
@@ -102,23 +100,5 @@ mod tests {
             assert_eq!(run.verdict(), Verdict::Valid, "{:#?}", run.explanations());
             assert!(run.messages_per_operation().unwrap() < 2.0);
         }
-    }
-
-    #[test]
-    fn logs_are_linearizable_in_every_order() {
-        Simulation::<Logs>::model::<models::Logs>()
-            .nodes(2)
-            .load(|logs, random| match random.below(2) {
-                0 => logs.send("a".to_owned(), random.below(9)).into(),
-                _ => logs.poll(Offsets::from([("a".to_owned(), 0)])).into(),
-            })
-            .every_order(Bounds::default())
-            .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Logs>::new(Kafka::default());
-        Soak::new(simulation).without([Nemesis::duplication(), Nemesis::kills()]).assert_never_invalid();
     }
 }

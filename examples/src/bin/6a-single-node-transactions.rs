@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 type Operation = (char, u64, Option<u64>);
 
 #[derive(Debug, Default)]
-struct Registers {
+pub(crate) struct Registers {
     values: BTreeMap<u64, u64>,
 }
 
@@ -39,10 +39,8 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{
-        Bounds, Simulation, TestCluster, checker::RequiredAvailability, nemesis::Nemesis,
-        workload::TxnRwRegister,
+        Bounds, Simulation, TestCluster, checker::RequiredAvailability, workload::TxnRwRegister,
     };
-    use test_support::soak::Soak;
 
     use super::Registers;
 
@@ -87,11 +85,5 @@ mod tests {
             .scenario(write(2))
             .every_order(Bounds::default().kills(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation = Simulation::<Registers>::new(TxnRwRegister::default());
-        Soak::new(simulation).single_node().without([Nemesis::kills()]).assert_never_invalid();
     }
 }

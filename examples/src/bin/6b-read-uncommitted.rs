@@ -17,7 +17,7 @@ use maelstrom::{Context, Result, Ulid};
 type Operation = (char, u64, Option<u64>);
 
 #[derive(Debug, Default)]
-struct Registers {
+pub(crate) struct Registers {
     /// The last write to each register: its timestamp and the value.
     values: BTreeMap<u64, (Ulid, u64)>,
 }
@@ -63,7 +63,6 @@ mod tests {
         Bounds, Simulation, TestCluster, checker::RequiredAvailability, nemesis::Nemesis,
         workload::TxnRwRegister,
     };
-    use test_support::soak::Soak;
 
     use super::*;
 
@@ -120,12 +119,5 @@ mod tests {
             .eventually("all nodes have the same values", |nodes| nodes[0].values == nodes[1].values)
             .every_order(Bounds::default().duplicates(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation =
-            Simulation::<Registers>::new(TxnRwRegister::default()).consistency_models("read-uncommitted");
-        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

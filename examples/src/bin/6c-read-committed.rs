@@ -19,7 +19,7 @@ type Operation = (char, u64, Option<u64>);
 type Timestamp = (u64, NodeId);
 
 #[derive(Debug, Default)]
-struct Registers {
+pub(crate) struct Registers {
     /// The greatest time that this node has seen.
     clock: u64,
     /// The last write to each register: its timestamp and the value.
@@ -69,7 +69,6 @@ mod tests {
         Bounds, Simulation, TestCluster, checker::RequiredAvailability, nemesis::Nemesis,
         workload::TxnRwRegister,
     };
-    use test_support::soak::Soak;
 
     use super::Registers;
 
@@ -116,12 +115,5 @@ mod tests {
             .eventually("all nodes have the same values", |nodes| nodes[0].values == nodes[1].values)
             .every_order(Bounds::default().duplicates(1))
             .assert_valid();
-    }
-
-    #[test]
-    fn no_short_random_run_is_invalid() {
-        let simulation =
-            Simulation::<Registers>::new(TxnRwRegister::default()).consistency_models("read-committed");
-        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

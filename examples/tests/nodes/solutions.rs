@@ -52,7 +52,14 @@ fn hardened_versions_name_their_solution_additions_and_costs() {
 
 #[test]
 fn each_program_is_in_the_soak() {
-    for (name, text) in ["bin", "hardened", "workloads"].into_iter().flat_map(programs) {
+    let short_runs = include_str!("../solutions/short_runs.rs");
+    for name in programs("bin").keys() {
+        let (challenge, _) = name.split_once('-').unwrap();
+        let test = format!("fn no_short_random_run_is_invalid_in_{challenge}()");
+        assert!(short_runs.contains(&test), "{name} lacks the test that .ci/soak runs");
+    }
+
+    for (name, text) in ["hardened", "workloads"].into_iter().flat_map(programs) {
         assert!(
             text.contains("fn no_short_random_run_is_invalid()"),
             "{name} lacks the test that .ci/soak runs"

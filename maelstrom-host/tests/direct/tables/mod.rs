@@ -17,6 +17,7 @@ use maelstrom::{
     testing::TestNode,
 };
 use serde_json::{Value, json};
+use test_support::releases;
 
 pub(crate) use self::{archive::Archive, hotel::Hotel};
 use crate::{
@@ -59,10 +60,10 @@ async fn generated_data_returns_byte_for_byte() {
 }
 
 async fn the_backups_of_all_releases_return_whole() {
-    let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data");
-    let entries = |path: PathBuf| fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());
-    let files =
-        entries(releases).flat_map(|release| ["nats", "host"].map(|it| release.join(it))).flat_map(entries);
+    let folders = ["nats", "host"]
+        .into_iter()
+        .flat_map(|host| releases::with(host).into_iter().map(move |it| releases::data(it).join(host)));
+    let files = folders.flat_map(|folder| fs::read_dir(folder).unwrap()).map(|entry| entry.unwrap().path());
     let backups: Vec<PathBuf> = files.filter(|path| path.extension() == Some("backup".as_ref())).collect();
     assert!(backups.len() >= 7, "{backups:?}");
 

@@ -23,6 +23,26 @@ fn expand_with(arguments: &str, source: &str) -> String {
 }
 
 #[test]
+fn the_readme_shows_parts_of_the_dispatch() {
+    let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md"))
+        .expect("it is in a clone");
+    let between = |start: &str, end: &str| {
+        let (_, rest) = readme.split_once(start).expect(start);
+        rest.split_once(end).expect(end).0
+    };
+    // The formatter breaks lines, and adds commas there.
+    let squeezed = |code: &str| code.replace(|letter: char| letter.is_whitespace() || letter == ',', "");
+
+    let generated = squeezed(&expand(between("#[maelstrom::node]", "fn main")));
+    let shown = format!("match incoming {{{}", between("match incoming {", "```"));
+
+    let mut rest = generated.as_str();
+    for part in shown.split('…') {
+        (_, rest) = rest.split_once(&squeezed(part)).expect(part);
+    }
+}
+
+#[test]
 fn snapshot_of_a_gossiping_node() {
     let source = include_str!("../tests/snapshots/broadcast.in.rs");
     expect_file!["../tests/snapshots/broadcast.out.rs"].assert_eq(&expand(source));

@@ -560,6 +560,14 @@ mod published_bug {
             assert!(failure.contains(line), "{line}\nis not in\n{failure}");
         }
     }
+
+    #[test]
+    fn the_bug_is_found_from_other_seeds() {
+        for first in (1..=10).map(|number| number * 10_000) {
+            let report = cluster(false).seeds(first..first + 1).explore(500);
+            assert_eq!(report.violated_property(), Some("a majority keeps the chosen value"), "{first}");
+        }
+    }
 }
 
 mod protocols {

@@ -103,12 +103,45 @@ fn the_matrix_of_options_is_that_of_their_table() {
     }
 }
 
-#[test]
-fn every_method_of_a_simulation_is_documented() {
+fn all_simulation_methods() -> BTreeSet<String> {
     let mut methods = BTreeSet::new();
     for path in files("maelstrom-workbench/src", "rs") {
         methods.extend(simulation_methods(&fs::read_to_string(root().join(path)).unwrap()));
     }
+    methods
+}
+
+#[test]
+fn every_method_of_a_simulation_has_one_purpose() {
+    let page = Page::read(OPTIONS_PAGE).text;
+    let (table, _) = page.split_once("\n# Creating and running a test").unwrap();
+
+    let mut listed: Vec<_> = table.split('`').skip(1).step_by(2).collect();
+    listed.sort_unstable();
+
+    assert_eq!(listed, Vec::from_iter(all_simulation_methods()));
+}
+
+#[test]
+fn the_guide_names_every_strategy() {
+    let guide = Page::read("docs/guide/search.md").text;
+    let mut names = Vec::new();
+
+    for path in files("maelstrom-workbench/src/timed/strategy", "rs") {
+        let source = fs::read_to_string(root().join(path)).unwrap();
+        let definitions = source.split("Named { name: \"").skip(1);
+        names.extend(definitions.map(|rest| rest.split('"').next().unwrap().to_owned()));
+    }
+
+    assert!(!names.is_empty());
+    for name in names {
+        assert!(guide.contains(&format!("`{name}`")), "the guide lacks `{name}`");
+    }
+}
+
+#[test]
+fn every_method_of_a_simulation_is_documented() {
+    let methods = all_simulation_methods();
 
     let cells = first_cells(OPTIONS_PAGE);
     let quoted = cells.iter().flat_map(|cell| cell.split('`').skip(1).step_by(2));

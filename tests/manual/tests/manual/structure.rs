@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, fs, path::Path};
 
+use test_support::releases;
+
 use crate::page::{Page, book, files, root};
 
 fn check_link(page: &Page, link: &str) -> Result<(), &'static str> {
@@ -71,15 +73,9 @@ fn only_the_changelog_and_the_page_on_upgrading_name_releases() {
     pages.push(Page::read("README.md"));
     pages.retain(|page| !page.path.ends_with("upgrading.md"));
 
-    // Each frozen release has a folder there, named after its commit.
-    for entry in fs::read_dir(root().join("tests/compatibility/data")).unwrap() {
-        let release = entry.unwrap().file_name().into_string().unwrap();
-        if release.starts_with('.') {
-            continue;
-        }
-
+    for release in releases::all() {
         for page in &pages {
-            assert!(!page.text.contains(&release), "{} names {release}", page.path.display());
+            assert!(!page.text.contains(release), "{} names {release}", page.path.display());
         }
     }
 }

@@ -8,6 +8,9 @@
 //! 3. It would commit much faster.
 //!
 //! Each handover leads to a better member, so the leadership never goes in a circle.
+//!
+//! Speed is measured, because a slow handler is slow at any leader. Each candidate times a disk sync and a round trip to a majority, and
+//! the leader does the same while it runs no handlers.
 
 use std::{cmp::Ordering, fmt, time::Duration};
 

@@ -30,7 +30,7 @@ const CONNECT_TIME: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
 /// A client pauses longer after this many failures in a row. There may be thousands, and each attempt can cost a host a signature.
 const QUICK_ATTEMPTS: u32 = 50;
-/// That pause, and the one after a failure that somebody has to mend.
+/// That pause, and the one after a failure that somebody has to fix.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
 /// Enough for a resolver to give up on two name servers, and to ask a third.
 const LOOKUP_TIME: Duration = Duration::from_secs(30);

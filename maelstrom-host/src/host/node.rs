@@ -368,7 +368,7 @@ impl Node {
             _ if !is_culprit => warn!("{id} was killed while it ran {work}"),
             WorkKind::Request => warn!("{id} has crashed in {work}, which is given up"),
             WorkKind::Timer => warn!(
-                "{id} has crashed in {work}, which stays stored, but is suspended here: restart the host with a mended program"
+                "{id} has crashed in {work}, which stays stored, but is suspended here: restart the host with a fixed program"
             ),
         }
         is_culprit

@@ -86,7 +86,7 @@ pub(crate) enum Note {
     OldAuthority { is_renewed: bool },
     UnknownTrust(NodeId),
     Expiring { holder: String, remaining_s: u64 },
-    // No problems, since the restarts and upgrades that mend these three wait for `status` to succeed.
+    // No problems, since the restarts and upgrades that fix these three wait for `status` to succeed.
     DiskRunningOut(NodeId, DiskUse),
     FailingCompaction { node: NodeId, error: String },
     FailingTimers(NodeId, FailingTimers),
@@ -298,7 +298,7 @@ impl fmt::Display for Note {
             Self::FailingTimers(node, timers) => {
                 write!(
                     f,
-                    "durable timers fail at {node}: {timers}: upgrade to a mended program, or cancel them and restart the host"
+                    "durable timers fail at {node}: {timers}: upgrade to a fixed program, or cancel them and restart the host"
                 )
             }
             Self::CheckedOnlyAtStart(node) => {

@@ -117,7 +117,7 @@ impl Batch {
         let make_run =
             |(position, (number, plan))| match Ended::make(number, plan, spacing * position, &supervisor) {
                 Ok(run) => {
-                    lock(&ended).push(run);
+                    lock(&ended).extend(run);
                     ControlFlow::Continue(())
                 }
                 Err(error) => {
@@ -138,10 +138,14 @@ impl Batch {
 }
 
 impl Ended {
-    fn make(number: u64, plan: Plan, wait: Duration, supervisor: &Supervisor) -> io::Result<Self> {
+    /// Returns `None` if the batch is stopped before the run's turn has come.
+    fn make(number: u64, plan: Plan, wait: Duration, supervisor: &Supervisor) -> io::Result<Option<Self>> {
         let begun = Instant::now();
         while begun.elapsed() < wait && !supervisor.is_stopped() {
             thread::sleep(POLL_INTERVAL);
+        }
+        if supervisor.is_stopped() {
+            return Ok(None);
         }
 
         let (draft, record) = Draft::run(&plan, &plan.cluster, supervisor)?;
@@ -152,10 +156,30 @@ impl Ended {
         let judgement = if says_nothing { Judgement::Unknown } else { Judgement::beside_others(&record.run) };
 
         let evidence = Evidence::RealTime(Box::new((draft, record)));
-        Ok(Self { judgement, run: FailingRun { number, plan, evidence } })
+        Ok(Some(Self { judgement, run: FailingRun { number, plan, evidence } }))
     }
 }
 
 fn lock(ended: &Mutex<Vec<Ended>>) -> MutexGuard<'_, Vec<Ended>> {
     ended.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::arguments::Test;
+
+    #[test]
+    fn a_run_that_still_waits_starts_no_node_after_a_stop() {
+        let store = tempfile::tempdir().unwrap();
+        let mut test = Test::parse("-w echo --node-count 1");
+        test.store = store.path().join("store");
+
+        let supervisor = Supervisor::new(MAX_BATCH_TIME).unwrap();
+        supervisor.stop();
+        let ended = Ended::make(1, Plan::new(&test).unwrap(), MAX_TIME_OF_STARTS, &supervisor);
+
+        assert!(ended.unwrap().is_none());
+        assert!(!test.store.exists());
+    }
 }

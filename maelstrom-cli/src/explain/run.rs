@@ -83,8 +83,14 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
 /// ` (5 nodes, simulated, seed 3)`.
 fn circumstances(stored: &Stored) -> String {
     let nodes = count(stored.run.schedule.nodes.len(), "node");
-    let host = if stored.option("simulate") == Some(&true.into()) { "simulated" } else { "processes" };
     let seed = stored.results.get("seed").unwrap_or(&Value::Null);
+
+    // Without options, as after a model check, the folder does not say how the run was made.
+    if stored.results.get("options") == Some(&Value::Null) {
+        return format!(" ({nodes}, seed {seed})");
+    }
+
+    let host = if stored.option("simulate") == Some(&true.into()) { "simulated" } else { "processes" };
     format!(" ({nodes}, {host}, seed {seed})")
 }
 

@@ -276,6 +276,7 @@ fn the_failures_of_explore_are_explained() {
     assert_contains(
         &sandbox.run("explain explore/check").stdout,
         &[
+            "invalid (2 nodes, seed 0)",
             r#"the invariant "no backup goes back" is violated after the last step (at 0.004 s)"#,
             "n1: Copies { issued: 0, applied: 1, went_back: true }",
             "sent 6, received 6, lost 0",

@@ -46,9 +46,6 @@ const MAX_RUNS_WITHOUT_SUCCESS: u64 = 30;
 /// The number of runs before the first [`Turn`].
 const RUNS_BEFORE_FIRST_TURN: u64 = 8;
 
-/// Beside other work, the short runs after a run get at least these steps. A search of a tiny protocol then takes several times as long.
-const MIN_STEPS_OF_SHORT_RUNS: u64 = 2_000;
-
 /// A pause of a search in which no run has failed, for other work. Pauses come after the same runs on every machine.
 #[derive(Debug)]
 pub(crate) struct Turn {
@@ -413,7 +410,7 @@ pub(crate) fn find_in_turns(
         cost.get()
     };
 
-    let min_steps = if other_work.is_some() { MIN_STEPS_OF_SHORT_RUNS } else { 0 };
+    let is_exploring = other_work.is_some();
     // The first run ends before any other begins, so only its short runs can decide this in the same way on every machine.
     let runs_to_pay = OnceLock::new();
     let make = |number: u64| {
@@ -425,7 +422,8 @@ pub(crate) fn find_in_turns(
         }
 
         let place = Place { number, strategy: STRAGGLERS, is_extra: true };
-        let mut allowance = Allowance::new(cost.max(min_steps).saturating_mul(paying_runs));
+        let steps = if is_exploring { short_runs::steps_when_exploring(cost) } else { cost };
+        let mut allowance = Allowance::new(steps.saturating_mul(paying_runs));
         let mut index = 0;
 
         while rounds.has_short_runs() && allowance.has_room() && is_needed(place) {

@@ -17,6 +17,9 @@ use crate::{
 const STEPS_OF_SET_UP: u64 = 100;
 const STEPS_OF_LATE_MESSAGE: u64 = 2;
 
+/// When exploring, the short runs after a run get at least these steps. A search of a tiny protocol then takes several times as long.
+const MIN_STEPS_WHEN_EXPLORING: u64 = 2_000;
+
 /// The work for the short runs that follow one run. It is counted in steps, so that each machine makes the same runs.
 pub(super) struct Allowance {
     steps: u64,
@@ -48,6 +51,13 @@ impl Allowance {
 /// Returns the work that a run has taken, in steps.
 pub(super) fn cost_of(run: &RunRecord) -> u64 {
     STEPS_OF_SET_UP + run.steps + STEPS_OF_LATE_MESSAGE * run.faults.messages.len() as u64
+}
+
+/// Returns the steps that `explore` gives to the short runs after a run of this cost.
+///
+/// The model checks get as many steps as the run. Short runs get as many as both, so they have half of the search, as in `find`.
+pub(super) fn steps_when_exploring(cost: u64) -> u64 {
+    cost.saturating_mul(2).max(MIN_STEPS_WHEN_EXPLORING)
 }
 
 /// Returns the seed of a short run that follows the run with this number. The very first has the seed of the search, as with each strategy.

@@ -181,6 +181,9 @@ pub(crate) fn a_history_alone_shows_its_longest_legal_order(driver: &Driver) {
     }
 
     // It has no times.
+    let story = screen.texts("#inspector").concat();
+    assert!(story.contains("process 0: write 1 → ok") && !story.contains(" ms"), "{story}");
+
     screen.run("document.querySelector('[data-tab=diagram]').click();");
     assert!(screen.legible_labels().iter().any(|label| label.text.starts_with("line ")));
 }

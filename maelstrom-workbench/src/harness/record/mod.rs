@@ -57,6 +57,7 @@ use crate::{
 
 /// A run with one seed, and its verdict.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct RunRecord {
     /// The seed.
     pub seed: u64,
@@ -64,6 +65,8 @@ pub struct RunRecord {
     pub duration: Duration,
     /// When the history's clock began, by that of the journal: after the handshakes.
     pub history_start: Duration,
+    /// Whether the times of its history only stand for places in a file.
+    pub(crate) lacks_times: bool,
     /// The length of the main phase. A scenario can make it longer than the schedule.
     pub(crate) main_phase: Duration,
     /// The result of each checker, by its name in Maelstrom's results.

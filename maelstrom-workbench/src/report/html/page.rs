@@ -130,6 +130,7 @@ impl ReportPage {
     pub fn of_history(history: History, workload: &str, result: CheckResult, file: HistoryOrigin) -> Self {
         let mut run = RunRecord::of_history(history, Schedule::default(), Duration::ZERO).read_back();
         run.check_results.push(("workload".to_owned(), result));
+        run.lacks_times = file.unit.is_some();
 
         let info = RunInfo { is_simulated: false, ..RunInfo::new(workload) };
         let data = ReportData { faults: recorded_faults::windows(&run.history), ..run.report_data(info) };

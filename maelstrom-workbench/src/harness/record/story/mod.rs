@@ -308,17 +308,18 @@ impl RunRecord {
     fn outcome(&self, invocation: &Operation, completion: Option<&Operation>, telling: Telling) -> String {
         let Some(completion) = completion else { return "not completed".to_owned() };
         let took = format::time(completion.time.saturating_sub(invocation.time));
+        let after = if self.lacks_times { String::new() } else { format!(" after {took}") };
 
         match completion.kind {
             _ if completion.is_one_way() => "sent, one-way".to_owned(),
             Kind::Ok if completion.value != invocation.value => {
-                format!("ok{} after {took}", telling.value_of(completion))
+                format!("ok{}{after}", telling.value_of(completion))
             }
-            Kind::Ok => format!("ok after {took}"),
+            Kind::Ok => format!("ok{after}"),
             kind => {
                 let request = sent_requests(completion).last().filter(|request| request.name != completion.f);
                 let place = request.map(|request| format!(", in `{}`", request.name)).unwrap_or_default();
-                format!("{kind} after {took}{place}: {}", self.error_in_brief(completion))
+                format!("{kind}{after}{place}: {}", self.error_in_brief(completion))
             }
         }
     }

@@ -78,14 +78,20 @@ const fieldsText = (k) => cut(messages.word("text", k).replace(/"(\w+)":/g, "$1:
 const content = (k) => [make("b", {}, messages.word("kind", k)), ` ${fieldsText(k)}`];
 
 /**
- * Describes a message at its receiver. A reply means little without its request.
+ * A reply means little without its request.
+ * @param {number} request its position, or -1
+ */
+const askedBy = (request) =>
+  request < 0 ? [] : [dim(` for ${messages.word("kind", request)} ${fieldsText(request)}`)];
+
+/**
+ * Describes a message at its receiver.
  * @param {number} k
  */
 function received(k) {
   if (isRestart(k)) return [make("b", {}, "restart")];
 
-  const request = messages.at(messages.all.answers[k]);
-  const asked = request < 0 ? [] : [dim(` for ${messages.word("kind", request)} ${fieldsText(request)}`)];
+  const asked = askedBy(messages.at(messages.all.answers[k]));
   return [dim(`${messages.hasClient(k) ? "client" : messages.word("src", k)} → `), ...content(k), ...asked];
 }
 
@@ -95,8 +101,7 @@ function received(k) {
  */
 function sent(k, step) {
   const request = messages.at(messages.all.answers[k]);
-  const asked =
-    request < 0 || request === step.k ? [] : [dim(` for ${messages.word("kind", request)} ${fieldsText(request)}`)];
+  const asked = request === step.k ? [] : askedBy(request);
   const receiver = request === step.k ? "" : `${messages.hasClient(k) ? "client" : messages.word("dest", k)}: `;
 
   return [dim(`↩ ${receiver}`), `${messages.word("kind", k)} ${fieldsText(k)}`, ...asked];

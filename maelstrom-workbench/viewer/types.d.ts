@@ -135,7 +135,6 @@ export interface Interval {
   label: string;
 }
 
-/** Pairs are texts with addresses. */
 export interface Menu {
   next: MenuEntry[];
   path: Anchor[];
@@ -146,6 +145,7 @@ export interface Menu {
   failure: string | null;
 }
 
+/** Pairs are texts with addresses. */
 export interface Controls {
   at: string;
   text: [string, string | null] | null;

@@ -69,8 +69,7 @@ impl Watch {
         let own_part = limit.map(|limit| limit.saturating_sub(limit / RESERVE_DIVISOR));
         let deadline = own_part.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
 
-        let lines = Arc::new(Mutex::new(ProgressLines::new(start)));
-        let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
+        let counters = SearchCounters::new(Arc::new(Mutex::new(ProgressLines::new(start))));
 
         Self { deadline: Some(deadline), end_of_limit, quiet_until: Cell::new(start), counters }
     }
@@ -88,7 +87,7 @@ impl Watch {
 
     /// Returns the watch for checks that share the `lines` of a randomized search.
     pub(crate) fn beside_runs(lines: Arc<Mutex<ProgressLines>>, deadline: Option<Deadline>) -> Self {
-        let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
+        let counters = SearchCounters::new(lines);
 
         Self { deadline, end_of_limit: deadline, quiet_until: Cell::new(AwakeInstant::now()), counters }
     }
@@ -127,6 +126,10 @@ impl Watch {
 }
 
 impl SearchCounters {
+    fn new(lines: Arc<Mutex<ProgressLines>>) -> Arc<Self> {
+        Arc::new(Self { lines, states: 0.into(), walks: 0.into() })
+    }
+
     fn describe(&self) -> String {
         let (states, walks) = (self.states.load(Relaxed), self.walks.load(Relaxed));
         format!("{} and {} so far", count(states, "state"), count(walks, "random walk"))

@@ -236,7 +236,8 @@ impl<N: Node> Simulation<N> {
     ///
     /// The default is 5 s. In the workload `lin-kv` it is 1 s, or ten times the mean latency if that is longer.
     ///
-    /// The final operations of a run, such as the polls of `kafka`, have 10 s in all. A longer timeout raises that limit too.
+    /// The final operations of a run have 10 s in all. A longer timeout raises that limit only in the workload `kafka`, and not
+    /// with [`maelstrom_compat`](Self::maelstrom_compat).
     ///
     /// An operation that times out ends as `info` with the error `net-timeout`, and its client continues as a new
     /// process. An operation that changes nothing, such as a read of `broadcast` or `lin-kv`, counts as failed instead.

@@ -94,7 +94,7 @@ fn the_steps_of_a_node_that_is_silent_since_its_restart_have_the_restart() {
 }
 
 #[test]
-fn the_steps_of_malformed_replies_have_one_of_each_kind() {
+fn the_steps_of_malformed_replies_have_each_kind() {
     let simulation = Simulation::<MisnamedField>::new(Broadcast).time_limit(Duration::from_secs(10));
     assert_steps(
         &failure(simulation),

@@ -79,8 +79,9 @@ function overview() {
   return [
     ...(why ? [make("p", { id: "why" }, ...prose(why))] : []),
     ...(by("for-anomaly").hidden || selection.tab === "anomaly" ? [] : [linkToAnomaly()]),
-    ...storySteps(),
+    // A log tells why its node has failed, and has a limited height. The steps can fill the whole panel.
     ...logsOfFailed(),
+    ...storySteps(),
     ...(further.length ? [heading("Details"), make("p", { id: "details" }, ...prose(further.join("\n")))] : []),
     ...section("These may be wrong instead", suspects),
     ...turningPoint(),

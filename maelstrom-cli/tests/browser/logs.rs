@@ -2,12 +2,27 @@
 
 use std::{fs, path::Path};
 
+use serde_json::json;
 use test_support::{sandbox, sandbox::Sandbox, server::Server};
 
 use crate::webdriver::{Action, Driver, Screen};
 
 /// What a node logs last. It is shown as text.
 const LAST_WORDS: &str = "<img src=x onerror=alert(1)> is the end";
+
+/// Whether the last line of the log in the panel can be read without scrolling.
+const IS_END_IN_VIEW: &str = "[document.querySelector('#inspector .log')].map((log) =>
+    log.firstChild.getBoundingClientRect().bottom <= Math.min(log.getBoundingClientRect().bottom, innerHeight))[0]";
+
+/// Puts some steps of several lines before the failure, in place of the steps that the run happened to have.
+const WITH_STEPS: &str = "return (async () => {
+    const { report } = await import('viewer/report.js');
+    const { inspect } = await import('viewer/inspector.js');
+    const failure = report.story.at(-1);
+    const step = { ...failure, text: 'a long step '.repeat(12) };
+    report.story = [...Array(arguments[0]).fill(step), failure];
+    inspect();
+})();";
 
 /// Stores a run in real time, in which `n:1` logs much and crashes, `n0` logs a little, and `n2` nothing.
 pub(crate) fn crashed_run() -> Sandbox {
@@ -59,9 +74,7 @@ pub(crate) fn a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it(driver
     screen.keep("crash");
 
     assert_shows_last_words(&screen, "#inspector");
-    let is_end_in_view = "[document.querySelector('#inspector .log')].map((log) =>
-        log.firstChild.getBoundingClientRect().bottom <= Math.min(log.getBoundingClientRect().bottom, innerHeight))[0]";
-    assert_eq!(screen.browser.value(is_end_in_view).unwrap(), true);
+    assert_eq!(screen.browser.value(IS_END_IN_VIEW).unwrap(), true);
 
     screen.browser.act(&[Action::Click("[data-tab=logs]", (0, 0))]).unwrap();
     screen.keep("logs");
@@ -80,6 +93,24 @@ pub(crate) fn a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it(driver
     // The browser has asked for an icon, which no text file has.
     online.browser.go("about:blank").unwrap();
     online.browser.console().unwrap();
+}
+
+pub(crate) fn no_story_pushes_the_end_of_a_log_out_of_view(driver: &Driver) {
+    let sandbox = crashed_run();
+    let screen = open_file(driver, &sandbox, "store/latest/report.html");
+
+    for (width, height) in [(1920, 1080), (1366, 768), (1024, 640)] {
+        screen.browser.resize(width, height).unwrap();
+
+        for steps in [0, 4, 11, 40] {
+            screen.browser.run(WITH_STEPS, &json!([steps])).unwrap();
+            screen.wait_until_drawn();
+
+            let case = format!("{steps} steps at {width} × {height}");
+            assert_eq!(screen.texts(".story li").len(), steps + 1, "{case}");
+            assert_eq!(screen.browser.value(IS_END_IN_VIEW).unwrap(), true, "{case}");
+        }
+    }
 }
 
 pub(crate) fn a_report_that_is_made_again_links_only_logs_below_it(driver: &Driver) {

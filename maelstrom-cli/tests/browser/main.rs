@@ -57,6 +57,7 @@ fn main() {
         changes::states_that_end_early_are_not_called_the_last,
         changes::a_long_run_of_ten_nodes_is_folded_and_opens_at_its_end,
         logs::a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it,
+        logs::no_story_pushes_the_end_of_a_log_out_of_view,
         logs::a_report_that_is_made_again_links_only_logs_below_it,
         logs::shrunk_and_aborted_runs_link_their_own_logs,
         reports::a_lost_value,

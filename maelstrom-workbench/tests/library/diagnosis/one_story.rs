@@ -173,3 +173,38 @@ fn the_page_has_the_faults_and_the_statuses_of_the_text() {
         assert!(story.iter().any(|step| step.text.contains(": owner 1]")), "{story:#?}");
     }
 }
+
+#[derive(Debug, Default)]
+struct Fuse;
+
+#[maelstrom::node]
+impl Fuse {
+    #[rpc]
+    async fn light(&self, ctx: &Context<Self>) {
+        if ctx.id() == "n1" {
+            ctx.sleep(Duration::from_millis(500)).await;
+            panic!("too late");
+        }
+    }
+}
+
+#[test]
+fn later_operations_do_not_displace_the_one_that_was_open_at_the_failed_node() {
+    let test = Simulation::<Fuse>::without_model()
+        .nodes(3)
+        .rate(100.0)
+        .time_limit(Duration::from_secs(2))
+        .load(|node, _| node.light().into())
+        // A test without a property is refused.
+        .always("three nodes", |nodes| nodes.iter().count() == 3)
+        .diagnosis_time(Duration::ZERO);
+
+    for seed in 0..10 {
+        let failure = panic_of(|| test.clone().seeds(seed..seed + 1).run().assert_valid());
+        let story = story_of_page(&failure);
+
+        assert!(failure.contains("more operations)"), "{failure}");
+        assert!(failure.contains("(at n1): light"), "{failure}");
+        assert!(story.iter().any(|step| step.text.contains("(at n1): light")), "{story:#?}");
+    }
+}

@@ -212,7 +212,8 @@ impl RunRecord {
         }
     }
 
-    /// Returns the operations that a checker blames, then the last ones that were not refused, and the number of the others.
+    /// Returns the operations that a checker blames or a failed node was serving, then the last ones that were not refused, and the
+    /// number of the others.
     fn operation_steps(&self, until: u64, telling: Telling) -> (Vec<ToldStep>, usize) {
         let max = telling.max_operations();
         let history = &self.history;
@@ -227,7 +228,7 @@ impl RunRecord {
             entries.filter(|(_, entry)| entry.kind == Kind::Invoke && entry.time <= until).collect();
 
         let kind = |position: usize| match history.other_half(position) {
-            _ if blamed.contains(&position) => StepKind::Blamed,
+            _ if blamed.contains(&position) || self.is_open_at_failed_node(position) => StepKind::Blamed,
             // The operation that was open at a problem may be its cause, whatever its reply.
             Some(end) if self.is_refusal_before_problem(&history.outline().operations()[end]) => {
                 StepKind::Refused
@@ -260,6 +261,16 @@ impl RunRecord {
     fn is_refusal_before_problem(&self, completion: &Operation) -> bool {
         completion.kind == Kind::Fail
             && (self.problems.is_empty() || completion.time < self.time_of_failure())
+    }
+
+    /// Whether the invocation at this position went to a node whose failure is the first problem, and was still open at that time.
+    fn is_open_at_failed_node(&self, position: usize) -> bool {
+        let failed_node = self.problems.first().and_then(|problem| problem.failed_node.as_deref());
+        let operations = self.history.outline().operations();
+        let completed = self.history.other_half(position).map(|end| operations[end].time);
+
+        failed_node.is_some_and(|node| self.history.node_of(operations[position].process) == Some(node))
+            && completed.is_none_or(|time| time >= self.time_of_failure())
     }
 
     /// The operation that breaks a rule gets its usual reply, and need not be the last to begin. So nothing else points to it.

@@ -30,7 +30,7 @@ pub(super) enum StepKind {
     /// An operation that has surely had no effect.
     Refused,
     Operation,
-    /// An operation that shows the failure.
+    /// An operation that shows the failure, or that a node was serving when it failed.
     Blamed,
     MessageFault,
     Fault,

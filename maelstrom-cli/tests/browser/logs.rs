@@ -35,8 +35,9 @@ pub(crate) fn crashed_run() -> Sandbox {
     );
     sandbox.ordinary_node("$text", &before);
 
+    // The client's wait keeps the run going until the crash, also on a busy machine.
     let args =
-        "test -w echo --bin node --nodes n0,n:1,n2 --rate 50 --time-limit 1 --client-timeout 1 --seed 0";
+        "test -w echo --bin node --nodes n0,n:1,n2 --rate 50 --time-limit 1 --client-timeout 10 --seed 0";
     let outcome = sandbox.run(args);
     assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
     sandbox

@@ -196,7 +196,7 @@ fn later_operations_do_not_displace_the_one_that_was_open_at_the_failed_node() {
         .time_limit(Duration::from_secs(2))
         .load(|node, _| node.light().into())
         // A test without a property is refused.
-        .always("three nodes", |nodes| nodes.iter().count() == 3)
+        .always("three nodes", |nodes| nodes.len() == 3)
         .diagnosis_time(Duration::ZERO);
 
     for seed in 0..10 {

@@ -227,13 +227,17 @@ impl RunRecord {
         let mut invocations: Vec<_> =
             entries.filter(|(_, entry)| entry.kind == Kind::Invoke && entry.time <= until).collect();
 
-        let kind = |position: usize| match history.other_half(position) {
-            _ if blamed.contains(&position) || self.is_open_at_failed_node(position) => StepKind::Blamed,
-            // The operation that was open at a problem may be its cause, whatever its reply.
-            Some(end) if self.is_refusal_before_problem(&history.outline().operations()[end]) => {
+        let kind = |position: usize| {
+            let operations = history.outline().operations();
+            let completion = history.other_half(position).map(|end| &operations[end]);
+
+            if blamed.contains(&position) || self.is_open_at_failed_node(&operations[position], completion) {
+                StepKind::Blamed
+            } else if completion.is_some_and(|completion| self.is_refusal_before_problem(completion)) {
                 StepKind::Refused
+            } else {
+                StepKind::Operation
             }
-            _ => StepKind::Operation,
         };
         invocations.compact_sort_by_key(|(position, _)| Reverse((kind(*position), *position)));
 
@@ -258,25 +262,28 @@ impl RunRecord {
         format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.value_of(invocation))
     }
 
+    /// The operation that was open at a problem may be its cause, whatever its reply.
     fn is_refusal_before_problem(&self, completion: &Operation) -> bool {
         completion.kind == Kind::Fail
-            && (self.problems.is_empty() || completion.time < self.time_of_failure())
+            && (self.problems.is_empty() || !self.is_open_at_failure(Some(completion)))
     }
 
-    /// Whether the invocation at this position went to a node whose failure is the first problem, and was still open at that time.
-    fn is_open_at_failed_node(&self, position: usize) -> bool {
+    /// Whether an operation went to a node whose failure is the first problem, and was still open at that time.
+    fn is_open_at_failed_node(&self, invocation: &Operation, completion: Option<&Operation>) -> bool {
         let failed_node = self.problems.first().and_then(|problem| problem.failed_node.as_deref());
-        let operations = self.history.outline().operations();
-        let completed = self.history.other_half(position).map(|end| operations[end].time);
 
-        failed_node.is_some_and(|node| self.history.node_of(operations[position].process) == Some(node))
-            && completed.is_none_or(|time| time >= self.time_of_failure())
+        failed_node.is_some_and(|node| self.history.node_of(invocation.process) == Some(node))
+            && self.is_open_at_failure(completion)
     }
 
     /// The operation that breaks a rule gets its usual reply, and need not be the last to begin. So nothing else points to it.
     fn is_open_at_broken_rule(&self, completion: Option<&Operation>) -> bool {
         self.problems.first().is_some_and(|problem| matches!(problem.kind, ProblemKind::BrokenRule(_)))
-            && completion.is_none_or(|completion| completion.time >= self.time_of_failure())
+            && self.is_open_at_failure(completion)
+    }
+
+    fn is_open_at_failure(&self, completion: Option<&Operation>) -> bool {
+        completion.is_none_or(|completion| completion.time >= self.time_of_failure())
     }
 
     /// Returns the last steps of faults, and the number of the others. Those of single messages are left out first.

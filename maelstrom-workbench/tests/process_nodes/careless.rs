@@ -81,6 +81,14 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
             send(name, "lin-kv", &json!({"type": "read", "key": 0, "msg_id": 1}));
             thread::sleep(FOR_EVER);
         }
+        "is starved" => {
+            starve(if request["body"]["type"] == "init" { 13 } else { 8 });
+            write_line(&reply.to_string());
+        }
+        "omits the id, and is starved" => {
+            answer(request, "omits the id", unflushed);
+            starve(3);
+        }
         "misspells a service" => send(name, "lin_kv", &json!({"type": "read", "key": 0, "msg_id": 1})),
         _ => write_line(&reply.to_string()),
     }
@@ -105,6 +113,12 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
         }
         _ => {}
     }
+}
+
+/// Stops this process for so many seconds. Like one on a busy machine, it then wants a processor and gets none.
+pub(super) fn starve(seconds: u32) {
+    let script = format!("kill -STOP $PPID; sleep {seconds}; kill -CONT $PPID");
+    assert!(process::Command::new("/bin/sh").args(["-c", &script]).status().unwrap().success());
 }
 
 fn answer_ping(request: &Value, mistake: &str) {

@@ -44,6 +44,11 @@ fn init(message: &Value, behaviour: &str) {
     if behaviour != "uses a service" {
         thread::sleep(Duration::from_millis(if name == "n0" { 1_500 } else { 100 }));
     }
+    if behaviour == "calls a starved node" && name == "n0" {
+        super::careless::starve(13);
+        // A message that was not held would be handled by now.
+        thread::sleep(Duration::from_millis(200));
+    }
     NAME.set(name.to_owned()).unwrap();
 
     match behaviour {
@@ -51,7 +56,8 @@ fn init(message: &Value, behaviour: &str) {
             send(name, "seq-kv", &json!({"type": "write", "key": name, "value": 0, "msg_id": 1}));
             IS_ANSWERED.wait();
         }
-        "calls the other" => {
+        "calls a starved node" if name == "n0" => {}
+        "calls the other" | "calls a starved node" => {
             send(name, other, &ping);
             IS_ANSWERED.wait();
         }

@@ -6,7 +6,7 @@ use expect_test::expect;
 use maelstrom_workbench::{
     OperationErrors,
     cluster::ClusterOptions,
-    process::{Outcome, Processes},
+    process::{FELL_BEHIND, Outcome, Processes},
     workload::{Broadcast, Workload},
 };
 
@@ -98,6 +98,27 @@ pub(crate) fn mistakes_in_the_handshake_are_named() {
         omits the id: invalid
           n0 replied to c1 without `in_reply_to`: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
     "#]].assert_eq(&side_by_side(&stages, |(mistakes, kind)| findings(mistakes, kind)).concat());
+}
+
+pub(crate) fn a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_none() {
+    let cases = [
+        ("is starved", "init", false),
+        ("is starved", "topology", false),
+        ("is starved", "init", true),
+        ("omits the id, and is starved", "init", false),
+    ];
+    let outcomes = side_by_side(&cases, |(mistake, kind, compat)| run(mistake, kind, *compat));
+    let [in_init, in_topology, with_compat, with_mistake] = &outcomes[..] else { unreachable!() };
+
+    assert!(!in_init.run.set_up_failed, "{:?}", problems(in_init));
+    assert!(!in_topology.run.set_up_failed, "{:?}", problems(in_topology));
+
+    // A workbench that is seconds late can read the reply before it looks at the time.
+    let was_late = |text: &String| text.starts_with(FELL_BEHIND) && text.contains("the workbench was up to");
+    assert!(with_compat.run.set_up_failed || with_compat.run.warnings.iter().any(was_late));
+
+    let first = problems(with_mistake)[0];
+    assert!(first.starts_with("n0 replied to c0 without `in_reply_to`"), "{first}");
 }
 
 pub(crate) fn mistakes_in_writing_lines_are_named() {

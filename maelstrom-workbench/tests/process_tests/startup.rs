@@ -54,6 +54,14 @@ pub(crate) fn a_node_can_need_other_nodes_to_answer_init() {
     });
 }
 
+pub(crate) fn a_node_can_wait_for_another_that_gets_no_processor() {
+    let outcome = run("calls a starved node", options(2));
+
+    assert_eq!(problems(&outcome), [""; 0]);
+    assert!(outcome.run.history_start > ms(13_000));
+    assert!(warnings(&outcome).iter().any(|text| text.contains(" s for a processor. Maelstrom would count")));
+}
+
 pub(crate) fn requests_wait_for_a_restarted_node() {
     let nemeses = vec![Nemesis::kills().interval(ms(200))];
     let outcome = run("greets", ClusterOptions { nemeses, rate: 100.0, time_limit: ms(1_500), ..options(2) });

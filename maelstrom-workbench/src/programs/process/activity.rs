@@ -8,7 +8,7 @@ use std::{
 };
 
 use maelstrom::__private::own_time::{Activity, Scheduling, Wait};
-use rustix::process::Pid;
+use rustix::process::{Pid, RawPid};
 
 use crate::base::clock::AwakeInstant;
 
@@ -40,7 +40,12 @@ impl ProgramTime {
 
 /// Returns what the processes of a group are doing. It takes milliseconds.
 pub(in crate::programs) fn activity_of(group: Pid) -> Option<Activity> {
-    let parts = if cfg!(target_os = "linux") { listed_in_proc(group) } else { listed_by_ps(group) };
+    activity_of_all(&[group])
+}
+
+/// Returns what the processes of these groups are doing together. It takes no longer than for one group.
+pub(super) fn activity_of_all(groups: &[Pid]) -> Option<Activity> {
+    let parts = if cfg!(target_os = "linux") { listed_in_proc(groups) } else { listed_by_ps(groups) };
 
     parts?.into_iter().reduce(|all, part| Activity {
         wants_processor: all.wants_processor || part.wants_processor,
@@ -53,10 +58,10 @@ pub(in crate::programs) fn scheduling_of(process: Pid) -> impl Iterator<Item = S
     threads_of(process).filter_map(|thread| Scheduling::of(&thread))
 }
 
-fn listed_in_proc(group: Pid) -> Option<Vec<Activity>> {
+fn listed_in_proc(groups: &[Pid]) -> Option<Vec<Activity>> {
     let of_member = |entry: fs::DirEntry| {
         let process = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-        if !is_member(&entry.path(), group) {
+        if !is_member(&entry.path(), groups) {
             return None;
         }
 
@@ -69,21 +74,25 @@ fn listed_in_proc(group: Pid) -> Option<Vec<Activity>> {
 }
 
 /// Asks `/proc`, since `getpgid` gives the threads of the kernel a group that is no valid [`Pid`].
-fn is_member(process: &Path, group: Pid) -> bool {
+fn is_member(process: &Path, groups: &[Pid]) -> bool {
     let line = fs::read_to_string(process.join("stat")).unwrap_or_default();
     let id = line.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(2));
 
-    id.is_some_and(|id| id.parse() == Ok(group.as_raw_pid()))
+    id.is_some_and(|id| is_among(id, groups))
 }
 
-fn listed_by_ps(group: Pid) -> Option<Vec<Activity>> {
+fn is_among(id: &str, groups: &[Pid]) -> bool {
+    id.parse().is_ok_and(|id: RawPid| groups.iter().any(|group| group.as_raw_pid() == id))
+}
+
+fn listed_by_ps(groups: &[Pid]) -> Option<Vec<Activity>> {
     let mut ps = Command::new("ps");
     ps.args(["-A", "-o", "pgid=", "-o", "state=", "-o", "time="]).stdin(Stdio::null());
     let table = String::from_utf8(ps.output().ok()?.stdout).ok()?;
 
     let of_member = |line: &str| {
         let mut columns = line.split_whitespace();
-        columns.next().filter(|id| id.parse() == Ok(group.as_raw_pid()))?;
+        columns.next().filter(|id| is_among(id, groups))?;
         Some(Activity::in_state(columns.next()?, parse_cpu_time(columns.next()?)?))
     };
     Some(table.lines().filter_map(of_member).collect())

@@ -7,7 +7,7 @@
 //! | [`live`] | a cluster that runs until it is stopped, for requests from outside |
 //! | [`interrupt`] | signals |
 //! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
-//! | [`crash`], [`unresponsive`], [`lag`] | a dead node, a silent one, and an overloaded machine |
+//! | [`crash`], [`unresponsive`], [`lag`], [`start_delay`] | a dead node, a silent one, and an overloaded machine |
 //! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
 
 pub(super) mod activity;
@@ -26,6 +26,7 @@ mod node;
 mod probe;
 mod programs;
 mod stack_trace;
+mod start_delay;
 mod startup;
 mod unresponsive;
 

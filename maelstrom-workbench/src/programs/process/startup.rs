@@ -30,6 +30,10 @@ impl Waiting {
         self.lines.push(line);
     }
 
+    pub(super) fn postpone(&mut self, delay: Duration) {
+        self.until += delay;
+    }
+
     /// Whether the messages are to be delivered even if the node is not ready.
     pub(super) fn is_overdue(&self, now: Duration) -> bool {
         now >= self.until || self.bytes > MAX_WAITING_BYTES

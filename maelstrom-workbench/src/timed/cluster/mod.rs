@@ -152,6 +152,12 @@ impl<'w> Cluster<'w> {
         }
     }
 
+    /// Gives the nodes more time for the requests that they have got before the run [has begun](Self::has_begun).
+    pub(crate) fn postpone_handshake(&mut self, delay: Duration) {
+        debug_assert!(!self.has_begun());
+        self.clients.requests.postpone(delay);
+    }
+
     /// Draws everything after the time `now` from another seed.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
         self.config.seed = seed;

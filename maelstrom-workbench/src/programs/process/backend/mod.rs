@@ -14,16 +14,18 @@ use std::{
     time::Duration,
 };
 
+use maelstrom::__private::own_time::Activity;
 use rustix::process::Signal;
 
 pub(super) use self::{lifecycle::Launch, live::Live};
 use super::{
     Crash,
-    activity::activity_of,
+    activity::activity_of_all,
     interrupt::Interrupt,
     lag::{Lag, time_without_processor, waits_of_clients},
     lines::Fill,
     node::{NodeProcess, Pipe},
+    start_delay::StartDelay,
     startup::Waiting,
     unresponsive,
 };
@@ -62,6 +64,7 @@ pub(super) struct ProcessBackend<'w, 'h> {
     cpu_time_of_killed: Duration,
     lag: Lag,
     lag_measured_at: Duration,
+    start_delay: StartDelay,
     /// It is there if requests and faults come from outside.
     pub(super) live: Option<&'h mut Live>,
 }
@@ -140,6 +143,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             cpu_time_of_killed: Duration::ZERO,
             lag: Lag::default(),
             lag_measured_at: Duration::ZERO,
+            start_delay: StartDelay::default(),
             live: None,
         })
     }
@@ -182,7 +186,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         self.check_exits();
         self.report_lag();
         self.cluster.recording.run.cpu_time =
-            self.cpu_time_of_nodes().map(|time| time + self.cpu_time_of_killed);
+            activity_of_nodes(&self.nodes).map(|activity| activity.cpu_time + self.cpu_time_of_killed);
         self.report_suspension();
         if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
@@ -224,12 +228,23 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         if let Some(warning) = self.lag.warning(run.duration, &waits_of_clients(run)) {
             self.cluster.recording.warn(WarningKind::FellBehind, warning);
         }
+        if let Some(warning) = self.start_delay.warning(self.cluster.run().history_start) {
+            self.cluster.recording.remark(warning);
+        }
     }
 
-    /// Returns the CPU time of the nodes that are still running.
-    fn cpu_time_of_nodes(&self) -> Option<Duration> {
-        let groups = self.nodes.iter().filter_map(|slot| slot.process.group);
-        groups.filter_map(activity_of).map(|activity| activity.cpu_time).reduce(Duration::saturating_add)
+    /// Keeps a busy machine from ending the handshake. Maelstrom counts real time.
+    fn excuse_start_delay(&mut self, now: Duration) {
+        if self.cluster.has_begun() || self.cluster.config.compat {
+            return;
+        }
+
+        let Some(delay) = self.start_delay.measure(now, &|| activity_of_nodes(&self.nodes)) else { return };
+        self.cluster.postpone_handshake(delay);
+
+        for waiting in self.nodes.iter_mut().filter_map(|slot| slot.waiting.as_mut()) {
+            waiting.postpone(delay);
+        }
     }
 
     fn examine_unresponsive_node(&mut self) {
@@ -256,6 +271,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         let mut actions = Vec::new();
         loop {
             let now = self.start.elapsed();
+            self.excuse_start_delay(now);
             self.cluster.advance(now, &mut actions);
             for action in actions.drain(..) {
                 self.act(action);
@@ -419,4 +435,10 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             }
         }
     }
+}
+
+/// Returns what the nodes that are still running do together.
+fn activity_of_nodes(nodes: &[NodeSlot]) -> Option<Activity> {
+    let groups: Vec<_> = nodes.iter().filter_map(|slot| slot.process.group).collect();
+    activity_of_all(&groups)
 }

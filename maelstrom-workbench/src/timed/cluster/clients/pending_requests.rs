@@ -25,17 +25,23 @@ pub(crate) struct TimedOut {
     pub(crate) client: Address,
     pub(crate) msg_id: u64,
     pub(crate) requester: Requester,
-    /// The end of its time-out.
+    /// The end of its time-out, before any [postponement](PendingRequests::postpone).
     pub(crate) at: Duration,
 }
 
 /// Requests without a reply, at most one for each client.
 #[derive(Debug, Default)]
 pub(crate) struct PendingRequests {
-    /// The `msg_id` of each client's request, and what it was sent for.
-    by_client: BTreeMap<Address, (u64, Requester)>,
+    by_client: BTreeMap<Address, Pending>,
     /// The time-outs, also those of requests that have been answered.
     timeouts: BinaryHeap<Reverse<(Duration, Address, u64)>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Pending {
+    msg_id: u64,
+    requester: Requester,
+    timeout_at: Duration,
 }
 
 impl PendingRequests {
@@ -46,17 +52,23 @@ impl PendingRequests {
         requester: Requester,
         timeout_at: Duration,
     ) {
-        self.by_client.insert(client, (msg_id, requester));
+        self.by_client.insert(client, Pending { msg_id, requester, timeout_at });
         self.timeouts.push(Reverse((timeout_at, client, msg_id)));
     }
 
     /// Returns the `msg_id` of a client's request, and what it was sent for.
     pub(crate) fn get(&self, client: Address) -> Option<(u64, Requester)> {
-        self.by_client.get(&client).copied()
+        self.by_client.get(&client).map(|pending| (pending.msg_id, pending.requester))
     }
 
     pub(crate) fn remove(&mut self, client: Address) {
         self.by_client.remove(&client);
+    }
+
+    /// Gives all of them this much more time.
+    pub(crate) fn postpone(&mut self, delay: Duration) {
+        let later = |Reverse((timeout_at, client, msg_id))| Reverse((timeout_at + delay, client, msg_id));
+        self.timeouts = self.timeouts.drain().map(later).collect();
     }
 
     pub(crate) fn remove_timed_out(&mut self, now: Duration) -> Option<TimedOut> {
@@ -64,9 +76,9 @@ impl PendingRequests {
             && timeout_at <= now
         {
             self.timeouts.pop();
-            if self.by_client.get(&client).is_some_and(|(current, _)| *current == msg_id) {
-                let (_, requester) = self.by_client.remove(&client)?;
-                return Some(TimedOut { client, msg_id, requester, at: timeout_at });
+            if self.by_client.get(&client).is_some_and(|pending| pending.msg_id == msg_id) {
+                let Pending { requester, timeout_at: at, .. } = self.by_client.remove(&client)?;
+                return Some(TimedOut { client, msg_id, requester, at });
             }
         }
         None
@@ -75,7 +87,7 @@ impl PendingRequests {
     /// Removes the `init` of a node that was killed before it answered. Returns its client.
     pub(crate) fn cancel_init(&mut self, node: usize) -> Option<Address> {
         let mut requests = self.by_client.iter();
-        let (&client, _) = requests.find(|(_, (_, requester))| *requester == Requester::Init(node))?;
+        let (&client, _) = requests.find(|(_, pending)| pending.requester == Requester::Init(node))?;
 
         self.by_client.remove(&client);
         Some(client)
@@ -83,7 +95,7 @@ impl PendingRequests {
 
     /// Whether a node has not answered its `init` yet.
     pub(crate) fn has_init(&self) -> bool {
-        self.by_client.values().any(|(_, requester)| matches!(requester, Requester::Init(_)))
+        self.by_client.values().any(|pending| matches!(pending.requester, Requester::Init(_)))
     }
 
     #[inline]

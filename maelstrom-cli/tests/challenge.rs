@@ -350,11 +350,16 @@ fn challenge_in_python(node_args: &str) -> (Outcome, bool) {
     (outcome, fell_behind)
 }
 
+/// Returns the output for the message of a failure, of which the summary of `.ci/run` shows only the first line.
+fn verdict_first(outcome: &Outcome) -> String {
+    format!("{}\n\n{}", last_line(outcome), outcome.stdout)
+}
+
 fn deep_a_correct_node_in_python_is_never_missed() {
     let (outcome, fell_behind) = challenge_in_python("careful");
 
-    assert!(outcome.status == 0 || outcome.status == 2 && fell_behind, "{}", outcome.stdout);
-    assert!(fell_behind || last_line(&outcome).contains(" · correct in "), "{}", outcome.stdout);
+    assert!(outcome.status == 0 || outcome.status == 2 && fell_behind, "{}", verdict_first(&outcome));
+    assert!(fell_behind || last_line(&outcome).contains(" · correct in "), "{}", verdict_first(&outcome));
 }
 
 fn deep_a_wrong_node_in_python_fails_a_further_run() {
@@ -365,14 +370,14 @@ fn deep_a_wrong_node_in_python_fails_a_further_run() {
         return;
     }
 
-    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    assert_eq!(outcome.status, 1, "{}", verdict_first(&outcome));
     assert!(
         last_line(&outcome).contains("MISSED: passes fly.io's test, but fails in run "),
         "{}",
-        outcome.stdout
+        verdict_first(&outcome)
     );
     for part in [" was missing from the final read", "\nreport  ", "its seed may not fail again"] {
-        assert!(outcome.stdout.contains(part), "{}", outcome.stdout);
+        assert!(outcome.stdout.contains(part), "{}", verdict_first(&outcome));
     }
 }
 

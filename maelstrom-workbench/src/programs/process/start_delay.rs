@@ -1,6 +1,7 @@
 //! The time for which a busy machine keeps the nodes from starting. It does not count against the limits of their handshake.
 //!
 //! The nodes are measured together, since one may need another to answer its `init`. So the time that they take from each other counts.
+//! [`Wait`] also counts a thirtieth of the delay, so that a start always ends.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use maelstrom::__private::own_time::{Activity, Wait};
 
 use crate::{base::clock::MAX_PAUSE, harness::handshake::Stage};
 
-/// The time between two looks at the nodes. Most starts end before the first.
+/// The time between two looks at the nodes. Most starts end before the first. [`Wait`] would skip a look that came much sooner.
 const INTERVAL: Duration = Duration::from_millis(250);
 /// A shorter delay is not worth a warning.
 const MIN_WARNED: Duration = Duration::from_secs(1);
@@ -17,31 +18,33 @@ const MIN_WARNED: Duration = Duration::from_secs(1);
 pub(super) struct StartDelay {
     own_time: Wait,
     looked_at: Duration,
-    total: Duration,
 }
 
 impl StartDelay {
     /// Calls `look` if that is due, and then returns the delay since the previous look.
     pub(super) fn measure(&mut self, now: Duration, look: &dyn Fn() -> Option<Activity>) -> Option<Duration> {
         let real_time = now.checked_sub(self.looked_at).filter(|time| *time >= INTERVAL)?;
-        self.looked_at = now;
+        let earlier = self.total();
 
         // After a longer time, the workbench itself has had no processor to send a request or to read a reply.
         self.own_time.add(real_time.min(MAX_PAUSE), look);
+        self.looked_at = now;
 
-        let earlier = self.total;
-        self.total = now.saturating_sub(self.own_time.time());
-        Some(self.total.saturating_sub(earlier))
+        Some(self.total().saturating_sub(earlier))
+    }
+
+    fn total(&self) -> Duration {
+        self.looked_at.saturating_sub(self.own_time.time())
     }
 
     /// Returns the warning for a start that has succeeded after this time, if Maelstrom might not have waited for it.
     pub(super) fn warning(&self, start: Duration) -> Option<String> {
-        (start > Stage::Init.timeout() && self.total >= MIN_WARNED).then(|| {
+        (start > Stage::Init.timeout() && self.total() >= MIN_WARNED).then(|| {
             format!(
                 "the nodes took {:.1} s to start, of which they waited {:.1} s for a processor. Maelstrom would count that time, \
                  and might end the test: close other programs",
                 start.as_secs_f64(),
-                self.total.as_secs_f64()
+                self.total().as_secs_f64()
             )
         })
     }

@@ -1,6 +1,5 @@
 """The list of releases, which tests and scripts read, agrees with what is frozen."""
 
-import re
 import subprocess
 import unittest
 from pathlib import Path
@@ -30,19 +29,6 @@ class ListTest(unittest.TestCase):
         frozen = {release: names_in(data / release) for release in names_in(data)}
 
         self.assertEqual({release: entries for release, entries in listed().items() if entries}, frozen)
-
-    def test_it_names_exactly_the_frozen_programs_and_each_is_compiled(self) -> None:
-        programs = COMPATIBILITY / "tests/released_api"
-        frozen = [it.stem.removeprefix("r") for it in programs.glob("r*")]
-        compiled = re.findall(r"^mod r(\w+);$", (programs / "main.rs").read_text(), re.MULTILINE)
-
-        self.assertCountEqual(frozen, listed())
-        self.assertCountEqual(compiled, listed())
-
-    def test_the_page_on_upgrading_starts_from_its_last_release(self) -> None:
-        *_, last = listed()
-
-        self.assertRegex((ROOT / "docs/upgrading.md").read_text(), rf"the last\srelease,\s{last}\.")
 
     def test_a_script_gets_a_release_and_all_later_ones(self) -> None:
         releases = list(listed())

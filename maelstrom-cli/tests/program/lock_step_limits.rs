@@ -92,3 +92,21 @@ fn an_invalid_answer_is_quoted_in_short() {
 
     assert!(outcome.stdout.contains(&quoted), "{}", outcome.stdout);
 }
+
+#[test]
+fn a_program_gets_only_the_lock_step_commands_that_it_knows() {
+    let sandbox = sandbox!();
+    let logging = NODE.replace("line; do", "line; do echo \"$MAELSTROM_LOCKSTEP ${line%% *}\" >> commands");
+    sandbox.script(&logging.replace("ECHO", "wrong"));
+
+    for mode in ["--simulate --time-limit 20 --nemesis kill=0.5,clock=0.5", "--every-order"] {
+        let outcome = sandbox.run(&format!("test -w echo --bin ./node --node-count 1 --seed 1 {mode}"));
+        assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
+    }
+
+    let known = "stored fingerprints start receive advance clock seed state step fingerprint";
+    // A program that starts slowly also gets an `init`, to see whether it is an ordinary node.
+    for line in sandbox.read("commands").lines().filter(|line| !line.starts_with("1 {")) {
+        assert!(known.split(' ').any(|command| line == format!("1 {command}")), "{line}");
+    }
+}

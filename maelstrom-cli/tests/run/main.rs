@@ -6,8 +6,9 @@ mod http;
 mod lifetime;
 mod mistakes;
 mod nodes;
-mod released;
 mod schemas;
+mod status_file;
+mod stored_data;
 mod terminal;
 
 use std::{env, process::Stdio};
@@ -31,7 +32,8 @@ fn main() {
         .chain(http::trials())
         .chain(lifetime::trials())
         .chain(mistakes::trials())
-        .chain(released::trials())
+        .chain(status_file::trials())
+        .chain(stored_data::trials())
         .chain(schemas::trials());
     test_support::run_waiting(trials.collect());
 }

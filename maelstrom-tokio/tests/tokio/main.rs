@@ -11,7 +11,6 @@ mod job;
 mod mistakes;
 mod processes;
 mod refusals;
-mod released;
 mod remotes;
 
 fn main() {
@@ -31,7 +30,6 @@ fn main() {
         remotes::trials,
         refusals::trials,
         processes::trials,
-        released::trials,
     ];
     test_support::run(subjects.iter().flat_map(|trials| trials()).collect());
 }

@@ -1,4 +1,4 @@
-//! The releases of `tests/compatibility/releases.txt`, and their frozen data. A release is named by its commit.
+//! The releases of `tests/compatibility/releases.txt`, and the samples of what they have stored. A release is named by its commit.
 
 use std::{
     fs,
@@ -12,7 +12,7 @@ pub fn all() -> Vec<&'static str> {
     lines().map(|(release, _)| release).collect()
 }
 
-/// Returns the releases that have frozen this file or folder, from the oldest to the newest.
+/// Returns the releases that have a sample with this name, from the oldest to the newest.
 ///
 /// # Panics
 ///
@@ -23,7 +23,7 @@ pub fn with(entry: &str) -> Vec<&'static str> {
         .map(|(release, _)| release)
         .collect();
 
-    assert!(!releases.is_empty(), "no release has frozen `{entry}`");
+    assert!(!releases.is_empty(), "no release has a sample `{entry}`");
     releases
 }
 
@@ -32,7 +32,7 @@ pub fn data(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../compatibility/data").join(release)
 }
 
-/// Returns each frozen run of a workload: its release, and its folder within that release's data.
+/// Returns each stored run of a workload: its release, and its folder within that release's data.
 ///
 /// # Panics
 ///
@@ -53,7 +53,7 @@ pub fn runs(workload: &str) -> Vec<(&'static str, String)> {
         }
     }
 
-    assert!(!runs.is_empty(), "no release has frozen a run of `{workload}`");
+    assert!(!runs.is_empty(), "no release has stored a run of `{workload}`");
     runs
 }
 

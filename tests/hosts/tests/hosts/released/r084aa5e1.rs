@@ -1,8 +1,6 @@
 //! The commands, flags, variables, routes, subjects and files that are new in release 084aa5e1.
 
-// It is frozen, so it can't follow deprecations or new lints.
-#[allow(warnings, clippy::all, clippy::pedantic)]
-#[path = "../../../../compatibility/tests/released_api/r084aa5e1/store.rs"]
+#[path = "../../../../compatibility/nodes/store.rs"]
 pub(super) mod store;
 
 use std::fs::{self, File};

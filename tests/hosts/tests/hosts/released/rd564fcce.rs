@@ -2,9 +2,7 @@
 
 #![allow(clippy::unused_async, reason = "`trials!` takes only async tests")]
 
-// It is frozen, so it can't follow deprecations or new lints.
-#[allow(warnings, clippy::all, clippy::pedantic)]
-#[path = "../../../../compatibility/tests/released_api/rd564fcce/depot.rs"]
+#[path = "../../../../compatibility/nodes/depot.rs"]
 pub(super) mod depot;
 
 use std::{

@@ -68,10 +68,9 @@ fn pages_named_in_code_and_prose_exist() {
 }
 
 #[test]
-fn only_the_changelog_and_the_page_on_upgrading_name_releases() {
+fn only_the_changelog_names_releases() {
     let mut pages = book();
     pages.push(Page::read("README.md"));
-    pages.retain(|page| !page.path.ends_with("upgrading.md"));
 
     for release in releases::all() {
         for page in &pages {

@@ -7,7 +7,7 @@ mod requests;
 mod status;
 pub mod stored;
 
-use maelstrom::{__private::wrapper::REPLICATION_PREFIX, Error, RawPayload, Result};
+use maelstrom::{Error, RawPayload, Result, driver_api::wrapper::REPLICATION_PREFIX};
 use serde::{Serialize, de::DeserializeOwned};
 
 pub use self::{requests::*, status::*};

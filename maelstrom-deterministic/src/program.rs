@@ -6,7 +6,7 @@
 use std::mem::ManuallyDrop;
 
 use maelstrom::{
-    __private::{NodeThread, NodeThreads, Surroundings},
+    driver_api::{NodeThreads, Surroundings},
     engine::Interceptor,
 };
 
@@ -22,13 +22,8 @@ impl Interceptor for InProgram {
         ClocksAndEntropy.check()
     }
 
-    fn spawn(&self, seed: u64) -> Box<dyn NodeThread> {
-        ClocksAndEntropy.spawn(seed)
-    }
-
-    fn spawn_kept(&self, seed: u64) -> Option<Box<dyn NodeThreads>> {
-        let threads = ClocksAndEntropy.spawn_kept(seed)?;
-        Some(Box::new(LeakedThreads(ManuallyDrop::new(threads))))
+    fn spawn(&self, seed: u64) -> Box<dyn NodeThreads> {
+        Box::new(LeakedThreads(ManuallyDrop::new(ClocksAndEntropy.spawn(seed))))
     }
 
     fn suspend(&self, work: &mut dyn FnMut()) {
@@ -36,13 +31,11 @@ impl Interceptor for InProgram {
     }
 }
 
-impl NodeThread for LeakedThreads {
+impl NodeThreads for LeakedThreads {
     fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
         self.0.run(surroundings, work);
     }
-}
 
-impl NodeThreads for LeakedThreads {
     fn renew(&mut self, seed: u64) {
         self.0.renew(seed);
     }

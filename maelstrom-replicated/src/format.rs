@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::{__private::wrapper, storage::Batch};
+use maelstrom::{driver_api::wrapper, storage::Batch};
 pub(crate) use maelstrom_admin::stored::*;
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@
 
 // A *member* is a node that runs openraft on the node's own executor. While a member leads, it runs an *instance* of the user's
 // node in an inner engine, and acts as the disk and the network of that engine. The crate reaches the runtime through
-// `__private::wrapper`.
+// `driver_api::wrapper`.
 //
 // Only `raft` and `runtime` use openraft. What members store and send has types of our own, so that no release of openraft
 // changes it. Only this file is generic over the user's node, so the rest is compiled once.
@@ -32,12 +32,12 @@ mod wire;
 use std::{cell::Ref, fmt, marker::PhantomData, ops::Deref, rc::Rc};
 
 use maelstrom::{
-    __private::{
+    Context, Error, MaybeFuture, Node, PeerHandle, RawMessage, Recipients, Result,
+    driver_api::{
         Messages, UnstartedNode,
         parameters::{Input, Parameter},
         wrapper,
     },
-    Context, Error, MaybeFuture, Node, PeerHandle, RawMessage, Recipients, Result,
     storage::Snapshot,
 };
 

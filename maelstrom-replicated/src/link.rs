@@ -20,8 +20,8 @@ use futures_util::{
     stream::{FuturesUnordered, pending},
 };
 use maelstrom::{
-    __private::wrapper::{self, Outer, REPLICATED},
     Error, ErrorCode, NodeId, RawMessage, RawPayload, Result,
+    driver_api::wrapper::{self, Outer, REPLICATED},
     future::{Either, select},
     rand::{Rng, RngExt},
 };

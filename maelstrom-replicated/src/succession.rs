@@ -14,7 +14,7 @@
 
 use std::{cmp::Ordering, fmt, time::Duration};
 
-use maelstrom::__private::wrapper::Versions;
+use maelstrom::driver_api::wrapper::Versions;
 
 use crate::{timing::ELECTION_TIMEOUT, wire::Program};
 

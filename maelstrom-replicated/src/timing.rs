@@ -6,7 +6,7 @@
 
 use std::{ops::Range, time::Duration};
 
-use maelstrom::__private::once::delays;
+use maelstrom::driver_api::once::delays;
 
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 

@@ -9,7 +9,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom::{__private::wrapper::Versions, NodeId};
+use maelstrom::{NodeId, driver_api::wrapper::Versions};
 use serde::{Deserialize, Serialize};
 
 use crate::format::{

@@ -13,7 +13,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{EmbeddedRuntime, TokioLimitation},
+    driver_api::{EmbeddedRuntime, TokioLimitation},
     engine::Failure,
 };
 use tokio::runtime::{Builder, Handle, RngSeed, event_loop::EventLoop};

@@ -40,7 +40,7 @@ pub use self::remote::{Remote, RemoteCall};
 #[cfg(tokio_unstable)]
 #[doc(hidden)]
 pub mod __private {
-    use maelstrom::__private::Embedded;
+    use maelstrom::driver_api::Embedded;
 
     pub const TOKIO: Embedded = Embedded {
         name: "tokio",

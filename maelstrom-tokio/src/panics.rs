@@ -17,7 +17,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::first_panic::{self, NotedPanic},
+    driver_api::first_panic::{self, NotedPanic},
     engine::Failure,
 };
 use tokio::runtime::Builder;
@@ -83,7 +83,8 @@ impl Panics {
             Some(location) => format!("{message} ({location})"),
             None => message,
         };
-        let failure = Failure { doing: doing.to_owned(), panic: Some(Box::new(text.clone())), text };
+        let mut failure = Failure::new(doing, &text);
+        failure.panic = Some(Box::new(text));
 
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(failure);
     }

@@ -9,8 +9,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{is_same_node, own_context},
     Context, Node,
+    driver_api::{is_same_node, own_context},
 };
 
 thread_local! {

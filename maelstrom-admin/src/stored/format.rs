@@ -5,7 +5,7 @@ use std::{
     fmt,
 };
 
-use maelstrom::{__private::wrapper::REPLICATED, Error, NodeId, Result};
+use maelstrom::{Error, NodeId, Result, driver_api::wrapper::REPLICATED};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 

@@ -4,8 +4,8 @@
 //! counts, as it would if this member won the next election.
 
 use maelstrom::{
-    __private::wrapper::{REPLICATED, nested_snapshot},
     Error, Result,
+    driver_api::wrapper::{REPLICATED, nested_snapshot},
     storage::{Json, Snapshot},
 };
 use serde::de::DeserializeOwned;

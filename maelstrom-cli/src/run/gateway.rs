@@ -7,8 +7,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{http::Answer, wrapper::OPENAPI},
     ErrorCode,
+    driver_api::{http::Answer, wrapper::OPENAPI},
 };
 use maelstrom_workbench::__private::{
     input::excerpt,

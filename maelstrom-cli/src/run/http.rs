@@ -3,8 +3,8 @@
 use std::{net::TcpListener, time::Duration};
 
 use maelstrom::{
-    __private::http::{Answer, OPENAPI_PATH, idempotency_key, split_target},
     ErrorCode,
+    driver_api::http::{Answer, OPENAPI_PATH, idempotency_key, split_target},
 };
 use maelstrom_workbench::__private::{
     http::{Request, Response, Server, TEXT},

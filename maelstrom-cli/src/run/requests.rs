@@ -9,7 +9,7 @@ use std::{
     time::SystemTime,
 };
 
-use maelstrom::__private::http::OPENAPI_MARK;
+use maelstrom::driver_api::http::OPENAPI_MARK;
 use maelstrom_workbench::{__private::input::read_regular, Value};
 use serde::Deserialize;
 

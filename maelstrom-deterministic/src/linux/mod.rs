@@ -25,7 +25,7 @@ mod thread;
 use std::{panic::resume_unwind, sync::LazyLock};
 
 use maelstrom::{
-    __private::{NodeThread, NodeThreads, Surroundings},
+    driver_api::{NodeThreads, Surroundings},
     engine::Interceptor,
 };
 
@@ -42,12 +42,8 @@ impl Interceptor for ClocksAndEntropy {
         RESULT.clone()
     }
 
-    fn spawn(&self, seed: u64) -> Box<dyn NodeThread> {
+    fn spawn(&self, seed: u64) -> Box<dyn NodeThreads> {
         Box::new(InterceptedThreads::spawn(seed))
-    }
-
-    fn spawn_kept(&self, seed: u64) -> Option<Box<dyn NodeThreads>> {
-        Some(Box::new(InterceptedThreads::spawn(seed)))
     }
 
     fn suspend(&self, work: &mut dyn FnMut()) {
@@ -82,7 +78,7 @@ impl InterceptedThreads {
     }
 }
 
-impl NodeThread for InterceptedThreads {
+impl NodeThreads for InterceptedThreads {
     fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
         let Self { threads, generators, fastrand_seed } = self;
 
@@ -106,9 +102,7 @@ impl NodeThread for InterceptedThreads {
             }
         });
     }
-}
 
-impl NodeThreads for InterceptedThreads {
     fn renew(&mut self, seed: u64) {
         self.fastrand_seed = Some(seed);
 

@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::own_time::{Helper, thread_cpu_time};
+use maelstrom::driver_api::own_time::{Helper, thread_cpu_time};
 
 use super::budget::CountedThread;
 

@@ -2,7 +2,7 @@
 
 use std::{future::poll_fn, io, task::Poll};
 
-use maelstrom::__private::ignored_signals::is_ignored;
+use maelstrom::driver_api::ignored_signals::is_ignored;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 pub(crate) struct Signals(Vec<(SignalKind, Signal)>);

@@ -8,8 +8,8 @@ use std::{
 
 use futures_util::{FutureExt, StreamExt, stream::FuturesUnordered};
 use maelstrom::{
-    __private::once::{KEYED, Key, RETRY_TIME, Session, Sessions},
     Context, Error, ErrorCode, Result,
+    driver_api::once::{KEYED, Key, RETRY_TIME, Session, Sessions},
     testing::Participant,
 };
 use serde::Serialize;

@@ -14,11 +14,11 @@ use futures_util::{
     future::{LocalBoxFuture, ready},
 };
 use maelstrom::{
-    __private::{
+    Error, ErrorCode, RawPayload, Result,
+    driver_api::{
         http::{Answer, check_key_of},
         wrapper::{FROM_HANDLER, OPENAPI},
     },
-    Error, ErrorCode, RawPayload, Result,
 };
 use serde::{
     Serialize, Serializer,

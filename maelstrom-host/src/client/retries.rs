@@ -1,18 +1,18 @@
 //! When the gateway repeats a request that has a key, and when it gives up.
 //!
 //! It can't tell a long poll from a request that was lost without a sign. So it repeats each request from time to time, and its earlier
-//! attempts stay open. Once the key could expire on the way, it sends only [follow-ups](maelstrom::__private::once::Key::FollowUp).
+//! attempts stay open. Once the key could expire on the way, it sends only [follow-ups](maelstrom::driver_api::once::Key::FollowUp).
 //!
 //! A typed call does not use these rules: the runtime retries it with its caller's timeout and backoff, as in a simulation.
 
 use std::time::Duration;
 
 use maelstrom::{
-    __private::{
+    Error, ErrorCode, Result,
+    driver_api::{
         once::{MAX_RETRIES_PER_KEY, REFUSALS},
         wrapper::FROM_HANDLER,
     },
-    Error, ErrorCode, Result,
 };
 
 /// Without a reply, the next attempt comes when the age of the call has doubled, within these bounds.

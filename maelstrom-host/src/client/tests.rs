@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use fastrand::Rng;
-use maelstrom::{__private::wrapper::FROM_HANDLER, Error, ErrorCode};
+use maelstrom::{Error, ErrorCode, driver_api::wrapper::FROM_HANDLER};
 
 use super::{
     attempts::{Attempts, GRACE_TIME, MAX_DOUBT_TIME},

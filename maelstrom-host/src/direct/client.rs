@@ -1,6 +1,6 @@
 //! A client's transport. It has a link to each member, so it can follow the leader at once.
 
-use maelstrom::{__private::once::KEYED, Error, NodeId, RawPayload, Result};
+use maelstrom::{Error, NodeId, RawPayload, Result, driver_api::once::KEYED};
 use tracing::warn;
 
 use super::{

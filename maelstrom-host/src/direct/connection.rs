@@ -14,7 +14,7 @@ use std::{
 
 use bytes::Bytes;
 use futures_util::{StreamExt, future::poll_immediate};
-use maelstrom::{__private::once::delays, Error, Result};
+use maelstrom::{Error, Result, driver_api::once::delays};
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, BufWriter, ReadHalf, WriteHalf, split},
     select,

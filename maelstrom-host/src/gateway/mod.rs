@@ -13,11 +13,11 @@ use hyper::{
     header::{ALLOW, HeaderValue},
 };
 use maelstrom::{
-    __private::{
+    Error, ErrorCode, Result,
+    driver_api::{
         http::{Answer, OPENAPI_PATH},
         once::REFUSALS,
     },
-    Error, ErrorCode, Result,
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::{

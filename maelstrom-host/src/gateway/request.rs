@@ -9,8 +9,8 @@ use hyper::{
     http::uri::PathAndQuery,
 };
 use maelstrom::{
-    __private::http::{Answer, MAX_BODY, Source, idempotency_key, request_members, split_target},
     ErrorCode,
+    driver_api::http::{Answer, MAX_BODY, Source, idempotency_key, request_members, split_target},
 };
 use tokio::time::timeout;
 

@@ -3,7 +3,7 @@
 use std::future::pending;
 
 use bytes::Bytes;
-use maelstrom::{__private::once::KEYED, Error, NodeId, Result};
+use maelstrom::{Error, NodeId, Result, driver_api::once::KEYED};
 use tokio::task::{JoinHandle, spawn_blocking};
 
 use super::lines::{request_line, wrap_if_keyed};

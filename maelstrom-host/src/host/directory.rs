@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom::{__private::wrapper, Result};
+use maelstrom::{Result, driver_api::wrapper};
 use rustix::{fs::statvfs, process::Pid};
 use tokio::task::{JoinHandle, spawn_blocking};
 use tracing::warn;

@@ -3,8 +3,8 @@
 use std::{borrow::Cow, collections::BTreeMap};
 
 use maelstrom::{
-    __private::{once::KEYED, wrapper::METRICS},
     Error, Result,
+    driver_api::{once::KEYED, wrapper::METRICS},
 };
 use serde::Deserialize;
 use serde_json::{

@@ -30,7 +30,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use maelstrom::{__private::once::delays, Error, NodeId, Result};
+use maelstrom::{Error, NodeId, Result, driver_api::once::delays};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::{
     select,

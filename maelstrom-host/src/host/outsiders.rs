@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::{__private::wrapper::undelivered, Body, Message, NodeId, RawMessage};
+use maelstrom::{Body, Message, NodeId, RawMessage, driver_api::wrapper::undelivered};
 use maelstrom_admin::PREFIX;
 
 /// Nothing says that a call has arrived. So beyond this number, the oldest is forgotten, and can only time out.

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use maelstrom::{__private::once::KEYED, Error, ErrorCode, Result};
+use maelstrom::{Error, ErrorCode, Result, driver_api::once::KEYED};
 use serde_json::json;
 use tracing::{info, warn};
 

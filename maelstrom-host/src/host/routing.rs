@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use maelstrom::{
-    __private::wrapper::{OPENAPI, mark_handler_error},
     Error, Result,
+    driver_api::wrapper::{OPENAPI, mark_handler_error},
 };
 use maelstrom_admin::{Operation, PREFIX, Role};
 use serde_json::json;

@@ -15,7 +15,7 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::TokioIo;
-use maelstrom::{__private::http::Answer, ErrorCode, Result};
+use maelstrom::{ErrorCode, Result, driver_api::http::Answer};
 use rustix::net::sockopt::set_socket_send_buffer_size;
 use tokio::{
     io::{self, AsyncWriteExt},

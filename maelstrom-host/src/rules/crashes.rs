@@ -7,7 +7,7 @@
 
 use std::{collections::BTreeSet, fmt, time::Duration};
 
-use maelstrom::__private::activity_file::QUARANTINE_TIME;
+use maelstrom::driver_api::activity_file::QUARANTINE_TIME;
 use serde::{Deserialize, Serialize};
 
 /// With this many culprits among the timers of one event, all its timers are suspended. Thousands more may be due.

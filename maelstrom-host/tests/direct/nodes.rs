@@ -2,7 +2,7 @@
 
 use std::{io::stdin, thread, time::Duration};
 
-use maelstrom::{__private::wrapper::REPLICATED, Durable, DurableMap, Result};
+use maelstrom::{Durable, DurableMap, Result, driver_api::wrapper::REPLICATED};
 use maelstrom_replicated::Replicated;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

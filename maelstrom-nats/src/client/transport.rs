@@ -26,7 +26,7 @@ use std::{mem::replace, sync::Arc, time::Duration};
 
 use async_nats::{Message, ServerError, StatusCode, Subscriber};
 use futures_util::{FutureExt, StreamExt, future::LocalBoxFuture};
-use maelstrom::{__private::once::KEYED, Error, RawPayload, Result};
+use maelstrom::{Error, RawPayload, Result, driver_api::once::KEYED};
 use maelstrom_host::__private::{ClientTransport, Event, HostStatus, INBOX};
 use serde::Serialize;
 use serde_json::Value;

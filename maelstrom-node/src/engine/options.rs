@@ -2,12 +2,13 @@
 
 use std::{fmt, rc::Rc, sync::Arc, time::Duration};
 
-use super::{Interception, LogLine, UnrunHandlers, hosting::openapi::OpenApiSource};
+use super::{LogLine, enter::interception::Interception, hosting::openapi::OpenApiSource};
 use crate::{
     base::logging::Scope,
     shared_state::{
         Options,
         observed::{
+            UnrunHandlers,
             evidence::{Collector, RunEvidence},
             fingerprint::Fingerprints,
             rules::CheckedRules,
@@ -140,14 +141,6 @@ impl EngineOptions {
         self.runtime.secret = Some(secret);
         self
     }
-
-    /// Sets a list from which each handler is crossed off when it runs.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unrun_handlers(mut self, handlers: Option<UnrunHandlers>) -> Self {
-        self.runtime.observed.unrun_handlers = handlers;
-        self
-    }
 }
 
 impl fmt::Debug for EngineOptions {
@@ -176,6 +169,15 @@ pub trait TestOptions {
     /// Says whether a simulation has let time jump before this start, so that stored timers may be years behind.
     #[must_use]
     fn has_time_jumped(self, has_jumped: bool) -> Self;
+
+    /// Sets a list from which each handler is crossed off when it runs.
+    #[must_use]
+    fn unrun_handlers(self, handlers: Option<UnrunHandlers>) -> Self;
+
+    /// Sets the interception, if there is one, of a node that starts at this time of the run. It takes effect in
+    /// [`AnyEngine::configured_by`](super::AnyEngine::configured_by).
+    #[must_use]
+    fn interception(self, interception: Option<&Interception>, started_at: Duration) -> Self;
 }
 
 impl TestOptions for EngineOptions {
@@ -197,6 +199,16 @@ impl TestOptions for EngineOptions {
 
     fn has_time_jumped(mut self, has_jumped: bool) -> Self {
         self.has_time_jumped = has_jumped;
+        self
+    }
+
+    fn unrun_handlers(mut self, handlers: Option<UnrunHandlers>) -> Self {
+        self.runtime.observed.unrun_handlers = handlers;
+        self
+    }
+
+    fn interception(mut self, interception: Option<&Interception>, started_at: Duration) -> Self {
+        self.interception = interception.map(|interception| (interception.clone(), started_at));
         self
     }
 }

@@ -42,7 +42,7 @@
 //!   write that had lost, and a counter can become negative.
 //! - Recursive structs can't derive `Merge`.
 
-// This folder uses only the public API of the rest of the crate and `__private::steps`, by the name `maelstrom`.
+// This folder uses only the public API of the rest of the crate and `driver_api::steps`, by the name `maelstrom`.
 // The engine does not know gossip. So the workbench's `tests/gossip` can compile a copy of this folder, with planted mistakes.
 
 pub(crate) mod field;

@@ -79,7 +79,7 @@ impl Runtime {
     /// Reports a panic, and returns the error for the sender of the request.
     pub(crate) fn report_panic(&self, doing: &str, panic: Box<dyn Any + Send>) -> Error {
         let text = panic_text(&*panic).to_owned();
-        self.report(Failure { doing: doing.to_owned(), text, panic: Some(panic) })
+        self.report(Failure { panic: Some(panic), ..Failure::new(doing, text) })
     }
 
     pub(crate) fn report(&self, mut failure: Failure) -> Error {

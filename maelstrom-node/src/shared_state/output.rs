@@ -35,6 +35,7 @@ pub struct Output {
 
 /// One line of an [`Output`].
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct OutputLine {
     /// The receiver.
     pub dest: NodeId,
@@ -47,6 +48,7 @@ pub struct OutputLine {
 
 /// A log line. Displayed as `14:19:56.123456 n1 the text`, with the time in UTC.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct LogLine {
     /// The time since the Unix epoch.
     pub time: Duration,
@@ -64,8 +66,31 @@ pub struct Failure {
     pub doing: String,
     /// What went wrong.
     pub text: String,
-    /// The payload of the panic, if it was one. A broken invariant has a payload of a private type.
+    /// The payload of the panic, if it was one.
     pub panic: Option<Box<dyn Any + Send>>,
+    /// The rule that the node has broken, if a check has found the bug.
+    pub(crate) rule: Option<Rule>,
+}
+
+impl Failure {
+    /// Returns a failure without a panic.
+    pub fn new(doing: impl Into<String>, text: impl Into<String>) -> Self {
+        Self { doing: doing.into(), text: text.into(), panic: None, rule: None }
+    }
+}
+
+impl OutputLine {
+    /// Returns a line that answers no input.
+    pub fn new(dest: NodeId, range: Range<usize>) -> Self {
+        Self { dest, range, handled: None }
+    }
+}
+
+impl LogLine {
+    /// Returns a line of this node, at this time since the Unix epoch.
+    pub fn new(time: Duration, node: NodeId, text: impl Into<String>) -> Self {
+        Self { time, node: Some(node), text: text.into() }
+    }
 }
 
 impl fmt::Debug for Failure {
@@ -76,7 +101,7 @@ impl fmt::Debug for Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let verb = if self.panic.is_some() && Rule::of(self).is_none() { "panicked" } else { "failed" };
+        let verb = if self.panic.is_some() { "panicked" } else { "failed" };
         write!(f, "{verb} while {}: {}", self.doing, self.text)
     }
 }

@@ -71,7 +71,7 @@ impl Runtime {
     fn report_unsent(&self, what: &str, to: &[NodeId], error: &serde_json::Error) {
         let to: Vec<&str> = to.iter().map(NodeId::as_str).collect();
         let doing = format!("serializing a {what} to {}", to.join(", "));
-        self.report(Failure { doing, text: error.to_string(), panic: None });
+        self.report(Failure::new(doing, error.to_string()));
     }
 
     /// Sends a reply. If it cannot be serialized, sends error 13 instead.
@@ -111,7 +111,7 @@ impl Runtime {
         error: &serde_json::Error,
     ) -> Error {
         let doing = format!("serializing the reply to message {in_reply_to} from {to}");
-        self.report(Failure { doing, text: error.to_string(), panic: None });
+        self.report(Failure::new(doing, error.to_string()));
 
         Error::crash(format_args!("cannot serialize the reply: {error}"))
     }

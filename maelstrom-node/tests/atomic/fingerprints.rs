@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use maelstrom::{
-    __private::{RuntimeHashes, StateHash},
     Context, DurableTimers, Node,
+    driver_api::{RuntimeHashes, StateHash},
     engine::EngineOptions,
 };
 use serde_json::json;

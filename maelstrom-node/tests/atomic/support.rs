@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::{
-    __private::{AnyEngine, UnstartedNode},
     Node,
+    driver_api::{AnyEngine, UnstartedNode},
     engine::{EngineOptions, Output},
     storage::Snapshot,
 };

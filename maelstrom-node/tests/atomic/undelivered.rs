@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use maelstrom::{
-    __private::wrapper::undelivered, Context, Durable, Error, Handle, Result, testing::TestNode,
+    Context, Durable, Error, Handle, Result, driver_api::wrapper::undelivered, testing::TestNode,
 };
 use serde_json::json;
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use maelstrom::{
-    __private::UnrunHandlers,
     Context, Error, Handle, NodeId, Part, Result,
+    driver_api::UnrunHandlers,
     testing::{TestNode, json},
 };
 

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::{
-    __private::{CheckedRules, TestOptions},
     Context, Durable, DurableMap, Error, Handle, Part, Result,
+    driver_api::{CheckedRules, TestOptions},
     engine::{Engine, EngineOptions, Output},
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
     storage::Snapshot,

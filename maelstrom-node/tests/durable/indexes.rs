@@ -13,8 +13,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, UnstartedNode},
     Context, DurableMap, Error, Part, Result,
+    driver_api::{AnyEngine, UnstartedNode},
     engine::EngineOptions,
     index::Indexed,
     storage::Snapshot,

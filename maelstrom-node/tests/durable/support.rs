@@ -3,8 +3,8 @@
 use std::{num::NonZeroUsize, time::Duration};
 
 use maelstrom::{
-    __private::{AnyEngine, UnstartedNode},
     Node,
+    driver_api::{AnyEngine, UnstartedNode},
     engine::{EngineOptions, Output},
     storage::Snapshot,
 };

@@ -10,9 +10,9 @@
 use std::{cell::RefCell, collections::BTreeSet, marker::PhantomData, rc::Rc, time::Duration};
 
 use maelstrom::{
-    __private::{Fact, RunEvidence, TestOptions, notice::Notice, parameters::HandlerNames},
     Context, DurableTimers, Error, Every, Gossip, Handle, MaybeFuture, Node, Part, PeerHandle, RawMessage,
     Recipients, Result,
+    driver_api::{Fact, RunEvidence, TestOptions, notice::Notice, parameters::HandlerNames},
     engine::EngineOptions,
 };
 

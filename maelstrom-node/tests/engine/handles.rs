@@ -5,8 +5,8 @@
 use std::{cell::Cell, collections::BTreeSet, fmt::Debug};
 
 use maelstrom::{
-    __private::{RuntimeHashes, StateHash},
     Context, ErrorCode, Gossip, Handle, Node, Part, Result,
+    driver_api::{RuntimeHashes, StateHash, untyped, untyped_mut},
     engine::EngineOptions,
     oneshot,
     testing::{TestNode, Value, json},
@@ -299,9 +299,9 @@ fn hashes_while_waiting(step: u64) -> (StateHash, Option<RuntimeHashes>) {
     let mut host = Host::<Diary>::with_options(EngineOptions::new(0).fingerprints(false));
     host.line(INIT);
 
-    host.engine.begin_observed_step(step, 0);
+    untyped_mut(&mut host.engine).begin_observed_step(step, 0);
     host.body(r#"{"type":"wait","msg_id":2}"#);
-    (host.engine.hash_state(), host.engine.hash_runtime(host.now))
+    (untyped(&host.engine).hash_state(), untyped(&host.engine).hash_runtime(host.now))
 }
 
 /// The model checker names a step by the state before it, which is what the handler can have read.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use maelstrom::{
     Backoff, CallError, Context, Error, ErrorCode, Handle, Later, Part, RawMessage, Reply, Result,
+    driver_api::untyped,
     engine::{Engine, EngineOptions},
     testing::{TestNode, Value, json},
 };
@@ -478,7 +479,7 @@ fn a_waiting_retry_is_part_of_what_the_model_checker_hashes() {
     let mut hashes_after = |mut body: Value, msg_id: u64| {
         body["msg_id"] = msg_id.into();
         engine.receive_str(Duration::ZERO, &json!({"src": "c1", "dest": "n1", "body": body}).to_string());
-        engine.hash_runtime(Duration::ZERO).unwrap()
+        untyped(&engine).hash_runtime(Duration::ZERO).unwrap()
     };
     hashes_after(json!({"type": "init", "node_id": "n1", "node_ids": ["n1"]}), 0);
 

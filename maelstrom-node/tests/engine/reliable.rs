@@ -4,6 +4,7 @@ use std::{cell::RefCell, collections::BTreeMap};
 
 use maelstrom::{
     Context, Error, ErrorCode, Message, Node, Part, Result,
+    driver_api::untyped,
     engine::EngineOptions,
     storage::{Batch, Snapshot},
     testing::{TestNode, Value, json},
@@ -442,7 +443,7 @@ fn the_model_checker_sees_what_is_not_stored() {
         for time in timeouts {
             host.at(*time);
         }
-        host.engine.hash_runtime(ms(now)).unwrap()
+        untyped(&host.engine).hash_runtime(ms(now)).unwrap()
     };
 
     // Both time out in 300 ms, but the second then pauses for longer.

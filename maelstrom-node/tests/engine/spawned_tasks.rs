@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use maelstrom::{
     Context, Error, ErrorCode, Handle, Result, Task,
+    driver_api::{untyped, untyped_mut},
     engine::EngineOptions,
     testing::{TestNode, json},
 };
@@ -130,21 +131,21 @@ fn a_task_outlives_its_handle() {
 fn hashes_with_result(value: u64) -> [String; 2] {
     let mut host = Host::<Worker>::with_options(EngineOptions::new(0).fingerprints(false));
     let hashes = |host: &Host<Worker>| {
-        format!("{:?} {:?}", host.engine.hash_state(), host.engine.hash_runtime(host.now))
+        format!("{:?} {:?}", untyped(&host.engine).hash_state(), untyped(&host.engine).hash_runtime(host.now))
     };
     host.line(INIT);
 
-    host.engine.begin_observed_step(1, 0);
+    untyped_mut(&mut host.engine).begin_observed_step(1, 0);
     let read: serde_json::Value = serde_json::from_str(&host.body(r#"{"type":"hide"}"#)[0]).unwrap();
 
     // The model checker names a step by its input.
-    host.engine.begin_observed_step(value, 0);
+    untyped_mut(&mut host.engine).begin_observed_step(value, 0);
     let body = json!({"type": "read_ok", "value": value, "in_reply_to": read["body"]["msg_id"]});
     host.line(json!({"src": "lin-kv", "dest": "n1", "body": body}).to_string());
     assert!(host.engine.state().unwrap().task.as_ref().unwrap().is_finished());
     let before = hashes(&host);
 
-    host.engine.begin_observed_step(2, 0);
+    untyped_mut(&mut host.engine).begin_observed_step(2, 0);
     host.body(r#"{"type":"join","msg_id":2}"#);
     [before, hashes(&host)]
 }

@@ -3,8 +3,8 @@
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use maelstrom::{
-    __private::wrapper,
     Context,
+    driver_api::wrapper,
     engine::{Engine, EngineOptions},
     host::{Host, HostOptions},
 };

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::SLOW_DISK_WORDS;
+use maelstrom::driver_api::SLOW_DISK_WORDS;
 use test_support::stalls::reports_blocking;
 
 /// The time-out of a test that would otherwise hang.

@@ -18,7 +18,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
+use maelstrom::{Error, Result, driver_api::wrapper::REPLICATED};
 
 pub(crate) use self::recovery::{Progress, Recovery, Review};
 use crate::{

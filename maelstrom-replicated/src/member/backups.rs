@@ -7,8 +7,8 @@ use std::{rc::Rc, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
-    __private::wrapper::{self, Chunks},
     Error, Result,
+    driver_api::wrapper::{self, Chunks},
     storage::{Batch, Snapshot},
 };
 use maelstrom_admin::{BackupChunk, BegunBackup, Extent, ReadBackup, Records, Role};

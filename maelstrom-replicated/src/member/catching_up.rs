@@ -9,7 +9,7 @@ use std::{
     collections::BTreeSet,
 };
 
-use maelstrom::{__private::wrapper::REPLICATED, Error, Result};
+use maelstrom::{Error, Result, driver_api::wrapper::REPLICATED};
 
 use super::Member;
 use crate::{

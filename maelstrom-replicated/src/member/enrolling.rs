@@ -25,8 +25,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::wrapper,
     Error, NodeId, Result,
+    driver_api::wrapper,
     future::{join_all, select},
     oneshot,
 };

@@ -10,8 +10,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Messages, once::KEYED, wrapper},
     Error, NodeId, RawMessage, RawPayload, Result,
+    driver_api::{Messages, once::KEYED, wrapper},
     future::select,
 };
 

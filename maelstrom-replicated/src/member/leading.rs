@@ -10,8 +10,8 @@ use std::{convert::Infallible, future::pending, mem, pin::pin, rc::Rc, sync::Arc
 
 use futures_util::future::join3;
 use maelstrom::{
-    __private::wrapper,
     Body, Error, Message, NodeId, RawMessage, Result,
+    driver_api::wrapper,
     future::{Either, FutureExt, LocalBoxFuture, select},
     rand::Rng,
 };

@@ -5,8 +5,8 @@ use std::{collections::BTreeSet, future::pending, pin::pin, rc::Rc, time::Durati
 
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use maelstrom::{
-    __private::wrapper::REPLICATED,
     Error, Result,
+    driver_api::wrapper::REPLICATED,
     future::{Either, select},
 };
 

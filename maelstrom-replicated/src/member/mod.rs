@@ -42,11 +42,11 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{
+    Result,
+    driver_api::{
         AnyEngine,
         wrapper::{self, Outer},
     },
-    Result,
     future::{FutureExt, LocalBoxFuture},
 };
 

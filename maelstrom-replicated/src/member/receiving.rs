@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use maelstrom::{__private::wrapper, Error, RawMessage, Result};
+use maelstrom::{Error, RawMessage, Result, driver_api::wrapper};
 use maelstrom_admin::{GetStatus, Operation, PREFIX};
 use serde::Serialize;
 

@@ -22,7 +22,7 @@
 
 use std::{rc::Rc, time::Duration};
 
-use maelstrom::{__private::wrapper, NodeId, Result, future::select};
+use maelstrom::{NodeId, Result, driver_api::wrapper, future::select};
 
 use super::Member;
 use crate::{

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{__private::wrapper, NodeId};
+use maelstrom::{NodeId, driver_api::wrapper};
 
 use super::Member;
 use crate::{

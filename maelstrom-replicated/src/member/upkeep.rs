@@ -3,8 +3,8 @@
 use std::{convert::Infallible, pin::pin};
 
 use maelstrom::{
-    __private::wrapper,
     Error, Result,
+    driver_api::wrapper,
     engine::Failure,
     future::{Either, select},
 };
@@ -36,7 +36,7 @@ impl Member {
     }
 
     pub(super) fn report(&self, doing: &str, error: &Error) {
-        let failure = Failure { doing: doing.to_owned(), text: error.text().to_owned(), panic: None };
+        let failure = Failure::new(doing, error.text());
 
         self.node.log(&failure);
         wrapper::pass_on(&self.node, failure);

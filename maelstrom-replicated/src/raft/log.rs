@@ -7,7 +7,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::wrapper::{Outer, REPLICATED},
+    driver_api::wrapper::{Outer, REPLICATED},
     storage::Storage,
 };
 use openraft::{

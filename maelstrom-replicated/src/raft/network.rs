@@ -4,8 +4,8 @@ use std::{cell::RefMut, pin::pin, rc::Rc, time::Duration};
 
 use futures_util::{Stream, StreamExt, stream};
 use maelstrom::{
-    __private::wrapper,
     Error, Result,
+    driver_api::wrapper,
     future::{Either, LocalBoxFuture, select},
     storage::Batch,
 };

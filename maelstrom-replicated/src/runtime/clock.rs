@@ -10,7 +10,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::wrapper::{self, Outer},
+    driver_api::wrapper::{self, Outer},
     future::FutureExt,
 };
 use maelstrom_admin::ELECTION_TIMEOUT_MS;

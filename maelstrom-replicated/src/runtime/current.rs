@@ -12,8 +12,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::wrapper,
     Error,
+    driver_api::wrapper,
     engine::EngineOptions,
     future::{FutureExt, LocalBoxFuture},
     testing::Participant,

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use maelstrom::{
-    __private::{
+    driver_api::{
         AnyEngine,
         notice::unversioned_conversion,
         stored_versions,

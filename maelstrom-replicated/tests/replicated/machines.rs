@@ -8,7 +8,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, UnstartedNode},
+    driver_api::{AnyEngine, UnstartedNode},
     engine::{EngineOptions, Output},
     storage::{Batch, Snapshot},
 };

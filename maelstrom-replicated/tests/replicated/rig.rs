@@ -6,8 +6,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, UnstartedNode},
     Node,
+    driver_api::{AnyEngine, UnstartedNode},
     engine::{EngineOptions, Output},
     storage::Snapshot,
 };

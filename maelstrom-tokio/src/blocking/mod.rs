@@ -18,7 +18,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::{
+use maelstrom::driver_api::{
     TokioLimitation, is_silenced,
     own_time::{Activity, Wait},
 };

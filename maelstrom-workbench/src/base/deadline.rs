@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use maelstrom::__private::own_time::WorkTime;
+use maelstrom::driver_api::own_time::WorkTime;
 
 use super::{clock::AwakeInstant, speed::SLOWDOWN};
 
@@ -63,7 +63,7 @@ impl Deadline {
 
 #[cfg(test)]
 mod tests {
-    use maelstrom::__private::own_time::Helper;
+    use maelstrom::driver_api::own_time::Helper;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Messages that carry an idempotency key, and the request within them.
 
-use maelstrom::{__private::once::KEYED, RawMessage};
+use maelstrom::{RawMessage, driver_api::once::KEYED};
 
 use crate::Value;
 

@@ -2,7 +2,7 @@
 
 use std::{env, sync::Once, time::Duration};
 
-use maelstrom::__private::own_time::process_cpu_time;
+use maelstrom::driver_api::own_time::process_cpu_time;
 
 use super::terminal::write_to_terminal;
 

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::{
-    __private::notice::{DataName, Notice, Ownership},
+    driver_api::notice::{DataName, Notice, Ownership},
     engine::{Failure, Output},
 };
 
@@ -67,7 +67,7 @@ fn failure(name: &DataName) -> Failure {
         describe(name)
     );
 
-    Failure { doing: "starting after an upgrade".to_owned(), text, panic: None }
+    Failure::new("starting after an upgrade", text)
 }
 
 fn describe(DataName { part, field }: &DataName) -> String {

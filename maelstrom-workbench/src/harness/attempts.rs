@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::{__private::once::REFUSALS, ErrorCode};
+use maelstrom::{ErrorCode, driver_api::once::REFUSALS};
 
 use super::{
     operation::{Completion, op_of_call},

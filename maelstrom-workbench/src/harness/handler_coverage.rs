@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::__private::DeclaredHandler;
+use maelstrom::driver_api::DeclaredHandler;
 use maelstrom_check::__private::format::list;
 
 /// Which handlers no message, event or timer has reached, for each type of node or each program.

@@ -3,7 +3,7 @@
 use std::{any::Any, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
-    __private::{AnyEngine, RuntimeHashes, StateHash, StepUses},
+    driver_api::{AnyEngine, RuntimeHashes, StateHash, StepUses},
     engine::Output,
     storage::Snapshot,
 };

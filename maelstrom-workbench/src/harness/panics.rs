@@ -8,7 +8,7 @@ use std::{
     thread,
 };
 
-use maelstrom::__private::PanicSites;
+use maelstrom::driver_api::PanicSites;
 
 thread_local! {
     static IS_QUIET: Cell<bool> = const { Cell::new(false) };
@@ -40,10 +40,10 @@ fn install_hook() {
         panic::set_hook(Box::new(move |info| {
             let location = info.location().map(ToString::to_string).unwrap_or_default();
             LAST_LOCATION.replace(location.clone());
-            maelstrom::__private::first_panic::note(info);
+            maelstrom::driver_api::first_panic::note(info);
 
             // An intercepted node runs on a thread of its own, which inherits only the latter.
-            let is_quiet = IS_QUIET.get() || maelstrom::__private::is_silenced();
+            let is_quiet = IS_QUIET.get() || maelstrom::driver_api::is_silenced();
             if !is_quiet && PanicSites::current().is_none_or(|sites| sites.insert(location)) {
                 print(info);
             }

@@ -13,12 +13,12 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{
+    NodeId, RawMessage,
+    driver_api::{
         AnyEngine,
         once::KEYED,
         restart::{Address, RestartPoint, is_same_data, shown},
     },
-    NodeId, RawMessage,
     engine::Output,
     storage::Json,
 };

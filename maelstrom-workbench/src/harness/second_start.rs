@@ -9,7 +9,7 @@
 use std::{io, mem, time::Duration};
 
 use maelstrom::{
-    __private::{
+    driver_api::{
         notice::{Notice, unversioned_conversion},
         stored_versions,
     },

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::{
-    __private::dropped,
     Error, ErrorCode, RawMessage,
+    driver_api::dropped,
     engine::{LogLine, Output},
 };
 

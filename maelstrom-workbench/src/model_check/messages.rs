@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, cell::OnceCell, collections::BTreeMap, sync::Arc};
 
-use maelstrom::__private::once::KEYED;
+use maelstrom::driver_api::once::KEYED;
 use maelstrom_check::__private::Outcomes;
 use serde::Deserialize;
 use serde_json::json;

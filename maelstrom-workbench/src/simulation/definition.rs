@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::{CheckedRules, PanicSites};
+use maelstrom::driver_api::{CheckedRules, PanicSites};
 use maelstrom_check::WORKLOAD_CHECKERS;
 
 use super::{

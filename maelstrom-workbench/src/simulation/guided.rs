@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, rc::Rc, sync::Arc, time::Duration};
 
-use maelstrom::__private::{RunEvidence, TestOptions};
+use maelstrom::driver_api::{RunEvidence, TestOptions};
 
 use super::{
     TestDefinition,

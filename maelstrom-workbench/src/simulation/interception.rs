@@ -3,7 +3,7 @@
 //! A simulation turns interception on by passing a value, rather than with a Cargo feature. Cargo would enable a
 //! feature for every test in a workspace, and the linker drops a crate that no code refers to.
 
-use maelstrom::{__private::Interception, Node, engine::Interceptor};
+use maelstrom::{Node, driver_api::Interception, engine::Interceptor};
 
 use super::Simulation;
 

@@ -9,8 +9,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::Patience,
     Call, Context, Error, NodeId,
+    driver_api::Patience,
     engine::{EngineOptions, Output},
     reply::Shape,
     testing::Participant,

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use maelstrom::__private::Messages;
+use maelstrom::driver_api::Messages;
 
 use super::{Operations, TestDefinition};
 use crate::{

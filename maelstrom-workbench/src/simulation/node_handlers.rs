@@ -2,7 +2,7 @@
 
 use std::{any::TypeId, cell::RefCell, collections::BTreeMap, rc::Rc};
 
-use maelstrom::__private::UnrunHandlers;
+use maelstrom::driver_api::UnrunHandlers;
 
 use super::roles::{NodeType, Roles};
 use crate::harness::handler_coverage::HandlerCoverage;

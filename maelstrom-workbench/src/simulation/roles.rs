@@ -7,8 +7,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, Embedded, Interception, Messages, TestOptions, UnrunHandlers, UnstartedNode},
     Node,
+    driver_api::{AnyEngine, Embedded, Interception, Messages, TestOptions, UnrunHandlers, UnstartedNode},
     engine::EngineOptions,
 };
 use maelstrom_check::__private::CompactCollect;

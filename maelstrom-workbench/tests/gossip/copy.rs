@@ -1,6 +1,6 @@
 //! The checks of `protocol.rs` and `rules.rs` find each mistake in a copy of the protocol.
 //!
-//! That the copy compiles here also shows that the protocol needs only the public API of the runtime, and `__private::steps`.
+//! That the copy compiles here also shows that the protocol needs only the public API of the runtime, and `driver_api::steps`.
 
 use std::{
     collections::BTreeSet,

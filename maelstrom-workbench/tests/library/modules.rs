@@ -152,8 +152,8 @@ fn each_crate_consists_of_its_layers() {
 fn the_layers_of_the_runtime_import_only_from_those_below_them() {
     let sources = runtime_sources();
     let mut exported = sources.iter().find(|file| file.module.is_empty()).unwrap().used_paths();
-    // The macro `node` has the name of a layer, and the `*` from `deprecated` names no item.
-    exported.retain(|item| item[0] != "maelstrom_derive" && item[0] != "deprecated");
+    // The macro `node` has the name of a layer.
+    exported.retain(|item| item[0] != "maelstrom_derive");
 
     let layer_of = |path: &[String]| {
         let module = path.first()?.as_str();

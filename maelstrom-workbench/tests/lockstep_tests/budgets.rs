@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Stdio, time::Duration};
 
-use maelstrom::__private::own_time::{WorkTime, thread_cpu_time};
+use maelstrom::driver_api::own_time::{WorkTime, thread_cpu_time};
 use maelstrom_workbench::{checker::Options, cluster::ClusterOptions, lockstep, workload::Echo};
 
 /// Only Linux tells.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom::__private::own_time::{WorkTime, thread_cpu_time};
+use maelstrom::driver_api::own_time::{WorkTime, thread_cpu_time};
 use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_workbench::{Simulation, workload::Echo};
 

@@ -7,8 +7,8 @@ use std::{cell::RefCell, pin::pin, rc::Rc, sync::Arc, thread, time::Duration};
 
 use futures_util::FutureExt;
 use maelstrom::{
-    __private::once::{KEYED, Sessions, delays, set_call_defaults},
     Backoff, Body, Context, Error, Message, RawMessage, RawPayload, Result,
+    driver_api::once::{KEYED, Sessions, delays, set_call_defaults},
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
 };

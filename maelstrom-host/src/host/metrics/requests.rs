@@ -4,7 +4,7 @@
 
 use std::{borrow::Cow, collections::HashMap, time::Duration};
 
-use maelstrom::{__private::once::KEYED, ErrorCode};
+use maelstrom::{ErrorCode, driver_api::once::KEYED};
 use prometheus::{Histogram, HistogramVec, IntCounter, IntCounterVec, Opts, Registry};
 use serde::Deserialize;
 

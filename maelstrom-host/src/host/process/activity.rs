@@ -14,7 +14,7 @@ use std::{
     process::{Command, ExitStatus},
 };
 
-use maelstrom::__private::activity_file::{
+use maelstrom::driver_api::activity_file::{
     ACTIVITY, FAILING_TIMERS, QUARANTINE, SIGNATURE, STORAGE, VARIABLE,
 };
 use rustix::{

@@ -8,7 +8,7 @@ use std::{
     path::Path,
 };
 
-use maelstrom::{__private::wrapper::version_set_by, Result};
+use maelstrom::{Result, driver_api::wrapper::version_set_by};
 use maelstrom_admin::BackupChunk;
 use serde_json::value::RawValue;
 use tempfile::SpooledTempFile;

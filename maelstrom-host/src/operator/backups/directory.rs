@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use maelstrom::{
-    __private::wrapper::{self, REPLICATED, StoredData},
     Error, Result,
+    driver_api::wrapper::{self, REPLICATED, StoredData},
     storage::Snapshot,
 };
 use maelstrom_admin::stored::LocalCopy;

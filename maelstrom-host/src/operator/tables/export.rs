@@ -11,8 +11,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::tables::{StoredField, is_of_catalog, stored_fields},
     Error, Result,
+    driver_api::tables::{StoredField, is_of_catalog, stored_fields},
     storage::{Batch, Record, Snapshot},
 };
 use serde_json::value::RawValue;

@@ -3,11 +3,11 @@
 use std::{collections::BTreeSet, fs, io, path::Path};
 
 use maelstrom::{
-    __private::{
+    Error, Result,
+    driver_api::{
         stored_versions,
         tables::{declare_fields, needs_conversion, stored_fields},
     },
-    Error, Result,
     storage::{Record, Snapshot},
 };
 use maelstrom_admin::stored::MAX_BATCH_BYTES;

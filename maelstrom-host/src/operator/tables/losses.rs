@@ -8,8 +8,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::tables::{VALUE_ROOT, running_time},
     Result,
+    driver_api::tables::{VALUE_ROOT, running_time},
     storage::Snapshot,
 };
 use serde::Deserialize;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::__private::tables::{KEY_ROOT, Member, VALUE_ROOT, for_each_member};
+use maelstrom::driver_api::tables::{KEY_ROOT, Member, VALUE_ROOT, for_each_member};
 use serde::{Deserialize, Serialize};
 
 /// The keys of a map within a value are part of a path, so there may be any number of paths, of any length.

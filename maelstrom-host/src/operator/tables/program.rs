@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, ffi::OsString, path::PathBuf, process::Stdio, time::Duration};
 
 use maelstrom::{
-    __private::{
+    Error, Result,
+    driver_api::{
         tables::{CHECK, DESCRIBE, REPORT_PREFIX, VARIABLE},
         wrapper::Versions,
     },
-    Error, Result,
     storage::Snapshot,
 };
 use serde::Deserialize;

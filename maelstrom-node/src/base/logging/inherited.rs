@@ -12,7 +12,6 @@ thread_local! {
 }
 
 /// Whether this thread is in [`silenced`](super::silenced), or works for one that is.
-#[doc(hidden)]
 pub fn is_silenced() -> bool {
     IS_SILENCED.get()
 }

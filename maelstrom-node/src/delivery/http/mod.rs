@@ -1,4 +1,4 @@
-//! What a request over HTTP means, for the workbench's `run` and for the hosts' gateway. It is exported from `__private`.
+//! What a request over HTTP means, for the workbench's `run` and for the hosts' gateway. It is exported from `driver_api`.
 //!
 //! Each of them has its own server. Values pass as text, so that no number is rounded.
 

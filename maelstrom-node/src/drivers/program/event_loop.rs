@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     base::error::Result,
-    engine::{EngineOptions, Stopwatch, any_engine::AnyEngine},
+    engine::{EngineOptions, any_engine::AnyEngine, probes::stopwatch::Stopwatch},
     node::any_node::UnstartedNode,
     storage::{SystemDirectory, WriteAheadLog},
 };

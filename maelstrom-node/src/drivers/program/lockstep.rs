@@ -83,8 +83,15 @@ use crate::{
         limits::{MAX_LINE_BYTES, shortened},
     },
     engine::{
-        EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch,
-        any_engine::AnyEngine, options::TestOptions,
+        EngineOptions, Output,
+        any_engine::AnyEngine,
+        enter::interception::Interception,
+        options::TestOptions,
+        probes::{
+            observation::{RuntimeHashes, StateHash},
+            status::StatusWatch,
+            stopwatch::Stopwatch,
+        },
     },
     node::any_node::UnstartedNode,
     shared_state::embedded::Embedded,

@@ -44,7 +44,7 @@ use crate::{
         error::{Error, Result},
         logging,
     },
-    engine::{EngineOptions, Interception, LogLine, Output},
+    engine::{EngineOptions, LogLine, Output, enter::interception::Interception},
     node::{
         any_node::UnstartedNode,
         definition::{NoConfig, Node},

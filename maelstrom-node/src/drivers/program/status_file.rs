@@ -6,7 +6,7 @@ use std::{
     io::{Seek, Write},
 };
 
-use crate::engine::{StatusWatch, any_engine::AnyEngine};
+use crate::engine::{any_engine::AnyEngine, probes::status::StatusWatch};
 
 /// The environment variable with the path of that file.
 const VARIABLE: &str = "MAELSTROM_STATUS";

@@ -2,7 +2,7 @@
 
 use std::{env, io::Write};
 
-use crate::{base::error::Result, engine::UnrunHandlers, node::part::Messages};
+use crate::{base::error::Result, node::part::Messages, shared_state::observed::UnrunHandlers};
 
 /// The environment variable by which a simulation asks for these answers.
 const VARIABLE: &str = "MAELSTROM_LOCKSTEP_HANDLERS";

@@ -21,7 +21,7 @@ use crate::{
         any_node::{AnyEvent, UnstartedNode},
         context::Context,
     },
-    shared_state::observed::rules::{CheckedRules, Rule},
+    shared_state::observed::rules::CheckedRules,
     storage::{Batch, Snapshot},
 };
 
@@ -404,10 +404,10 @@ impl TestDriver {
         self.writes.append(&mut self.output.writes);
         self.logs.append(&mut self.output.logs);
         for failure in self.output.failures.drain(..) {
-            match (&mut self.failures, failure.panic) {
-                (Some(failures), panic) => failures.push(Failure { panic, ..failure }),
-                (None, Some(panic)) if !panic.is::<Rule>() => resume_unwind(panic),
-                (None, _) => panic!("the node failed while {}: {}", failure.doing, failure.text),
+            match (&mut self.failures, failure) {
+                (Some(failures), failure) => failures.push(failure),
+                (None, Failure { panic: Some(panic), .. }) => resume_unwind(panic),
+                (None, failure) => panic!("the node {failure}"),
             }
         }
     }

@@ -14,8 +14,8 @@ use std::{
 
 use crate::{
     base::logging::Inherited,
-    engine::{EngineOptions, any_engine::AnyEngine, probes::stopwatch},
-    node::any_node::UnstartedNode,
+    engine::{Engine, EngineOptions, any_engine::AnyEngine, probes::stopwatch},
+    node::{any_node::UnstartedNode, definition::Node},
     shared_state::{
         Options,
         log::HandlerObserver,
@@ -23,47 +23,34 @@ use crate::{
     },
 };
 
-/// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one.
+/// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one, and only
+/// this project's crates implement it.
 pub trait Interceptor: Send + Sync + 'static {
     /// Says why it does not work in this program, if it does not.
     #[doc(hidden)]
     fn check(&self) -> Result<(), String>;
 
-    /// Starts a thread, whose thread-local generators are all new.
+    /// Starts the first thread of a node, whose thread-local generators are all new.
     #[doc(hidden)]
-    fn spawn(&self, seed: u64) -> Box<dyn NodeThread>;
-
-    /// Starts the threads of a node, if the interceptor keeps them as long as the node. Only `maelstrom-deterministic` does.
-    fn spawn_kept(&self, _seed: u64) -> Option<Box<dyn NodeThreads>> {
-        None
-    }
+    fn spawn(&self, seed: u64) -> Box<dyn NodeThreads>;
 
     /// Calls `work` with the system's own clocks and entropy, also within a step.
     #[doc(hidden)]
     fn suspend(&self, work: &mut dyn FnMut());
 }
 
-/// A thread for the steps of one node.
-pub trait NodeThread {
-    /// Calls `work` on the thread, in these surroundings, and waits for it.
-    fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut());
-}
-
 /// All threads that a node has run on. It can get new thread-local generators, while the old ones stay where they are.
-pub trait NodeThreads: NodeThread {
-    /// Makes the generators of further steps those of a thread that [`Interceptor::spawn`] has started with this seed.
+pub trait NodeThreads {
+    /// Calls `work` on the current thread of the node, in these surroundings, and waits for it.
+    fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut());
+
+    /// Makes the generators of further steps those of a thread that the interceptor has started with this seed.
     fn renew(&mut self, seed: u64);
 
     /// Whether the process has so many threads that a driver should drop the nodes that it can do without.
     fn is_short_of_threads(&self) -> bool {
         false
     }
-}
-
-/// The thread of an interceptor that keeps none. It is replaced.
-struct ReplacedThread {
-    interceptor: Arc<dyn Interceptor>,
-    thread: Box<dyn NodeThread>,
 }
 
 /// What a node gets from the system in a step.
@@ -127,18 +114,6 @@ impl fmt::Debug for Interception {
     }
 }
 
-impl NodeThread for ReplacedThread {
-    fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
-        self.thread.run(surroundings, work);
-    }
-}
-
-impl NodeThreads for ReplacedThread {
-    fn renew(&mut self, seed: u64) {
-        self.thread = self.interceptor.spawn(seed);
-    }
-}
-
 impl Sandbox {
     /// Calls `work` as the node's next step.
     fn run<T>(&mut self, work: impl FnOnce() -> T) -> T {
@@ -154,7 +129,7 @@ impl Sandbox {
             threads.renew(seed);
         }
 
-        let threads = self.threads.get_or_insert_with(|| spawn_threads(&self.interceptor, seed));
+        let threads = self.threads.get_or_insert_with(|| self.interceptor.spawn(seed));
         threads.run(&mut self.surroundings, &mut || {
             // The model checker has no stopwatch.
             if !self.renews_each_step {
@@ -179,21 +154,13 @@ impl Sandbox {
     }
 }
 
-fn spawn_threads(interceptor: &Arc<dyn Interceptor>, seed: u64) -> Box<dyn NodeThreads> {
-    interceptor.spawn_kept(seed).unwrap_or_else(|| {
-        Box::new(ReplacedThread { interceptor: Arc::clone(interceptor), thread: interceptor.spawn(seed) })
-    })
-}
+/// Like [`AnyEngine::configured_by`], for a driver that knows the type of the node.
+#[expect(clippy::missing_panics_doc, reason = "the engine asks for its node once")]
+pub fn configured_by<N: Node>(config: impl FnOnce() -> N::Config, options: EngineOptions) -> Engine<N> {
+    let mut config = Some(config);
+    let mut make = || UnstartedNode::new::<N>(config.take().expect("it is called once")());
 
-impl EngineOptions {
-    /// Sets the interception, if there is one, of a node that starts at this time of the run. It takes effect in
-    /// [`AnyEngine::configured_by`].
-    #[doc(hidden)]
-    #[must_use]
-    pub fn interception(mut self, interception: Option<&Interception>, started_at: Duration) -> Self {
-        self.interception = interception.map(|interception| (interception.clone(), started_at));
-        self
-    }
+    Engine::typed(AnyEngine::configured_by(&mut make, options))
 }
 
 impl AnyEngine {

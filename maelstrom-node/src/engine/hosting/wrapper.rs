@@ -1,4 +1,4 @@
-//! What a node needs to run another node in an engine of its own, as `maelstrom-replicated` does. It is exported from `__private`.
+//! What a node needs to run another node in an engine of its own, as `maelstrom-replicated` does. It is exported from `driver_api`.
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 

@@ -56,11 +56,7 @@ impl AnyEngine {
         let error = match catch_unwind(AssertUnwindSafe(|| self.save(watch))) {
             // The step of a node that runs tokio has smaller steps within it.
             Ok(Ok(())) => return self.move_checkpoint(),
-            Ok(Err(error)) => self.runtime().report(Failure {
-                doing: SAVING.to_owned(),
-                text: error.text().to_owned(),
-                panic: None,
-            }),
+            Ok(Err(error)) => self.runtime().report(Failure::new(SAVING, error.text())),
             Err(panic) => self.runtime().report_panic(SAVING, panic),
         };
 

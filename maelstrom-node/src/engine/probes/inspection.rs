@@ -3,11 +3,21 @@
 use std::cell::Ref;
 
 use crate::{
-    engine::Engine,
+    engine::{Engine, any_engine::AnyEngine},
     node::definition::Node,
     shared_state::observed::Circumstance,
     storage::{Batch, Snapshot},
 };
+
+/// Returns the engine without the type of its node, which has the methods for a model checker.
+pub fn untyped<N: Node>(engine: &Engine<N>) -> &AnyEngine {
+    &engine.any
+}
+
+/// Like [`untyped`], mutable.
+pub fn untyped_mut<N: Node>(engine: &mut Engine<N>) -> &mut AnyEngine {
+    &mut engine.any
+}
 
 /// Returns the circumstance that the node has read last, if it has read any.
 pub fn read_circumstance<N: Node>(engine: &Engine<N>) -> Option<Circumstance> {

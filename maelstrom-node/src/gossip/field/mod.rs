@@ -19,8 +19,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::steps::{UnstartedGossip, note_effect},
     Context, NodeId, Part, Result,
+    driver_api::steps::{UnstartedGossip, note_effect},
 };
 
 use self::options::Options;

@@ -18,7 +18,7 @@ pub(crate) mod waiters;
 use std::{collections::BTreeMap, mem, rc::Rc};
 
 use futures_channel::oneshot;
-use maelstrom::{__private::steps::in_next_step, Context, NodeId, Result, rand::Rng as _};
+use maelstrom::{Context, NodeId, Result, driver_api::steps::in_next_step, rand::Rng as _};
 
 use self::{
     catch_up::CatchUp,

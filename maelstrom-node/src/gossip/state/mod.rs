@@ -12,7 +12,7 @@ use std::{
     rc::Rc,
 };
 
-use maelstrom::{__private::steps, Context, Result};
+use maelstrom::{Context, Result, driver_api::steps};
 
 use self::{
     disk::Disk,

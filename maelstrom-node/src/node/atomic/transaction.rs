@@ -297,7 +297,7 @@ fn replacement_for_replies(outcome: &Outcome) -> Option<Error> {
 
 #[cold]
 fn report(runtime: &Runtime, doing: &str, text: &str) -> Error {
-    runtime.report(Failure { doing: doing.to_owned(), text: text.to_owned(), panic: None })
+    runtime.report(Failure::new(doing, text))
 }
 
 /// Stops the node at the end of the step, unless `work` makes the fields and the storage equal.

@@ -19,13 +19,13 @@ use ulid::Ulid;
 use self::timers::Due;
 pub(crate) use self::{
     any_context::{AnyContext, Shared, WholeNode, WrapEvent},
+    spawn::ForTasks,
     timers::{Immediate, Timers},
 };
 pub use self::{
     deferred_reply::{Later, Reply},
     handle::Handle,
     injector::{InjectError, Injector},
-    spawn::{ForTasks, Work},
     tasks::run_with_handle,
     timers::{Every, Timer},
     until::Atomic,

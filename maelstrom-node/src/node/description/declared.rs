@@ -9,10 +9,10 @@ use serde::de::DeserializeOwned;
 use crate::base::wire::declared_names;
 
 /// The lines of a doc comment.
-pub type Docs = &'static [&'static str];
+pub(crate) type Docs = &'static [&'static str];
 
 /// Returns the names of a type's fields or variants, or none if it takes any name.
-pub type InnerNames = fn() -> &'static [&'static str];
+pub(crate) type InnerNames = fn() -> &'static [&'static str];
 
 /// The inner names of a field that is not flattened.
 pub const NO_NAMES: InnerNames = || &[];

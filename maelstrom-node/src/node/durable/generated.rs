@@ -34,10 +34,10 @@ pub struct Listed {
     pub update_indexes: Option<fn(&mut dyn Any)>,
 }
 
-pub type Work<'w> = &'w mut dyn FnMut(&mut dyn Field) -> Result<()>;
+pub(crate) type Work<'w> = &'w mut dyn FnMut(&mut dyn Field) -> Result<()>;
 
 /// Calls the `#[loaded]` method of a node's state.
-pub type LoadedHook = fn(&mut dyn Any, LoadedContext) -> Result<()>;
+pub(crate) type LoadedHook = fn(&mut dyn Any, LoadedContext) -> Result<()>;
 
 #[expect(missing_debug_implementations, reason = "it is never kept")]
 pub struct LoadedContext(pub(crate) AnyContext);

@@ -38,7 +38,7 @@ pub fn unversioned_conversion(before: &Snapshot, trial: Trial<'_>) -> Option<Fai
         "{sign}. The conversion would run at every start: raise the `version` in `#[maelstrom::node(…)]`, and convert only if \
          `ctx.stored_version()` is below it"
     );
-    Some(Failure { doing: "converting its stored data".to_owned(), text, panic: None })
+    Some(Failure::new("converting its stored data", text))
 }
 
 pub(super) fn pretended_version(storage: Storage<'_>, part: &str) -> Option<u32> {

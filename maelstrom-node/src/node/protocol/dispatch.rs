@@ -20,7 +20,7 @@ use crate::{
 pub const FALLBACK: u64 = 0;
 
 /// Replies with what a method has returned, or returns its error.
-pub type Respond<N, R> = fn(&Context<N>, R) -> Result<()>;
+pub(crate) type Respond<N, R> = fn(&Context<N>, R) -> Result<()>;
 
 /// The methods of a node, as its protocol sees them.
 pub struct Dispatch<'d, N: Node> {

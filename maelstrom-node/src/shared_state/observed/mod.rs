@@ -85,7 +85,7 @@ pub struct DeclaredHandler {
 }
 
 /// The handlers of one type of node that have not run yet. Clones share the list, and each engine that has one
-/// [crosses off](crate::engine::EngineOptions::unrun_handlers) what it runs.
+/// [crosses off](crate::driver_api::TestOptions::unrun_handlers) what it runs.
 #[derive(Clone, Debug)]
 pub struct UnrunHandlers(pub(crate) Rc<RefCell<Vec<DeclaredHandler>>>);
 

@@ -1,4 +1,4 @@
-//! The rules that a test checks after each handler, and how their failures are told from panics.
+//! The rules that a test checks after each handler.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -38,11 +38,10 @@ pub enum Rule {
 impl Rule {
     /// Returns the rule that a failure is about, if any.
     pub fn of(failure: &Failure) -> Option<&Self> {
-        failure.panic.as_ref()?.downcast_ref()
+        failure.rule.as_ref()
     }
 
-    /// `Failure` was released and can't get a field, so the rule takes the place of a panic's payload.
     pub(crate) fn broken_by(self, handler: &str, text: String) -> Failure {
-        Failure { doing: format!("handling {handler}"), text, panic: Some(Box::new(self)) }
+        Failure { rule: Some(self), ..Failure::new(format!("handling {handler}"), text) }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, Read};
 
-use maelstrom::__private::http::MAX_BODY;
+use maelstrom::driver_api::http::MAX_BODY;
 
 /// The length of a line around a chunk, in bytes.
 const MAX_LINE: u64 = 4 << 10;

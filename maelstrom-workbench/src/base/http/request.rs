@@ -5,7 +5,7 @@ use std::{
     net::IpAddr,
 };
 
-use maelstrom::__private::http::Source;
+use maelstrom::driver_api::http::Source;
 
 use super::body::{Framing, Unreceived};
 
@@ -112,7 +112,7 @@ impl Head {
 
 /// Decodes `%41` to `A`, once.
 pub fn percent_decoded(text: &str) -> Option<Vec<u8>> {
-    maelstrom::__private::http::percent_decoded(text)
+    maelstrom::driver_api::http::percent_decoded(text)
 }
 
 fn headers<'r>(request: &'r httparse::Request<'_, '_>, name: &'static str) -> impl Iterator<Item = &'r [u8]> {

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use maelstrom::{__private::once::KEYED, RawMessage, RawPayload};
+use maelstrom::{RawMessage, RawPayload, driver_api::once::KEYED};
 use serde_json::{Map, Value};
 
 use super::message_kind;

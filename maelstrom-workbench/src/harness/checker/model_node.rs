@@ -9,11 +9,11 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{
+    ErrorCode, Node,
+    driver_api::{
         Circumstance, has_read_sender, may_know_clients, read_circumstance, restore, stored,
         stored_beside_fields,
     },
-    ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
     storage::{Batch, Snapshot},
 };

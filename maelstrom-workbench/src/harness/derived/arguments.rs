@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range, rc::Rc, time::Duration};
 
-use maelstrom::__private::declared::Presence;
+use maelstrom::driver_api::declared::Presence;
 
 use super::{
     formats::{Format, SUFFIXES},

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use maelstrom::{
-    __private::{Fact, declared::Signature},
     ErrorCode,
+    driver_api::{Fact, declared::Signature},
 };
 use maelstrom_check::__private::{format, shortened_with_size};
 

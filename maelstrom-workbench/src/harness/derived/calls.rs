@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use maelstrom::__private::Patience;
+use maelstrom::driver_api::Patience;
 
 use super::{
     DerivedLoad,

@@ -3,11 +3,11 @@
 use std::any::type_name;
 
 use maelstrom::{
-    __private::{
+    NodeId, RawPayload,
+    driver_api::{
         declared::{Presence, Signature},
         parameters::{self, ClientMessage},
     },
-    NodeId, RawPayload,
 };
 
 use super::{

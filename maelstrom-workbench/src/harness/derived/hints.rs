@@ -5,7 +5,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use maelstrom::__private::{
+use maelstrom::driver_api::{
     Messages,
     parameters::{ClientMessage, HandlerNames},
 };

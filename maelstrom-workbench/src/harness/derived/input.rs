@@ -7,7 +7,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use maelstrom::__private::{RAW_VALUE, parameters};
+use maelstrom::driver_api::{RAW_VALUE, parameters};
 use serde::{
     Deserializer,
     de::{

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::__private::declared::Presence;
+use maelstrom::driver_api::declared::Presence;
 
 use super::{DerivedLoad, Replies, handler::Handler, input::Refusal};
 use crate::{

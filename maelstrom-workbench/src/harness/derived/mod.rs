@@ -39,7 +39,7 @@ mod tokens;
 
 use std::collections::BTreeSet;
 
-use maelstrom::__private::Messages;
+use maelstrom::driver_api::Messages;
 
 pub(crate) use self::{
     assessment::Assessment,

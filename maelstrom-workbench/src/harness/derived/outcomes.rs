@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::__private::{Evidence, Fact};
+use maelstrom::driver_api::{Evidence, Fact};
 
 use super::{
     DerivedLoad,

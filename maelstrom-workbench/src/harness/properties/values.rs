@@ -1,6 +1,6 @@
 //! The values by which a property says why it does not hold.
 
-use maelstrom::__private::collect_values;
+use maelstrom::driver_api::collect_values;
 
 use crate::harness::checker::format;
 

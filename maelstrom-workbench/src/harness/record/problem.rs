@@ -6,7 +6,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use maelstrom::{__private::Rule, engine::Failure};
+use maelstrom::{driver_api::Rule, engine::Failure};
 use serde::{Deserialize, Serialize};
 
 use crate::{base::history::without_numbers, harness::handshake::HandshakeError};

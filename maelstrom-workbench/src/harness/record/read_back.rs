@@ -5,7 +5,7 @@
 
 use std::mem;
 
-use maelstrom::__private::dropped::LOST_ACKNOWLEDGEMENT;
+use maelstrom::driver_api::dropped::LOST_ACKNOWLEDGEMENT;
 
 use super::{Gist, Limit, ProblemKind, Reason, RunRecord, StatusChange, TRAFFIC_STOPS, Warning, WarningKind};
 use crate::{

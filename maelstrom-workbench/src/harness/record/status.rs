@@ -24,7 +24,7 @@ impl StatusChange {
 
     fn to_line(&self) -> LogLine {
         let text = format!("{}{}", Self::PREFIX, self.status);
-        LogLine { time: SIMULATED_EPOCH + self.time, node: Some(self.node.clone()), text }
+        LogLine::new(SIMULATED_EPOCH + self.time, self.node.clone(), text)
     }
 }
 

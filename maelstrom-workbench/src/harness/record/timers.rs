@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::notice::TimerChange;
+use maelstrom::driver_api::notice::TimerChange;
 use maelstrom_check::__private::shortened_with_size;
 
 use super::{ProblemKind, Warning, WarningKind};

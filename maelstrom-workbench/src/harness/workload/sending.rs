@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use maelstrom::__private::Patience;
+use maelstrom::driver_api::Patience;
 
 use super::Op;
 use crate::{Value, base::history::nanos::nanos};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom::{__private::notice::Notice, engine::Output};
+use maelstrom::{driver_api::notice::Notice, engine::Output};
 
 use crate::harness::record::{TimerFindings, Warning};
 

@@ -3,8 +3,8 @@
 use std::{rc::Rc, task::Poll, time::Duration};
 
 use maelstrom::{
-    __private::skip_backoffs,
     NodeId,
+    driver_api::{skip_backoffs, untyped},
     engine::{Engine, EngineOptions, Output},
     testing::Participant as Caller,
 };
@@ -84,7 +84,7 @@ impl Participant for RunningClient {
     }
 
     fn report(&self) -> StepReport {
-        StepReport { uses: self.engine.step_uses(), ..StepReport::default() }
+        StepReport { uses: untyped(&self.engine).step_uses(), ..StepReport::default() }
     }
 
     fn is_finished(&self) -> bool {

@@ -1,6 +1,6 @@
 //! What the timers of a node have done in a step, which no message of a trace shows.
 
-use maelstrom::{__private::notice::Notice, engine::Output};
+use maelstrom::{driver_api::notice::Notice, engine::Output};
 
 use crate::harness::{checker::format, node::without_tasks_of_events};
 

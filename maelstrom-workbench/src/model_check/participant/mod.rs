@@ -10,8 +10,8 @@ mod unreadable;
 use std::{fmt, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
-    __private::StepUses,
     ErrorCode,
+    driver_api::StepUses,
     engine::{self, Output},
     storage::Snapshot,
 };

@@ -4,7 +4,7 @@
 
 use std::{io, rc::Rc, sync::Arc, time::Duration};
 
-use maelstrom::{__private::StateHash, engine::Output, storage::Snapshot};
+use maelstrom::{driver_api::StateHash, engine::Output, storage::Snapshot};
 
 use super::{
     Failure, Fingerprint, Fired, Firing, NodePlan, Participant, PendingTimer, Shown, StepInput, StepReport,

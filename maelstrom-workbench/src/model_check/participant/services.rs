@@ -88,7 +88,7 @@ impl Participant for RunningServices {
             output.bytes.push(b'\n');
 
             let range = 0..output.bytes.len();
-            output.lines.push(OutputLine { dest: request.src.into(), range, handled: None });
+            output.lines.push(OutputLine::new(request.src.into(), range));
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ mod verdict;
 
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
-use maelstrom::__private::StatusWatch;
+use maelstrom::driver_api::StatusWatch;
 use maelstrom_check::__private::{CompactCollect, CompactSort};
 
 pub(super) use self::{

@@ -9,7 +9,7 @@ use std::{
     thread::Scope,
 };
 
-use maelstrom::__private::own_time::WorkTime;
+use maelstrom::driver_api::own_time::WorkTime;
 
 use super::{
     confirm::confirm,

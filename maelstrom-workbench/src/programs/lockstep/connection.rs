@@ -13,7 +13,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom::__private::own_time::{Helper, Wait};
+use maelstrom::driver_api::own_time::{Helper, Wait};
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     io::{Errno, ioctl_fionbio},

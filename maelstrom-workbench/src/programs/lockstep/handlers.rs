@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, collections::BTreeSet, process::Command, rc::Rc};
 
-use maelstrom::__private::DeclaredHandler;
+use maelstrom::driver_api::DeclaredHandler;
 use maelstrom_check::__private::shortened_with_size;
 
 use super::MAX_EXCERPT;

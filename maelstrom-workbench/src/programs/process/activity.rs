@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::own_time::{Activity, Scheduling, Wait};
+use maelstrom::driver_api::own_time::{Activity, Scheduling, Wait};
 use rustix::process::{Pid, RawPid};
 
 use crate::base::clock::AwakeInstant;

@@ -17,7 +17,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::ignored_signals::is_ignored;
+use maelstrom::driver_api::ignored_signals::is_ignored;
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     io::Errno,

@@ -46,7 +46,7 @@ pub(crate) use self::{
 };
 use maelstrom_check::__private::CompactSort;
 
-use maelstrom::__private::own_time::thread_cpu_time;
+use maelstrom::driver_api::own_time::thread_cpu_time;
 
 use self::{
     backend::{Launch, ProcessBackend},

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use maelstrom::__private::own_time::{Activity, Wait};
+use maelstrom::driver_api::own_time::{Activity, Wait};
 
 use crate::{base::clock::MAX_PAUSE, harness::handshake::Stage};
 

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
-use maelstrom::__private::once::KEYED;
+use maelstrom::driver_api::once::KEYED;
 use serde::{
     Deserialize, Deserializer,
     de::{MapAccess, Visitor},

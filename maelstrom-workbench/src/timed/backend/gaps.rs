@@ -1,6 +1,6 @@
 //! The differences from tokio that the nodes of a run have met.
 
-use maelstrom::__private::TokioLimitation;
+use maelstrom::driver_api::TokioLimitation;
 
 use super::SimulatedBackend;
 use crate::harness::record::{Limit, ProblemKind, WarningKind};

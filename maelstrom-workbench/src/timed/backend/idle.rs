@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom::__private::AnyEngine;
+use maelstrom::driver_api::AnyEngine;
 
 use super::{SimulatedBackend, node::NodeSlot};
 

@@ -1,6 +1,6 @@
 //! What the nodes of a run say about their durable timers and their stored data.
 
-use maelstrom::__private::{Ending, notice::Notice};
+use maelstrom::driver_api::{Ending, notice::Notice};
 
 use super::SimulatedBackend;
 use crate::{

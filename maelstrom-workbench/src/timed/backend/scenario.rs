@@ -9,8 +9,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::awaits_reply,
     Context, ErrorCode, NodeId,
+    driver_api::awaits_reply,
     engine::{Engine, EngineOptions, Output},
     testing::Participant,
 };

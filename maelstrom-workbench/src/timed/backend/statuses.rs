@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom::__private::StatusWatch;
+use maelstrom::driver_api::StatusWatch;
 
 use super::recent::Recent;
 use crate::harness::{node::SimulatedNode, record::StatusChange};

@@ -6,8 +6,8 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, UnstartedNode},
     Context, Durable, DurableMap, Result,
+    driver_api::{AnyEngine, UnstartedNode},
     engine::EngineOptions,
     storage::Snapshot,
     testing::json,

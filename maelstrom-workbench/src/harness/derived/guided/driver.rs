@@ -10,7 +10,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::notice::{Notice, TimerChange},
+    driver_api::notice::{Notice, TimerChange},
     engine::Output,
     storage::Snapshot,
 };

@@ -20,7 +20,7 @@ pub(super) mod writes;
 
 use std::{collections::BTreeMap, ops::ControlFlow, rc::Rc, sync::Arc, time::Duration};
 
-use maelstrom::__private::Fact;
+use maelstrom::driver_api::Fact;
 
 use self::{
     driver::{Driver, Effects, Machine},

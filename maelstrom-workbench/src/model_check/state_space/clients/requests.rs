@@ -2,7 +2,7 @@
 
 use std::{error::Error, fmt};
 
-use maelstrom::{__private::once::KEYED, ErrorCode};
+use maelstrom::{ErrorCode, driver_api::once::KEYED};
 
 use super::Clients;
 use crate::{

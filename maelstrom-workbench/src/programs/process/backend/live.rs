@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, io, path::PathBuf};
 
-use maelstrom::__private::http::UNFINISHED_OPENAPI;
+use maelstrom::driver_api::http::UNFINISHED_OPENAPI;
 
 use super::{Launch, NodeSlot, ProcessBackend, State};
 use crate::{

@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::own_time::Activity;
+use maelstrom::driver_api::own_time::Activity;
 use rustix::process::Signal;
 
 pub(super) use self::{lifecycle::Launch, live::Live};

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom::__private::DurableTexts;
+use maelstrom::driver_api::DurableTexts;
 
 use crate::{
     harness::service::lasting::Entry,

@@ -1,6 +1,6 @@
 //! A request from outside, and its outcome. Values pass as text, so that no number is rounded.
 
-use maelstrom::__private::{
+use maelstrom::driver_api::{
     http::{Answer, BadCall, Fields, check_key_of, field, request_members},
     once::KEYED,
 };

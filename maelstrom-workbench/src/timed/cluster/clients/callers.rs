@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, mem, ops::RangeInclusive, sync::mpsc::SyncSender, time::Duration};
 
-use maelstrom::__private::http::Answer;
+use maelstrom::driver_api::http::Answer;
 use maelstrom_check::__private::client_names;
 
 use super::{

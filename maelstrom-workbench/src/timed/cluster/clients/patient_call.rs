@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom::__private::{Patience, once::RETRY_TIME};
+use maelstrom::driver_api::{Patience, once::RETRY_TIME};
 
 use crate::{
     base::{

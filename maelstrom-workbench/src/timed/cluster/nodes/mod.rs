@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::__private::startup_time;
+use maelstrom::driver_api::startup_time;
 
 pub(super) use self::early_message::{EarlyMessage, warn_of_early_message};
 use super::{BackendAction, Disk};

@@ -31,7 +31,7 @@ pub use crate::{
             Effect, Fault, FaultKind, FaultLog, FaultStep, FaultWindows, Lack, MessageEvent, MessageFault,
             Unfit, check_fitness,
         },
-        record::{Problem, Reason, RunRecord, Telling, Warning, WarningKind},
+        record::{Problem, Reason, ReasonKind, RunRecord, Telling, Warning, WarningKind},
         schedule::{Schedule, ScheduleReplay, Scheduled, Step},
     },
     model_check::{

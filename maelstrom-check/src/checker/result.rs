@@ -83,9 +83,22 @@ pub enum Cause {
     /// The history has a result that no slow or late message explains, such as a value that nobody has sent. The checkers of
     /// the challenges say so, since other failures may pass with more time.
     Impossible,
+    /// The history has no operations.
+    NoOperations,
+    /// No request of some type was served.
+    Unserved,
+    /// Some nodes served no final operation.
+    UnservedAtEnd,
+    /// All operations at a node timed out.
+    SilentNode,
 }
 
 impl Cause {
+    /// Returns the cause of a result, if code can depend on it.
+    pub fn of(result: &CheckResult) -> Option<Self> {
+        result.cause
+    }
+
     /// Whether a result has this cause.
     pub fn explains(self, result: &CheckResult) -> bool {
         result.cause == Some(self)

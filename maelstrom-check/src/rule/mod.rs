@@ -124,9 +124,10 @@ fn apply(stats: &CheckResult, gaps: &[Gap]) -> CheckResult {
     }
 
     let example = witness.or_else(|| missing.iter().find_map(|gap| gap.example()));
+    let cause = witness.map(|_| Cause::WrongReply).or_else(|| missing.first()?.cause());
     result
         .explain(Some(format::list(&missing, "and")))
-        .caused_by(witness.map(|_| Cause::WrongReply))
+        .caused_by(cause)
         .prove(example.map(Evidence::example).unwrap_or_default())
 }
 

@@ -15,7 +15,7 @@
 //! | [`messages`], [`prefix`] | the table of messages, and those that a timed run has left |
 //! | [`reductions`] | which states a search leaves out, and why that is sound |
 //! | [`scripts`], [`examples`], [`domain`] | the operations of clients |
-//! | [`doubt`] | why a search without a counterexample proves nothing |
+//! | [`doubt`], [`warning`] | why a search without a counterexample proves nothing, or little |
 //! | [`specification`], [`setup`] | what is checked: the model, nodes, clients and properties |
 //! | [`participant`], [`sessions`] | nodes, services and clients as functions of their inputs |
 //! | [`violation`], [`state`], [`recording`] | what can be wrong, a state and its actions, and a path as a `Run` |
@@ -57,6 +57,7 @@ mod state_space;
 mod timing;
 pub(crate) mod trace;
 mod violation;
+mod warning;
 mod watch;
 
 pub use self::{
@@ -75,5 +76,6 @@ pub(crate) use self::{
     state::{Action, Choice, State, Transition},
     state_space::{ImpossibleStep, RequestError, StateSpace},
     timing::OrderTiming,
+    warning::SearchWarning,
     watch::{Watch, Work},
 };

@@ -7,6 +7,7 @@ use super::{
     doubt::Doubt,
     recording::missing_in_replay,
     state_space::{FairTiming, RecoveryLog},
+    warning::SearchWarning::{Finding, LackOfEvidence},
 };
 use crate::{
     base::input::Writes,
@@ -133,12 +134,16 @@ impl Replay {
             result.doubt = untimed.or(reason.map(|reason| Doubt::MissingEvidence { reason, trace: None }));
         }
 
-        result.warnings = space.servers.take_warnings(false);
+        result.warnings = space.servers.take_warnings(false).into_iter().map(Finding).collect();
         if result.failure.is_none() {
             result.warnings.extend(space.servers.noticed_warnings(false));
-            result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, warning)| warning));
-            result.warnings.extend(space.properties.hollow_warnings(&space.messages));
-            result.warnings.extend(space.clients.histories.uncompared_errors());
+            result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, text)| Finding(text)));
+            result
+                .warnings
+                .extend(space.properties.hollow_warnings(&space.messages).into_iter().map(LackOfEvidence));
+            result
+                .warnings
+                .extend(space.clients.histories.uncompared_errors().into_iter().map(LackOfEvidence));
         }
 
         let has_choices = space.rules.version == Version::Released

@@ -10,7 +10,7 @@ use maelstrom::driver_api::Messages;
 use super::{Operations, TestDefinition};
 use crate::{
     harness::record::{ProblemKind, RunRecord},
-    model_check::Exploration,
+    model_check::{Exploration, SearchWarning},
 };
 
 /// The names that properties have looked for, in one run or one model check.
@@ -88,15 +88,15 @@ impl TestDefinition {
 
     /// Adds the warnings of names to the result of its model check.
     pub(super) fn with_unmatched_names(&self, mut result: Exploration) -> Exploration {
-        result.warnings.extend(self.lookups.warnings(result.failure.as_ref().map(|failure| &failure.run)));
+        let mut warnings = self.lookups.warnings(result.failure.as_ref().map(|failure| &failure.run));
 
         for (id, name) in &self.fingerprinted {
             if self.roles.iter().flat_map(|role| &role.versions).all(|version| version.id != *id) {
-                result
-                    .warnings
-                    .push(format!("`fingerprint_of` has no effect: no role or version is a `{name}`"));
+                warnings.push(format!("`fingerprint_of` has no effect: no role or version is a `{name}`"));
             }
         }
+
+        result.warnings.extend(warnings.into_iter().map(SearchWarning::LackOfEvidence));
         result
     }
 }

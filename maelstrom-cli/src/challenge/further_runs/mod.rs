@@ -5,10 +5,10 @@ mod simulated;
 
 use std::io;
 
-use maelstrom_workbench::__private::{ProcessRecord, RunRecord};
+use maelstrom_workbench::__private::{ProcessRecord, ReasonKind, RunRecord};
 
 pub(super) use self::simulated::is_correct_with_patience;
-use super::{definitions::Challenge, judgement::Judgement};
+use super::{definitions::Challenge, first_reason, judgement::Judgement};
 use crate::{
     arguments::{Plan, Test},
     test::{self, Outcome, Transcribed, real_time::Draft},
@@ -20,8 +20,8 @@ pub(super) struct FurtherRuns {
     pub(super) planned: u64,
     pub(super) valid: u64,
     pub(super) unknown: u64,
-    /// Why those runs have no verdict.
-    causes: Vec<String>,
+    /// Why those runs have no verdict: the kind of each cause, and its text.
+    causes: Vec<(ReasonKind, String)>,
     /// The runs that failed at first, but not with more time to recover.
     pub(super) late: u64,
     /// The runs that lacked availability at first, but not without latency.
@@ -67,16 +67,14 @@ impl FurtherRuns {
 
     /// Returns why most of the runs without a verdict have none.
     pub(super) fn commonest_cause(&self) -> Option<&str> {
-        // Runs differ in their nodes and their times.
-        let gist = |cause: &str| cause.replace(|letter: char| letter.is_ascii_digit(), "");
-        let count = |cause: &&String| self.causes.iter().filter(|other| gist(other) == gist(cause)).count();
+        let count = |kind: &ReasonKind| self.causes.iter().filter(|(other, _)| other == kind).count();
 
-        self.causes.iter().filter(|cause| !cause.is_empty()).max_by_key(count).map(String::as_str)
+        self.causes.iter().max_by_key(|(kind, _)| count(kind)).map(|(_, text)| text.as_str())
     }
 
-    fn add_unknown(&mut self, cause: String) {
+    fn add_unknown(&mut self, run: &RunRecord) {
         self.unknown += 1;
-        self.causes.push(cause);
+        self.causes.extend(ReasonKind::of(run).map(|kind| (kind, first_reason(run))));
     }
 
     /// Notes a run that has had a second chance for this judgement, and has not failed again.
@@ -116,4 +114,34 @@ fn plan_of(mut test: Test, passed: &Plan, number: u64) -> Plan {
     let mut plan = Plan::new(&test).expect("the options of a challenge are valid");
     plan.max_journal = passed.max_journal;
     plan
+}
+
+#[cfg(test)]
+mod tests {
+    use maelstrom_workbench::{
+        __private::rule,
+        checker::{CheckResult, Options, Verdict},
+        history::History,
+    };
+
+    use super::*;
+
+    #[test]
+    fn causes_of_one_kind_count_together_however_they_are_worded() {
+        let refused = |f| format!("0 :invoke :{f} 1\n0 :fail :{f} 1 :temporarily-unavailable");
+        let mut results = FurtherRuns::default();
+
+        for text in [refused("add"), refused("read"), "[]".to_owned()] {
+            let history = History::read_json_or_edn(text.as_bytes()).unwrap();
+            let own = CheckResult::new(Verdict::Valid, [("ok", true.into())]);
+
+            let mut run = RunRecord::default();
+            run.check_results = rule::judge_run("custom", own, &history, &Options::default());
+            run.history = history;
+            results.add_unknown(&run);
+        }
+
+        let cause = results.commonest_cause().unwrap();
+        assert!(cause.contains("read") && cause.contains("succeeded"), "{cause}");
+    }
 }

@@ -15,7 +15,6 @@ use crate::{
     arguments::Plan,
     challenge::{
         definitions::Challenge,
-        first_reason,
         judgement::{Judgement, REAL_TIME_PATIENCE_S, SecondChance, has_impossible_result, with_latency},
     },
     summary::count,
@@ -69,7 +68,7 @@ pub(super) fn make(
             }
             None if judgement.is_failure() => results.fail(run),
             None if judgement == Judgement::Valid => results.valid += 1,
-            None => results.add_unknown(first_reason(run.evidence.run())),
+            None => results.add_unknown(run.evidence.run()),
         }
     }
     if suspects.is_empty() || results.failure.is_some() || signal.is_some() {

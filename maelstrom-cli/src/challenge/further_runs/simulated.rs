@@ -98,7 +98,7 @@ fn add(results: &mut FurtherRuns, number: u64, attempt: Attempt) -> ControlFlow<
             results.valid += 1;
             results.excuse(earlier.unwrap_or(judgement));
         }
-        Judgement::Unknown => results.add_unknown(first_reason(&run.run)),
+        Judgement::Unknown => results.add_unknown(&run.run),
         Judgement::TooLarge => {
             results.unknown += 1;
             results.limit.get_or_insert_with(|| first_reason(&run.run));

@@ -6,6 +6,7 @@ use std::{
     ops::RangeInclusive,
 };
 
+use maelstrom_check::__private::Cause;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
         checker::format::count,
         nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
-        record::{HistoryTime, MinorityActivity, Problem, RunRecord, minority::minorities},
+        record::{HistoryTime, MinorityActivity, Problem, ProblemKind, RunRecord, minority::minorities},
     },
 };
 
@@ -43,6 +44,28 @@ pub enum Reason {
     PossibleCause(PossibleCause),
     /// A fault that ended before the failure shows. What nodes have agreed on may have gone wrong then.
     EarlierFault(FaultWindows),
+}
+
+/// What the first reason of a run is about, whatever its nodes, its times and its wording. It can only be compared.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReasonKind(Source);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Source {
+    Problem(ProblemKind),
+    Checker { name: String, cause: Option<Cause> },
+}
+
+impl ReasonKind {
+    /// Returns the kind of the first of a run's reasons, if it has any.
+    pub fn of(run: &RunRecord) -> Option<Self> {
+        if let Some(problem) = run.problems.first() {
+            return Some(Self(Source::Problem(problem.kind.clone())));
+        }
+
+        let (name, result) = run.check_results.iter().find(|(_, result)| result.explanation().is_some())?;
+        Some(Self(Source::Checker { name: name.clone(), cause: Cause::of(result) }))
+    }
 }
 
 impl Reason {

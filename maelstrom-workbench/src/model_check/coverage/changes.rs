@@ -61,7 +61,7 @@ impl Coverage {
     pub(super) fn add_roles(&mut self, space: &StateSpace) {
         let setup = &space.setup;
         if let Some(role) = setup.bounds.faults_at {
-            self.not_checked.push(format!("faults of nodes of other roles than `{role}`"));
+            self.add_gap(format!("faults of nodes of other roles than `{role}`"));
         }
 
         for (role, names) in &setup.test.config.layout.versions {
@@ -75,8 +75,7 @@ impl Coverage {
                 .collect();
             if !missed.is_empty() {
                 let versions = count(missed.len(), "version");
-                self.not_checked
-                    .push(format!("{versions} of `{role}` that no node ran: {}", missed.join(", ")));
+                self.add_gap(format!("{versions} of `{role}` that no node ran: {}", missed.join(", ")));
             }
         }
     }

@@ -19,11 +19,18 @@ const CHOOSING_SERVICES: [&str; 2] = ["seq-kv", "lww-kv"];
 pub(super) struct Coverage {
     exhaustive: Vec<String>,
     sampled: Vec<String>,
-    not_checked: Vec<String>,
-    /// The gaps that only repeat its bounds or its early ends, and so say nothing of another search.
-    own_gaps: Vec<String>,
+    not_checked: Vec<Gap>,
     early_ends: Option<String>,
     domain: EnumeratedOperations,
+}
+
+/// Something that a search has not checked.
+#[derive(Clone, Debug)]
+enum Gap {
+    /// It only repeats the search's bounds or its early ends, and so says nothing of another search.
+    Own(String),
+    /// It is left out within the bounds.
+    WithinBounds(String),
 }
 
 /// What a search has left out within its bounds.
@@ -86,14 +93,20 @@ impl Coverage {
     }
 
     pub(super) fn gaps(&self) -> Gaps<'_> {
-        let not_checked = self.not_checked.iter().filter(|gap| !self.own_gaps.contains(gap)).collect();
-        Gaps { sampled: &self.sampled, not_checked, early_ends: self.early_ends.as_deref() }
+        let not_checked = self.not_checked.iter().filter_map(|gap| match gap {
+            Gap::Own(_) => None,
+            Gap::WithinBounds(text) => Some(text),
+        });
+        Gaps {
+            sampled: &self.sampled,
+            not_checked: not_checked.collect(),
+            early_ends: self.early_ends.as_deref(),
+        }
     }
 
     pub(super) fn add_unfinished_search_with_one_clock(&mut self) {
-        self.not_checked.push(
-            "some orders with one clock, although a node reads its clock (`synchronized_clocks` tries all)"
-                .to_owned(),
+        self.add_gap(
+            "some orders with one clock, although a node reads its clock (`synchronized_clocks` tries all)",
         );
     }
 
@@ -102,16 +115,19 @@ impl Coverage {
         self.exhaustive = vec![format!("every order within these smaller bounds: {bounds}")];
     }
 
-    fn add_own_gap(&mut self, gap: String) {
-        self.not_checked.push(gap.clone());
-        self.own_gaps.push(gap);
+    fn add_gap(&mut self, text: impl Into<String>) {
+        self.not_checked.push(Gap::WithinBounds(text.into()));
+    }
+
+    fn add_own_gap(&mut self, text: impl Into<String>) {
+        self.not_checked.push(Gap::Own(text.into()));
     }
 
     fn add_warm_up(&mut self, space: &StateSpace) {
         if let Some(WarmUp { time, seed }) = space.rules.warm_up {
             let millis = time.as_millis();
             self.sampled.push(format!("one warm-up of {millis} ms, with seed {seed}"));
-            self.not_checked.push("operations, faults and other orders during the warm-up".to_owned());
+            self.add_gap("operations, faults and other orders during the warm-up");
         }
     }
 
@@ -137,12 +153,12 @@ impl Coverage {
         if !excluded.is_empty() {
             self.add_own_gap(format!("{} (bound 0)", excluded.join(", ")));
         }
-        self.add_own_gap("partitions, pauses and clock jumps as such".to_owned());
+        self.add_own_gap("partitions, pauses and clock jumps as such");
     }
 
     fn add_links(&mut self, space: &StateSpace) {
         if space.network.has_ordered_links {
-            self.not_checked.push("messages that overtake each other on a link".to_owned());
+            self.add_gap("messages that overtake each other on a link");
         }
     }
 
@@ -158,7 +174,7 @@ impl Coverage {
             } else {
                 "a restart between a write and the messages that wait for it (bound `kills`)"
             };
-            self.not_checked.push(gap.to_owned());
+            self.add_gap(gap);
 
             // Here a node stores its running time only when such a timer changes.
             if space.setup.bounds.timers > 0 {
@@ -172,12 +188,11 @@ impl Coverage {
             return;
         }
 
-        self.not_checked.push(format!(
+        self.add_gap(format!(
             "a scenario's timeouts while a reply can still come, beyond {MAX_TIMEOUTS} in a trace, or that `?` passes on"
         ));
         if let Some(error) = &space.verdicts.evidence.scenario_error {
-            self.not_checked
-                .push(format!("the rest of a scenario in the traces in which an error stops it {error}"));
+            self.add_gap(format!("the rest of a scenario in the traces in which an error stops it {error}"));
         }
     }
 
@@ -195,9 +210,7 @@ impl Coverage {
                 .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time, by up to {clients} per node"));
         }
         if space.clients.histories.has_skipped_error_data() {
-            self.not_checked.push(
-                "the data of errors other than 20 to 22, in calls during which another call ends".to_owned(),
-            );
+            self.add_gap("the data of errors other than 20 to 22, in calls during which another call ends");
         }
         if scripts.samples > 0 {
             let scripts = count(scripts.begun_samples, "random client script");
@@ -217,7 +230,7 @@ impl Coverage {
         let bounds = space.setup.bounds;
         let has_services = space.messages.iter().any(|message| message.dest == Address::Services);
         if has_services && (bounds.losses > 0 || bounds.duplicates > 0) {
-            self.not_checked.push("lost and duplicated messages of services".to_owned());
+            self.add_gap("lost and duplicated messages of services");
         }
 
         if space.servers.has_observed(|node| node.may_have_jitter || node.is_unobservable) {
@@ -240,19 +253,20 @@ impl Coverage {
         let setup = &space.setup;
 
         if !setup.properties.is_empty() && setup.bounds.kills > 0 {
-            self.not_checked.push("properties while a killed node stays down".to_owned());
+            self.add_gap("properties while a killed node stays down");
         }
         if let Some(quiet) = setup.test.config.quiet_time() {
             let until = quiet.until;
-            self.not_checked
-                .push(format!("traffic later than {until:?} after a trace, or to nodes that are no members"));
+            self.add_gap(format!(
+                "traffic later than {until:?} after a trace, or to nodes that are no members"
+            ));
         }
         if let Some(ended) = space.verdicts.early_ends.describe("trace") {
             self.add_own_gap(format!("the rest after {ended}"));
             self.early_ends = Some(ended);
         }
         if space.properties.monitor.sees_cluster() {
-            self.not_checked.push("properties while writes wait for their sync".to_owned());
+            self.add_gap("properties while writes wait for their sync");
         }
     }
 
@@ -261,45 +275,42 @@ impl Coverage {
             self.sampled.push("one schedule per recovery".to_owned());
 
             if !space.recovery.has_earlier_reply && space.messages.iter().any(Message::is_call) {
-                self.not_checked.push(
-                    "other orders of any reply, since none came before a recovery (bounds `timers` and `after`)".to_owned(),
+                self.add_gap(
+                    "other orders of any reply, since none came before a recovery (bounds `timers` and `after`)",
                 );
             }
         }
         if space.servers.has_observed(|node| node.has_continued) {
-            self.not_checked
-                .push("messages and kills before a task without a delay, an injected event or the sending of gossip".to_owned());
+            self.add_gap("messages and kills before a task without a delay, an injected event or the sending of gossip");
         }
         if space.setup.bounds.timers > 0
             || space.verdicts.evidence.has_timing_scenario
             || space.servers.has_observed(|node| node.has_read_clock || node.is_unobservable)
         {
-            self.not_checked.push("time that passes while no timer fires".to_owned());
+            self.add_gap("time that passes while no timer fires");
         }
         if let Some(transit) = space.setup.max_transit() {
-            self.not_checked.push(format!(
+            self.add_gap(format!(
                 "messages that take longer than {transit:?} (`max_delay`, latency and faults)"
             ));
-            self.not_checked
-                .push("the delay of a message in the timers and clock readings that it causes".to_owned());
+            self.add_gap("the delay of a message in the timers and clock readings that it causes");
 
             if space.servers.has_observed(|node| node.has_read_clock) {
-                self.not_checked.push("a step that reads the clock just before a timer is due".to_owned());
+                self.add_gap("a step that reads the clock just before a timer is due");
             }
         }
         if space.rules.has_synchronized_clocks {
-            self.add_own_gap("clock drift".to_owned());
+            self.add_own_gap("clock drift");
         }
     }
 }
 
 impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let rows = [
-            ("exhaustive", &self.exhaustive),
-            ("sampled", &self.sampled),
-            ("not checked", &self.not_checked),
-        ];
+        let not_checked =
+            self.not_checked.iter().map(|(Gap::Own(text) | Gap::WithinBounds(text))| text.clone()).collect();
+        let rows =
+            [("exhaustive", &self.exhaustive), ("sampled", &self.sampled), ("not checked", &not_checked)];
 
         for (heading, items) in rows {
             let text = if items.is_empty() { "nothing".to_owned() } else { items.join("; ") };

@@ -15,6 +15,7 @@ use crate::model_check::{
     reductions::Reductions,
     state_space::Limits,
     trace::{Origin, Outcome},
+    warning::SearchWarning::{Finding, LackOfEvidence},
 };
 
 pub(super) struct Pass<'p> {
@@ -68,6 +69,7 @@ impl<'p> Pass<'p> {
             && space.servers.nodes.len() > 1
             && space.servers.has_observed(|node| node.has_read_stopped_clock);
 
+        let mut lacks = Vec::new();
         if result.is_complete {
             let reach = Reach {
                 later_states: result.states.saturating_sub(jobs),
@@ -80,30 +82,35 @@ impl<'p> Pass<'p> {
             result.unreached = space.properties.monitor.unreached().next().map(str::to_owned);
 
             match space.verdicts.evidence.assess(&space.setup) {
-                Ok(warnings) => result.warnings = warnings,
+                Ok(warnings) => lacks.extend(warnings),
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
             result.doubt = result.doubt.or(unfinished_client);
 
             match versions::assess(&space) {
-                Ok(warnings) => result.warnings.extend(warnings),
+                Ok(warnings) => lacks.extend(warnings),
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
-            result.warnings.extend(changes::impossible(&space));
+            lacks.extend(changes::impossible(&space));
         }
+        result.warnings.extend(lacks.into_iter().map(LackOfEvidence));
 
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
-        let of_nodes = space.servers.take_warnings(is_unknown);
-
-        let certain =
-            of_nodes.iter().filter(|_| !is_unknown).cloned().chain(space.servers.noticed_warnings(false));
-        result.findings.extend(certain.map(|warning| (warning.clone(), warning)));
-
-        result.warnings.extend(of_nodes);
+        let kind = if is_unknown { LackOfEvidence } else { Finding };
+        result.warnings.extend(space.servers.take_warnings(is_unknown).into_iter().map(kind));
         result.warnings.extend(space.servers.noticed_warnings(result.is_complete));
-        result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, warning)| warning));
-        result.warnings.extend(space.properties.hollow_warnings(&space.messages));
+
+        for warning in &result.warnings {
+            if let Finding(text) = warning {
+                result.findings.insert(text.clone(), text.clone());
+            }
+        }
+
+        result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, text)| Finding(text)));
+        result
+            .warnings
+            .extend(space.properties.hollow_warnings(&space.messages).into_iter().map(LackOfEvidence));
         result.bounds_of_changes = changes::bounds(&space.setup);
 
         let may_have_skipped = result.doubt.as_ref().is_some_and(Doubt::is_about_determinism);

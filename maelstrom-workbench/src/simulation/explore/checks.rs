@@ -153,8 +153,9 @@ impl ModelChecks {
     /// Adds what limits the claim of a complete check. A lack of evidence counts only if no such check has made up for it.
     fn add_gaps(&self, lines: &mut Vec<String>) {
         let gaps = || self.highest().filter_map(|check| check.result.gaps());
-        let is_in_all =
-            |warning: &&String| self.completed().all(|check| check.result.warnings.contains(warning));
+        let is_in_all = |lack: &&String| {
+            self.completed().all(|check| check.result.warnings_of_evidence().any(|other| other == *lack))
+        };
 
         let lacks = self.completed().flat_map(|check| check.result.warnings_of_evidence()).filter(is_in_all);
         let rows = [

@@ -19,6 +19,7 @@ use crate::{
         participant::{NodePlan, RunningNode, RunningServices, Shown, init_of},
         setup::{MAX_RUNNING, Setup},
         violation::Defect,
+        warning::SearchWarning,
     },
 };
 
@@ -284,7 +285,7 @@ impl Servers {
     }
 
     /// See [`Noticed::warnings`].
-    pub(crate) fn noticed_warnings(&self, is_complete: bool) -> Vec<String> {
+    pub(crate) fn noticed_warnings(&self, is_complete: bool) -> Vec<SearchWarning> {
         Noticed::warnings(self.nodes.iter().map(|table| &table.noticed), is_complete)
     }
 

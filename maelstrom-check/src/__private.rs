@@ -19,6 +19,7 @@ pub use crate::{
         result::{Cause, take_warnings},
         uncompared::{Refusal, UncomparedErrors},
     },
+    decoding::decoded,
     history::{
         Outline,
         client_names::{client_names, name_client},

@@ -11,16 +11,10 @@ pub enum MaxLength {
     Bytes(usize),
 }
 
-/// Removes the control sequences that come along with text from a terminal, such as `ESC[1;32m` and `ESC[K`.
-pub fn without_colours(text: &str) -> Cow<'_, str> {
-    let mut pieces = text.split("\x1b[");
-    let mut plain = Cow::Borrowed(pieces.next().unwrap_or_default());
-
-    for piece in pieces {
-        let rest = piece.trim_start_matches(|c: char| c.is_ascii_digit() || ";:?".contains(c));
-        plain.to_mut().push_str(rest.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(rest));
-    }
-    plain
+/// Removes from one line the escape sequences of a terminal, such as `ESC[1;32m` and `ESC[K`.
+pub fn without_colours(line: &str) -> Cow<'_, str> {
+    // The library would also take U+009B for the beginning of a sequence, and a string of JSON may contain that.
+    if line.contains('\x1b') { console::strip_ansi_codes(line) } else { line.into() }
 }
 
 /// Returns the longest beginning of a text that has at most this length.

@@ -166,11 +166,13 @@ mod tests {
         let coloured = Style { has_colours: true, ..PLAIN };
         let text = format!("\x1b]0;title\x07{}\x1b[5m\x1b[2J\u{9b}\r\tb\r\n", coloured.paint(RED, "a"));
 
-        assert_eq!(
-            coloured.harmless(&text),
-            "\u{fffd}]0;title\u{fffd}\x1b[1;31ma\x1b[0m\u{fffd}[2J\u{fffd}\u{fffd}\tb\n"
-        );
-        assert_eq!(PLAIN.harmless(&text), "\u{fffd}]0;title\u{fffd}a\u{fffd}[2J\u{fffd}\u{fffd}\tb\n");
+        assert_eq!(coloured.harmless(&text), "\x1b[1;31ma\x1b[0m\u{fffd}\u{fffd}\tb\n");
+        assert_eq!(PLAIN.harmless(&text), "a\u{fffd}\u{fffd}\tb\n");
+    }
+
+    #[test]
+    fn a_sequence_without_an_end_hides_no_further_line() {
+        assert_eq!(PLAIN.harmless("a\x1b]0;title\nb\x1b\n"), "a\nb\u{fffd}\n");
     }
 
     #[test]

@@ -7,6 +7,7 @@ use std::{
 };
 
 use crate::{
+    decoding::decoded,
     history::{History, Operation},
     registry::Workload,
 };
@@ -69,7 +70,7 @@ fn command_line(folder: &Path) -> Option<Vec<String>> {
 
     let log = Some(folder.join("jepsen.log")).filter(|log| log.is_file())?;
     let mut start = Vec::new();
-    File::open(log).ok()?.take(MAX_BYTES).read_to_end(&mut start).ok()?;
+    decoded(File::open(log).ok()?).take(MAX_BYTES).read_to_end(&mut start).ok()?;
 
     let start = String::from_utf8_lossy(&start);
     let line = start.lines().skip_while(|line| !line.ends_with("Command line:")).nth(1)?;

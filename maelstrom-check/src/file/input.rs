@@ -1,10 +1,11 @@
-//! The text of a file as a stream: decompressed, with line numbers, and within limits.
+//! The text of a file as a stream: decompressed and decoded, with line numbers, and within limits.
 
 use std::io::{self, BufRead, ErrorKind, Read};
 
 use flate2::read::MultiGzDecoder;
 
 use crate::{
+    decoding::decoded,
     history::ReadError,
     limits::{self, MAX_ENTRY_BYTES},
 };
@@ -16,12 +17,9 @@ const MAX_TEXT_BYTES: u64 = 16 << 30;
 const CHUNK: usize = 1 << 16;
 
 const GZIP: &[u8] = b"\x1f\x8b";
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// The beginnings of files that are given by mistake, each with what to do.
-const OTHER_FORMATS: [(&[u8], &str); 8] = [
-    (b"\xff\xfe", "UTF-16; save it as UTF-8"),
-    (b"\xfe\xff", "UTF-16; save it as UTF-8"),
+const OTHER_FORMATS: [(&[u8], &str); 6] = [
     (GZIP, "compressed twice; unpack it once"),
     (b"PK\x03\x04", "a zip archive; unpack it"),
     (b"\x28\xb5\x2f\xfd", "compressed with zstd; unpack it"),
@@ -49,8 +47,7 @@ impl<'r> Input<'r> {
     pub(super) fn open(source: impl Read + 'r) -> Result<Self, ReadError> {
         let mut input = Self::new(Box::new(source));
         if input.starts_with(GZIP)? {
-            let compressed = io::Cursor::new(input.buffer).chain(input.source);
-            input = Self::new(Box::new(MultiGzDecoder::new(compressed)));
+            input = Self::new(Box::new(MultiGzDecoder::new(input.into_rest())));
         }
 
         for (start, what) in OTHER_FORMATS {
@@ -58,12 +55,12 @@ impl<'r> Input<'r> {
                 return Err(input.error(&format!("the file is {what}")));
             }
         }
-        if input.look_ahead(16)?.iter().take(16).any(|byte| *byte == 0) {
-            return Err(input.error("the file is binary, or UTF-16; expected text in UTF-8"));
-        }
 
-        if input.starts_with(BYTE_ORDER_MARK)? {
-            input.advance(BYTE_ORDER_MARK.len());
+        input = Self::new(Box::new(decoded(input.into_rest())));
+        if input.look_ahead(16)?.iter().take(16).any(|byte| *byte == 0) {
+            return Err(
+                input.error("the file is binary, or UTF-16 without a byte-order mark; save it as UTF-8")
+            );
         }
         Ok(input)
     }
@@ -171,6 +168,14 @@ impl<'r> Input<'r> {
 
     fn new(source: Box<dyn Read + 'r>) -> Self {
         Self { source, buffer: Vec::new(), next: 0, passed: 0, is_at_end: false, line: 1, mark: (0, 1) }
+    }
+
+    /// Returns what has not been passed yet.
+    fn into_rest(mut self) -> impl Read + 'r {
+        // A terminal would wait for another end of its input.
+        let source = self.source.take(if self.is_at_end { 0 } else { u64::MAX });
+
+        io::Cursor::new(self.buffer.split_off(self.next)).chain(source)
     }
 
     fn position(&self) -> u64 {

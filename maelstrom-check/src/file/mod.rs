@@ -61,8 +61,8 @@ use crate::{
 /// # Syntax
 ///
 /// EDN may have comments, metadata, `#_` and records, and its entries may also stand in a list. A line of `history.txt`
-/// looks like `0 :ok :write [:x 7]`. In a log, lines without an operation are skipped. A byte-order mark and CRLF are
-/// accepted. Colour codes within an entry are an error.
+/// looks like `0 :ok :write [:x 7]`. In a log, lines without an operation are skipped. The text is UTF-8, or UTF-16
+/// with a byte-order mark, and may have CRLF. Colour codes within an entry are an error.
 ///
 /// | Missing field | What is assumed |
 /// | --- | --- |

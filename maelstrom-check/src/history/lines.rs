@@ -15,6 +15,7 @@ use super::{History, Kind, Operation, Process, simple_lines, version::Version};
 use crate::{
     Value,
     checker::format,
+    decoding::decoded,
     limits::{self, Budget, MAX_ENTRY_BYTES},
     text::without_line_number,
 };
@@ -43,7 +44,8 @@ impl History {
     }
 
     /// Also returns the error of a last line that was cut off.
-    fn read_lines(mut input: impl BufRead) -> Result<(Self, Option<ReadError>), ReadError> {
+    fn read_lines(input: impl BufRead) -> Result<(Self, Option<ReadError>), ReadError> {
+        let mut input = decoded(input);
         let mut history = Self::new();
         let mut budget = Budget::default();
         let mut bytes = Vec::new();

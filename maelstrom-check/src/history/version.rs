@@ -33,8 +33,7 @@ impl Version {
     /// # Errors
     /// As for [`check`](Self::check).
     pub fn check_json(self, text: &str) -> Result<(), VersionError> {
-        let members: BTreeMap<Cow<'_, str>, &RawValue> =
-            serde_json::from_str(without_bom(text)).unwrap_or_default();
+        let members: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_str(text).unwrap_or_default();
         members.get(KEY).map_or(Ok(()), |version| self.check(version.get()))
     }
 
@@ -87,9 +86,4 @@ impl From<VersionError> for io::Error {
     fn from(error: VersionError) -> Self {
         Self::new(io::ErrorKind::Unsupported, error)
     }
-}
-
-/// Removes the byte order mark that some editors put at the start of a file, in front of its version.
-pub fn without_bom(text: &str) -> &str {
-    text.trim_start_matches('\u{feff}')
 }

@@ -8,7 +8,7 @@ use std::{
 use expect_test::expect;
 use maelstrom_check::{HistoryFile, history::History};
 
-use super::file_forms::gzip;
+use super::file_forms::{gzip, utf_16};
 
 const INVOKE: &str = "{:index 0, :time 5, :process 0, :type :invoke, :f :write, :value 1}";
 const OK: &str = "{:index 1, :time 9, :process 0, :type :ok, :f :write, :value 1}";
@@ -169,16 +169,38 @@ fn other_formats_are_named() {
     let checksum = damaged.len() - 5;
     damaged[checksum] ^= 1;
 
-    let files = [b"\xff\xfe{\0", &b"{\0:\0"[..], b"PK\x03\x04", b"JEPSEN\0\0", &gzip(&gzip(b"[]")), &damaged];
+    let files = [&b"{\0:\0"[..], b"PK\x03\x04", b"JEPSEN\0\0", &gzip(&gzip(b"[]")), &damaged];
     expect![[r#"
-        line 1: the file is UTF-16; save it as UTF-8
-        line 1: the file is binary, or UTF-16; expected text in UTF-8
+        line 1: the file is binary, or UTF-16 without a byte-order mark; save it as UTF-8
         line 1: the file is a zip archive; unpack it
         line 1: the file is in Jepsen's binary format; check the history.edn beside it
         line 1: the file is compressed twice; unpack it once
         line 1: could not be read: corrupt gzip stream does not have a matching checksum
     "#]]
     .assert_eq(&files.map(|file| error(file) + "\n").concat());
+}
+
+#[test]
+fn a_malformed_value_is_refused_in_each_encoding() {
+    let completion = JSON.replace("invoke", "ok").replace(":0,\"time", ":1,\"time");
+
+    for text in [
+        format!("{JSON}\n{}", completion.replace(":1}", ":\"?\"}")),
+        format!("{INVOKE}\n{}", OK.replace(":value 1", ":value \"?\"")),
+        format!("{INVOKE}\n{}", OK.replace(":value 1", ":value :a?")),
+        "0 :invoke :read nil\n0 :ok :read \"?\"".to_owned(),
+    ] {
+        let latin_1 = text.clone().into_bytes();
+        let half_of_surrogate_pair = utf_16(&text.replace('?', "\u{3f3f}"));
+
+        for (bytes, wrong) in [(latin_1, 0xf6), (half_of_surrogate_pair, 0xd8)] {
+            let bytes: Vec<u8> =
+                bytes.into_iter().map(|byte| if byte == b'?' { wrong } else { byte }).collect();
+
+            let error = error(&*bytes);
+            assert!(error.starts_with("line 2: ") && error.contains("not UTF-8"), "{error} for {text}");
+        }
+    }
 }
 
 #[test]
@@ -189,6 +211,9 @@ fn what_never_ends_is_refused() {
     for (start, byte) in [("", b'x'), ("[", b' '), ("{:value \"", b'x'), ("{\"value\":", b'1')] {
         assert_eq!(error(endless(start, byte)), format!("line 1: {too_long}"), "{start}");
     }
+    // Each character of this UTF-16 is U+4E4E.
+    assert_eq!(error(b"\xff\xfe".chain(io::repeat(0x4e))), format!("line 1: {too_long}"));
+
     for start in ["{:value ", "{\"value\":"] {
         assert_eq!(error(endless(start, b'[')), "line 1: nested deeper than 128 levels");
     }

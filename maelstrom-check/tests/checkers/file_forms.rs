@@ -32,6 +32,12 @@ pub(super) fn gzip(text: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
+/// Returns a text as `>` in Windows PowerShell saves it.
+pub(super) fn utf_16(text: &str) -> Vec<u8> {
+    let saved = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    saved.encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
 fn read(source: impl Read) -> History {
     HistoryFile::read(source).unwrap().history().clone()
 }
@@ -91,6 +97,30 @@ fn every_form_is_read_however_it_was_saved() {
 }
 
 #[test]
+fn every_form_is_read_as_powershell_saves_it() {
+    let expected = History::read(JSON.as_bytes()).unwrap();
+
+    for form in forms() {
+        let little_endian = utf_16(&form);
+        let big_endian = little_endian.chunks(2).flat_map(|unit| [unit[1], unit[0]]).collect();
+
+        for bytes in [little_endian, big_endian] {
+            assert_eq!(read(&*bytes), expected, "{form}");
+            assert_eq!(read(&*gzip(&bytes)), expected, "{form}");
+        }
+    }
+    assert_eq!(History::read(&*utf_16(JSON)).unwrap(), expected);
+}
+
+#[test]
+fn a_log_may_have_another_encoding_outside_its_entries() {
+    let log = each_line(TEXT, |line| format!("INFO jepsen.util - {line}"), "\n");
+    let bytes = [b"INFO jepsen.db - K\xf6ln\n", log.as_bytes()].concat();
+
+    assert_eq!(read(&*bytes), read(JSON.as_bytes()));
+}
+
+#[test]
 fn gzip_may_have_several_members_and_come_byte_by_byte() {
     struct Trickle<'t>(&'t [u8]);
 
@@ -102,6 +132,7 @@ fn gzip_may_have_several_members_and_come_byte_by_byte() {
 
     let (first, second) = EDN.as_bytes().split_at(100);
     assert_eq!(read(Trickle(&[gzip(first), gzip(second)].concat())), read(JSON.as_bytes()));
+    assert_eq!(read(Trickle(&utf_16(EDN))), read(JSON.as_bytes()));
 }
 
 #[test]

@@ -53,9 +53,9 @@ fn only_a_search_asks_for_them() {
 
 #[test]
 fn a_name_can_not_control_the_terminal() {
-    let list = r#"[["","\u001b[2J"]]"#;
+    let list = r#"[["","\u001b[2J\u0007a"]]"#;
 
-    assert!(test("--find 1", &telling(list, list)).stdout.contains("never ran: '\u{fffd}[2J'\n"));
+    assert!(test("--find 1", &telling(list, list)).stdout.contains("never ran: '\u{fffd}a'\n"));
 }
 
 #[test]

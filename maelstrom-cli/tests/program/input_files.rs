@@ -41,6 +41,25 @@ fn a_nodes_file_is_read_as_editors_save_it() {
 }
 
 #[test]
+fn a_history_is_checked_as_powershell_saves_it() {
+    let sandbox = sandbox!();
+    let history = "0 :invoke :write \"ü\"\n0 :ok :write \"ü\"\n1 :invoke :read nil\n1 :ok :read \"ö\"\n";
+    let expected = sandbox.run_with("check -w lin-kv -", history);
+    assert!(expected.status == 1 && expected.stdout.contains('ö'), "{}", expected.stdout);
+
+    let saved = sandbox.path().join("history.txt");
+    fs::write(&saved, utf_16(&history.replace('\n', "\r\n"))).unwrap();
+    assert_eq!(sandbox.run("check -w lin-kv history.txt").status, 1);
+
+    let piped = sandbox
+        .command(["check", "-w", "lin-kv", "-"])
+        .stdin(fs::File::open(saved).unwrap())
+        .output()
+        .unwrap();
+    assert_eq!(String::from_utf8(piped.stdout).unwrap(), expected.stdout);
+}
+
+#[test]
 fn mistakes_in_a_nodes_file() {
     let contents: [&[u8]; 7] =
         [b"", b"3\n", b"a\nb\na", b"a\nb,d", b"a\r\nc1", b"\x1b[1ma\x1b[0m", b"a\nK\xf6ln"];
@@ -160,8 +179,11 @@ fn a_stored_run_opens_with_byte_order_marks_and_the_greatest_time() {
     let sandbox = sandbox_with_run();
     fs::write(run_file(&sandbox, "results.json"), format!("\u{feff}{RESULTS}")).unwrap();
     fs::write(run_file(&sandbox, "journal.jsonl"), format!("\u{feff}{JOURNAL}")).unwrap();
-    fs::write(run_file(&sandbox, "history.jsonl"), HISTORY.replace("910000000", &u64::MAX.to_string()))
-        .unwrap();
+    fs::write(
+        run_file(&sandbox, "history.jsonl"),
+        utf_16(&HISTORY.replace("910000000", &u64::MAX.to_string())),
+    )
+    .unwrap();
 
     let outcome = sandbox.run("explain");
     assert_eq!((outcome.status, &*outcome.stderr), (0, ""));

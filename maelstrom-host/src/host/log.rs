@@ -32,7 +32,8 @@ pub(super) async fn log_of_node(line: &str) {
 
     let text = if has_time { &line[TIME.len()..] } else { line };
 
-    log_for_node(&without_colours(text)).await;
+    // Many loggers write colours even to a pipe, and their escaped codes would be hard to read.
+    log_for_node(&console::strip_ansi_codes(text)).await;
 }
 
 impl RateLimitedLog {
@@ -49,20 +50,4 @@ impl RateLimitedLog {
             self.recent.push((line, Instant::now()));
         }
     }
-}
-
-/// Many loggers write colours even to a pipe, and their escaped codes would be hard to read.
-fn without_colours(text: &str) -> String {
-    const INTRODUCER: &str = "\u{1b}[";
-
-    let mut pieces = text.split(INTRODUCER);
-    let mut plain = pieces.next().unwrap_or_default().to_owned();
-
-    for piece in pieces {
-        match piece.trim_start_matches(|letter| matches!(letter, '0'..='9' | ';')).strip_prefix('m') {
-            Some(rest) => plain.push_str(rest),
-            None => plain.extend([INTRODUCER, piece]),
-        }
-    }
-    plain
 }

@@ -10,9 +10,9 @@
 //! assert!(Format::Run.check_json(r#"{"format-version": 99}"#).unwrap_err().is_newer());
 //! ```
 
+pub(crate) use maelstrom_check::__private::version::KEY;
 use maelstrom_check::__private::version::Version;
 pub use maelstrom_check::__private::version::VersionError;
-pub(crate) use maelstrom_check::__private::version::{KEY, without_bom};
 use serde::Serialize;
 
 /// The version of the file of [`Simulation::assert_recorded`](crate::Simulation::assert_recorded).
@@ -98,5 +98,5 @@ pub(crate) fn version_in_comment(line: &str) -> Option<&str> {
 
 /// Splits a text file at any kind of line break. Otherwise a comment could swallow the lines after it.
 pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
-    without_bom(text).split(['\n', '\r'])
+    text.split(['\n', '\r'])
 }

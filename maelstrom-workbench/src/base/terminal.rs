@@ -7,7 +7,7 @@ use std::{
     thread,
 };
 
-pub use maelstrom_check::__private::without_colours;
+use maelstrom_check::__private::without_colours;
 
 /// Writes to standard error, also in a test whose output is captured.
 pub(crate) fn write_to_terminal(text: &str) {
@@ -30,9 +30,11 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
         return text.into();
     }
 
-    // Other sequences leave a visible mark, so that the reader sees what a node has tried.
-    let plain = remove_colours(text);
-    plain.replace("\r\n", "\n").replace(is_harmful, "\u{fffd}").into()
+    // A sequence without an end must not hide the lines after it.
+    let text = text.replace("\r\n", "\n");
+    let lines: Vec<_> = text.split('\n').map(without_colours).collect();
+
+    lines.join("\n").replace(is_harmful, "\u{fffd}").into()
 }
 
 /// Like [`harmless`], for a text that has to keep to one line.
@@ -44,24 +46,4 @@ pub fn harmless_line(text: &str) -> String {
 /// Returns the name of the test that calls this. The test harness gives it to the test's thread.
 pub(crate) fn current_test() -> Option<String> {
     thread::current().name().filter(|name| *name != "main").map(str::to_owned)
-}
-
-/// Removes the control sequences that set colours, and keeps all others.
-fn remove_colours(text: &str) -> Cow<'_, str> {
-    const START: &str = "\x1b[";
-
-    let mut pieces = text.split(START);
-    let mut plain = Cow::Borrowed(pieces.next().unwrap_or_default());
-
-    for piece in pieces {
-        match skip_colour(piece) {
-            Some(rest) => plain.to_mut().push_str(rest),
-            None => plain.to_mut().extend([START, piece]),
-        }
-    }
-    plain
-}
-
-fn skip_colour(sequence: &str) -> Option<&str> {
-    sequence.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m')
 }

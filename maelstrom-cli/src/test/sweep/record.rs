@@ -182,10 +182,8 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<Record>> {
     let text = read_file(file, MAX_FILE_MIB)?;
     let invalid = |line, cause| in_file(file, ErrorKind::InvalidData, InputError { line, cause });
 
-    // Each of the joined files may begin with a byte-order mark.
     let lines = || {
-        let lines =
-            numbered_lines(&text).map(|(number, line)| (number, line.trim_start_matches('\u{feff}').trim()));
+        let lines = numbered_lines(&text).map(|(number, line)| (number, line.trim()));
         lines.filter(|(_, line)| !line.is_empty())
     };
     if let Some((line, _)) = lines().nth(MAX_RUNS) {

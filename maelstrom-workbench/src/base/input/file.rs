@@ -7,11 +7,9 @@ use std::{
     path::Path,
 };
 
-use super::{InputError, line_after};
+use maelstrom_check::__private::decoded;
 
-const UTF_8_MARK: &[u8] = b"\xef\xbb\xbf";
-const UTF_16_LE_MARK: &[u8] = b"\xff\xfe";
-const UTF_16_BE_MARK: &[u8] = b"\xfe\xff";
+use super::{InputError, line_after};
 
 /// The number of bytes by which a file is found to be binary, before the rest is read.
 const SNIFFED_BYTES: u64 = 4 << 10;
@@ -51,11 +49,16 @@ pub fn in_file(path: &Path, kind: ErrorKind, error: impl fmt::Display) -> io::Er
 }
 
 fn read_open(path: &Path, file: File, max_mib: u64) -> io::Result<String> {
-    let bytes = read_bytes(file, max_mib).map_err(|error| in_file(path, error.kind(), error))?;
-    decode(bytes).map_err(|error| in_file(path, ErrorKind::InvalidData, error))
+    let bytes = read_decoded(file, max_mib).map_err(|error| in_file(path, error.kind(), error))?;
+
+    String::from_utf8(bytes).map_err(|error| {
+        let line = line_after(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
+        let cause = "this is not UTF-8; save the file in that encoding".to_owned();
+        in_file(path, ErrorKind::InvalidData, InputError { line, cause })
+    })
 }
 
-fn read_bytes(file: File, max_mib: u64) -> io::Result<Vec<u8>> {
+fn read_decoded(file: File, max_mib: u64) -> io::Result<Vec<u8>> {
     let max_bytes = max_mib << 20;
     let too_large = || io::Error::other(format!("it is larger than the limit of {max_mib} MiB"));
 
@@ -65,10 +68,11 @@ fn read_bytes(file: File, max_mib: u64) -> io::Result<Vec<u8>> {
     }
 
     let mut input = file.take(max_bytes + 1);
+    let mut text = decoded(&mut input);
     let mut bytes = Vec::new();
-    input.by_ref().take(SNIFFED_BYTES).read_to_end(&mut bytes)?;
-    let is_utf_16 = bytes.starts_with(UTF_16_LE_MARK) || bytes.starts_with(UTF_16_BE_MARK);
-    if let Some(zero) = memchr::memchr(0, &bytes).filter(|_| !is_utf_16) {
+
+    text.by_ref().take(SNIFFED_BYTES).read_to_end(&mut bytes)?;
+    if let Some(zero) = memchr::memchr(0, &bytes) {
         let cause =
             "this is binary data, or UTF-16 without a byte-order mark; expected UTF-8 text".to_owned();
         return Err(io::Error::other(InputError { line: line_after(&bytes[..zero]), cause }));
@@ -76,39 +80,8 @@ fn read_bytes(file: File, max_mib: u64) -> io::Result<Vec<u8>> {
 
     // Growing by doubling would need up to twice the memory.
     bytes.try_reserve_exact(usize::try_from(length).unwrap_or_default())?;
-    input.read_to_end(&mut bytes)?;
+    { text }.read_to_end(&mut bytes)?;
     if input.limit() == 0 { Err(too_large()) } else { Ok(bytes) }
-}
-
-fn decode(mut bytes: Vec<u8>) -> Result<String, InputError> {
-    // `>` in Windows PowerShell writes UTF-16.
-    if let Some(units) = bytes.strip_prefix(UTF_16_LE_MARK) {
-        return decode_utf_16(units, u16::from_le_bytes);
-    }
-    if let Some(units) = bytes.strip_prefix(UTF_16_BE_MARK) {
-        return decode_utf_16(units, u16::from_be_bytes);
-    }
-    if bytes.starts_with(UTF_8_MARK) {
-        bytes.drain(..UTF_8_MARK.len());
-    }
-
-    String::from_utf8(bytes)
-        .map_err(|error| not_text_after(&error.as_bytes()[..error.utf8_error().valid_up_to()]))
-}
-
-fn decode_utf_16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, InputError> {
-    let (pairs, rest) = bytes.as_chunks();
-    let mut text = String::new();
-
-    for character in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        text.push(character.map_err(|_| not_text_after(text.as_bytes()))?);
-    }
-    if rest.is_empty() { Ok(text) } else { Err(not_text_after(text.as_bytes())) }
-}
-
-fn not_text_after(valid: &[u8]) -> InputError {
-    let line = line_after(valid);
-    InputError { line, cause: "this is not UTF-8; save the file in that encoding".to_owned() }
 }
 
 #[cfg(test)]
@@ -116,21 +89,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_byte_order_mark_selects_the_encoding() {
-        for bytes in [
-            &b"a\xe2\x86\x92"[..],
-            b"\xef\xbb\xbfa\xe2\x86\x92",
-            b"\xff\xfea\0\x92\x21",
-            b"\xfe\xff\0a\x21\x92",
-        ] {
-            assert_eq!(decode(bytes.to_vec()).unwrap(), "a→");
-        }
-    }
-
-    #[test]
     fn another_encoding_is_refused_with_its_line() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+
         for bytes in [&b"a\nK\xf6ln"[..], b"\xff\xfe\n\0\0\xd8", b"\xff\xfe\n\0a"] {
-            assert_eq!(decode(bytes.to_vec()).unwrap_err().line, 2);
+            fs::write(&file, bytes).unwrap();
+
+            let error = read_file(file.path(), 1).unwrap_err().to_string();
+            assert!(error.ends_with("line 2: this is not UTF-8; save the file in that encoding"), "{error}");
         }
     }
 }

@@ -31,13 +31,11 @@ pub struct Members<'t> {
 }
 
 impl<'t> Json<'t> {
-    /// Checks the syntax of a document, which may begin with a byte-order mark.
+    /// Checks the syntax of a document.
     ///
     /// # Errors
     /// If it is not JSON.
     pub fn parse(document: &'t str) -> Result<Self, InputError> {
-        let document = document.trim_start_matches('\u{feff}');
-
         match serde_json::from_str::<&RawValue>(document) {
             Ok(raw) => Ok(Self { document, text: raw.get() }),
             Err(error) => Err(syntax_error(document, &error)),

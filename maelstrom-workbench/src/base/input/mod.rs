@@ -7,13 +7,14 @@ mod text;
 
 use std::{error::Error, fmt};
 
+pub use maelstrom_check::__private::without_colours;
+
 pub(crate) use self::operations::{Writes, check_operation};
 pub use self::{
     file::{in_file, open_regular, read_file, read_regular},
     json::{Json, Members},
     text::{excerpt, is_dash, is_invisible, is_quote, listed, meant, pasted_character, printable},
 };
-pub use super::terminal::without_colours;
 
 /// A mistake in a text. Whoever knows the file adds its name.
 #[derive(Clone, Debug, PartialEq, Eq)]

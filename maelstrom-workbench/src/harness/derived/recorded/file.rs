@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     base::{
-        format_version::{self, version_in_comment, without_bom},
+        format_version::{self, version_in_comment},
         input::InputError,
     },
     harness::{
@@ -66,7 +66,7 @@ impl RecordFile {
     /// # Errors
     /// If a line is malformed, the version is newer, or the file has a merge conflict or is cut off.
     pub(crate) fn parse(text: &str) -> Result<Self, InputError> {
-        let text = without_bom(text).replace("\r\n", "\n").replace('\r', "\n");
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let lines = || (1..).zip(text.lines().map(str::trim_end));
 
         let is_marker = |text: &str| CONFLICT_MARKERS.iter().any(|marker| text.starts_with(marker));

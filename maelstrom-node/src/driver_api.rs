@@ -59,7 +59,7 @@
 //! | run a node of any type | all | [`AnyEngine`], [`UnstartedNode`], [`untyped`], [`untyped_mut`], [`NoConfig`], [`startup_time`] |
 //! | learn what a node declares | workbench, replication | [`Messages`], [`declared`], [`parameters`] |
 //! | check a node in a test | workbench | [`TestOptions`], [`CheckedRules`], [`Rule`], [`collect_values`], [`notice`], [`dropped`], [`restart`] |
-//! | record what handlers have done | workbench | [`UnrunHandlers`], [`DeclaredHandler`], [`RunEvidence`], [`Evidence`], [`Fact`], [`Ending`], [`StatusWatch`] |
+//! | record what handlers have done | workbench | [`RanHandler`], [`UnrunHandlers`], [`DeclaredHandler`], [`RunEvidence`], [`Evidence`], [`Fact`], [`Ending`], [`StatusWatch`] |
 //! | recognise equal states | model checker | [`StateHash`], [`RuntimeHashes`], [`StepUses`], [`skip_backoffs`], [`may_know_clients`] |
 //! | run a model or a client as a node | workbench | [`Circumstance`], [`read_circumstance`], [`has_read_sender`], [`awaits_reply`], [`Patience`], [`RAW_VALUE`] |
 //! | read and replace stored data | workbench, host | [`stored`], [`stored_beside_fields`], [`restore`], [`stored_versions`], [`DurableTexts`], [`tables`] |
@@ -103,6 +103,7 @@ pub use crate::{
     shared_state::{
         cluster_startup::startup_time,
         embedded::{Embedded, EmbeddedRuntime},
+        log::RanHandler,
         observed::{
             Circumstance, DeclaredHandler, UnrunHandlers,
             evidence::{Ending, Evidence, Fact, RunEvidence},

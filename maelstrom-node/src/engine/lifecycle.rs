@@ -24,6 +24,7 @@ use crate::{
     node::any_node::AnyNode,
     shared_state::{
         dropped::Dropped,
+        log::RanHandler,
         tasks::{BoxFuture, HandlerTask, shutdown_timed_out},
     },
 };
@@ -160,7 +161,7 @@ impl AnyEngine {
             let task = HandlerTask::new(&self.shared.runtime, name, task);
             self.executor.spawn(task.left_future());
         }
-        self.runtime().handler_returned(format_args!("`{name}`"));
+        self.runtime().handler_returned(RanHandler::Named(name));
         result
     }
 }

@@ -7,6 +7,7 @@ use crate::{
     base::logging::Scope,
     shared_state::{
         Options,
+        log::RanHandler,
         observed::{
             UnrunHandlers,
             evidence::{Collector, RunEvidence},
@@ -132,9 +133,8 @@ impl EngineOptions {
     /// Sets a function that is called with a handler's name when the handler has returned or is pending. A driver can use it to find blocking
     /// handlers.
     #[must_use]
-    pub fn after_handler(mut self, observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
-        *self.runtime.log.after_handler.get_mut() = Some(Box::new(observer));
-        self
+    pub fn after_handler(self, mut observer: impl FnMut(&dyn fmt::Display) + 'static) -> Self {
+        self.observe_handlers(move |handler| observer(&handler))
     }
 
     pub(crate) fn secret(mut self, secret: [u8; 32]) -> Self {
@@ -178,6 +178,10 @@ pub trait TestOptions {
     /// [`AnyEngine::configured_by`](super::AnyEngine::configured_by).
     #[must_use]
     fn interception(self, interception: Option<&Interception>, started_at: Duration) -> Self;
+
+    /// Like [`EngineOptions::after_handler`], which it replaces, for an observer that depends on the kind of handler.
+    #[must_use]
+    fn observe_handlers(self, observer: impl FnMut(RanHandler<'_>) + 'static) -> Self;
 }
 
 impl TestOptions for EngineOptions {
@@ -209,6 +213,11 @@ impl TestOptions for EngineOptions {
 
     fn interception(mut self, interception: Option<&Interception>, started_at: Duration) -> Self {
         self.interception = interception.map(|interception| (interception.clone(), started_at));
+        self
+    }
+
+    fn observe_handlers(mut self, observer: impl FnMut(RanHandler<'_>) + 'static) -> Self {
+        *self.runtime.log.after_handler.get_mut() = Some(Box::new(observer));
         self
     }
 }

@@ -17,8 +17,24 @@ use crate::base::{error::Error, limits::MAX_WARNINGS_PER_S, logging::NodeLog};
 /// Receives log lines immediately, instead of with the rest of the output.
 pub(crate) type LogSink = Box<dyn FnMut(&LogLine)>;
 
-/// Receives the name of each handler after it has run.
-pub(crate) type HandlerObserver = Box<dyn FnMut(&dyn fmt::Display)>;
+/// Receives each handler after it has run.
+pub(crate) type HandlerObserver = Box<dyn FnMut(RanHandler<'_>)>;
+
+/// The code that has just returned, or has begun to wait. Its `Display` names it in a sentence.
+#[derive(Clone, Copy)]
+pub enum RanHandler<'h> {
+    /// The handler of an event.
+    Event {
+        /// The method after its parts and its module, as in `election.time_out`.
+        path: &'h str,
+        /// Its name in a sentence.
+        text: &'h dyn fmt::Display,
+    },
+    /// The handler of a message, a hook or a task. The task of an event's `async` handler has the event's path as its name.
+    Named(&'h str),
+    /// The tasks of the embedded runtime with this name.
+    Embedded(&'h str),
+}
 
 #[derive(Default)]
 pub(crate) struct Log {
@@ -30,11 +46,27 @@ pub(crate) struct Log {
     pub(crate) warnings: Cell<(u64, u32)>,
 }
 
+impl fmt::Display for RanHandler<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Event { text, .. } => text.fmt(f),
+            Self::Named(name) => write!(f, "`{name}`"),
+            Self::Embedded(runtime) => write!(f, "a task of {runtime}"),
+        }
+    }
+}
+
+impl fmt::Debug for RanHandler<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self:#}")
+    }
+}
+
 impl Runtime {
     /// Calls the driver's observer after a handler has returned or is pending.
-    pub(crate) fn handler_returned(&self, name: impl fmt::Display) {
+    pub(crate) fn handler_returned(&self, handler: RanHandler<'_>) {
         if let Some(observer) = &mut *self.log.after_handler.borrow_mut() {
-            observer(&name);
+            observer(handler);
         }
     }
 

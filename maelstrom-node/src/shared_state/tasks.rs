@@ -13,7 +13,9 @@ use std::{
 
 use futures_util::FutureExt;
 
-use super::{Runtime, Sleep, embedded::Embedded, observed::rules::Handling, supervision::Activity};
+use super::{
+    Runtime, Sleep, embedded::Embedded, log::RanHandler, observed::rules::Handling, supervision::Activity,
+};
 use crate::base::error::{Error, Result};
 
 /// After this number of polls in one step, no further round of the executor begins. If tasks are still ready then, the next
@@ -156,7 +158,7 @@ impl Future for HandlerTask {
         let poll = runtime.supervision.resume(activity.as_ref(), || {
             future.as_mut().map_or(Poll::Ready(()), |future| future.as_mut().poll(cx))
         });
-        self.runtime.handler_returned(format_args!("`{}`", self.name));
+        self.runtime.handler_returned(RanHandler::Named(self.name));
         if let Some(observer) = self.runtime.observed.after_poll.get() {
             let handling = self.own_line().map(|line| Handling { line, is_pending: poll.is_pending() });
             observer(self.name, handling);

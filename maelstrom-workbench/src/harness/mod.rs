@@ -13,6 +13,7 @@
 //! | [`schedule`] | the operations and faults of a run as data |
 //! | [`tolerance`] | what a test allows, and so what a search or a smaller run may do |
 //! | [`node`] | how a node is started and stepped |
+//! | [`handler_name`] | which handlers have run in a step |
 //! | [`second_start`] | when an upgraded node starts twice, and which life goes on |
 //! | [`abandoned_data`] | which stored data an upgrade must not leave behind |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
@@ -37,6 +38,7 @@ pub(crate) mod attempts;
 pub mod checker;
 pub(crate) mod derived;
 pub(crate) mod handler_coverage;
+pub(crate) mod handler_name;
 pub(crate) mod handshake;
 pub(crate) mod idleness;
 pub(crate) mod nemesis;

@@ -326,9 +326,3 @@ impl NodePast {
         }
     }
 }
-
-/// Names each handler once. An `async` handler of an event is also reported as the task that it starts.
-pub(crate) fn without_tasks_of_events(handlers: &[String]) -> Vec<String> {
-    let is_repeated = |name: &&String| handlers.iter().any(|other| other != *name && other.ends_with(*name));
-    handlers.iter().filter(|name| !is_repeated(name)).cloned().collect()
-}

@@ -26,6 +26,7 @@ use crate::{
     shared_state::{
         Runtime,
         embedded::{Embedded, EmbeddedRuntime},
+        log::RanHandler,
         observed::stable_hasher::hash,
         tokio_limitation::TokioLimitation,
     },
@@ -106,7 +107,7 @@ impl Embedding {
             engine.supervision.clear();
         });
         if !matches!(result, Ok(0)) {
-            engine.handler_returned(format_args!("a task of {}", self.kind.name));
+            engine.handler_returned(RanHandler::Embedded(self.kind.name));
         }
 
         self.due = runtime.idle_time().map(|time| engine.now().saturating_add(time));
@@ -167,7 +168,7 @@ impl AnyEngine {
                 }
             }
 
-            probes::other_code_ended(self, &format_args!("a task of {}", embedding.kind.name));
+            probes::other_code_ended(self, &RanHandler::Embedded(embedding.kind.name));
 
             let has_new_tasks = self.state.is_some() && !runtime.tasks.spawned.borrow().is_empty();
             if has_new_tasks {

@@ -112,7 +112,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
         .evidence(outer.collector().map(|collector| Rc::clone(&collector.run)))
         .has_time_jumped(outer.time_jumps.of_inner.get().is_some())
         .unrun_handlers(outer.observed.unrun_handlers.clone())
-        .after_handler(move |name| outer.handler_returned(name))
+        .observe_handlers(move |handler| outer.handler_returned(handler))
 }
 
 /// Returns by how much a simulation has let the inner node's time jump since the wrapper's start.

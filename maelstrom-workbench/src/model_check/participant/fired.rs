@@ -2,7 +2,10 @@
 
 use maelstrom::{driver_api::notice::Notice, engine::Output};
 
-use crate::harness::{checker::format, node::without_tasks_of_events};
+use crate::harness::{
+    checker::format,
+    handler_name::{HandlerName, without_tasks_of_events},
+};
 
 #[derive(Clone, Default)]
 pub(crate) struct Fired {
@@ -12,7 +15,7 @@ pub(crate) struct Fired {
 }
 
 impl Fired {
-    pub(super) fn new(handlers: &[String], output: &mut Output) -> Self {
+    pub(super) fn new(handlers: &[HandlerName], output: &mut Output) -> Self {
         let timeouts = Notice::in_output(output).iter().filter_map(|notice| match notice {
             Notice::TimedOut(text) => Some(text.clone()),
             _ => None,

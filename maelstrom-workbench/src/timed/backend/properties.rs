@@ -1,12 +1,8 @@
 //! The properties of a test during a timed run, and the moments at which they are evaluated.
 
-use std::{
-    cell::RefCell,
-    collections::BTreeMap,
-    fmt::{self, Write},
-    rc::Rc,
-    time::Duration,
-};
+use std::{cell::RefCell, collections::BTreeMap, fmt::Write, rc::Rc, time::Duration};
+
+use maelstrom::driver_api::RanHandler;
 
 use super::SimulatedBackend;
 use crate::{
@@ -17,7 +13,8 @@ use crate::{
     },
     harness::{
         checker::format,
-        node::{NodeInput, without_tasks_of_events},
+        handler_name::{HandlerName, without_tasks_of_events},
+        node::NodeInput,
         properties::{
             BrokenAssumption, Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene,
         },
@@ -44,9 +41,9 @@ pub(crate) struct PropertyChecks {
     pub(crate) may_defer_liveness: bool,
 }
 
-/// The names of the handlers that have run in the current step, one on each line.
+/// The handlers that have run in the current step.
 #[derive(Default)]
-pub(crate) struct StepHandlers(RefCell<String>);
+pub(crate) struct StepHandlers(RefCell<Vec<HandlerName>>);
 
 impl PropertyChecks {
     pub(crate) fn new(
@@ -117,8 +114,8 @@ impl PropertyChecks {
 }
 
 impl StepHandlers {
-    pub(crate) fn add(&self, handler: &dyn fmt::Display) {
-        writeln!(self.0.borrow_mut(), "{handler:#}").expect("a string accepts everything");
+    pub(crate) fn add(&self, handler: RanHandler<'_>) {
+        self.0.borrow_mut().push(HandlerName::of(handler));
     }
 
     /// Describes the step: "n1 handled `vote` from n2", "n1 handled the event `tick`".
@@ -129,7 +126,7 @@ impl StepHandlers {
         }
 
         let mut handlers = Vec::new();
-        for name in self.0.borrow().lines().map(str::to_owned) {
+        for name in self.0.borrow().iter().cloned() {
             if !handlers.contains(&name) {
                 handlers.push(name);
             }

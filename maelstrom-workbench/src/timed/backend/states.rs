@@ -6,7 +6,7 @@ use super::{HandlerNames, recent::Recent};
 use crate::{
     base::journal::Cause,
     harness::{
-        node::without_tasks_of_events,
+        handler_name::without_tasks_of_events,
         record::{NodeState, RunRecord},
     },
     timed::config::Recorded,

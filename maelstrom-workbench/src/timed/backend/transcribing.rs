@@ -2,9 +2,10 @@
 
 use std::{
     cell::{Cell, RefCell},
-    fmt,
     time::Duration,
 };
+
+use maelstrom::driver_api::RanHandler;
 
 use super::SimulatedBackend;
 use crate::{
@@ -12,7 +13,7 @@ use crate::{
         history::{Kind, Process},
         journal::summary,
     },
-    harness::{checker::format, node::NodeInput},
+    harness::{checker::format, handler_name::HandlerName, node::NodeInput},
     timed::transcript::{Actor, Beginning, EngineStep},
 };
 
@@ -20,22 +21,22 @@ use crate::{
 #[derive(Default)]
 pub(crate) struct HandlerNames {
     is_wanted: Cell<bool>,
-    names: RefCell<Vec<String>>,
+    names: RefCell<Vec<HandlerName>>,
 }
 
 impl HandlerNames {
     #[inline]
-    pub(crate) fn add(&self, handler: &dyn fmt::Display) {
+    pub(crate) fn add(&self, handler: RanHandler<'_>) {
         if self.is_wanted.get() {
-            self.add_name(format!("{handler:#}"));
+            self.add_name(HandlerName::of(handler));
         }
     }
 
-    pub(super) fn to_vec(&self) -> Vec<String> {
+    pub(super) fn to_vec(&self) -> Vec<HandlerName> {
         self.names.borrow().clone()
     }
 
-    pub(crate) fn take(&self) -> Vec<String> {
+    pub(crate) fn take(&self) -> Vec<HandlerName> {
         self.names.take()
     }
 
@@ -44,7 +45,7 @@ impl HandlerNames {
         self.names.borrow_mut().clear();
     }
 
-    fn add_name(&self, name: String) {
+    fn add_name(&self, name: HandlerName) {
         let mut names = self.names.borrow_mut();
         if !names.contains(&name) {
             names.push(name);
@@ -103,15 +104,18 @@ impl SimulatedBackend<'_> {
 }
 
 /// Describes a step: "n1 handled the event `tick`", "n1 handled `read_ok` from lin-kv, in `add`".
-fn describe(node: &str, input: &NodeInput, handlers: &[String]) -> String {
+fn describe(node: &str, input: &NodeInput, handlers: &[HandlerName]) -> String {
     let NodeInput::Message(message) = input else {
-        let handlers = if handlers.is_empty() { "a timer".to_owned() } else { format::list(handlers, "and") };
+        let names: Vec<&str> = handlers.iter().map(HandlerName::text).collect();
+        let handlers = if names.is_empty() { "a timer".to_owned() } else { format::list(&names, "and") };
         return format!("{node} handled {handlers}");
     };
 
     let [kind, src, _] = summary(message);
-    let is_other = |name: &&String| !kind.starts_with(name.trim_matches('`')) || kind.ends_with("_ok");
-    let others: Vec<String> = handlers.iter().filter(is_other).cloned().collect();
+    let is_other = |handler: &&HandlerName| {
+        kind.ends_with("_ok") || handler.plain_name().is_none_or(|name| !kind.starts_with(name))
+    };
+    let others: Vec<&str> = handlers.iter().filter(is_other).map(HandlerName::text).collect();
 
     let place =
         if others.is_empty() { String::new() } else { format!(", in {}", format::list(&others, "and")) };

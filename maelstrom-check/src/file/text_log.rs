@@ -5,7 +5,7 @@
 //!
 //! Source: `op->str` and `prn-op` in Jepsen's `util.clj`.
 
-use std::collections::BTreeMap;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use super::{
     colours::{self, ESCAPE},
@@ -67,6 +67,12 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
         };
 
         let fields = fields(entry, &line, entries.budget())?;
+        // Values that differ only in malformed bytes would be equal.
+        let is_replaced = |form: &Form| form.to_string().contains(char::REPLACEMENT_CHARACTER);
+        if matches!(text, Cow::Owned(_)) && compared(&fields, entry).any(is_replaced) {
+            return Err(line.error("not UTF-8"));
+        }
+
         is_after_error = fields.contains_key(&key("error"));
         entries.add_edn(Form::Map(fields), line.number)?;
         entries.may_be_cut_off = !line.has_end && entry.ends_with(|last: char| last.is_ascii_digit());
@@ -92,11 +98,8 @@ fn check_colours(text: &str, line: &Line, is_log: bool, budget: &Budget) -> Resu
     let Some(meant) = message(&plain, is_log).filter(|entry| is_entry(entry)) else { return Ok(()) };
 
     let is_readable = match message(text, is_log) {
-        Some(entry) if is_entry(entry) => fields(entry, line, budget).is_ok_and(|fields| {
-            let is_compared =
-                |name: &Form| *name != key("error") && !(is_nemesis(meant) && *name == key("value"));
-            !fields.iter().any(|(name, form)| is_compared(name) && colours::are_in_token(form))
-        }),
+        Some(entry) if is_entry(entry) => fields(entry, line, budget)
+            .is_ok_and(|fields| !compared(&fields, meant).any(colours::are_in_token)),
         // A log skips such a line, and no verdict depends on it.
         entry => is_log && is_nemesis(meant) && !entry.is_some_and(has_type),
     };
@@ -107,6 +110,12 @@ fn check_colours(text: &str, line: &Line, is_log: bool, budget: &Budget) -> Resu
     // The entry may have a mistake of its own.
     fields(meant, line, budget)?;
     Err(colours::error(line.number))
+}
+
+/// Returns the fields of an entry on which a verdict may depend.
+fn compared<'f>(fields: &'f BTreeMap<Form, Form>, entry: &str) -> impl Iterator<Item = &'f Form> {
+    let is_compared = |name: &Form| *name != key("error") && !(is_nemesis(entry) && *name == key("value"));
+    fields.iter().filter(move |(name, _)| is_compared(name)).map(|(_, form)| form)
 }
 
 /// Describes the crash whose exception is on the next line.

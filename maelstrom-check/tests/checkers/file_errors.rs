@@ -189,6 +189,7 @@ fn a_malformed_value_is_refused_in_each_encoding() {
         format!("{INVOKE}\n{}", OK.replace(":value 1", ":value \"?\"")),
         format!("{INVOKE}\n{}", OK.replace(":value 1", ":value :a?")),
         "0 :invoke :read nil\n0 :ok :read \"?\"".to_owned(),
+        "INFO jepsen.util - 0 :invoke :read nil\nINFO jepsen.util - 0 :ok :read [1 {:a? 2}]".to_owned(),
     ] {
         let latin_1 = text.clone().into_bytes();
         let half_of_surrogate_pair = utf_16(&text.replace('?', "\u{3f3f}"));

@@ -113,11 +113,14 @@ fn every_form_is_read_as_powershell_saves_it() {
 }
 
 #[test]
-fn a_log_may_have_another_encoding_outside_its_entries() {
+fn a_log_may_have_another_encoding_where_nothing_is_compared() {
     let log = each_line(TEXT, |line| format!("INFO jepsen.util - {line}"), "\n");
     let bytes = [b"INFO jepsen.db - K\xf6ln\n", log.as_bytes()].concat();
 
     assert_eq!(read(&*bytes), read(JSON.as_bytes()));
+
+    let in_error = read(&b"0 :invoke :read nil\n0 :info :read nil K\xf6ln"[..]);
+    assert_eq!(in_error.operations()[1].error, Some("K\u{fffd}ln".into()));
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub enum RanHandler<'h> {
         /// Its name in a sentence.
         text: &'h dyn fmt::Display,
     },
-    /// The handler of a message, a hook or a task. The task of an event's `async` handler has the event's path as its name.
+    /// The handler of a message, a hook or a task. The task of an `async` handler has the name of its method.
     Named(&'h str),
     /// The tasks of the embedded runtime with this name.
     Embedded(&'h str),

@@ -171,8 +171,8 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "an acknowledged piece counts as merged",
-        right: "receipt.ignores_groups()",
-        wrong: "true",
+        right: "receipt.merged >= Some(end)",
+        wrong: "receipt.merged >= Some(end) || has_arrived",
         found_by: "pieces_that_a_peer_has_dropped_are_sent_again",
         symptom: Symptom::Divergence,
     },

@@ -42,10 +42,13 @@ fn node() -> TestNode<Node> {
 }
 
 fn give(node: &mut TestNode<Node>, deltas: &[Value]) {
-    node.send("n1", json!({"type": "data.gossip", "link": [7, null, 0, 0, ""], "batch": [1, deltas]}));
+    node.send(
+        "n1",
+        json!({"type": "data.gossip", "link": [7, null, 1, 0, "0"], "batch": [1, deltas], "group": [0, 1]}),
+    );
 }
 
-/// Returns what the node sends to an empty peer that acknowledges each batch, as a node of an earlier release does.
+/// Returns what the node sends to an empty peer that acknowledges each batch.
 fn taken(node: &mut TestNode<Node>) -> BTreeSet<String> {
     let mut deltas = BTreeSet::new();
 
@@ -57,8 +60,12 @@ fn taken(node: &mut TestNode<Node>) -> BTreeSet<String> {
             let Some(batch) = body["batch"][1].as_array() else { continue };
             deltas.extend(batch.iter().map(Value::to_string));
 
-            let link = json!([8, body["link"][0], 0, 0, ""]);
-            node.send("n2", json!({"type": "data.gossip", "link": link, "acks": [body["batch"][0]]}));
+            let link = json!([8, body["link"][0], 0, 0, "0"]);
+            let merged = body["group"][1].as_u64().unwrap_or(0);
+            node.send(
+                "n2",
+                json!({"type": "data.gossip", "link": link, "acks": [body["batch"][0]], "merged": merged}),
+            );
         }
     }
     deltas

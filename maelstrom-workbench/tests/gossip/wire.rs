@@ -55,7 +55,7 @@ fn a_malformed_delta_is_logged_and_changes_nothing() {
     let mut node = node();
     node.send(
         "n0",
-        json!({"type": "seen.gossip", "link": [7, null, 4, 0, ""], "batch": [9, [1, "two", [], 4]]}),
+        json!({"type": "seen.gossip", "link": [7, null, 4, 0, "0"], "batch": [9, [1, "two", [], 4]], "group": [0, 4]}),
     );
 
     assert_eq!(*node.state().seen, BTreeSet::from([1, 4]));
@@ -71,22 +71,43 @@ fn a_malformed_delta_is_logged_and_changes_nothing() {
 }
 
 #[test]
-fn no_header_or_summary_makes_a_node_fail() {
+fn a_peer_that_is_too_old_is_refused_with_advice() {
+    for packet in [
+        json!({"type": "seen.gossip", "link": [7, null, 1, 0, "a"], "batch": [9, []]}),
+        json!({"type": "seen.gossip", "link": [7, null, 1, 0, "0"], "batch": [9, [1]]}),
+        json!({"type": "seen.gossip", "link": [7, null, 1, 0, "0"], "batch": [9, []], "acks": [1]}),
+    ] {
+        let mut node = node();
+        node.send("n0", &packet);
+        node.advance(Duration::from_millis(500));
+
+        let log = node.logs().concat();
+        assert!(
+            log.contains("upgrade all nodes to release e0a0b1f3 first, or stop the whole service"),
+            "{packet}: {log}"
+        );
+
+        assert!(node.state().seen.is_empty(), "{packet}");
+        assert!(sent(&mut node, "seen.gossip").iter().all(|sent| sent["acks"].is_null()), "{packet}");
+    }
+}
+
+#[test]
+fn no_header_makes_a_node_fail() {
     let numbers = [0, 1, u64::MAX];
     let mut node = node();
     node.request(json!({"type": "add", "times": 100})).unwrap();
     node.advance(Duration::ZERO);
     let life = sent(&mut node, "total.gossip")[0]["link"][0].clone();
 
-    for (index, flags) in (0..27 * 4).zip(["", "ab", "d", "g"].into_iter().cycle()) {
+    for (index, flags) in (0..27 * 4).zip(["0", "b1+", "d2", "g0"].into_iter().cycle()) {
         let [a, b, c] = [1, 3, 9].map(|digit| numbers[index / 4 / digit % 3]);
-        let has = json!([[["n1", life], b], [["n0", a], c]]);
         let reports = json!([["n1", [a, b, ["n0", "n1"], ["n9"]]], ["n0", [b, c, ["n1"], ["n0", "n1"]]]]);
         let sketch = "A/z9".repeat([0, 1, 192][index % 3]);
         let acks: Vec<u64> = (0..=index as u64).chain([b]).collect();
 
         node.send("n0", json!({
-            "type": "total.gossip", "link": [a, life, b, c, flags], "acks": acks, "batch": [c, []], "has": has,
+            "type": "total.gossip", "link": [a, life, b, c, flags], "acks": acks, "batch": [c, []],
             "question": [a, b, c], "answer": [c, sketch], "roster": a, "merged": b, "group": [a, c], "reports": reports,
         }));
         node.advance(Duration::from_millis(200));
@@ -151,7 +172,7 @@ fn a_graph_without_links_is_refused() {
 fn the_number_of_peers_has_a_limit() {
     let mut node = node();
     for stranger in 0..5_000 {
-        node.send(format!("x{stranger}"), json!({"type": "seen.gossip", "link": [7, null, 0, 0, ""]}));
+        node.send(format!("x{stranger}"), json!({"type": "seen.gossip", "link": [7, null, 0, 0, "0"]}));
     }
 
     assert!(node.logs().concat().contains("gossip has 4098 peers, and takes no more"));
@@ -176,10 +197,10 @@ fn a_link_ends_only_when_neither_end_wants_it() {
         !node.sent().is_empty()
     };
 
-    node.send("n0", hear(""));
+    node.send("n0", hear("0"));
     node.state_mut().seen.set_peers([""; 0]);
     assert!(still_probes(&mut node));
 
-    node.send("n0", hear("g"));
+    node.send("n0", hear("g0"));
     assert!(!still_probes(&mut node));
 }

@@ -36,7 +36,6 @@ use crate::gossip::{
     wire::{
         Answer, Batch, Content, Number, Packet, PlaceInGroup, Question, Receipt, Reports,
         header::{Header, LinkRole},
-        legacy::Summary,
     },
 };
 
@@ -145,9 +144,8 @@ impl Gossiper {
         #[field(default, skip_serializing_if = Option::is_none)] answer: Option<Answer>,
         #[field(default, skip_serializing_if = Option::is_none)] roster: Option<u64>,
         #[field(default, skip_serializing_if = Vec::is_empty)] reports: Reports,
-        #[field(default, skip_serializing_if = Option::is_none)] has: Option<Summary>,
     ) -> Result<()> {
-        let content = Content { batch, group, reports, question, answer, has };
+        let content = Content { batch, group, reports, question, answer };
         self.receive_packet(
             ctx,
             Packet { header: link, receipt: Receipt { acks, merged }, roster, content },

@@ -11,17 +11,19 @@ use crate::gossip::{
     },
     merge::delta::{Delta, total_bytes},
     routing::roster::MAX_STRANGERS,
-    wire::{Answer, Batch, Content, Packet, PlaceInGroup, Question, Reports, header::Header},
+    wire::{Answer, Batch, Content, Packet, PlaceInGroup, Question, Reports, TOO_OLD, header::Header},
 };
 
 impl Gossiper {
     pub(super) fn receive_packet(&mut self, ctx: &Context<Self>, packet: Packet) -> Result<()> {
+        if packet.is_too_old() {
+            return Err(Error::malformed_request(TOO_OLD));
+        }
         self.admit(ctx)?;
 
         let sender = Replica::new(ctx.sender(), packet.header.incarnation);
         let has_restarted = self.open_link(ctx.sender()).peer.as_ref().is_some_and(|known| *known != sender);
         let has_link_changed = self.hear(&sender, &packet);
-        let has = packet.requested_summary();
 
         let Packet { header, roster, content, .. } = packet;
         let has_roster_changed = self.merge_roster(ctx, roster, content.reports);
@@ -40,7 +42,7 @@ impl Gossiper {
             self.memory.catch_up.note_progress(ctx.sender());
         }
 
-        let mut is_due = has.is_some();
+        let mut is_due = false;
         if let Some(batch) = content.batch {
             is_due |= self.owe_ack(ctx, &batch) || header.is_urgent;
             self.merge_batch(ctx, &header, content.group, batch.deltas);
@@ -57,7 +59,7 @@ impl Gossiper {
         // No reports flow on an unused link, yet its ends may have forgotten each other.
         let reports =
             if link.is_in_use() { Vec::new() } else { self.memory.roster.terms([ctx.id(), ctx.sender()]) };
-        self.respond(ctx, is_due.then(|| Content { reports, answer, has, ..Content::default() }));
+        self.respond(ctx, is_due.then(|| Content { reports, answer, ..Content::default() }));
 
         if is_last {
             self.memory.links.remove(ctx.sender());
@@ -138,7 +140,8 @@ impl Gossiper {
             // The group builds on what another incarnation had. The sender begins again when it hears of this one.
             Some(_) if is_outdated => return,
             Some(place) => self.open_link(ctx.sender()).inbox.accept(place, deltas),
-            None => deltas,
+            // A probe.
+            None => Vec::new(),
         };
 
         let max_bytes = self.options.buffer_bytes.max(MAX_FULL_MESSAGES * self.options.message_bytes);

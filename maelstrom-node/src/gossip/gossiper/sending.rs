@@ -134,11 +134,11 @@ impl Gossiper {
         Receipt { acks, merged }: Receipt,
         content: Content,
     ) {
-        let Content { batch, group, reports, question, answer, has } = content;
+        let Content { batch, group, reports, question, answer } = content;
         let is_introduced = self.memory.links.get(to).is_some_and(|link| link.is_confirmed);
         let roster = (!is_introduced).then(|| self.memory.roster.checksum());
 
-        ctx.peer(to).gossip(header, acks, merged, batch, group, question, answer, roster, reports, has);
+        ctx.peer(to).gossip(header, acks, merged, batch, group, question, answer, roster, reports);
     }
 
     pub(super) fn header(&mut self, to: &NodeId, survey: Survey) -> Header {
@@ -158,7 +158,6 @@ impl Gossiper {
             reach: link.delivered(&state.log, offered),
             needs_watching: is_relaying && self.options.peers.heals() || roster.starts_alone(),
             is_urgent: waiters.awaited().is_some(),
-            legacy: None,
         }
     }
 

@@ -23,7 +23,6 @@ use crate::gossip::{
     wire::{
         Packet,
         header::{LinkRole, Reach},
-        legacy::LegacyPeer,
     },
 };
 
@@ -48,7 +47,6 @@ pub(crate) struct Link {
     theirs: LinkRole,
     /// The latest position of the peer.
     head: Position,
-    legacy: LegacyPeer,
     needs_watching: bool,
     quiet_rounds: u8,
     setbacks: Option<Setbacks>,
@@ -81,7 +79,6 @@ impl Link {
             mine: LinkRole::Guest,
             theirs: LinkRole::Guest,
             head: 0,
-            legacy: LegacyPeer::default(),
             needs_watching: false,
             quiet_rounds: 0,
             setbacks: None,
@@ -184,7 +181,7 @@ impl Link {
         }
 
         if header.your_incarnation == Some(my_incarnation) {
-            self.received = self.received.max(self.legacy.reach(header));
+            self.received = self.received.max(header.reach);
 
             if !receipt.acks.is_empty() {
                 self.is_confirmed = true;

@@ -164,7 +164,7 @@ impl Outbox {
             let Some(&Span { end, .. }) = self.unmerged.front() else { break };
             let has_arrived = !self.is_on_its_way(end);
 
-            if receipt.merged >= Some(end) || has_arrived && receipt.ignores_groups() {
+            if receipt.merged >= Some(end) {
                 self.unmerged.pop_front();
             } else if has_arrived && !self.is_repairing() {
                 // The peer has dropped pieces that it held, and no repair is about to make up for them.

@@ -7,8 +7,6 @@ use crate::gossip::merge::delta::{Delta, total_bytes};
 
 /// A shorter log is not worth compacting.
 const MIN_BYTES: usize = 4 << 10;
-/// The key of the name under which the release `a4f57fb6` goes on after a restart.
-const AUTHOR: &str = "author";
 
 #[derive(Hash)]
 pub(crate) struct Disk {
@@ -21,9 +19,6 @@ impl Disk {
     /// Returns it with the stored deltas.
     pub(crate) fn open(storage: Storage<'_>) -> Result<(Self, Vec<Delta>)> {
         let deltas = storage.entries(..)?;
-
-        // This may be an old copy of the disk, on which a rollback must not resume that name.
-        storage.remove(AUTHOR);
 
         Ok((Self { bytes: total_bytes(&deltas), checked_bytes: 0 }, deltas))
     }

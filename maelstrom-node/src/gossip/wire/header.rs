@@ -1,9 +1,12 @@
 //! [`Header`], what every message says about its link.
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 
-use super::legacy::{LegacyHeader, NOTHING_KNOWN};
+use super::TOO_OLD;
 use crate::gossip::state::log::Position;
+
+/// The fourth number in `link`. It means nothing, but peers require it.
+const UNUSED: u64 = 0;
 
 /// What every message says about its link.
 #[derive(Clone, Copy, Debug, Default)]
@@ -20,7 +23,6 @@ pub struct Header {
     pub(crate) needs_watching: bool,
     /// Whether a handler waits for the acknowledgement.
     pub(crate) is_urgent: bool,
-    pub(crate) legacy: Option<LegacyHeader>,
 }
 
 /// Why one end has a link.
@@ -108,25 +110,24 @@ impl Serialize for Header {
         let urgency = if self.is_urgent { "u" } else { "" };
         let flags = [watching, urgency, self.role.flags(), &self.reach.flags()].concat();
 
-        (self.incarnation, self.your_incarnation, self.head, NOTHING_KNOWN, flags).serialize(serializer)
+        (self.incarnation, self.your_incarnation, self.head, UNUSED, flags).serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Header {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (incarnation, your_incarnation, head, known, flags): (_, _, _, _, String) =
+        let (incarnation, your_incarnation, head, _, flags): (_, _, _, u64, String) =
             Deserialize::deserialize(deserializer)?;
-        let reach = Reach::from_flags(&flags);
+        let reach = Reach::from_flags(&flags).ok_or_else(|| D::Error::custom(TOO_OLD))?;
 
         Ok(Self {
             incarnation,
             your_incarnation,
             head,
             role: LinkRole::from_flags(&flags),
-            reach: reach.unwrap_or_default(),
+            reach,
             needs_watching: flags.contains('b'),
             is_urgent: flags.contains('u'),
-            legacy: reach.is_none().then(|| LegacyHeader::new(known, &flags)),
         })
     }
 }

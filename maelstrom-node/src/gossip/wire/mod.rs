@@ -37,15 +37,14 @@
 //! | `0`, `1`, `2` | has delivered a part of its state, all of it, or the states of all nodes that it reaches |
 //! | `+` | with `1`: has also delivered the states of the nodes one hop further, for each such sign |
 //!
-//! `legacy.rs` says how earlier releases differ.
+//! A message is refused as too old if it has none of the flags `0` to `2`, `acks` without `merged`, or deltas without `group`.
 
 pub(crate) mod header;
-pub(crate) mod legacy;
 
 use maelstrom::{Bytes, NodeId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 
-use self::{header::Header, legacy::Summary};
+use self::header::Header;
 use crate::gossip::{merge::delta::Delta, routing::roster::Report, state::log::Position};
 
 /// The number of a batch or a group. A replica uses each once, whichever peer gets it.
@@ -53,6 +52,10 @@ pub(crate) type Number = u64;
 
 /// The number of batches whose acknowledgement nothing waits for.
 pub(crate) const UNTRACKED: Number = 0;
+
+/// Why a peer is refused whose protocol has no groups. Its changes would be merged in pieces.
+pub(crate) const TOO_OLD: &str = "the sender's release of gossip is too old for this node: upgrade all nodes to release e0a0b1f3 \
+                                  first, or stop the whole service to upgrade it";
 
 pub(crate) type Reports = Vec<(NodeId, Report)>;
 
@@ -79,7 +82,6 @@ pub(crate) struct Content {
     pub(crate) reports: Reports,
     pub(crate) question: Option<Question>,
     pub(crate) answer: Option<Answer>,
-    pub(crate) has: Option<Summary>,
 }
 
 /// Deltas that the receiver acknowledges by their number. A batch without deltas is a *probe*.
@@ -130,6 +132,21 @@ pub enum Answer {
     },
     /// The receiver is just getting the state from another peer.
     Later,
+}
+
+impl Packet {
+    /// Whether its sender knows no groups.
+    pub(crate) fn is_too_old(&self) -> bool {
+        let Self { receipt, content, .. } = self;
+        let has_deltas = content.batch.as_ref().is_some_and(|batch| !batch.deltas.is_empty());
+
+        has_deltas && content.group.is_none() || !receipt.acks.is_empty() && receipt.merged.is_none()
+    }
+
+    /// Returns the answer to a question that it acknowledges. A peer that gives none gets the whole state.
+    pub(crate) fn answer(&self) -> &Answer {
+        self.content.answer.as_ref().unwrap_or(&Answer::Empty)
+    }
 }
 
 impl Group {

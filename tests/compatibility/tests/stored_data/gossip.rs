@@ -106,7 +106,8 @@ fn what_was_removed_from_an_aw_map_stays_removed_when_a_peer_still_has_it() {
         {"notes": [[], ["removed", [author, 4], note, null], null]},
         {"seen": 8},
     ]);
-    let gossip = json!({"type": "shared.gossip", "link": [1, null, 3, 0, ""], "batch": [1, deltas]});
+    let gossip =
+        json!({"type": "shared.gossip", "link": [1, null, 3, 0, "0"], "batch": [1, deltas], "group": [0, 3]});
     let folder = samples::copy("a4f57fb6", "gossip/storage");
     let mut hosts = start(&folder);
 

@@ -95,7 +95,8 @@ fn what_was_removed_stays_removed_when_a_peer_still_has_it() {
         {"items": [[addition[0], addition[1], count], []]},
         {"seen": 8},
     ]);
-    let gossip = json!({"type": "shared.gossip", "link": [1, null, 3, 0, ""], "batch": [1, deltas]});
+    let gossip =
+        json!({"type": "shared.gossip", "link": [1, null, 3, 0, "0"], "batch": [1, deltas], "group": [0, 3]});
 
     let sent = run_keeper(&samples::copy(RELEASE, "gossip/storage"), &[gossip]);
 

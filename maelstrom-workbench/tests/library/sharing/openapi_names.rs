@@ -87,8 +87,7 @@ fn expanded(document: &Value, part: &Value) -> Value {
     match part {
         Value::Array(items) => items.iter().map(|item| expanded(document, item)).collect(),
         Value::Object(fields) => {
-            let fields = fields.iter().filter(|(name, _)| *name != "title");
-            fields.map(|(name, field)| (name, expanded(document, field))).collect()
+            fields.iter().map(|(name, field)| (name, expanded(document, field))).collect()
         }
         Value::String(text) if text.starts_with("#/") => {
             json!([text, expanded(document, document.pointer(&text[1..]).unwrap())])
@@ -130,26 +129,23 @@ fn a_handler_has_the_same_types_whichever_others_exist() {
 }
 
 #[test]
-fn the_only_instance_of_a_generic_type_also_has_its_short_name() {
+fn the_only_instance_of_a_generic_type_has_only_its_full_name() {
     let document = document!(flags(u8) -> Event<bool>);
-    let schemas = &document["components"]["schemas"];
+    let names = names(&document);
 
-    for (short, name) in [("Event", "EventOfBoolean"), ("EventCreated2", "EventOfBooleanCreated")] {
-        let mut copy = schemas[name].clone();
-        copy["deprecated"] = true.into();
-        assert_eq!(schemas[short], copy);
-    }
-    assert_eq!(schemas["EventCreated"]["required"], json!(["id"]));
+    assert!(names.is_superset(&["EventOfBoolean", "EventOfBooleanCreated"].into()), "{names:?}");
+    assert!(names.is_disjoint(&["Event", "EventCreated2"].into()), "{names:?}");
+    assert_eq!(document["components"]["schemas"]["EventCreated"]["required"], json!(["id"]));
 }
 
 #[test]
-fn a_type_that_no_reply_has_also_has_its_name_without_input() {
+fn a_type_that_no_reply_has_is_only_called_input() {
     let document = document!(put(Item) -> u8);
     let schemas = &document["components"]["schemas"];
-    let input = json!({"$ref": "#/components/schemas/ItemInput"});
 
-    assert_eq!(schemas["Item"], json!({"anyOf": [input, input], "deprecated": true}));
-    assert_eq!(schemas["ItemInput"]["title"], "Item");
+    // Python's generator would name the class by a title.
+    assert_eq!(schemas["ItemInput"]["type"], "object");
+    assert_eq!((&schemas["ItemInput"]["title"], &schemas["Item"]), (&Value::Null, &Value::Null));
 }
 
 #[test]

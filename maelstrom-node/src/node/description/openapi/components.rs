@@ -5,7 +5,7 @@
 use serde_json::{Map, Value, json};
 
 use super::{
-    names::{self, Assigned, Name},
+    names::{self, Name},
     plain::{allow_new_fields, simplify, visit},
     types::{Positions, Types},
     variants::{CHOICES, group_by_tag, name_of_variant},
@@ -100,12 +100,8 @@ impl Components {
         put_names(paths, &names);
 
         let mut schemas = Map::new();
-        for (mut component, Assigned { name, short }) in self.list.into_iter().zip(&names) {
+        for (mut component, name) in self.list.into_iter().zip(&names) {
             put_names(&mut component.schema, &names);
-
-            if let Some(short) = short.as_ref().filter(|_| component.schema.is_object()) {
-                schemas.insert(short.clone(), component.under_short_name(short, name));
-            }
             schemas.insert(name.clone(), component.schema);
         }
         schemas
@@ -196,43 +192,15 @@ impl Components {
     }
 }
 
-impl Component {
-    /// Returns the schema that keeps a released name working in the code around a regenerated client.
-    fn under_short_name(&mut self, short: &str, name: &str) -> Value {
-        // Each instance of a generic type has to stay as it is when a second one comes.
-        if self.name.has_arguments {
-            let mut copy = self.schema.clone();
-            copy["deprecated"] = true.into();
-            return copy;
-        }
-
-        // openapi-python-client names a class by its title, and an unnamed variant by its title or else its position.
-        self.schema["title"] = short.into();
-        for keyword in CHOICES {
-            let variants = self.schema.get_mut(keyword).and_then(Value::as_array_mut).into_iter().flatten();
-
-            for (index, variant) in variants.enumerate() {
-                if variant.get("enum").is_some() || variant["type"] == "object" {
-                    variant["title"] = format!("{short}Type{index}").into();
-                }
-            }
-        }
-
-        // For a single reference, that generator would make the class a second time, and fail.
-        let target = json!({"$ref": format!("{PREFIX}{name}")});
-        json!({"anyOf": [target, target], "deprecated": true})
-    }
-}
-
 fn reference(position: usize) -> Value {
     json!({"$ref": format!("{PREFIX}{position}")})
 }
 
-fn put_names(value: &mut Value, names: &[Assigned]) {
+fn put_names(value: &mut Value, names: &[String]) {
     match value {
         Value::String(text) => {
             let position = text.strip_prefix(PREFIX).and_then(|position| position.parse::<usize>().ok());
-            if let Some(Assigned { name, .. }) = position.and_then(|position| names.get(position)) {
+            if let Some(name) = position.and_then(|position| names.get(position)) {
                 *text = format!("{PREFIX}{name}");
             }
         }

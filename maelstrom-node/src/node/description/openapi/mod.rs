@@ -46,8 +46,7 @@ impl Description {
     /// encoding of its own. The aliases of fields and a `#[fallback]` are left out. The document's version is the node's `version`.
     ///
     /// A schema's name does not depend on the other handlers, unless two schemas would get the same name. `Page<String>` is
-    /// `PageOfString`, and a type that is read in another form than it is written has the suffix `Input` in requests. While the name
-    /// without these additions has only one meaning, the document also has that name, as a deprecated schema.
+    /// `PageOfString`, and a type that is read in another form than it is written has the suffix `Input` in requests.
     ///
     /// An integer has the format `int32` or `int64`, beside its range. A struct in a reply allows other fields, so that an upgrade
     /// can add one. That includes a struct with `deny_unknown_fields`, although the node refuses them in a request.

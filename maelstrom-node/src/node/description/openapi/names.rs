@@ -13,22 +13,15 @@ pub(super) struct Name {
     pub(super) wanted: String,
     /// The same with the paths of modules.
     qualified: String,
-    /// The same without type arguments, and with `Input` only if a reply has the type, too. Released documents have this name.
-    pub(super) short: String,
-    pub(super) has_arguments: bool,
-}
-
-/// What a schema is called in a document.
-pub(super) struct Assigned {
-    pub(super) name: String,
-    /// Its short name, if that is another one, and means nothing else.
-    pub(super) short: Option<String>,
+    /// The same without type arguments, and with `Input` only if a reply has the type, too. A body or a variant that contains the type
+    /// does not take this name, since a reader would expect the type behind it.
+    short: String,
 }
 
 impl Name {
     pub(super) fn plain(name: &str) -> Self {
         let name = name.to_owned();
-        Self { wanted: name.clone(), qualified: name.clone(), short: name, has_arguments: false }
+        Self { wanted: name.clone(), qualified: name.clone(), short: name }
     }
 
     /// Takes the name that schemars has given to a type, such as `Page2`, and its id, such as `shop::Page<string>`.
@@ -44,14 +37,13 @@ impl Name {
             if !has_generic_argument(arguments) {
                 return own;
             }
-            return Self { wanted: in_words(&without_paths(id)), has_arguments: true, ..own };
+            return Self { wanted: in_words(&without_paths(id)), ..own };
         }
 
         Self {
             wanted: in_words(&format!("{name}{}", without_paths(arguments))),
             qualified: in_words(id),
             short: pascal_case(name),
-            has_arguments: !arguments.is_empty(),
         }
     }
 
@@ -66,7 +58,6 @@ impl Name {
             wanted: format!("{}{suffix}", self.wanted),
             qualified: format!("{}{suffix}", self.qualified),
             short: format!("{}{suffix}", self.short),
-            has_arguments: self.has_arguments,
         }
     }
 
@@ -84,23 +75,21 @@ impl Name {
 }
 
 /// Decides the names of all schemas. The one at the position `error` is called [`ERROR`].
-pub(super) fn assign(names: &[&Name], error: Option<usize>) -> Vec<Assigned> {
+pub(super) fn assign(names: &[&Name], error: Option<usize>) -> Vec<String> {
     let mut wishes = counts(names.iter().map(|name| &name.wanted));
     wishes.insert(folded(ERROR), usize::MAX);
 
-    let short_names = counts(names.iter().map(|name| &name.short));
-    let mut taken: BTreeSet<String> = wishes.keys().chain(short_names.keys()).cloned().collect();
+    let mut taken: BTreeSet<String> = wishes.keys().cloned().collect();
     let mut assigned = Vec::new();
 
-    for (position, Name { wanted, qualified, short, .. }) in names.iter().enumerate() {
+    for (position, Name { wanted, qualified, .. }) in names.iter().enumerate() {
         let name = if wishes[&folded(wanted)] == 1 || error == Some(position) {
             wanted.clone()
         } else {
             numbered(qualified).find(|name| taken.insert(folded(name))).expect("the numbers have no end")
         };
 
-        let is_unambiguous = short_names[&folded(short)] == 1 && !wishes.contains_key(&folded(short));
-        assigned.push(Assigned { name, short: is_unambiguous.then(|| short.clone()) });
+        assigned.push(name);
     }
     assigned
 }

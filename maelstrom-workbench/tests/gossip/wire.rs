@@ -155,6 +155,23 @@ fn mistakes_are_named_and_change_nothing() {
 }
 
 #[derive(Default)]
+struct Hashed {
+    seen: Gossip<BTreeSet<u64>>,
+}
+
+#[maelstrom::node(gossip(seen))]
+impl Hashed {}
+
+/// The random numbers of a saved trace follow from it.
+#[test]
+fn the_hash_of_the_protocol_is_that_of_steps_of_version_2() {
+    let mut node = TestNode::<Hashed>::new("n1", ["n0", "n1"]);
+    node.advance(Duration::from_secs(1));
+
+    assert_eq!(format!("{:-?}", node.state().seen), "({}, 14827210715196537231)");
+}
+
+#[derive(Default)]
 struct Lonely {
     seen: Gossip<BTreeSet<u64>>,
 }

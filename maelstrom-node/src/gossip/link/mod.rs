@@ -47,6 +47,8 @@ pub(crate) struct Link {
     theirs: LinkRole,
     /// The latest position of the peer.
     head: Position,
+    /// Always 0. A saved trace draws its random numbers from the hash of a link, which has this word in steps of version 2.
+    hash_padding: isize,
     needs_watching: bool,
     quiet_rounds: u8,
     setbacks: Option<Setbacks>,
@@ -79,6 +81,7 @@ impl Link {
             mine: LinkRole::Guest,
             theirs: LinkRole::Guest,
             head: 0,
+            hash_padding: 0,
             needs_watching: false,
             quiet_rounds: 0,
             setbacks: None,

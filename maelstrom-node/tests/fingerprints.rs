@@ -25,7 +25,7 @@ impl Busy {
 }
 
 #[test]
-fn fingerprints_are_those_of_release_34b5fda() {
+fn fingerprints_are_those_of_steps_of_version_1() {
     let mut engine = Engine::<Busy>::new((), EngineOptions::new(1).fingerprints(false));
     let init =
         br#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;

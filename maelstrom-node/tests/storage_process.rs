@@ -37,7 +37,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         zeros_within_a_checksum_name_the_crash_that_can_leave_them,
         the_data_of_another_node_is_refused,
         a_newer_file_is_refused_as_newer_and_nothing_is_changed,
-        files_of_earlier_releases_open_whole_and_belong_to_the_first_node_that_writes,
+        files_of_version_1_open_whole_and_belong_to_the_first_node_that_writes,
         two_processes_do_not_share_a_directory,
         a_directory_that_cannot_be_created_exits_with_1,
         concurrent_requests_are_stored_together,
@@ -393,12 +393,12 @@ fn a_newer_file_is_refused_as_newer_and_nothing_is_changed() {
 }
 
 /// The files are those of `durable-counter` with the value 42.
-fn files_of_earlier_releases_open_whole_and_belong_to_the_first_node_that_writes() {
+fn files_of_version_1_open_whole_and_belong_to_the_first_node_that_writes() {
     for release in ["bb78a97", "34b5fda"] {
-        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("released").join(release);
+        let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("storage_v1").join(release);
         let data = data(release);
         fs::create_dir_all(&data).unwrap();
-        fs::copy(released.join("storage.wal"), data.join("storage.wal")).unwrap();
+        fs::copy(sample.join("storage.wal"), data.join("storage.wal")).unwrap();
 
         for number in 1..=2 {
             let mut node = start(&data);

@@ -54,7 +54,7 @@ pub(super) fn first_sharing(block: &Impl, is_atomic: bool) -> Option<&Ident> {
         return Some(&sig.ident);
     }
 
-    // An `async` `#[init]` needs no sharing, but released programs rely on the `Rc` that it has given them.
+    // An `async` `#[init]` needs no sharing, but the manual promises an `Rc` for it.
     let mut others = handlers().filter(|(name, _)| *name != "init");
     let changes_node = others.any(|(_, sig)| is_mutable(sig) == Some(true) || handle(sig).is_some());
     waiting.find(|(name, _)| *name == "init" && !changes_node && !is_atomic).map(|(_, sig)| &sig.ident)

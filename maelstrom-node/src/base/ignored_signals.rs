@@ -5,7 +5,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// A program must not catch such a signal, or `nohup` would not protect it.
+/// Whether this signal is ignored. A program must not catch such a signal, or `nohup` would not protect it.
 pub fn is_ignored(signal: i32) -> bool {
     match ignored_by_proc() {
         Some(mask) => mask >> (signal - 1) & 1 == 1,

@@ -15,10 +15,12 @@ impl AnyEngine {
         self.runtime().check_payloads(PayloadCheck { allows_replies: self.messages.has_fallback_anywhere() });
     }
 
+    /// See [`Engine::set_unix_epoch`](super::Engine::set_unix_epoch).
     pub fn set_unix_epoch(&mut self, unix_epoch: Duration) {
         self.runtime().clock.unix_epoch.set(unix_epoch);
     }
 
+    /// See [`Engine::reseed`](super::Engine::reseed).
     pub fn reseed(&mut self, seed: u64) {
         self.runtime().rng().replace(rand::SeedableRng::seed_from_u64(seed));
         if let Some(sandbox) = &mut self.environment.sandbox {
@@ -26,6 +28,7 @@ impl AnyEngine {
         }
     }
 
+    /// See [`Engine::output_len`](super::Engine::output_len).
     pub fn output_len(&self) -> usize {
         self.runtime().output.borrow().bytes.len()
     }
@@ -40,11 +43,13 @@ impl AnyEngine {
         self.runtime().startup.deadline().is_some()
     }
 
+    /// See [`Engine::outcome`](super::Engine::outcome).
     pub fn outcome(&self) -> Option<&Result<()>> {
         let Phase::Stopped(outcome) = &self.phase else { return None };
         Some(outcome)
     }
 
+    /// See [`Engine::id`](super::Engine::id).
     pub fn id(&self) -> Option<&NodeId> {
         self.runtime().id()
     }
@@ -54,6 +59,7 @@ impl AnyEngine {
         Some(self.state.as_ref()?.node())
     }
 
+    /// See [`Engine::debug_state`](super::Engine::debug_state).
     pub fn debug_state(&self) -> Option<String> {
         let state = self.state.as_ref()?.debug()?;
         Some(without_running_times(|| format!("{state:?}")))

@@ -8,6 +8,7 @@ use super::{
 };
 
 impl AnyEngine {
+    /// See [`Engine::deadline`](super::Engine::deadline).
     pub fn deadline(&self) -> Option<Duration> {
         self.deadline_with(|| persistence::timer_deadline(self))
     }

@@ -44,6 +44,7 @@ impl AnyEngine {
         self.shared.whole.uses_injectors.get()
     }
 
+    /// See [`Engine::has_injectors`](super::Engine::has_injectors).
     pub fn has_injectors(&self) -> bool {
         self.shared.has_injectors()
             || self.parts().iter().any(|part| part.has_injectors())

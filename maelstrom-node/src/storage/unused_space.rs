@@ -31,11 +31,11 @@
 //! Like any log, this one can't tell if a device reports a sync and then drops all its writes. Zeros from the very beginning of a line into
 //! the last line look like a growth or a truncation. A file system without a journal may show old blocks in place of zeros, which are damage.
 //!
-//! # Earlier releases
+//! # Readers that know no unused space
 //!
 //! They take the filler for an incomplete write, and remove it. But they take a stated length with bytes after it for damage. A kill can
 //! end a write between two pages, so a line's beginning is [written last](super::log_file::LogFile::append). After a power loss, they may
-//! refuse the file until this release has opened it.
+//! refuse the file until this module has recovered it.
 
 use std::io::{self, Read, Seek, SeekFrom};
 

@@ -134,7 +134,7 @@ pub(super) enum Remedy {
     Cut,
     /// Like [`Cut`](Self::Cut), but it may be no damage: a start of 4d3c36ea truncates before it has erased an incomplete line's beginning,
     /// and a power loss then leaves zeros there. A zeroed block in an acknowledged line looks the same, so the file can't be opened.
-    EarlierRelease,
+    CutOrRepeatStart,
 }
 
 impl From<io::Error> for Unreadable {
@@ -152,7 +152,7 @@ impl fmt::Display for Unreadable {
                         ". Cutting the file can't repair this part of it: only a backup helps, or the other members of a replicated service"
                     }
                     Remedy::Cut => "",
-                    Remedy::EarlierRelease => {
+                    Remedy::CutOrRepeatStart => {
                         ". Only if the power failed while a program of release 4d3c36ea was starting, no write is lost: start that \
                          program once more, and stop it"
                     }
@@ -243,7 +243,7 @@ pub(super) fn read(
                     return Ok(contents);
                 }
                 if has_zeros(&mut file, contents.end, written)? {
-                    return damage(contents.end, "the last line has zeros", Remedy::EarlierRelease);
+                    return damage(contents.end, "the last line has zeros", Remedy::CutOrRepeatStart);
                 }
                 return damage(contents.end, INVALID_LINE, remedy);
             }

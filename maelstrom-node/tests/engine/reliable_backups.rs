@@ -160,7 +160,7 @@ fn a_restored_queue_that_was_handled_lets_no_late_batch_in() {
 }
 
 #[test]
-fn messages_stay_in_the_stream_in_which_an_earlier_release_has_sent_them() {
+fn messages_stay_in_the_stream_in_which_a_program_without_starts_has_sent_them() {
     let mut pair = Pair::new();
     pair.tell("a");
     let stream = pair.in_flight[0]["stream"].clone();

@@ -33,7 +33,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
         a_panic_is_seen_after_the_program_has_set_a_hook,
         a_program_in_lock_step_reports_a_panic_once,
         a_program_in_lock_step_reports_its_gaps,
-        the_released_variable_asks_for_gaps,
+        the_lock_step_variable_asks_for_gaps,
         a_passing_test_prints_the_gap_of_any_seed_once,
         run_refuses_a_task_of_another_runtime_but_not_its_closure,
         a_program_in_lock_step_needs_interception,
@@ -166,7 +166,7 @@ fn a_program_in_lock_step_reports_its_gaps() {
     assert!(mistakes::gaps_in(&run.warnings)[0].contains("`yield_now`"), "{:?}", run.warnings);
 }
 
-fn the_released_variable_asks_for_gaps() {
+fn the_lock_step_variable_asks_for_gaps() {
     let receive = |body| format!(r#"receive 0 {{"src":"c1","dest":"n0","body":{{"msg_id":1,{body}}}}}"#);
     let commands = format!("start 1 0\n{}\n{}\n", receive(INIT), receive(r#""type":"echo","echo":"x""#));
     let mut command = Command::new(env::current_exe().unwrap());

@@ -1,13 +1,16 @@
 //! `Remote`, and the places in which tokio's context is entered.
 
 use std::{
+    fmt::Debug,
+    panic::{RefUnwindSafe, UnwindSafe},
+    rc::Rc,
     sync::{Arc, Mutex},
     time::Duration,
 };
 
 use maelstrom::{Context, Error, Handle, Part, Result};
 use maelstrom_deterministic::ClocksAndEntropy;
-use maelstrom_tokio::Remote;
+use maelstrom_tokio::{Remote, RemoteCall};
 use maelstrom_workbench::Simulation;
 use tokio::time::sleep;
 
@@ -18,6 +21,14 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
         a_remote_on_a_blocking_thread_says_where_it_works,
     ]
 }
+
+/// Any task can hold both types, whatever their parameters are.
+const _: () = {
+    const fn is_shareable<T: Send + Sync + Unpin + UnwindSafe + RefUnwindSafe + Debug>() {}
+
+    is_shareable::<Remote<maelstrom::testing::Participant>>();
+    is_shareable::<RemoteCall<Rc<()>>>();
+};
 
 const MOMENT: Duration = Duration::from_millis(10);
 

@@ -30,7 +30,7 @@ impl Period {
     pub(super) fn read(header: Storage<'_>, has_restarted: bool) -> Result<Self> {
         let number = header.get("period")?.unwrap_or_default();
         let saved = match header.get::<(u64, u64)>("elapsed")? {
-            // A release that does not know this record may have begun another period.
+            // A program that writes no `elapsed` may have begun another period.
             Some((period, millis)) if period == number => Duration::from_millis(millis),
             _ => Duration::ZERO,
         };

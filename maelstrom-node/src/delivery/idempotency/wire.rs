@@ -61,7 +61,7 @@ pub enum Key<'k> {
         number: u64,
     },
     /// The plain form of a key, in an attempt that only asks for the reply to an earlier one. It starts no handler that could write, so
-    /// it is safe however late it comes. It is written `{"follow_up":KEY}`, which an earlier release refuses.
+    /// it is safe however late it comes. It is written `{"follow_up":KEY}`, which a node that knows only plain keys refuses.
     FollowUp(Cow<'k, str>),
 }
 

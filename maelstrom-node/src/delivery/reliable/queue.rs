@@ -188,7 +188,7 @@ impl Queue {
         self.drop_starts(storage, passed);
     }
 
-    /// Returns whether a release that knows no starts has moved the queue on. It has sent all messages as one stream, so they
+    /// Returns whether a program that stores no starts has moved the queue on. It has sent all messages as one stream, so they
     /// have to stay in it.
     fn has_outdated_starts(&self) -> bool {
         self.starts.front().is_some_and(|start| {

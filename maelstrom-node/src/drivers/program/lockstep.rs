@@ -49,10 +49,10 @@
 //! may have 64 MiB. A longer LINE is logged and ignored; any other command that is too long ends the program.
 //!
 //! A program that does not support the simulation's version answers the first command with `version NUMBER`,
-//! its own, and exits. Otherwise it does not mention it, since released simulations reject unknown lines.
+//! its own, and exits. Otherwise it does not mention it, since a simulation rejects unknown lines.
 //!
 //! For the same reason it answers `uses` only if `MAELSTROM_LOCKSTEP_OBSERVE` is set: then in each response from
-//! `start` on. Programs of release 34b5fda ignore that variable, by which a simulation recognises them.
+//! `start` on.
 //! Likewise it answers `start` with `idles` only if `MAELSTROM_LOCKSTEP_IDLE` is set. The simulation then sends such steps
 //! with the next command, which saves a switch to the program and back.
 //!

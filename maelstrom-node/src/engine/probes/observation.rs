@@ -181,7 +181,7 @@ impl AnyEngine {
     }
 }
 
-/// The methods of release 34b5fda, in which a message decides what is drawn while it is handled. Traces of version 1 rely on their hashes.
+/// The hashes of steps of version 1, in which a message decides what is drawn while it is handled.
 impl AnyEngine {
     /// See [`Engine::fingerprint`](crate::engine::Engine::fingerprint).
     pub fn fingerprint(&self, state: u64) -> Option<u64> {

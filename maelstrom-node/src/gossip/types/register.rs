@@ -198,7 +198,7 @@ fn is_later<T: PartialEq + Serialize + DeserializeOwned>(
 
 /// Returns a text of a value that is the same at all replicas.
 ///
-/// Earlier releases compare plain JSON, so only a value without a fixed order, such as a `HashSet`, is sorted.
+/// Stored registers were merged by their plain JSON, so only a value without a fixed order, such as a `HashSet`, is sorted.
 fn rank<T: Serialize + DeserializeOwned>(value: &T) -> String {
     /// A set of two elements keeps its order in every second copy.
     const COPIES: usize = 40;

@@ -216,7 +216,7 @@ impl Request {
             };
             let Err(error) = outcome else { break outcome };
 
-            // An earlier release refuses a numbered key like this. If the error is the handler's, the plain form gets it again.
+            // A node that knows only plain keys refuses the pair like this. If the error is the handler's, the plain form gets it again.
             if let Some(refused) = numbering.take_if(|_| error.code() == ErrorCode::MalformedRequest) {
                 self.set_plain_key(&refused.session.key().plain_form(), &refused.prefix, &refused.payload);
                 open = None;

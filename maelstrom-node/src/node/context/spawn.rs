@@ -55,7 +55,7 @@ impl<N: Node> Context<N> {
     ///
     /// If `async` handlers of the node take `&self`, the task gets an `Rc` of the node and returns `Result<()>`, and `spawn`
     /// returns nothing.
-    // The type of the task's value is no parameter, because `spawn::<W>` was released.
+    // The type of the task's value is no parameter, so that callers can write `spawn::<W>`.
     // rustc quotes the next line if `work` is no such closure, and ignores `on_unimplemented` there.
     pub fn spawn<W>(&self, work: W /* write `async move |node, ctx| { … }` */) -> W::Task
     where
@@ -132,7 +132,7 @@ where
     }
 }
 
-/// Released programs use the result of this `spawn` as `()`.
+/// For these nodes, `spawn` is documented to return `()`.
 impl<N: Node, W> Work<N, Rc<N>> for W
 where
     W: AsyncFnOnce(Rc<N>, Context<N>) -> Result<()> + 'static,

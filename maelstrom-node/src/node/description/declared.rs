@@ -77,9 +77,12 @@ pub struct Field {
     pub schema: SchemaSource,
 }
 
+/// How a message has a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presence {
+    /// It has to have it.
     Required,
+    /// It may leave it out.
     Optional,
     /// Its own fields are those of the message.
     Flattened,

@@ -47,6 +47,7 @@ pub struct HandlerNames {
 }
 
 impl HandlerNames {
+    /// Returns all of these names.
     pub fn into_all(self) -> Vec<String> {
         [self.method, self.path].into_iter().chain(self.kinds).collect()
     }
@@ -55,10 +56,13 @@ impl HandlerNames {
 /// A type of message that clients may send.
 #[derive(Clone, Debug)]
 pub struct ClientMessage {
+    /// The indices of the parts that lead to its handler.
     pub parts: Vec<usize>,
     /// The prefixes of those parts.
     pub prefix: String,
+    /// What the handler's annotation declares.
     pub handled: &'static Handled,
+    /// What the handler's signature says about its effects.
     pub signature: Signature,
 }
 
@@ -107,6 +111,7 @@ impl Messages {
         parts.flat_map(|part| part.messages.files()).chain([self.file]).collect()
     }
 
+    /// Returns the names of each handler of the node and its parts.
     pub fn handler_names(&self) -> Vec<HandlerNames> {
         let mut names = Vec::new();
         self.add_handler_names(["", "", ""], &mut names);

@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hashes_are_those_of_released_traces() {
+    fn hashes_are_those_of_saved_traces() {
         assert_eq!(hash(&()), 15_130_871_412_783_076_140);
         assert_eq!(hash(&"n0 → n1: gossip"), 13_101_752_911_779_745_395);
         assert_eq!(hash(&(1_u8, 2_u16, 3_u32, 4_u64, 5_u128)), 8_639_197_474_536_648_056);

@@ -171,7 +171,7 @@ fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
 }
 
 /// Checks what a power loss leaves of a start, which follows a kill or a power loss. Returns the number of these images, and of the
-/// ones that only the earlier release opens.
+/// ones that only a start that truncates first opens.
 fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> (usize, usize) {
     let (mut checked, mut refused) = (0, 0);
 
@@ -213,8 +213,8 @@ fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> (us
                     let text = String::from_utf8_lossy(bytes);
                     let contents = match read(bytes) {
                         Ok(contents) => contents,
-                        // That release cuts the file there.
-                        Err(Unreadable::Damaged { offset, remedy: Remedy::EarlierRelease, .. }) => {
+                        // Such a start cuts the file there.
+                        Err(Unreadable::Damaged { offset, remedy: Remedy::CutOrRepeatStart, .. }) => {
                             refused += 1;
                             read(&bytes[..usize::try_from(offset).unwrap()]).unwrap()
                         }
@@ -242,7 +242,7 @@ fn a_second_crash_during_the_start_leaves_no_damage() {
 
 /// The steps are those of 4d3c36ea, which erases only the number of an incomplete line, and only before unused space.
 #[test]
-fn a_second_crash_during_a_start_of_an_earlier_release_opens_or_names_a_remedy_that_loses_nothing() {
+fn a_second_crash_during_a_start_that_truncates_first_opens_or_names_a_remedy_that_loses_nothing() {
     let (checked, refused) = check_starts(|mut file, contents, last_line| {
         let start = contents.end - last_line.len() as u64;
 
@@ -262,9 +262,9 @@ fn a_second_crash_during_a_start_of_an_earlier_release_opens_or_names_a_remedy_t
     assert!(checked > 10_000 && (1..checked / 10).contains(&refused), "{refused} of {checked}");
 }
 
-/// Those releases know no filler, so to them it is like any other byte that no line has.
+/// A reader without unused space knows no filler, so takes it for any other byte that no line has.
 #[test]
-fn the_rule_of_earlier_releases_accepts_what_a_kill_leaves() {
+fn the_rule_of_files_without_unused_space_accepts_what_a_kill_leaves() {
     let mut within_space = 0;
 
     for seed in 0..12 {

@@ -1,4 +1,4 @@
-//! Compares the digest with its definition in terms of `serde_json`, by which released versions have stored theirs.
+//! Compares the digest with its definition in terms of `serde_json`, which stored keys of version 1 rely on.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use serde_json::value::RawValue;
 use super::{Digest, hash};
 use crate::base::wire::RawPayload;
 
-const RELEASED_DEPTH: usize = 32;
+const STORED_DEPTH: usize = 32;
 
 const SPACES: &[&str] = &["", "", "", " ", "\t\r\n "];
 const SCALARS: &[&str] =
@@ -39,10 +39,10 @@ struct Level(usize);
 struct Generator(ChaCha8Rng);
 
 #[test]
-fn any_request_has_the_digest_that_released_versions_have_stored() {
+fn any_request_has_the_digest_of_stored_keys_of_version_1() {
     for seed in 0..5_000 {
         let mut generator = Generator(ChaCha8Rng::seed_from_u64(seed));
-        let depth = generator.0.random_range(0..RELEASED_DEPTH + 8);
+        let depth = generator.0.random_range(0..STORED_DEPTH + 8);
         let text = format!(r#"{{"type":"put","a":{},"b":{}}}"#, generator.value(depth), generator.value(0));
 
         let request: RawPayload<'_> = serde_json::from_str(&text).unwrap();
@@ -102,7 +102,7 @@ impl Level {
         let as_written = || hash(b'=', 0, value.get().as_bytes());
 
         // Reading a number could round it.
-        if depth == RELEASED_DEPTH || !value.get().starts_with(['"', '[', '{']) {
+        if depth == STORED_DEPTH || !value.get().starts_with(['"', '[', '{']) {
             return as_written();
         }
         value.deserialize_any(Self(depth + 1)).unwrap_or_else(|_| as_written())

@@ -170,7 +170,7 @@ fn a_program_without_the_option_keeps_a_retained_key_until_its_expiry() {
 }
 
 #[test]
-fn an_earlier_release_finds_a_retained_key_among_the_recent_ones() {
+fn a_reader_without_retained_keys_finds_a_retained_key_among_the_recent_ones() {
     let mut with = Machine::start::<Bank>(Snapshot::default());
     let mut without = Machine::start::<Till>(Snapshot::default());
     with.call(charge(1));

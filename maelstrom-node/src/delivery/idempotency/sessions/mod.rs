@@ -4,8 +4,8 @@
 //! The node then keeps only the session's latest entry, whose number also refuses late copies of the earlier calls. A caller has as many
 //! sessions as it has calls at once, so a long poll holds up no other call.
 //!
-//! An earlier release refuses a numbered key, because it could not recognise a late copy. The caller then repeats the call with the
-//! *plain form* of the key, under which both releases store the entry. Such an attempt can run at an earlier release, so its entry has to
+//! A node that knows only plain keys, such as one in another language, refuses a numbered key. The caller then repeats the call with the
+//! *plain form* of the key, under which any node stores the entry. Such a node can't recognise a late copy by its number, so the entry has to
 //! stay. A session therefore goes on only after a call that has been answered, and has never had the plain form.
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
 //! A real caller and a real node with tiny limits, between which requests are lost, copied and late. The node is killed, restored from
-//! backups, and changes between this release and one that knows only plain keys.
+//! backups, and is replaced now and then by one that knows only plain keys.
 
 use std::{
     cell::RefCell,
@@ -69,8 +69,8 @@ impl Logger {
 enum Trouble {
     /// Only lost replies and late copies.
     Network,
-    /// Also kills and changes of the release.
-    Releases,
+    /// Also kills and changes to a node that knows only plain keys.
+    Replacements,
     /// Also restores, abandoned calls, new callers and a full ledger.
     All,
 }
@@ -83,7 +83,7 @@ struct World {
     caller: (Engine<Participant>, Context<Participant>),
     node: AnyEngine,
     node_started: Duration,
-    is_earlier_release: bool,
+    knows_only_plain_keys: bool,
     disk: Snapshot,
     backup: Snapshot,
     /// Each request with the time of its arrival.
@@ -108,7 +108,7 @@ impl World {
             caller: start_caller(seed),
             node: start_node(seed, trouble, Snapshot::default()),
             node_started: Duration::ZERO,
-            is_earlier_release: false,
+            knows_only_plain_keys: false,
             disk: Snapshot::default(),
             backup: Snapshot::default(),
             network: Vec::new(),
@@ -174,8 +174,8 @@ impl World {
         self.node.advance(time);
 
         for (_, mut request) in self.network.extract_if(.., |(arrival, _)| *arrival <= self.now) {
-            // To that release, a pair is as wrong as a number.
-            if self.is_earlier_release && request["body"]["key"].is_array() {
+            // To such a node, a pair is as wrong as a number.
+            if self.knows_only_plain_keys && request["body"]["key"].is_array() {
                 request["body"]["key"] = json!(0);
             }
             self.node.receive_str(time, &request.to_string());
@@ -201,7 +201,7 @@ impl World {
                 self.caller = start_caller(self.random.random());
                 self.open.clear();
             }
-            _ => self.is_earlier_release = self.random.random_ratio(1, 3),
+            _ => self.knows_only_plain_keys = self.random.random_ratio(1, 3),
         }
 
         self.node = start_node(self.random.random(), self.trouble, self.disk.clone());
@@ -248,7 +248,7 @@ impl World {
                 // Only a handler that a kill has cut short has an excuse.
                 Err(error) => assert!(
                     self.trouble == Trouble::All
-                        || self.trouble == Trouble::Releases
+                        || self.trouble == Trouble::Replacements
                             && call % 8 == 2
                             && error.code() == ErrorCode::Crash,
                     "{case}: call {call}: {error}"
@@ -277,7 +277,7 @@ fn start_caller(seed: u64) -> (Engine<Participant>, Context<Participant>) {
 
 fn start_node(seed: u64, trouble: Trouble, disk: Snapshot) -> AnyEngine {
     let mut engine = AnyEngine::new(UnstartedNode::new::<Logger>(()), EngineOptions::new(seed).stored(disk));
-    if trouble != Trouble::Releases {
+    if trouble != Trouble::Replacements {
         engine.runtime().keys.ledger.limits.set(Limits {
             keys: 30,
             bytes: 3_000,
@@ -300,9 +300,9 @@ fn a_caller_costs_one_entry_for_each_call_that_it_has_at_once() {
 }
 
 #[test]
-fn calls_succeed_once_through_upgrades_and_rollbacks() {
+fn calls_succeed_once_whether_or_not_the_node_knows_numbered_keys() {
     for seed in 0..20 {
-        let world = World::run(seed, Trouble::Releases);
+        let world = World::run(seed, Trouble::Replacements);
         assert!(world.successes > 300, "{}", world.case);
     }
 }

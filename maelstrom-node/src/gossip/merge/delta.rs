@@ -23,7 +23,7 @@ use super::json::is_preserved;
 
 /// A delta as JSON. Two are equal if their texts are.
 #[derive(Clone)]
-pub struct Delta(Rc<RawValue>);
+pub(crate) struct Delta(Rc<RawValue>);
 
 /// What becomes of a delta that this version decodes and encodes again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

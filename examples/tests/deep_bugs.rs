@@ -11,7 +11,7 @@ mod reported;
 
 use std::time::Duration;
 
-use maelstrom_workbench::{checker::Verdict, search::RUNS_PER_ROUND};
+use maelstrom_workbench::{__private::RUNS_PER_ROUND, checker::Verdict};
 
 /// Enough for a busy machine.
 const TIME: Duration = Duration::from_secs(3_600);

@@ -7,9 +7,13 @@ use std::time::Duration;
 
 use libfuzzer_sys::fuzz_target;
 use maelstrom_workbench::{
-    Schedule, ScheduleReplay,
-    input::{InputError, Json},
-    rewrite_steps,
+    __private::{
+        ScheduleReplay,
+        input::{InputError, Json},
+        rewrite_steps,
+    },
+    Schedule,
+    cluster::Layout,
     workload::WORKLOADS,
 };
 
@@ -53,7 +57,7 @@ fn schedule(text: &str) {
             is_simulated: true,
         };
 
-        match replay.read(text) {
+        match Schedule::read_for(text, replay, &Layout::default()) {
             Ok((_, warnings)) => warnings.iter().for_each(|warning| check_error(warning, text)),
             Err(error) => check_error(&error, text),
         }

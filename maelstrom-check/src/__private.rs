@@ -2,9 +2,6 @@
 //!
 //! Any release may change or remove what is in here. Our crates can rely on it, because they depend on each other's exact
 //! versions.
-//!
-//! Most items below also have a hidden path outside this module, which was released and keeps working. So a new item does not
-//! go into one of these modules: define it in a private one, and export it here.
 
 #[cfg(feature = "edn")]
 pub use crate::file::times::places;
@@ -14,23 +11,20 @@ pub use crate::{
         availability::needs_all_operations,
         compact::{CompactCollect, CompactSort},
         evidence::anomaly_of,
-        format, model, quantile,
         receiver::{Receiver, check_receiver},
         result::{Cause, take_warnings},
         uncompared::{Refusal, UncomparedErrors},
     },
     decoding::decoded,
     history::{
-        Outline,
         client_names::{client_names, name_client},
         moment::Moment,
         operation::ONE_WAY,
+        outline::Outline,
         requests::{REQUEST_TYPES, SentRequest, sent_requests},
         senders::{sender_of, set_sender},
-        version,
     },
     rule::{
-        self,
         stall::stall,
         tally::{Asked, Outcome, Outcomes, Tally},
         unobserved::{has_remote_read, unobserved},
@@ -40,3 +34,28 @@ pub use crate::{
         without_position,
     },
 };
+
+/// Numbers, times and lists in sentences.
+pub mod format {
+    pub use crate::checker::format::*;
+}
+
+/// Linearizability against a model.
+pub mod model {
+    pub use crate::checker::model::*;
+}
+
+/// Quantiles of latencies.
+pub mod quantile {
+    pub use crate::checker::quantile::*;
+}
+
+/// The rule that gives a run its verdict.
+pub mod rule {
+    pub use crate::rule::*;
+}
+
+/// The versions of file formats.
+pub mod version {
+    pub use crate::history::version::*;
+}

@@ -4,8 +4,10 @@ use std::{io::ErrorKind, path::PathBuf, process};
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{MAX_STEPS_FILE_MIB, Program, RunConfig, input::read_regular},
+    __private::{MAX_STEPS_FILE_MIB, input::read_regular},
+    Program,
     checker::{Options, Verdict},
+    cluster::ClusterOptions,
     workload::{self, TxnOptions},
 };
 
@@ -73,10 +75,10 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
     }
 
     let workload = workload.expect("there was no error").create(TxnOptions::default());
-    let program = Program::new(
+    let program = Program::with_stderr(
         programs,
         crate::output::for_nodes,
-        RunConfig::new(roles.nodes),
+        ClusterOptions::new(roles.nodes),
         workload.into(),
         Options::default(),
     )?;

@@ -11,12 +11,11 @@ use std::{
 
 use maelstrom_workbench::{
     __private::{
-        Reason, RunRecord, Schedule,
         format_version::Format,
         input::{open_regular, read_regular},
         results::{is_running, member, stored_run},
     },
-    Value,
+    Reason, Run, Schedule, Value,
     checker::Verdict,
     history::History,
     run_report::{ReportData, RunInfo},
@@ -78,7 +77,7 @@ pub(super) struct Stored {
     /// `results.json`, or `run.json` if there are no results yet.
     pub(super) results: Value,
     /// The run as it was before it was checked.
-    pub(super) run: RunRecord,
+    pub(super) run: Run,
     is_history_cut_off: bool,
     pub(super) unfinished: Option<Unfinished>,
 }
@@ -127,7 +126,10 @@ impl Stored {
     pub(super) fn report_data(&self, operation: Option<usize>) -> Result<Option<ReportData>, String> {
         let Some(journal) = self.journal()? else { return Ok(None) };
 
-        let data = self.run.read_report_data(RunInfo::default(), operation, journal);
+        let data = match operation {
+            Some(index) => ReportData::read_operation(&self.run, RunInfo::default(), index, journal),
+            None => ReportData::read(&self.run, RunInfo::default(), journal),
+        };
         data.map(Some).map_err(|error| self.in_journal(&error))
     }
 

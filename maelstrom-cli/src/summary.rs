@@ -5,8 +5,8 @@ use std::{fmt::Write, fs};
 use maelstrom_check::__private::format;
 pub(super) use maelstrom_workbench::__private::harmless_line as printable;
 use maelstrom_workbench::{
-    __private::{RunRecord, Telling, WarningKind, results},
-    OperationErrors, Value,
+    __private::{Telling, WarningKind, results},
+    OperationErrors, Run, Value,
     checker::Verdict,
     run_report::RunInfo,
 };
@@ -117,7 +117,7 @@ fn add_diagnosis(
     }
 }
 
-fn add_measurements(lines: &mut Lines, plan: &Plan, run: &RunRecord) {
+fn add_measurements(lines: &mut Lines, plan: &Plan, run: &Run) {
     lines.rows("errors", &OperationErrors::of(&run.history));
     if run.set_up_failed {
         return;

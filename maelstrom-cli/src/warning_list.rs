@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom_workbench::__private::{RunRecord, WarningKind};
+use maelstrom_workbench::{__private::WarningKind, Run};
 
 use crate::summary::count;
 
@@ -21,8 +21,8 @@ const KINDS: [(WarningKind, &str); 4] = [
 pub(crate) struct WarningList(BTreeMap<String, (String, usize)>);
 
 /// Returns the first warning of a run for each kind that matters in any run.
-pub(crate) fn by_kind(run: &RunRecord) -> BTreeMap<String, String> {
-    let warning = |(kind, name): (_, &str)| Some((name.to_owned(), run.warning(kind)?.text.clone()));
+pub(crate) fn by_kind(run: &Run) -> BTreeMap<String, String> {
+    let warning = |(kind, name): (_, &str)| Some((name.to_owned(), run.warning(kind)?.text));
     KINDS.into_iter().filter_map(warning).collect()
 }
 
@@ -39,7 +39,7 @@ impl WarningList {
     }
 
     /// Adds all warnings of a run.
-    pub(crate) fn add_run(&mut self, run: &RunRecord) {
+    pub(crate) fn add_run(&mut self, run: &Run) {
         let by_kind = by_kind(run);
 
         self.add_texts(run.all_warnings().into_iter().filter(|text| !by_kind.values().any(|it| it == text)));
@@ -72,9 +72,9 @@ mod tests {
         assert!(list.in_short().is_empty());
 
         for text in ["3 s late", "5 s late"] {
-            let mut run = RunRecord::default();
-            run.warnings.push(Warning { text: text.to_owned(), kind: WarningKind::FellBehind });
-            run.warnings.push(Warning::remark("nothing was read"));
+            let mut run = Run::default();
+            run.warn([Warning { text: text.to_owned(), kind: WarningKind::FellBehind }]);
+            run.warn([Warning::remark("nothing was read")]);
             list.add_run(&run);
         }
         assert_eq!(list.in_short(), ["2 warnings", "2 runs fell behind"]);

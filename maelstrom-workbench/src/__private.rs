@@ -9,10 +9,7 @@ pub use crate::base::terminal::harmless_line;
 #[cfg(all(unix, feature = "programs"))]
 pub use crate::programs::{
     lockstep,
-    process::{
-        Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, interrupt_of_simulation, probe,
-        raise_open_file_limit,
-    },
+    process::{Interrupt, ProgramKind, hang_up, interrupt_of_simulation, probe, raise_open_file_limit},
     program::Program,
     shrink::{Attempt, RealTimeSearch},
 };
@@ -24,26 +21,23 @@ pub use crate::{
     diagnosis::{
         Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_deadline,
         repeat::{Divergence, FirstRun, Simulator},
-        shrink::{Effort, Shrunk, describe as describe_shrunk},
+        shrink::{Effort, describe_run as describe_shrunk},
     },
     harness::{
-        nemesis::{
-            Effect, Fault, FaultKind, FaultLog, FaultStep, FaultWindows, Lack, MessageEvent, MessageFault,
-            Unfit, check_fitness,
-        },
-        record::{Problem, Reason, ReasonKind, RunRecord, Telling, Warning, WarningKind},
-        schedule::{Schedule, ScheduleReplay, Scheduled, Step},
+        nemesis::{FaultLog, Lack, Unfit, check_fitness},
+        record::{ReasonKind, Telling, Warning, WarningKind},
+        schedule::ScheduleReplay,
     },
     model_check::{
-        Exploration, FailingOrder, like_stateright,
+        like_stateright,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
         with_only_free_clocks,
     },
     report::{html, results},
     simulation::{every_order::every_order_within_delay, single_strategy::SingleStrategy},
     timed::{
-        config::{Experiment, FormerRules, Recorded, RunConfig, Variation, clients},
-        search::{Found, Search, check_strategy, find},
+        config::{Experiment, SavedRules, Variation, clients},
+        search::{Found, RUNS_PER_ROUND, Search, check_strategy, find},
         strategy::Steering,
         transcript::{Finding, Transcriber, Transcript},
     },

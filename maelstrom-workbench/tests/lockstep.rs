@@ -16,6 +16,7 @@ use std::{
 
 use maelstrom::{Context, Node, NodeId, rand::seq::IteratorRandom};
 use maelstrom_workbench::{
+    __private::{ProgramKind, probe},
     Run, Simulation,
     checker::{Options, Verdict},
     cluster::ClusterOptions,
@@ -23,7 +24,7 @@ use maelstrom_workbench::{
     lockstep,
     nemesis::{FaultKind, Nemesis, NodeChange, NodeEvent},
     network::{Distribution, Latency, SIMULATED_HOP},
-    process::{NodeProgram, ProgramKind, Programs, probe},
+    process::{NodeProgram, Programs},
     workload::Broadcast,
 };
 

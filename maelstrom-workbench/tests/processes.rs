@@ -17,6 +17,7 @@ use std::{
 };
 
 use maelstrom_workbench::{
+    __private::WarningKind,
     Quirk, Value,
     checker::{CheckResult, Options, Verdict},
     cluster::{ClusterOptions, RunLimits},
@@ -24,7 +25,7 @@ use maelstrom_workbench::{
     journal::{Cause, Event, EventKind},
     nemesis::{Nemesis, Targets},
     network::{Distribution, Latency},
-    process::{Exit, FELL_BEHIND, Outcome, Processes, WITHOUT_LOAD},
+    process::{Exit, Outcome, Processes},
     random::Stream,
     workload::{Echo, Generator, GeneratorContext, Op, RequestBody, Workload},
 };
@@ -245,7 +246,7 @@ fn problems(outcome: &Outcome) -> Vec<&str> {
 /// Returns the warnings, without that of a busy machine.
 fn warnings(outcome: &Outcome) -> Vec<&str> {
     let warnings = outcome.run.warnings.iter().map(String::as_str);
-    warnings.filter(|warning| !warning.starts_with(FELL_BEHIND)).collect()
+    warnings.filter(|warning| !warning.starts_with("the run fell behind")).collect()
 }
 
 fn count(outcome: &Outcome, kind: Kind) -> usize {
@@ -634,7 +635,7 @@ fn a_run_without_load_is_valid_only_if_the_nodes_did_something() {
 
     assert_eq!(idle.run.verdict(), Verdict::Unknown);
     assert_eq!(busy.run.verdict(), Verdict::Valid);
-    assert!(warnings(&busy).contains(&WITHOUT_LOAD), "{:?}", warnings(&busy));
+    assert!(busy.run.warning(WarningKind::WithoutLoad).is_some(), "{:?}", warnings(&busy));
 }
 
 /// Runs this program as a host, with a time limit of an hour.

@@ -13,7 +13,7 @@ const MEMBERS: &str = "members";
 
 /// Fails if the stored data belongs to other members. Their order does not matter.
 pub(super) fn check(storage: &Storage<'_>, node_ids: &[NodeId]) -> Result<()> {
-    // Earlier releases stored a vote without the members.
+    // A stored vote may lack the members.
     if storage.contains(VOTE) {
         remember(storage, node_ids)?;
     }

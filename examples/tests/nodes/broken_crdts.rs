@@ -159,7 +159,9 @@ fn a_run_can_be_lost_by_what_a_node_draws() {
 #[test]
 fn a_program_draws_from_the_other_seed_too() {
     let random_parts = |redraw| -> Vec<String> {
-        let options = ClusterOptions { redraw, time_limit: secs(5), ..ClusterOptions::new(["n0"]) };
+        let mut options = ClusterOptions { time_limit: secs(5), ..ClusterOptions::new(["n0"]) };
+        options.experiment.redraw = redraw;
+
         let program = env!("CARGO_BIN_EXE_2-unique-ids").as_ref();
         let run = lockstep::simulate(program, &[], Stdio::inherit, options, &UniqueIds, &Options::default())
             .unwrap();

@@ -11,10 +11,10 @@ use examples::{
 };
 use maelstrom::testing::json;
 use maelstrom_workbench::{
+    __private::RUNS_PER_ROUND,
     Bounds, Run, Simulation,
     checker::Verdict,
     nemesis::{Nemesis, Targets},
-    search::RUNS_PER_ROUND,
     workload::LinKv,
 };
 use test_support::{

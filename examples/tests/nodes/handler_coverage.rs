@@ -6,13 +6,11 @@ use std::{
 };
 
 use maelstrom_workbench::{
+    __private::{Search, Transcriber, find, lockstep::simulate_transcribed},
     checker::Options,
     cluster::ClusterOptions,
-    lockstep::simulate_unchecked,
     network::SIMULATED_HOP,
     process::{NodeProgram, Programs},
-    repeat::Transcriber,
-    search::Search,
     workload::Broadcast,
 };
 use test_support::sandbox;
@@ -24,12 +22,14 @@ fn unrun_handlers(nodes: &[&str]) -> Vec<String> {
     let mut options = ClusterOptions::new(nodes.iter().copied());
     options.time_limit = Duration::from_secs(2);
     options.latency.hop = SIMULATED_HOP;
+    options.layout = programs.layout();
 
     let search = Search { runs: 2, ..Search::default() };
-    let outcome = search.run_transcribed(&options, &programs.layout(), &|options| {
+    let outcome = find(&search, &options, &|options| {
         let (checks, mut transcriber) = (Options::default(), Transcriber::for_search());
-        let run = simulate_unchecked(&programs, Stdio::null, options, &Broadcast, &checks, &mut transcriber)?;
-        let (transcript, _) = transcriber.finish(&run);
+        let run =
+            simulate_transcribed(&programs, Stdio::null, options, &Broadcast, &checks, &mut transcriber)?;
+        let (transcript, _) = run.transcribe_end(transcriber);
         Ok((run, transcript))
     });
     outcome.unwrap().coverage.unrun_handlers()
@@ -41,7 +41,7 @@ fn a_single_node_never_gets_gossip() {
     assert!(unrun_handlers(&["n0", "n1"]).is_empty());
 }
 
-/// Released simulations reject an answer that they do not know.
+/// A simulation rejects an answer that they do not know.
 #[test]
 fn a_program_tells_them_only_if_asked_and_only_if_they_have_changed() {
     let answers = |variable| {

@@ -38,7 +38,6 @@ fn distinct(start: u64, end: u64, format: fn(u64) -> String) -> Option<[String; 
 }
 
 /// Formats an interval in ns: `from 1.20 s to 1.35 s`, `from 1.200 s to 1.201 s`, or `at 1.20 s` if it has no length.
-#[doc(hidden)]
 pub fn from_to(start: u64, end: u64, format: fn(u64) -> String) -> String {
     match distinct(start, end, format) {
         Some([start, end]) => format!("from {start} to {end}"),
@@ -67,7 +66,6 @@ fn ends(start: Moment, end: Moment) -> Option<[String; 2]> {
 }
 
 /// Formats a part of a whole: `66.6 %`. It is rounded down, so that only all is `100 %`.
-#[doc(hidden)]
 pub fn percent(part: usize, whole: usize) -> String {
     let tenths = (part * 1000).checked_div(whole).unwrap_or(1000);
 
@@ -91,7 +89,6 @@ pub fn value(value: &Value) -> String {
 }
 
 /// Returns a text, or its beginning and `…` if it is longer than this.
-#[doc(hidden)]
 pub fn truncated(text: &str, max_chars: usize) -> String {
     shortened(text, MaxLength::Chars(max_chars)).into_owned()
 }

@@ -9,14 +9,12 @@ mod consistency;
 mod counter;
 mod echo;
 pub(crate) mod evidence;
-#[doc(hidden)]
-pub mod format;
+pub(crate) mod format;
 #[cfg(feature = "kafka")]
 mod kafka;
 mod linearizability;
 mod numbering;
-#[doc(hidden)]
-pub mod quantile;
+pub(crate) mod quantile;
 #[cfg(feature = "edn")]
 mod queue;
 pub(crate) mod result;
@@ -48,8 +46,7 @@ pub use kafka::check_kafka;
 pub(crate) use kafka::has_unrecorded_polls;
 #[cfg(feature = "lin-kv")]
 pub use linearizability::lin_kv::check_lin_kv;
-#[doc(hidden)]
-pub use linearizability::model;
+pub(crate) use linearizability::model;
 #[cfg(feature = "edn")]
 pub(crate) use linearizability::{SingleObject, check_recorded_registers};
 pub(crate) use linearizability::{answer, receiver, uncompared};

@@ -7,13 +7,12 @@ pub(crate) mod client_names;
 mod lines;
 pub(crate) mod moment;
 pub(crate) mod operation;
-mod outline;
+pub(crate) mod outline;
 mod packed;
 pub(crate) mod requests;
 pub(crate) mod senders;
 pub(crate) mod simple_lines;
-#[doc(hidden)]
-pub mod version;
+pub(crate) mod version;
 
 use std::{
     borrow::Cow,
@@ -25,8 +24,7 @@ use std::{
 pub use lines::ReadError;
 pub(crate) use moment::Moment;
 pub use operation::{Kind, Operation, Process};
-#[doc(hidden)]
-pub use outline::Outline;
+pub(crate) use outline::Outline;
 
 use self::{moment::Places, packed::PackedLists};
 use crate::{Value, limits::Budget};

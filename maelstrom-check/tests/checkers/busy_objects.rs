@@ -1,11 +1,9 @@
 //! Linearizability where one object has many clients, time-outs or operations.
 
 use maelstrom_check::{
+    __private::model::{Reply, Request, State, StateMachine, check_state_machine},
     Quirk, Value,
-    checker::{
-        CheckError, CheckResult, Options, Verdict, check_lin_kv,
-        model::{Reply, Request, State, StateMachine, check_state_machine},
-    },
+    checker::{CheckError, CheckResult, Options, Verdict, check_lin_kv},
     history::{History, Kind, Operation, Process},
 };
 use test_support::histories::{

@@ -1,14 +1,13 @@
 //! Invalid needs a witness, valid needs evidence, and anything else is unknown.
 
 use maelstrom_check::{
-    __private::stall,
+    __private::{rule, stall},
     Value, check,
     checker::{
         CheckResult, Options, RequiredAvailability,
         Verdict::{self, *},
     },
     history::{History, Kind, Operation, Process},
-    rule,
 };
 use test_support::histories::{history, maelstrom_would, warnings};
 

@@ -1,6 +1,6 @@
 //! The number of operations and faults that options ask for. The history has all of them, in memory.
 
-use maelstrom_workbench::{__private::RunConfig, nemesis::Nemesis};
+use maelstrom_workbench::{cluster::ClusterOptions, nemesis::Nemesis};
 
 use super::{ArgErrors, warnings};
 
@@ -11,7 +11,7 @@ const MANY: f64 = 1e6;
 ///
 /// A real run gets only a warning, as a huge rate is the usual way to say "as fast as possible".
 #[expect(clippy::cast_precision_loss, reason = "these are estimates")]
-pub(super) fn check(cluster: &RunConfig, errors: &mut ArgErrors) {
+pub(super) fn check(cluster: &ClusterOptions, errors: &mut ArgErrors) {
     if cluster.schedule.is_some() {
         return;
     }

@@ -207,8 +207,8 @@ mod tests {
     fn each_mistyped_option_has_one_warning_with_its_fix() {
         let lines = [
             "test|–-nemesis|partition",
-            "sweep|—nemesis=partition",
-            "shrink|−−time−limit|5",
+            "test|—nemesis=partition",
+            "test|−−time−limit|5",
             "test|–w|echo",
             "test|–nemsis",
             "test|\u{a0}--rate\u{a0}10",

@@ -13,12 +13,14 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Found, Program, RunConfig, ScheduleReplay, Search, Shrunk, check_strategy, clients},
+    __private::{Found, ScheduleReplay, Search, check_strategy, clients},
+    Program,
     checker::{self, RequiredAvailability},
-    cluster::{Layout, RunLimits},
+    cluster::{ClusterOptions, Layout, RunLimits},
     nemesis::Nemesis,
     network::{Latency, SIMULATED_HOP},
     results::Store,
+    shrink::Shrunk,
     workload::{self, TxnOptions, Workload},
 };
 use rand::{TryRng, rngs::SysRng};
@@ -46,7 +48,7 @@ pub(crate) struct Plan {
     /// The arguments as they were typed.
     pub(crate) test: Test,
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
-    pub(crate) cluster: RunConfig,
+    pub(crate) cluster: ClusterOptions,
     pub(crate) roles: Roles,
 
     /// All faults that the test names, with only their kinds and roles. A run may have fewer.
@@ -72,7 +74,7 @@ pub(super) enum Source {
     Search,
     /// A strategy of such a search that reacts to the run, or whose holds spare recoveries. No option stands for that, but a search with the `given` options
     /// makes the same run.
-    Reaction { given: Box<RunConfig>, survives: String, strategy: &'static str },
+    Reaction { given: Box<ClusterOptions>, survives: String, strategy: &'static str },
     /// Shrinking, which chose the nodes, the clients and the schedule in this file.
     Shrinking { schedule: PathBuf },
 }
@@ -96,7 +98,7 @@ impl Plan {
     /// Returns the plan of a shrunk run. `store` is the folder of the whole run.
     pub(crate) fn of_shrunk(&self, shrunk: &Shrunk, store: &Store) -> Self {
         let source = Source::Shrinking { schedule: store.shrunk_schedule() };
-        Self { cluster: shrunk.config.clone(), source, ..self.clone() }
+        Self { cluster: shrunk.options.clone(), source, ..self.clone() }
     }
 
     /// Parses a further list of faults. They get the same targets, probability and interval as `--nemesis`.
@@ -146,7 +148,7 @@ impl Plan {
     /// Returns the test for an untimed cluster.
     pub(crate) fn program(&self) -> io::Result<Program> {
         let Self { roles, workload, cluster, checks, .. } = self;
-        Program::new(
+        Program::with_stderr(
             roles.programs()?,
             crate::output::for_nodes,
             cluster.clone(),
@@ -236,7 +238,7 @@ impl Plan {
             None => (nodes, concurrency.expect(all)),
         };
 
-        let cluster = RunConfig {
+        let cluster = ClusterOptions {
             concurrency,
             rate,
             time_limit: Duration::from_secs(time_limit),
@@ -256,7 +258,7 @@ impl Plan {
             // A run of processes ends by its time limit.
             limits: if simulate { RunLimits::default() } else { RunLimits::NONE },
             compat: options.checks.maelstrom_compat,
-            ..RunConfig::new(nodes)
+            ..ClusterOptions::new(nodes)
         };
 
         let mut errors = ArgErrors::default();

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use maelstrom_workbench::{
-    __private::{Schedule, ScheduleReplay, input::read_file},
+    __private::{ScheduleReplay, input::read_file},
+    Schedule,
     cluster::Layout,
 };
 

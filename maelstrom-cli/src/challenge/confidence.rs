@@ -2,7 +2,7 @@
 
 use std::io;
 
-use maelstrom_workbench::{__private::RunRecord, checker::Verdict};
+use maelstrom_workbench::{Run, checker::Verdict};
 
 use super::{
     definitions::Challenge,
@@ -25,7 +25,7 @@ const LABEL: &str = "further runs";
 pub(super) fn assess(
     challenge: &Challenge,
     passed: &Plan,
-    run: &RunRecord,
+    run: &Run,
     warnings: &mut WarningList,
 ) -> io::Result<(Assessment, Option<i32>)> {
     let runs = FurtherRuns::number(challenge, passed, run);

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use maelstrom_workbench::__private::{RunRecord, format_version::Format};
+use maelstrom_workbench::{__private::format_version::Format, Run};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -40,7 +40,7 @@ pub(super) struct Record {
 }
 
 impl Figures {
-    pub(super) fn of(run: &RunRecord) -> Self {
+    pub(super) fn of(run: &Run) -> Self {
         Self {
             messages_per_op: run.messages_per_operation(),
             median_latency_ms: figures::stable_latency_ms(run, "0.5"),

@@ -4,16 +4,16 @@ use std::{fs, io, path::Path};
 
 use maelstrom_workbench::{
     __private::{
-        RunRecord, WarningKind,
+        WarningKind,
         html::LogFiles,
         live::LiveRun,
         results::{PrettyJson, verdict_members},
         rule,
     },
-    Value,
+    Run, Value,
     checker::{self, Verdict},
     judge,
-    run_report::{ReportPage, RunInfo},
+    run_report::{ReportData, ReportPage, RunInfo},
     workload::{self, TxnOptions},
 };
 
@@ -92,7 +92,7 @@ pub(crate) fn report(stored: &Stored, report: &Path) -> Result<ReportPage, Strin
 }
 
 /// Returns the run with the results of its checkers.
-fn judged(stored: &Stored) -> Result<RunRecord, String> {
+fn judged(stored: &Stored) -> Result<Run, String> {
     let workload = workload::find(&stored.workload()).map_err(|unknown| unknown.to_string())?;
     let workload = workload.create(TxnOptions::default());
     let mut run = stored.run.clone();
@@ -101,13 +101,13 @@ fn judged(stored: &Stored) -> Result<RunRecord, String> {
     // Results without `during-run` have the warnings of the last check among those of the run.
     for warning in run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings()) {
         let warning = warning.to_string();
-        run.warnings.retain(|stored| stored.text != warning);
+        run.warnings.retain(|stored| *stored != warning);
     }
     Ok(run)
 }
 
 /// Returns the report of a run that was checked again. It has messages, but not what only reruns record.
-fn page(stored: &Stored, run: &RunRecord) -> Result<ReportPage, String> {
+fn page(stored: &Stored, run: &Run) -> Result<ReportPage, String> {
     let info = RunInfo {
         reproduce: stored.reproduce(),
         is_simulated: stored.option("simulate") == Some(&true.into()),
@@ -115,9 +115,11 @@ fn page(stored: &Stored, run: &RunRecord) -> Result<ReportPage, String> {
         ..RunInfo::new(&stored.workload())
     };
 
-    let Some(journal) = stored.journal()? else { return Ok(run.page(run.report_data(info))) };
-    let data = run.read_report_data(info, None, journal).map_err(|error| stored.in_journal(&error))?;
-    Ok(run.page(data))
+    let Some(journal) = stored.journal()? else {
+        return Ok(ReportPage::of(&run, ReportData::new(&run, info)));
+    };
+    let data = ReportData::read(&run, info, journal).map_err(|error| stored.in_journal(&error))?;
+    Ok(ReportPage::of(&run, data))
 }
 
 /// Returns the options by which the run was checked. Those that results of older versions lack have their defaults.

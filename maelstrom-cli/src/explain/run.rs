@@ -2,12 +2,12 @@
 
 use maelstrom_workbench::{
     __private::{
-        Reason, describe_shrunk,
+        describe_shrunk,
         html::{Messages, latencies},
         quantile,
         results::member,
     },
-    OperationErrors, Value,
+    OperationErrors, Reason, Value,
     history::History,
     turning_point::TurningPoint,
 };

@@ -7,11 +7,11 @@ use std::{
 
 use maelstrom_workbench::{
     __private::{
-        Problem,
         format_version::Format,
         input::{InputError, Json, Members, in_file, read_regular},
     },
     Value,
+    cluster::Problem,
 };
 
 /// The size of `results.json`, `run.json` and `schedule.json`, in MiB.

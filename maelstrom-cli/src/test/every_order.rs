@@ -9,12 +9,12 @@ use std::{
 use clap::Args;
 use maelstrom_workbench::{
     __private::{
-        Exploration, FailingOrder, MAX_STEPS_FILE_MIB,
+        MAX_STEPS_FILE_MIB,
         input::{excerpt, read_file},
         interrupt_of_simulation,
         options::{Mode, Use},
     },
-    Bounds,
+    Bounds, Exploration, FailingOrder,
     checker::Verdict,
     results::Store,
     run_report::RunInfo,
@@ -159,7 +159,7 @@ fn keep(mut plan: Plan, failure: &FailingOrder, store: &Store) -> io::Result<()>
     println!("  reproduce: {reproduce}");
 
     plan.cluster.concurrency = failure.run.schedule.concurrency;
-    failure.run.write(store, None, RunInfo { reproduce: Some(reproduce), ..run_info(&plan) })?;
+    store.write(&failure.run, None, RunInfo { reproduce: Some(reproduce), ..run_info(&plan) })?;
     println!("  report: {}", store.report().display());
     Ok(())
 }

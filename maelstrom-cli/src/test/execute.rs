@@ -5,13 +5,14 @@ use std::{io, process::Stdio, sync::Arc, time::Duration};
 use maelstrom_workbench::{
     __private::{
         Budget, Deadline, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
-        ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning,
-        default_diagnosis_deadline, interrupt_of_simulation, lockstep, results::CappedRecorder,
+        StoreError, Transcriber, Transcript, Warning, default_diagnosis_deadline, interrupt_of_simulation,
+        lockstep, results::CappedRecorder,
     },
-    Value,
+    Run, Value,
     checker::Verdict,
-    process::Crash,
-    results::Store,
+    cluster::ClusterOptions,
+    process::{self, Crash, Processes},
+    results::{RunHeader, Store},
     run_report::RunInfo,
 };
 
@@ -26,7 +27,7 @@ use crate::{
 
 /// A run that has ended and is stored.
 pub(crate) struct Outcome {
-    pub(crate) run: RunRecord,
+    pub(crate) run: Run,
     /// How the program ends after it.
     pub(crate) status: Status,
     /// Empty, unless it is a failing simulation.
@@ -41,8 +42,8 @@ pub(crate) struct Outcome {
 
 impl Outcome {
     /// Stores the one of many runs in real time that has failed.
-    pub(crate) fn of_draft(plan: &Plan, draft: Draft, record: ProcessRecord) -> Self {
-        let ProcessRecord { mut run, crashes, .. } = record;
+    pub(crate) fn of_draft(plan: &Plan, draft: Draft, record: process::Outcome) -> Self {
+        let process::Outcome { mut run, crashes, .. } = record;
         let store = draft.store(&mut run, plan);
 
         let (transcript, _) = run.transcribe_end(Transcriber::default());
@@ -136,11 +137,11 @@ pub(super) fn execute_with(
             // The directory shows the error as well, if it can be written.
             let _ = store.write_failure(error, plan.cluster.seed, options(plan));
         })?;
-    let ProcessRecord { mut run, crashes, mut interrupted } = record;
+    let process::Outcome { mut run, crashes, mut interrupted, .. } = record;
     let (transcript, difference) = run.transcribe_end(transcriber);
 
     let is_journal_cut = cut_journal.is_some();
-    run.warnings.extend(cut_journal);
+    run.warn(cut_journal);
 
     // The run that was found stands if this one was cut off, or is another one, which may even be valid.
     let difference = difference.filter(|_| interrupted.is_none());
@@ -168,21 +169,21 @@ pub(super) fn execute_with(
         let budget = diagnosing.budget(plan, status == Status::Judged(Verdict::Invalid));
         diagnose(plan, &first.first_run(plan), known, (&store, source), budget)
     } else if is_recorded && plan.defers_report && status == Status::Judged(Verdict::Valid) {
-        (Diagnosis::default(), run.write_without_report(&store, &run_info(plan)))
+        (Diagnosis::default(), store.write_without_report(&run, &run_info(plan)))
     } else if is_recorded {
-        (Diagnosis::default(), run.write_recorded(&store, interrupted, run_info(plan)))
+        (Diagnosis::default(), store.write_recorded(&run, interrupted, run_info(plan)))
     } else {
-        (Diagnosis::default(), run.write(&store, interrupted, run_info(plan)))
+        (Diagnosis::default(), store.write(&run, interrupted, run_info(plan)))
     };
 
     let status = interrupt.and_then(|interrupt| interrupt.signal()).map_or(status, Status::Interrupted);
     let Transcribed { run, transcript, .. } = first;
     let mut run = diagnosis.evidence.as_ref().map_or(run, |evidence| evidence.run.clone());
-    run.warnings.extend(diagnosis.warning.clone());
+    run.warn(diagnosis.warning.clone());
 
     // The verdict and its seed are worth more than the files. The first error explains the others.
     if let Err(error) = journal.and(written) {
-        run.warnings.insert(0, store::loss(&store, &error));
+        run.warn_first([store::loss(&store, &error)]);
     }
 
     let outcome = Outcome { run, status, diagnosis, store, is_journal_cut, crashes, transcript };
@@ -219,11 +220,11 @@ pub(super) fn diagnose(
 pub(super) fn simulate(
     plan: &Plan,
     stderr: fn() -> Stdio,
-    cluster: RunConfig,
+    cluster: ClusterOptions,
     transcriber: &mut Transcriber,
-) -> io::Result<RunRecord> {
+) -> io::Result<Run> {
     let Plan { roles, workload, checks, .. } = plan;
-    lockstep::simulate(&roles.programs()?, stderr, cluster, &**workload, checks, transcriber)
+    lockstep::simulate_transcribed(&roles.programs()?, stderr, cluster, &**workload, checks, transcriber)
 }
 
 /// Describes how a run was made, for its report.
@@ -239,7 +240,7 @@ pub(crate) fn run_info(plan: &Plan) -> RunInfo {
 
 /// A run that has ended, and what has become of its journal.
 struct Hosted {
-    record: ProcessRecord,
+    record: process::Outcome,
     /// Whether it could be written.
     journal: io::Result<()>,
     cut_journal: Option<Warning>,
@@ -257,15 +258,15 @@ fn host(
     let mut cluster = plan.cluster.clone();
 
     let progress = Progress::new(cluster.time_limit, !test.simulate);
-    let header = cluster.header(&run_info(plan), workload);
+    let header = RunHeader::new(&run_info(plan), &cluster, workload);
     let (recorder, begun) = match store.record(header) {
         Ok(recorder) => (Some(CappedRecorder::new(recorder, plan.max_journal)), Ok(())),
         Err(error) => (None, Err(error)),
     };
     let watcher = Arc::new(Watcher::new(recorder, &test.options, progress));
-    cluster.recorded.observer = Some(Arc::clone(&watcher) as _);
+    cluster.observer = Some(Arc::clone(&watcher) as _);
 
-    let outcome = watcher.with_progress(|| -> io::Result<ProcessRecord> {
+    let outcome = watcher.with_progress(|| -> io::Result<process::Outcome> {
         let Some(interrupt) = interrupt else { return processes(plan, cluster, store)?.run() };
 
         let (programs, stderr) = (plan.roles.programs()?, crate::output::for_nodes);
@@ -281,7 +282,7 @@ fn host(
     })?;
 
     if test.simulate && test.options.log_stderr {
-        let logs = outcome.run.log_with_statuses();
+        let logs = &outcome.run.logs;
         eprintln!("the last {} log lines of the nodes, in virtual time:", logs.len());
         for line in logs {
             eprintln!("{line}");
@@ -293,13 +294,22 @@ fn host(
 }
 
 /// Returns a run of processes whose logs and data go to the store.
-pub(super) fn processes<'p>(plan: &'p Plan, cluster: RunConfig, store: &Store) -> io::Result<ProcessRun<'p>> {
-    let mut processes = ProcessRun::new(plan.roles.programs()?, cluster, &*plan.workload);
+pub(super) fn processes<'p>(
+    plan: &'p Plan,
+    cluster: ClusterOptions,
+    store: &Store,
+) -> io::Result<Processes<'p>> {
+    let mut processes = Processes::of(plan.roles.programs()?, cluster, &*plan.workload)
+        .data(std::path::absolute(store.data())?)
+        .checks(plan.checks);
 
-    processes.node_logs = Some(std::path::absolute(store.node_logs())?).filter(|folder| folder.exists());
-    processes.data = Some(std::path::absolute(store.data())?);
-    processes.checks = plan.checks;
-    processes.echo_stderr = plan.test.options.log_stderr;
+    let logs = std::path::absolute(store.node_logs())?;
+    if logs.exists() {
+        processes = processes.node_logs(logs);
+    }
+    if plan.test.options.log_stderr {
+        processes = processes.echo_stderr();
+    }
     Ok(processes)
 }
 

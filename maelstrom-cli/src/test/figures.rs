@@ -1,17 +1,17 @@
 //! Figures of a run that several commands print.
 
 use maelstrom_workbench::{
-    __private::{RunRecord, html::latencies, quantile},
-    Value,
+    __private::{html::latencies, quantile},
+    Run, Value,
     history::History,
 };
 
-pub(crate) fn checker_field<'r>(run: &'r RunRecord, checker: &str, name: &str) -> Option<&'r Value> {
+pub(crate) fn checker_field<'r>(run: &'r Run, checker: &str, name: &str) -> Option<&'r Value> {
     run.check_results.iter().find(|(known, _)| known == checker)?.1.result().get(name)
 }
 
 /// Returns how long this fraction of the values took, at most, until they were stable on all nodes.
-pub(crate) fn stable_latency_ms(run: &RunRecord, quantile: &str) -> Option<f64> {
+pub(crate) fn stable_latency_ms(run: &Run, quantile: &str) -> Option<f64> {
     checker_field(run, "workload", "stable-latencies")?.get(quantile).and_then(number)
 }
 

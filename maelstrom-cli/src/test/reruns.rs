@@ -7,8 +7,9 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Divergence, Finding, FirstRun, RunConfig, RunRecord, Simulator, Transcriber, Transcript},
-    RunObserver,
+    __private::{Divergence, Finding, FirstRun, Simulator, Transcriber, Transcript},
+    Run, RunObserver,
+    cluster::ClusterOptions,
     journal::Event,
     workload::Workload,
 };
@@ -22,14 +23,14 @@ const MAX_JOURNAL_BYTES: usize = 32 << 20;
 /// A run that has ended, with what it takes to repeat it.
 #[derive(Clone)]
 pub(crate) struct Transcribed {
-    pub(crate) run: RunRecord,
+    pub(crate) run: Run,
     /// Empty unless it was simulated.
     pub(super) transcript: Transcript,
-    pub(super) config: RunConfig,
+    pub(super) config: ClusterOptions,
 }
 
 /// The journal of a run that is not stored unless it fails and does not repeat. Beside the exchange with a process it costs
-/// nothing, and unlike [`RunConfig::journal`] it never ends a run at its limit of memory.
+/// nothing, and unlike [`ClusterOptions::journal`] it never ends a run at its limit of memory.
 #[derive(Debug, Default)]
 struct SpareJournal(Mutex<(Vec<Event>, usize)>);
 
@@ -38,12 +39,12 @@ impl Transcribed {
     pub(crate) fn simulate(
         plan: &Plan,
         stderr: fn() -> Stdio,
-        config: RunConfig,
+        config: ClusterOptions,
         mut transcriber: Transcriber,
     ) -> io::Result<Self> {
         let journal = Arc::new(SpareJournal::default());
         let mut observed = config.clone();
-        observed.recorded.observer = Some(Arc::clone(&journal) as _);
+        observed.observer = Some(Arc::clone(&journal) as _);
 
         let mut run = simulate(plan, stderr, observed, &mut transcriber)?;
         let (transcript, _) = run.transcribe_end(transcriber);
@@ -73,7 +74,7 @@ impl Simulator for Plan {
         &*self.workload
     }
 
-    fn rerun(&self, config: RunConfig, transcriber: &mut Transcriber) -> io::Result<RunRecord> {
+    fn rerun(&self, config: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run> {
         simulate(self, Stdio::null, config, transcriber)
     }
 }

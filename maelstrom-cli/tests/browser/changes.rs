@@ -1,6 +1,6 @@
 //! The table of changes, on which a failure opens.
 
-use maelstrom_workbench::run_report::{ReportData, States};
+use maelstrom_workbench::{__private::html::States, run_report::ReportData};
 use serde_json::json;
 
 use crate::{

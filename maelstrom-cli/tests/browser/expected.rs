@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_workbench::run_report::{Operation, ReportData};
+use maelstrom_workbench::{__private::html::Operation, run_report::ReportData};
 
 /// A time range, in µs.
 #[derive(Clone, Copy, Debug, PartialEq)]

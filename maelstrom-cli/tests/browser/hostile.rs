@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use maelstrom::{Context, Error, ErrorCode, Result};
 use maelstrom_workbench::{
+    __private::html::{States, StoryStep, StoryTarget},
     Run, Simulation, Value,
     history::History,
-    run_report::{ReportData, RunInfo, States, StoryStep, StoryTarget},
+    run_report::{ReportData, RunInfo},
     workload::Echo,
 };
 use serde_json::json;

@@ -2,7 +2,10 @@
 
 use std::{fs, sync::LazyLock};
 
-use maelstrom_workbench::run_report::{ReportData, ReportPage, RunInfo, States};
+use maelstrom_workbench::{
+    __private::html::States,
+    run_report::{ReportData, ReportPage, RunInfo},
+};
 use test_support::sandbox;
 
 use crate::{

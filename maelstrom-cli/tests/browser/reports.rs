@@ -1,7 +1,8 @@
 //! What a report shows when it is opened, and in each of its tabs, by what its data have.
 
 use maelstrom_workbench::{
-    run_report::{ReportData, StoryStep, StoryTarget},
+    __private::html::{StoryStep, StoryTarget},
+    run_report::ReportData,
     shrink::Reduction,
 };
 

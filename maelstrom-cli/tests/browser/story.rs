@@ -2,7 +2,10 @@
 
 use std::{fmt::Write as _, fs};
 
-use maelstrom_workbench::run_report::{ReportData, StoryStep, StoryTarget};
+use maelstrom_workbench::{
+    __private::html::{StoryStep, StoryTarget},
+    run_report::ReportData,
+};
 use serde_json::json;
 use test_support::sandbox;
 

@@ -20,7 +20,6 @@ const ADVISED: &[(&str, &str)] = &[
     ("test --bin node --find 1", "--seeds"),
     ("test --bin node --every-order", "--nemesis"),
     ("test --bin node --in-order steps.txt", "--schedule"),
-    ("sweep -w echo --bin node --time-limit 1 --seeds 0..1", "--jobs"),
     ("step --bin node", "--shrink"),
     ("test -w echo --bin wrong --time-limit 1 --seed 1 --simulate", "--shrink"),
     ("test -w echo --bin wrong --time-limit 1 --seed 1 --find 1", "--diagnosis-time"),

@@ -54,7 +54,7 @@ fn a_newer_run_is_refused_and_left_unchanged() {
         fs::write(run_file(&sandbox, name), NEWER).unwrap();
         let before = sandbox.results();
 
-        for command in ["explain", "explain 2", "check", "show", "analyze"] {
+        for command in ["explain", "explain 2", "check", "analyze"] {
             assert_refused_as_newer(&sandbox, command, name);
         }
         assert_eq!(sandbox.results(), before);

@@ -10,11 +10,11 @@ use std::{
 
 use expect_test::expect;
 use maelstrom_workbench::{
+    __private::rule,
     Run, Schedule, Value,
     checker::{Options, Verdict},
     history::History,
     results::Store,
-    rule,
     run_report::RunInfo,
 };
 use test_support::{sandbox, sandbox::Sandbox, server::Server};
@@ -444,7 +444,7 @@ fn judged(workload: &str, history: History) -> Run {
     let own = maelstrom_check::check(workload, &history, &options).unwrap();
 
     let nodes = vec!["n0".to_owned(), "n1".to_owned()];
-    let schedule = Schedule { seed: 0, nodes, concurrency: 2, steps: Vec::new() };
+    let schedule = Schedule { nodes, concurrency: 2, ..Schedule::default() };
     let mut run = Run::unjudged(history, schedule, Duration::ZERO);
     run.check_results = rule::judge_run(workload, own, &run.history, &options);
     run.servers.sent = 20;

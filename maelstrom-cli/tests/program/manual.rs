@@ -19,7 +19,7 @@ const SCREEN_LINES: usize = 24;
 const SCREEN_COLUMNS: usize = 80;
 
 /// The commands that the overview does not list.
-const DEPRECATED: [&str; 4] = ["sweep", "shrink", "show", "analyze"];
+const UNLISTED: [&str; 1] = ["analyze"];
 /// The commands that come first in the reference, and so describe the options that others share.
 const MAIN: [&str; 2] = ["test", "check"];
 
@@ -27,7 +27,7 @@ const MAIN: [&str; 2] = ["test", "check"];
 fn every_short_help_fits_on_a_screen_and_every_help_is_wrapped() {
     let sandbox = sandbox!();
 
-    for command in commands().iter().map(String::as_str).chain(DEPRECATED).chain([""]) {
+    for command in commands().iter().map(String::as_str).chain(UNLISTED).chain([""]) {
         let short = sandbox.run(&format!("{command} -h")).stdout;
         let long = sandbox.run(&format!("{command} --help")).stdout;
 

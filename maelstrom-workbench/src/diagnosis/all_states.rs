@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::Journal;
 use crate::{
     diagnosis::repeat::{FirstRun, RerunError},
-    harness::record::{NodeState, RunRecord},
+    harness::record::{NodeState, Run},
 };
 
 /// The number of steps that record a state, and the expected size of these states together, in bytes.
@@ -18,7 +18,7 @@ const MAX_SIZE: usize = 32_000_000;
 impl FirstRun<'_> {
     /// Like [`with_details`](Self::with_details), with a journal, and with the states of all steps, or of as many of the last ones
     /// as the limits allow.
-    pub(super) fn with_all_states(&self) -> Result<RunRecord, RerunError> {
+    pub(super) fn with_all_states(&self) -> Result<Run, RerunError> {
         let run = self.with_details(Journal::Missing)?;
         let all_times = Duration::ZERO..=Duration::MAX;
         if self.run.failure_window() == all_times {
@@ -26,13 +26,13 @@ impl FirstRun<'_> {
         }
 
         let mut config = self.recording(Journal::Recorded);
-        config.recorded.states = Some(all_times);
-        config.recorded.steps_with_states =
+        config.states = Some(all_times);
+        config.experiment.steps_with_states =
             Some(run.steps.saturating_sub(affordable_steps(&run.states)) + 1..);
 
         match self.rerun(config) {
-            Ok(RunRecord { states, timer_handlers, .. }) if covers(&states, &run.states) => {
-                Ok(RunRecord { states, timer_handlers, ..run })
+            Ok(Run { states, timer_handlers, .. }) if covers(&states, &run.states) => {
+                Ok(Run { states, timer_handlers, ..run })
             }
             // The end of a very long run says less than the time around its failure.
             Ok(_) | Err(RerunError::NotMade(_)) => Ok(run),

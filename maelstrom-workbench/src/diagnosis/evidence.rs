@@ -11,7 +11,7 @@ use crate::{
     },
     harness::{
         checker::format::count,
-        record::{ProblemKind, RunRecord, Warning},
+        record::{ProblemKind, Run, Warning},
     },
     report::results::FIRST_RUN,
 };
@@ -22,7 +22,7 @@ const NO_FINDINGS: &str = "so there is no turning point, no shrunk run and no st
 #[derive(Debug)]
 pub struct Evidence {
     /// The run to show: the first one, or a rerun that fails in the same way. Its warnings begin with the `notes`.
-    pub run: RunRecord,
+    pub run: Run,
     /// How the runs differ, unless that is a problem of the run; and which of them is shown.
     pub notes: Vec<Warning>,
 }
@@ -58,11 +58,11 @@ impl FirstRun<'_> {
         } else if !run.problems.contains(&problem) {
             run.problems.push(problem);
         }
-        run.warnings.splice(..0, notes.iter().cloned());
+        run.warn_first(notes.iter().cloned());
 
         let first = matches!(shown, Shown::Rerun).then(|| {
             let mut first = self.run.clone();
-            first.warnings.insert(0, divergence.to_warning());
+            first.warn_first([divergence.to_warning()]);
             first
         });
         let stored = destination.map(|destination| destination.write_evidence(&run, first.as_ref()));
@@ -72,11 +72,11 @@ impl FirstRun<'_> {
     }
 
     /// Makes reruns with a journal, until one makes the same steps or fails in the same way.
-    fn with_messages(&self, budget: Budget) -> (RunRecord, Shown) {
+    fn with_messages(&self, budget: Budget) -> (Run, Shown) {
         let mut wanted = self.run.clone();
         wanted.problems.retain(|problem| problem.kind != ProblemKind::DoesNotRepeat);
         let failure = Failure::of(&wanted);
-        let is_alike = |run: &RunRecord| {
+        let is_alike = |run: &Run| {
             let is_same_failure = failure.as_ref().is_none_or(|failure| failure.is_in(run));
             is_same_failure && run.verdict() == wanted.verdict()
         };

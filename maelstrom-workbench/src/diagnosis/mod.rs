@@ -32,10 +32,10 @@ use crate::{
         shrink::{Candidates, Effort, Shrunk},
         turning_point::turning_point,
     },
-    harness::record::{RunRecord, Warning},
+    harness::record::{Run, Warning},
     report::findings::TurningPoint,
     timed::{
-        config::RunConfig,
+        config::ClusterOptions,
         transcript::{Transcriber, Transcript},
     },
 };
@@ -70,7 +70,7 @@ pub struct Diagnosis {
     /// The steps of that run.
     pub shrunk_transcript: Transcript,
     /// The whole run with the statuses of its nodes, if it was repeated to be stored.
-    pub with_statuses: Option<RunRecord>,
+    pub with_statuses: Option<Run>,
     /// Whether the deadline or a signal has ended the search for a smaller run.
     pub is_cut_short: bool,
     /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
@@ -152,8 +152,8 @@ impl FirstRun<'_> {
             let told = destination
                 .write_shrunk(&smaller, &shrunk, &mut diagnosis)
                 .map_err(Divergence::of_shrunk_run)?;
-            if let Some(RunRecord { journal, statuses, states, .. }) = told {
-                shrunk.run = RunRecord { journal, statuses, states, ..shrunk.run };
+            if let Some(Run { journal, statuses, states, .. }) = told {
+                shrunk.run = Run { journal, statuses, states, ..shrunk.run };
             }
         }
         Ok(Diagnosis { shrunk: Some(shrunk), shrunk_transcript: transcript, ..diagnosis })
@@ -204,7 +204,7 @@ impl FirstRun<'_> {
         }
 
         let layout = &self.config.layout;
-        let mut rerun = |config: RunConfig| {
+        let mut rerun = |config: ClusterOptions| {
             let mut transcriber = Transcriber::default();
             let run = self.simulator.rerun(config, &mut transcriber).ok()?;
             Some((run, transcriber))
@@ -224,7 +224,7 @@ impl FirstRun<'_> {
         let Some((mut shrunk, transcript)) = shrunk else { return Ok(None) };
 
         // Workers of nodes without clients do nothing.
-        let clients = |run: &RunRecord| layout.clients(&run.schedule.nodes, run.schedule.concurrency);
+        let clients = |run: &Run| layout.clients(&run.schedule.nodes, run.schedule.concurrency);
         shrunk.reduction.original.clients = clients(self.run);
         shrunk.reduction.left.clients = clients(&shrunk.run);
 
@@ -242,31 +242,31 @@ impl FirstRun<'_> {
     }
 
     pub(crate) fn of_shrunk<'s>(&'s self, shrunk: &'s Shrunk, transcript: &'s Transcript) -> FirstRun<'s> {
-        FirstRun { run: &shrunk.run, transcript, config: shrunk.config.clone(), simulator: self.simulator }
+        FirstRun { run: &shrunk.run, transcript, config: shrunk.options.clone(), simulator: self.simulator }
     }
 
     /// Returns the run with what a rerun has recorded: the states of its nodes around the failure, their statuses, and a
     /// journal if it lacks one.
-    pub(crate) fn with_details(&self, journal: Journal) -> Result<RunRecord, RerunError> {
+    pub(crate) fn with_details(&self, journal: Journal) -> Result<Run, RerunError> {
         let rerun = self.rerun(self.recording(journal))?;
         Ok(self.with_details_of(rerun))
     }
 
-    fn recording(&self, journal: Journal) -> RunConfig {
+    fn recording(&self, journal: Journal) -> ClusterOptions {
         let journal = journal == Journal::Missing;
 
         let mut config = self.config.clone().with_journal(journal);
-        config.recorded.states = Some(self.run.failure_window());
-        config.recorded.lapses = self.run.has_liveness_problem();
+        config.states = Some(self.run.failure_window());
+        config.experiment.lapses = self.run.has_liveness_problem();
         config
     }
 
     /// `rerun` has made the same steps.
-    fn with_details_of(&self, rerun: RunRecord) -> RunRecord {
+    fn with_details_of(&self, rerun: Run) -> Run {
         let mut run = self.run.clone();
         run.take_liveness_texts(&rerun);
 
-        let RunRecord { journal, logs, statuses, states, timer_handlers, .. } = rerun;
-        RunRecord { journal, logs, statuses, states, timer_handlers, ..run }
+        let Run { journal, logs, statuses, states, timer_handlers, .. } = rerun;
+        Run { journal, logs, statuses, states, timer_handlers, ..run }
     }
 }

@@ -5,7 +5,7 @@ use maelstrom_check::__private::CompactSort;
 use super::Journal;
 use crate::{
     diagnosis::repeat::{Divergence, FirstRun, RerunError},
-    harness::record::{NodeState, RunRecord, Warning},
+    harness::record::{NodeState, Run, Warning},
 };
 
 /// How `Debug` begins the standard library's points in time.
@@ -14,7 +14,7 @@ const TYPES: [&str; 2] = ["Instant {", "SystemTime {"];
 impl FirstRun<'_> {
     /// Returns a warning if the states of a rerun hold a point in time that is another in the next rerun. One that follows virtual
     /// time is the same.
-    pub(super) fn real_clock_warning(&self, recorded: &RunRecord) -> Result<Option<Warning>, Divergence> {
+    pub(super) fn real_clock_warning(&self, recorded: &Run) -> Result<Option<Warning>, Divergence> {
         if recorded.states.iter().all(|state| points_in_time(state).is_empty()) {
             return Ok(None);
         }

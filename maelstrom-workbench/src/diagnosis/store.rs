@@ -8,7 +8,7 @@ use crate::{
         repeat::{Divergence, FirstRun, RerunError},
         shrink::Shrunk,
     },
-    harness::record::{RunRecord, Warning},
+    harness::record::Run,
     report::{html::RunInfo, results::Store},
 };
 
@@ -56,8 +56,8 @@ impl Destination<'_> {
         let written = match first.with_details(self.journal) {
             Ok(mut run) => {
                 diagnosis.warning = first.real_clock_warning(&run)?;
-                run.warnings.extend(diagnosis.warning.clone());
-                let written = run.write(self.store, None, info);
+                run.warn(diagnosis.warning.clone());
+                let written = self.store.write(&run, None, info);
 
                 diagnosis.with_statuses = Some(run.into_story());
                 written
@@ -68,7 +68,7 @@ impl Destination<'_> {
             }
             Err(RerunError::NotMade(error)) => {
                 // The verdict and the history are still worth having. The first error explains more.
-                let _ = first.run.write(self.store, None, info);
+                let _ = self.store.write(first.run, None, info);
                 Err(error)
             }
         };
@@ -83,9 +83,9 @@ impl Destination<'_> {
         smaller: &FirstRun<'_>,
         shrunk: &Shrunk,
         diagnosis: &mut Diagnosis,
-    ) -> Result<Option<RunRecord>, Divergence> {
+    ) -> Result<Option<Run>, Divergence> {
         let mut told = None;
-        let mut write = |mut run: RunRecord| {
+        let mut write = |mut run: Run| {
             let (store, whole_run) = self.store.shrunk()?;
             let info = RunInfo {
                 shrunk: Some(shrunk.reduction),
@@ -94,8 +94,8 @@ impl Destination<'_> {
                 ..(self.shrunk_info)(shrunk)
             };
 
-            run.warnings.extend(diagnosis.warning.clone());
-            run.warnings.extend(shrunk.is_of_other_run.then(|| Warning::remark(OTHER_RUN)));
+            run.warn(diagnosis.warning.clone());
+            run.warnings.extend(shrunk.is_of_other_run.then(|| OTHER_RUN.to_owned()));
             let written = write_with_journal(&run, &store, Journal::Missing, info);
 
             told = Some(run.into_story());
@@ -116,22 +116,22 @@ impl Destination<'_> {
     }
 
     /// Writes a run that does not repeat, in place of what the folder has. If it is a rerun, `first` is the first run.
-    pub(super) fn write_evidence(&self, shown: &RunRecord, first: Option<&RunRecord>) -> io::Result<()> {
+    pub(super) fn write_evidence(&self, shown: &Run, first: Option<&Run>) -> io::Result<()> {
         let info = RunInfo { reproduce: None, ..self.info.clone() };
 
         self.store.remove_reproduce()?;
         write_with_journal(shown, self.store, self.journal, info.clone())?;
 
-        first.map_or(Ok(()), |first| first.write(&self.store.first_run()?, None, info))
+        first.map_or(Ok(()), |first| self.store.first_run()?.write(first, None, info))
     }
 }
 
 /// Writes a run. If neither it nor the folder has its journal, as after a rerun that a signal has cut off, that is left empty.
-fn write_with_journal(run: &RunRecord, store: &Store, journal: Journal, info: RunInfo) -> io::Result<()> {
+fn write_with_journal(run: &Run, store: &Store, journal: Journal, info: RunInfo) -> io::Result<()> {
     if journal == Journal::Missing {
         store.clear_journal()?;
     }
-    run.write(store, None, info)
+    store.write(run, None, info)
 }
 
 impl fmt::Debug for Destination<'_> {

@@ -17,9 +17,9 @@ use crate::{
         journal::{Cause, Event, EventKind, summary},
     },
     diagnosis::shrink::{Effort, Failure, Rerun},
-    harness::{checker::format, nemesis::FaultWindows, record::RunRecord},
+    harness::{checker::format, nemesis::FaultWindows, record::Run},
     report::findings::{CriticalEvent, TurningPoint},
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The number of runs that a search takes at most.
@@ -36,8 +36,8 @@ const MIN_RISE: f64 = 0.25;
 ///
 /// Returns `None` if the run is valid, if most runs fail in the same way, or if the effort does not suffice.
 pub(crate) fn turning_point(
-    original: &RunRecord,
-    config: &RunConfig,
+    original: &Run,
+    config: &ClusterOptions,
     effort: Effort,
     rerun: Rerun<'_>,
 ) -> Option<TurningPoint> {
@@ -111,7 +111,7 @@ impl Chance {
 
 struct ChanceSampler<'o> {
     failure: Failure,
-    config: &'o RunConfig,
+    config: &'o ClusterOptions,
     rerun: Rerun<'o>,
     /// By the time after which everything is drawn anew.
     chances: BTreeMap<Duration, Chance>,
@@ -146,7 +146,7 @@ impl ChanceSampler<'_> {
 }
 
 /// Describes what happened at a time of a run with a journal.
-fn describe(run: &RunRecord, time: Duration) -> String {
+fn describe(run: &Run, time: Duration) -> String {
     if let Some(fault) = describe_fault(run, time) {
         return fault;
     }
@@ -175,7 +175,7 @@ fn describe(run: &RunRecord, time: Duration) -> String {
 }
 
 /// Describes the fault that began or ended at a time, if one did, with the first message in flight on its links.
-fn describe_fault(run: &RunRecord, time: Duration) -> Option<String> {
+fn describe_fault(run: &Run, time: Duration) -> Option<String> {
     let at = nanos(time.saturating_sub(run.history_start));
     if let Some(event) = run.faults.changes.iter().find(|event| event.time == at) {
         return Some(event.what());

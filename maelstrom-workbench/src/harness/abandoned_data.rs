@@ -50,10 +50,7 @@ impl DataOwners {
 
     /// Whether an earlier version has left the data, and none has claimed it.
     fn is_inherited(&self, name: &DataName, version: usize) -> bool {
-        // A program of an earlier release does not say what it declares, but the storage lists its fields.
-        let first = self.declared.get(name).copied().or(name.field.as_ref().map(|_| 0));
-
-        first.is_some_and(|first| first < version) && !self.claimed.contains(name)
+        self.declared.get(name).is_some_and(|first| *first < version) && !self.claimed.contains(name)
     }
 }
 

@@ -87,9 +87,9 @@ pub(crate) trait SimulatedNode {
     fn begin_step(&mut self, name: u64) -> io::Result<()>;
 
     /// See [`AnyEngine::state_hash`].
-    fn released_state_hash(&mut self) -> Option<u64>;
+    fn v1_state_hash(&mut self) -> Option<u64>;
 
-    /// Whether it makes observed steps. A node of a timed run does not, nor a program of an earlier release.
+    /// Whether it makes observed steps. A node of a timed run does not.
     fn is_observable(&self) -> bool;
 
     /// See [`AnyEngine::begin_observed_step`].
@@ -191,7 +191,7 @@ impl SimulatedNode for AnyEngine {
         Ok(())
     }
 
-    fn released_state_hash(&mut self) -> Option<u64> {
+    fn v1_state_hash(&mut self) -> Option<u64> {
         self.state_hash()
     }
 

@@ -7,7 +7,7 @@ use maelstrom_check::__private::ONE_WAY;
 use super::{
     observer::RunObserver,
     operation::Completion,
-    record::{Problem, ProblemKind, RunRecord},
+    record::{Problem, ProblemKind, Run},
 };
 use crate::{
     Value,
@@ -18,8 +18,8 @@ use crate::{
     },
     harness::{
         nemesis::{
-            CrashWindow, Fault, FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange,
-            NodeEvent, TimeJump, links_to_json,
+            CrashWindow, Fault, FaultKind, FaultLog, MessageEvent, MessageFault, NodeChange, NodeEvent,
+            TimeJump, links_to_json,
         },
         workload::Op,
     },
@@ -30,7 +30,7 @@ pub(crate) type Further = BTreeMap<String, Value>;
 
 /// Writes what happens at one instant into a run, and tells the run's observer.
 pub(crate) struct Recorder<'r> {
-    pub(crate) run: &'r mut RunRecord,
+    pub(crate) run: &'r mut Run,
     /// The time by the journal's clock.
     pub(crate) now: Duration,
     pub(crate) keeps_journal: bool,
@@ -92,12 +92,12 @@ impl Recorder<'_> {
         // Partitions have Jepsen's form.
         let isolated = |blocked| Value::List(vec!["isolated".into(), links_to_json(blocked, nodes)]);
         let (asked, done) = match &fault {
-            Fault::Partition(kind, blocked) => (kind.name().into(), isolated(blocked)),
-            Fault::OneWay(blocked) => (Value::Null, isolated(blocked)),
+            Fault::StartPartition { kind, blocked } => (kind.name().into(), isolated(blocked)),
+            Fault::StartOneWay { blocked } => (Value::Null, isolated(blocked)),
             _ => (Value::Null, fault.details(nodes)),
         };
 
-        self.lasting_fault(FaultStep::Begin(fault), asked, done);
+        self.lasting_fault(fault, asked, done);
     }
 
     /// Records the end of the faults of a kind, with the nodes that it has restarted or resumed, if it is such a kind.
@@ -108,7 +108,7 @@ impl Recorder<'_> {
             (_, None) => Value::Null,
         };
 
-        self.lasting_fault(FaultStep::End(kind), Value::Null, done);
+        self.lasting_fault(Fault::End(kind), Value::Null, done);
     }
 
     pub(crate) fn node_crashed(&mut self, node: usize) {
@@ -181,11 +181,11 @@ impl Recorder<'_> {
         self.run.problems.push(Problem { time: self.now, kind, failed_node, text });
     }
 
-    fn lasting_fault(&mut self, step: FaultStep, asked: Value, done: Value) {
+    fn lasting_fault(&mut self, step: Fault, asked: Value, done: Value) {
         // Nothing else in a history tells which nodes count for a majority.
         let spares = &self.run.faults.spares;
         let mut further = Further::new();
-        if matches!(step, FaultStep::Begin(Fault::Partition(..) | Fault::OneWay(_))) && !spares.is_empty() {
+        if matches!(step, Fault::StartPartition { .. } | Fault::StartOneWay { .. }) && !spares.is_empty() {
             further.insert(FaultLog::SPARES.to_owned(), spares.iter().map(String::as_str).collect());
         }
 

@@ -102,7 +102,7 @@ pub(crate) fn type_of(body: &Value) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use maelstrom_check::checker::model::error_about_state;
+    use maelstrom_check::__private::model::error_about_state;
 
     use proptest::{prelude::*, sample::select};
 

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pinned_hashes_are_those_of_released_traces() {
+    fn pinned_hashes_are_those_of_saved_steps() {
         assert_eq!(PinnedHash::of_text("n0 → n1: gossip").0, 13_101_752_911_779_745_395);
         assert_eq!(PinnedHash(1).and(PinnedHash(2)).0, 18_088_007_599_891_946_824);
     }

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     base::input::Writes,
-    harness::{checker::Verdict, panics, record::Warning},
+    harness::{checker::Verdict, panics},
     model_check::trace::{Trace, TraceStep, Version},
 };
 
@@ -34,10 +34,10 @@ pub(crate) fn replay(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) -> Replayed
     let attempt =
         |bounds, version| panics::without_messages(|| Replay::new(setup(bounds), trace, version).run(trace));
 
-    let mut best = attempt(bounds, trace.version.unwrap_or(Version::Current));
+    let mut best = attempt(bounds, trace.version.unwrap_or(Version::V2));
     let others = match trace.version {
-        Some(Version::Current) => &[][..],
-        Some(Version::Released) => &[bounds.duplicates(0)],
+        Some(Version::V2) => &[][..],
+        Some(Version::V1) => &[bounds.duplicates(0)],
         // Version 1 had none.
         None if trace.settings.warm_up.is_some() => &[],
         None => &[bounds, bounds.duplicates(0)],
@@ -49,7 +49,7 @@ pub(crate) fn replay(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) -> Replayed
             break;
         }
 
-        let other = attempt(bounds, Version::Released);
+        let other = attempt(bounds, Version::V1);
         if other.result.failure.is_some() || other.result.depth > best.result.depth {
             best = other;
         }
@@ -121,7 +121,7 @@ impl Replay {
             space.checked_run(recording, &state)
         };
         if run.verdict() == Verdict::Invalid {
-            run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
+            run.warnings.extend(space.servers.take_warnings(true));
             result.failure =
                 Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, commentary, run));
         } else if result.doubt.is_none() {
@@ -146,7 +146,7 @@ impl Replay {
                 .extend(space.clients.histories.uncompared_errors().into_iter().map(LackOfEvidence));
         }
 
-        let has_choices = space.rules.version == Version::Released
+        let has_choices = space.rules.version == Version::V1
             || space.servers.has_observed(|node| node.has_drawn)
             || space.messages.iter().any(|message| message.dest == Address::Services);
         Replayed { result, bounds: space.setup.bounds, version: space.rules.version, timing, has_choices }

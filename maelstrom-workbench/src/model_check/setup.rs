@@ -24,7 +24,7 @@ use crate::{
     model_check::trace::{Origin, Sample, WarmUp},
     timed::{
         backend::{HandlerNames, Prefix},
-        config::RunConfig,
+        config::ClusterOptions,
     },
 };
 
@@ -41,7 +41,7 @@ pub(crate) type HashState = Arc<dyn Fn(&dyn Any) -> Option<u64> + Send + Sync>;
 #[derive(Clone, Debug)]
 pub(crate) struct TestSpec {
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
-    pub(crate) config: RunConfig,
+    pub(crate) config: ClusterOptions,
     pub(crate) checks: Options,
     pub(crate) load_domains: Arc<LoadDomains>,
     /// The longest time that a message takes, if that is bounded.
@@ -91,7 +91,11 @@ pub(crate) enum UnfitBounds {
 }
 
 impl TestSpec {
-    pub(crate) fn new(workload: Arc<dyn Workload + Send + Sync>, config: RunConfig, checks: Options) -> Self {
+    pub(crate) fn new(
+        workload: Arc<dyn Workload + Send + Sync>,
+        config: ClusterOptions,
+        checks: Options,
+    ) -> Self {
         Self {
             workload,
             config,

@@ -3,13 +3,19 @@
 //! Each restored state of a node gets its own process. Running many nodes in one process would be faster, but they
 //! would share statics, and a node's configuration need not be `Clone`.
 
-use std::{io, path::Path, process::Stdio, sync::Arc, time::Duration};
+use std::{
+    io,
+    path::{Path, PathBuf},
+    process::Stdio,
+    sync::Arc,
+    time::Duration,
+};
 
 use super::lockstep::{CutOff, Mode, Timed, start_node, try_each};
 use crate::{
     base::signals::is_interrupted,
     diagnosis::{Diagnosis, repeat::FirstRun},
-    harness::{checker::Options, record::RunRecord, workload::Workload},
+    harness::{checker::Options, record::Run, workload::Workload},
     model_check::{
         self, Bounds, Exploration, Oracle, Plan, Scripts, Setup, TestSpec,
         debugger::{self, ByHand, Opening, last_good_time, replay_or_debug},
@@ -19,7 +25,7 @@ use crate::{
     report::findings::TurningPoint,
     timed::{
         backend::SimulatedBackend,
-        config::{RunConfig, Variation},
+        config::{ClusterOptions, Variation},
         strategy::PLAIN,
         transcript::Transcriber,
     },
@@ -30,7 +36,9 @@ const MAX_PROCESSES: usize = 8;
 /// The number of steps in each optional part of the audit. Every few of them cost a process.
 const AUDIT_STEPS: usize = 1_500;
 
-/// A program that is built on [`maelstrom::run`], or several, and their test.
+/// A program that is built on [`maelstrom::run`], or [several](Self::of), and their test.
+///
+/// It needs the feature `programs`, which is on by default.
 #[derive(Debug)]
 pub struct Program {
     programs: Programs,
@@ -41,23 +49,52 @@ pub struct Program {
 }
 
 impl Program {
-    /// Creates a test.
+    /// Creates a test in which the program is each node.
+    ///
+    /// # Errors
+    /// If the program can't be started, or does not support lock step.
+    pub fn new(
+        path: PathBuf,
+        args: Vec<String>,
+        options: ClusterOptions,
+        workload: Arc<dyn Workload + Send + Sync>,
+        checks: Options,
+    ) -> io::Result<Self> {
+        Self::of(Programs::only(path, args), options, workload, checks)
+    }
+
+    /// Like [`new`](Self::new), for a cluster with roles, versions, spare nodes or ordered links.
     ///
     /// # Errors
     /// If any of the programs can't be started or does not support lock step, or if a role has no node.
-    pub fn new(
+    pub fn of(
+        programs: Programs,
+        options: ClusterOptions,
+        workload: Arc<dyn Workload + Send + Sync>,
+        checks: Options,
+    ) -> io::Result<Self> {
+        Self::with_stderr(programs, Stdio::inherit, options, workload, checks)
+    }
+
+    /// Like [`of`](Self::of). `stderr` creates the standard error of the nodes whose logs are shown.
+    ///
+    /// # Errors
+    /// Like `of`.
+    #[doc(hidden)]
+    pub fn with_stderr(
         programs: Programs,
         stderr: fn() -> Stdio,
-        config: RunConfig,
+        config: ClusterOptions,
         workload: Arc<dyn Workload + Send + Sync>,
         checks: Options,
     ) -> io::Result<Self> {
         // A search has the faults of its bounds.
-        let faultless = RunConfig { nemeses: Vec::new(), variation: Variation::default(), ..config.clone() };
+        let faultless =
+            ClusterOptions { nemeses: Vec::new(), variation: Variation::default(), ..config.clone() };
         programs.check(&faultless)?;
         try_each(&programs, stderr, &config, Mode::Timed(Timed::default()))?;
 
-        let config = RunConfig { layout: programs.layout(), ..config };
+        let config = ClusterOptions { layout: programs.layout(), ..config };
         Ok(Self {
             programs,
             stderr,
@@ -70,6 +107,7 @@ impl Program {
     ///
     /// # Errors
     /// If one refuses, as a node that runs tokio does.
+    #[doc(hidden)]
     pub fn check_untimed(&self) -> io::Result<()> {
         try_each(&self.programs, self.stderr, &self.test.config, Mode::Untimed(Bounds::default()))
     }
@@ -79,6 +117,7 @@ impl Program {
     ///
     /// # Errors
     /// If the bounds allow no operations, or name a role that no node has, or if a program refuses.
+    #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
         self.check_untimed()?;
         self.search(bounds).map(|result| self.open_counterexample(result))
@@ -89,6 +128,7 @@ impl Program {
     ///
     /// # Errors
     /// If the bounds allow no operations, or name a role that no node has.
+    #[doc(hidden)]
     pub fn search(&self, bounds: Bounds) -> io::Result<Exploration> {
         let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
 
@@ -100,6 +140,7 @@ impl Program {
     }
 
     /// Opens the counterexample of a search in the step debugger, if `MAELSTROM_STEP` is set.
+    #[doc(hidden)]
     pub fn open_counterexample(&self, result: Exploration) -> Exploration {
         match &result.failure {
             Some(failure) if debugger::is_requested() => self.replay(&failure.trace()),
@@ -108,6 +149,7 @@ impl Program {
     }
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
+    #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> Exploration {
         if let Err(refusal) = self.check_untimed() {
             return Exploration::unsupported(self.test.workload.name(), refusal);
@@ -120,20 +162,31 @@ impl Program {
     }
 
     /// Returns the step debugger, with the clients that a trace needs.
+    #[doc(alias = "debugger")]
     pub fn by_hand(&self, order: &str) -> ByHand {
         // `ByHand::serve` reports a trace that can't be read.
         let trace: Trace = order.parse().unwrap_or_default();
         ByHand::new(self.setup_of_trace(&trace, Bounds::for_trace(&trace.settings)))
     }
 
-    /// Opens a failing run in the step debugger, at its last good step, if `MAELSTROM_STEP` is set. Then it does not
-    /// return, and saves steps in the folder. With `first` it compares the steps that it repeats.
+    /// Opens a failing run that was [simulated](crate::lockstep::simulate) in the step debugger, at its last
+    /// good step, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
     ///
     /// # Errors
-    /// If the program can't be started, or if the steps differ.
+    /// If the program can't be started.
     pub fn open_by_hand(
         &self,
-        run: &RunRecord,
+        run: &Run,
+        turning_point: Option<&TurningPoint>,
+        folder: &Path,
+    ) -> io::Result<()> {
+        self.open_run(run, None, turning_point, folder)
+    }
+
+    /// With `first` it compares the steps that it repeats.
+    fn open_run(
+        &self,
+        run: &Run,
         first: Option<&FirstRun<'_>>,
         turning_point: Option<&TurningPoint>,
         folder: &Path,
@@ -150,6 +203,7 @@ impl Program {
     ///
     /// # Errors
     /// If the program can't be started, if the steps differ, or if saved steps are for other nodes.
+    #[doc(hidden)]
     pub fn open_diagnosed(
         &self,
         first: &FirstRun<'_>,
@@ -181,7 +235,7 @@ impl Program {
 
         let (Some(Origin::TimedRun { until, .. }), Some(shrunk)) = (trace.origin, &trace.settings.shrunk)
         else {
-            return self.open_by_hand(first.run, Some(first), diagnosis.turning_point.as_ref(), folder);
+            return self.open_run(first.run, Some(first), diagnosis.turning_point.as_ref(), folder);
         };
         if let Some(node) = shrunk.schedule.nodes.iter().find(|node| !self.test.config.nodes.contains(node)) {
             return Err(io::Error::other(format!(
@@ -199,7 +253,7 @@ impl Program {
     /// Returns the setup that continues a timed run from a time. With `first` it compares the steps that it repeats.
     fn setup_after(
         &self,
-        config: RunConfig,
+        config: ClusterOptions,
         time: Duration,
         first: Option<&FirstRun<'_>>,
     ) -> io::Result<Setup> {

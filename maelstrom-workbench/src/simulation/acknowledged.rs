@@ -8,7 +8,7 @@ use super::names::{Lookups, Named};
 use crate::{
     Value,
     base::history::{Kind, Operation, Process},
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// An operation of whose success a client has learnt: see [`ClusterView::acknowledged`](crate::ClusterView::acknowledged).
@@ -17,7 +17,7 @@ use crate::{
 /// reply. A workload has its own: a `write` of `lin-kv` is `[key, value]`.
 #[derive(Clone, Copy)]
 pub struct Acknowledged<'c> {
-    run: &'c RunRecord,
+    run: &'c Run,
     /// The position of its completion.
     position: usize,
     lookups: &'c Lookups,
@@ -26,7 +26,7 @@ pub struct Acknowledged<'c> {
 impl<'c> Acknowledged<'c> {
     /// Returns those of a run with this function.
     pub(super) fn all(
-        run: &'c RunRecord,
+        run: &'c Run,
         f: &'c str,
         lookups: &'c Lookups,
     ) -> impl DoubleEndedIterator<Item = Self> + Clone {

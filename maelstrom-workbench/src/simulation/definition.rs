@@ -33,7 +33,7 @@ use crate::{
     model_check::{HashState, Specification},
     timed::{
         backend::Scenario,
-        config::RunConfig,
+        config::ClusterOptions,
         search::Search,
         strategy::{Named, PLAIN},
     },
@@ -57,7 +57,7 @@ pub(super) struct TestDefinition {
     pub(super) activity: Option<Activity>,
     pub(super) roles: Roles,
     /// Its layout lacks what follows from the roles. Its seed is the model checker's, which no schedule changes.
-    pub(super) config: RunConfig,
+    pub(super) config: ClusterOptions,
     /// If it is not set, `config` has the total number of clients.
     pub(super) clients_per_node: Option<usize>,
     pub(super) seeds: Range<u64>,
@@ -91,7 +91,7 @@ impl TestDefinition {
     /// Maelstrom's defaults, for nodes of this type.
     pub(super) fn new(operations: Operations, node_type: NodeType) -> Self {
         let roles = Roles::new(Role::new("n", 5, node_type));
-        let mut config = RunConfig::new(roles.node_names());
+        let mut config = ClusterOptions::new(roles.node_names());
         config.latency.hop = SIMULATED_HOP;
 
         Self {

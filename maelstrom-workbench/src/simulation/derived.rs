@@ -15,7 +15,7 @@ use crate::{
     harness::{
         derived::{Allowance, Assessment, Caller, DerivedCalls, DerivedLoad, Hints, Outcomes, ReadParameter},
         nemesis::Nemesis,
-        record::{RunRecord, Warning},
+        record::Run,
         workload::{Generator, GeneratorContext},
     },
 };
@@ -217,14 +217,14 @@ impl TestDefinition {
     }
 
     /// Completes a run's list of what no longer fits in the test's saved schedule.
-    pub(super) fn report_misfits(&self, run: &mut RunRecord) {
+    pub(super) fn report_misfits(&self, run: &mut Run) {
         let of_links = std::mem::take(&mut run.derived.misfits);
         let (Some(load), Some(schedule)) = (self.derived_load(), &self.config.schedule) else { return };
 
         for misfit in load.misfits(schedule).into_iter().chain(of_links) {
             let text =
                 format!("the schedule no longer fits the node: {misfit}. Edit the schedule, or search again");
-            run.warnings.push(Warning::remark(text.clone()));
+            run.warnings.push(text.clone());
             run.derived.misfits.push(text);
         }
     }

@@ -17,7 +17,7 @@ use crate::{
         node::NodeStart,
         panics::without_messages,
         properties::When,
-        record::{RunRecord, Warning, WarningKind},
+        record::{Run, Warning, WarningKind},
     },
     timed::strategy::PLAIN,
 };
@@ -55,7 +55,7 @@ impl TestDefinition {
     /// Continues a search whose runs have found nothing. Returns the report of a failure, and otherwise completes the search's `run`.
     pub(super) fn run_guided_phase(
         &self,
-        run: &mut RunRecord,
+        run: &mut Run,
         searched: &mut Searched,
         outcomes: &mut Outcomes,
         is_late: &dyn Fn() -> bool,
@@ -78,7 +78,7 @@ impl TestDefinition {
                     "the guided phase has ended at a failure that no simulated run repeats, perhaps since it needs exact times: {}",
                     failing.text
                 );
-                run.warnings.push(Warning { text, kind: WarningKind::Gap });
+                run.warn([Warning { text, kind: WarningKind::Gap }]);
             }
             report
         });
@@ -87,8 +87,8 @@ impl TestDefinition {
         searched.coverage.add_handlers(&handlers);
         outcomes.add_evidence(&evidence?.evidence.take(), &handlers, self.seeds.start);
 
-        run.warnings.retain(|warning| warning.kind != WarningKind::Timer);
-        run.warnings.extend(run.timers.warnings());
+        run.retain_warnings(|warning| warning.kind != WarningKind::Timer);
+        run.warn_of_timers();
         report
     }
 
@@ -152,7 +152,7 @@ impl TestDefinition {
                 test.config.schedule = Some(Arc::new(schedule));
 
                 let (run, transcript) =
-                    test.run_checked(test.config_of(self.seeds.start, self.config.recorded.journal));
+                    test.run_checked(test.config_of(self.seeds.start, self.config.journal));
                 run.problems
                     .iter()
                     .any(|problem| !problem.kind.is_of_test())

@@ -17,7 +17,7 @@ use crate::{
     },
     harness::{
         nemesis::FaultKind,
-        record::{RunRecord, Warning, WarningKind},
+        record::{Run, Warning, WarningKind},
     },
 };
 
@@ -173,7 +173,7 @@ impl TestDefinition {
 
     /// Returns a warning if the test declares versions or spare nodes, and has nothing that uses them. A nemesis that
     /// has no effect warns by itself.
-    pub(super) fn unused_declarations(&self, run: &RunRecord) -> Vec<Warning> {
+    pub(super) fn unused_declarations(&self, run: &Run) -> Vec<Warning> {
         let has_versions = self.roles.iter().any(|role| role.versions.len() > 1);
         let has_spares = self.roles.iter().any(|role| role.spares > 0);
         let declarations = [

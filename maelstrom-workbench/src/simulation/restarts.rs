@@ -5,7 +5,7 @@ use std::sync::Arc;
 use maelstrom::Node;
 
 use super::{Simulation, definition::TestDefinition, runner::engine};
-use crate::{harness::restarted_copy::CreateEngine, timed::config::RunConfig};
+use crate::{harness::restarted_copy::CreateEngine, timed::config::ClusterOptions};
 
 impl<N: Node> Simulation<N> {
     /// Checks that a restart of a single node makes no difference. That finds a field or a timer that should be durable, without a model.
@@ -82,7 +82,7 @@ impl TestDefinition {
     }
 
     /// Returns engines like those of the run, which no report or coverage knows of.
-    pub(super) fn engines_of_copies(&self, config: &RunConfig) -> CreateEngine<'_> {
+    pub(super) fn engines_of_copies(&self, config: &ClusterOptions) -> CreateEngine<'_> {
         let (names, seed) = (config.nodes.clone(), config.seed);
         let delays_first_messages = config.rules().delays_first_messages;
 

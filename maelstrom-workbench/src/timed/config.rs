@@ -21,12 +21,29 @@ use crate::{
     },
 };
 
-/// All that decides a run, besides its nodes and its workload: what the test declares, and then four groups for how it is run.
+/// The options of a run: all that decides it, besides the code of its nodes and its workload.
+///
+/// More fields may come, so take those that you don't set from [`new`](Self::new):
+///
+/// ```
+/// use std::time::Duration;
+/// use maelstrom_workbench::{cluster::ClusterOptions, nemesis::Nemesis};
+///
+/// let options = ClusterOptions {
+///     rate: 100.0,
+///     time_limit: Duration::from_secs(20),
+///     nemeses: vec![Nemesis::partitions()],
+///     ..ClusterOptions::new(["n0", "n1", "n2"])
+/// };
+/// assert_eq!(options.concurrency, 3);
+/// ```
 #[derive(Clone, Debug)]
-pub struct RunConfig {
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
+pub struct ClusterOptions {
     /// The nodes' names, in order.
     pub nodes: Vec<String>,
     /// The nodes' roles and versions, the spare ones, and the kind of their links.
+    #[doc(hidden)]
     pub layout: Layout,
     /// The number of clients.
     pub concurrency: usize,
@@ -37,16 +54,21 @@ pub struct RunConfig {
     /// The latencies of messages.
     pub latency: Latency,
     /// How long a client waits for a reply, if not as long as its workload says.
+    #[doc(hidden)]
     pub client_timeout: Option<Duration>,
     /// The time from the end of all faults to the final operations and the check of liveness, if not the default.
+    #[doc(hidden)]
     pub recovery_time: Option<Duration>,
     /// The time from the end of all operations and faults within which nodes have to stop sending, if they have to.
+    #[doc(hidden)]
     pub silent_within: Option<Duration>,
     /// The faults that recur at random times.
     pub nemeses: Vec<Nemesis>,
     /// The longest time by which a search may delay a message, if that is bounded.
+    #[doc(hidden)]
     pub max_delay: Option<Duration>,
     /// The name of the strategy of all runs of a search, if they are not to take turns.
+    #[doc(hidden)]
     pub only_strategy: Option<String>,
     /// The topology that workloads such as broadcast propose to the nodes.
     pub topology: Topology,
@@ -63,14 +85,22 @@ pub struct RunConfig {
     /// Whether to do exactly what Maelstrom does, including its quirks.
     pub compat: bool,
 
+    /// Whether to record a journal of all messages.
+    pub journal: bool,
+    /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
+    pub states: Option<RangeInclusive<Duration>>,
+    /// An observer of operations and messages.
+    pub observer: Option<Arc<dyn RunObserver>>,
+
     /// What a search has added.
+    #[doc(hidden)]
     pub variation: Variation,
     /// What a control run or a diagnosis has changed.
+    #[doc(hidden)]
     pub experiment: Experiment,
-    /// What is recorded besides the history.
-    pub recorded: Recorded,
-    /// The rules of earlier releases that still hold. Only `RunConfig::rules` reads them.
-    pub former: FormerRules,
+    /// The rules under which saved steps were made. Only `ClusterOptions::rules` reads them.
+    #[doc(hidden)]
+    pub saved_rules: SavedRules,
 }
 
 /// What a search adds to a run, besides choosing its seed, load, latency and faults.
@@ -100,42 +130,23 @@ pub struct Experiment {
     pub quick_checks: bool,
     /// The names of the properties that are checked, if not all. No other may end a control run before its question is answered.
     pub only_properties: Option<Vec<String>>,
-}
-
-/// What a run records besides its history.
-#[derive(Clone, Debug, Default)]
-pub struct Recorded {
-    /// Whether to record a journal of all messages.
-    pub journal: bool,
-    /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
-    pub states: Option<RangeInclusive<Duration>>,
-    /// The numbers of the steps in that time which record a state, if not all. Then the last five thousand are not the only ones kept.
+    /// The numbers of the steps that record a state in its time, if not all. Then the last five thousand are not the only ones kept.
     pub steps_with_states: Option<RangeFrom<u64>>,
     /// Whether a liveness property that fails says when it stopped holding. That takes an evaluation after each step.
     pub lapses: bool,
-    /// An observer of operations and messages.
-    pub observer: Option<Arc<dyn RunObserver>>,
 }
 
-impl Recorded {
-    /// Whether the step with this number, at this time, records its node's state.
-    #[inline]
-    pub(crate) fn has_state(&self, time: Duration, step: u64) -> bool {
-        self.states.as_ref().is_some_and(|times| times.contains(&time))
-            && self.steps_with_states.as_ref().is_none_or(|steps| steps.contains(&step))
-    }
-}
-
-/// The rules of earlier releases that a run keeps, so that saved steps and seeds still mean the same run.
+/// The rules of a run that a steps file names, where they are not the default. With them, its steps still mean the same run.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct FormerRules {
-    /// Tests of calls had Maelstrom's start-up and clients, all scenarios were one client, and a run could end without a recovery.
+pub struct SavedRules {
+    /// Tests of calls have Maelstrom's start-up and clients, all scenarios are one client, and a run can end without a recovery.
+    #[doc(hidden)]
     pub clients: bool,
-    /// Faults were not fitted to a short run. The strategies of a search keep this rule too.
+    /// Faults are not fitted to a short run. The strategies of a search have this rule too.
     pub faults: bool,
 }
 
-/// The behaviours in which runs differ between releases. [`RunConfig::rules`] decides them all.
+/// The behaviours in which saved runs, and those like Maelstrom's, differ from others. [`ClusterOptions::rules`] decides them all.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a behaviour of its own")]
 pub(crate) struct RunRules {
@@ -171,7 +182,7 @@ impl Default for RunLimits {
     }
 }
 
-impl RunConfig {
+impl ClusterOptions {
     /// Maelstrom's defaults: one client per node, no latency, five operations per second for sixty seconds, no faults,
     /// and the grid topology; with seed 0.
     pub fn new<S: Into<String>>(nodes: impl IntoIterator<Item = S>) -> Self {
@@ -196,34 +207,37 @@ impl RunConfig {
             recovers: false,
             limits: RunLimits::default(),
             compat: false,
+            journal: false,
+            states: None,
+            observer: None,
             variation: Variation::default(),
             experiment: Experiment::default(),
-            recorded: Recorded::default(),
-            former: FormerRules::default(),
+            saved_rules: SavedRules::default(),
         }
     }
 
     /// Returns the rules of the run. They are derived and not stored, since backends fill in the layout later.
     pub(crate) fn rules(&self) -> RunRules {
         // Maelstrom has no tests of calls, so these need not begin and replace clients as it does.
-        let is_like_maelstrom = self.compat || !self.layout.has_calls || self.former.clients;
+        let is_like_maelstrom = self.compat || !self.layout.has_calls || self.saved_rules.clients;
 
         RunRules {
             delays_first_messages: is_like_maelstrom,
             replaces_client_after_info: is_like_maelstrom,
-            scenarios_share_client: self.former.clients,
-            recovers_by_default: !self.compat && !self.former.clients,
-            fits_faults: !self.compat && !self.former.faults,
+            scenarios_share_client: self.saved_rules.clients,
+            recovers_by_default: !self.compat && !self.saved_rules.clients,
+            fits_faults: !self.compat && !self.saved_rules.faults,
         }
     }
 
     /// Returns the same configuration, with or without a journal.
     pub(crate) fn with_journal(mut self, journal: bool) -> Self {
-        self.recorded.journal = journal;
+        self.journal = journal;
         self
     }
 
     /// Returns the recurring faults, and those that a strategy may cause.
+    #[doc(hidden)]
     pub fn all_faults(&self) -> impl Iterator<Item = &Nemesis> {
         self.nemeses.iter().chain(self.variation.steering.iter().flat_map(|steering| &steering.faults))
     }
@@ -271,9 +285,10 @@ impl RunConfig {
     }
 
     /// Whether it has faults that only a search can ask for.
+    #[doc(hidden)]
     pub fn needs_search(&self) -> bool {
         let lacks_opening = !self.rules().fits_faults
-            && Self { former: FormerRules::default(), ..self.clone() }.has_opening();
+            && Self { saved_rules: SavedRules::default(), ..self.clone() }.has_opening();
         lacks_opening || self.variation.steering.is_some() || self.tolerance().calm_recovery().is_some()
     }
 
@@ -309,14 +324,21 @@ impl RunConfig {
     }
 
     /// Whether nodes have to fall silent, but the recovery is over by then.
+    #[doc(hidden)]
     pub fn has_no_time_for_silence(&self) -> bool {
         self.quiet_time().is_some_and(|quiet| quiet.until <= quiet.from)
     }
 
     /// Whether the run records what only a report shows.
     pub(crate) fn is_for_report(&self) -> bool {
-        let Recorded { journal, states, observer, .. } = &self.recorded;
-        *journal || states.is_some() || observer.as_ref().is_some_and(|it| it.makes_report())
+        self.journal || self.states.is_some() || self.observer.as_ref().is_some_and(|it| it.makes_report())
+    }
+
+    /// Whether the step with this number, at this time, records its node's state.
+    #[inline]
+    pub(crate) fn has_state(&self, time: Duration, step: u64) -> bool {
+        self.states.as_ref().is_some_and(|times| times.contains(&time))
+            && self.experiment.steps_with_states.as_ref().is_none_or(|steps| steps.contains(&step))
     }
 
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
@@ -328,7 +350,6 @@ impl RunConfig {
 
 /// Returns the number of clients to use when `requested` are asked for. With `compat` these are the same, as in
 /// Maelstrom; otherwise some workloads need more.
-#[doc(hidden)]
 pub fn clients(workload: &dyn Workload, nodes: usize, requested: usize, compat: bool) -> usize {
     if compat { requested } else { workload.clients(nodes, requested) }
 }

@@ -9,10 +9,10 @@ use std::{
     time::Duration,
 };
 
-use super::config::RunConfig;
+use super::config::ClusterOptions;
 use crate::harness::{
-    nemesis::{FaultStep, NodeChange},
-    record::{Problem, ProblemKind, RunRecord},
+    nemesis::{Fault, NodeChange},
+    record::{Problem, ProblemKind, Run},
     schedule::{Schedule, Scheduled, Step},
 };
 
@@ -21,19 +21,19 @@ const MARGIN: Duration = Duration::from_millis(50);
 
 /// The control runs of one failing run. Each looks for one problem alone, so that no property excuses another.
 pub(crate) struct ControlRuns<'r> {
-    pub(crate) run: &'r RunRecord,
-    pub(crate) config: &'r RunConfig,
+    pub(crate) run: &'r Run,
+    pub(crate) config: &'r ClusterOptions,
     /// Returns `None` if no run can be made.
-    rerun: &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>,
+    rerun: &'r mut dyn FnMut(ClusterOptions) -> Option<Run>,
     /// When the runs without a load have failed, by their problem and their end.
     idle_failures: BTreeMap<(ProblemKind, Duration), Option<Duration>>,
 }
 
 impl<'r> ControlRuns<'r> {
     pub(crate) fn new(
-        run: &'r RunRecord,
-        config: &'r RunConfig,
-        rerun: &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>,
+        run: &'r Run,
+        config: &'r ClusterOptions,
+        rerun: &'r mut dyn FnMut(ClusterOptions) -> Option<Run>,
     ) -> Self {
         Self { run, config, rerun, idle_failures: BTreeMap::new() }
     }
@@ -120,7 +120,7 @@ impl<'r> ControlRuns<'r> {
         let time_limit = self.config.time_limit.max(schedule.length());
 
         let mut config =
-            RunConfig { time_limit, seed, ..self.config.replaying(schedule).with_journal(false) };
+            ClusterOptions { time_limit, seed, ..self.config.replaying(schedule).with_journal(false) };
         config.experiment.only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
         config.experiment.quick_checks = true;
         // A control run has up to two loads and two recoveries.
@@ -133,11 +133,11 @@ impl<'r> ControlRuns<'r> {
 
 /// Ends all faults at the end of a schedule, so that they don't last any longer if something follows.
 pub(super) fn with_faults_ended(schedule: &Schedule) -> Schedule {
-    let begun = schedule.faults().filter(|(_, step)| matches!(step, FaultStep::Begin(_)));
+    let begun = schedule.faults().filter(|(_, step)| step.is_beginning());
     let mut ended = schedule.clone();
 
     for fault in begun.map(|(_, step)| step.kind()).collect::<BTreeSet<_>>() {
-        ended.steps.push(Step { time: schedule.length(), action: Scheduled::Fault(FaultStep::End(fault)) });
+        ended.steps.push(Step { time: schedule.length(), action: Scheduled::Fault(Fault::End(fault)) });
     }
     ended
 }
@@ -145,7 +145,7 @@ pub(super) fn with_faults_ended(schedule: &Schedule) -> Schedule {
 /// Upgrades, joins and leaves stay, since a property may wait for them as it waits for operations.
 fn without_faults(schedule: &Schedule) -> Schedule {
     let load = schedule.steps.iter().filter(|step| match step.action {
-        Scheduled::Fault(FaultStep::Node(change, _)) => change != NodeChange::DiskLoss,
+        Scheduled::Fault(Fault::Node(change, _)) => change != NodeChange::DiskLoss,
         _ => !step.is_fault(),
     });
     Schedule { steps: load.cloned().collect(), end: Some(schedule.length() + MARGIN), ..Schedule::default() }
@@ -157,8 +157,8 @@ mod tests {
 
     #[test]
     fn the_idle_run_is_made_once_for_each_problem() {
-        let run = RunRecord::new(Schedule::default());
-        let config = RunConfig::new(["n0"]);
+        let run = Run::new(Schedule::default());
+        let config = ClusterOptions::new(["n0"]);
 
         let mut reruns = 0;
         let rerun = &mut |_| {

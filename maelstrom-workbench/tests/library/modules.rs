@@ -1,4 +1,4 @@
-//! The structure of the workbench and the runtime: layers import only downwards, and frozen types stay in `released`.
+//! The structure of the workbench and the runtime: layers import only downwards.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,20 +10,17 @@ use proc_macro2::{TokenStream, TokenTree};
 
 /// From the bottom up.
 const LAYERS: [&str; 9] =
-    ["base", "harness", "timed", "report", "diagnosis", "model_check", "programs", "released", "simulation"];
+    ["base", "harness", "timed", "report", "diagnosis", "model_check", "programs", "simulation", "public"];
 
 /// The layers of the runtime, from the bottom up.
 const RUNTIME_LAYERS: [&str; 9] =
     ["base", "storage", "delivery", "shared_state", "task", "node", "engine", "drivers", "gossip"];
 
 /// The layers that are one module, split into files. The others consist of modules.
-const SINGLE_MODULES: [&str; 3] = ["diagnosis", "released", "simulation"];
+const SINGLE_MODULES: [&str; 3] = ["diagnosis", "simulation", "public"];
 
 /// What the root of the crate has from `maelstrom-check`.
 const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
-
-/// The released types in the signatures of the builder.
-const IN_SIGNATURES: [&str; 5] = ["Exploration", "Fault", "Run", "Schedule", "Shrunk"];
 
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
 const COORDINATORS: [&str; 13] = [
@@ -120,23 +117,6 @@ fn no_modules_of_a_layer_use_each_other_in_a_cycle() {
 }
 
 #[test]
-fn the_builder_takes_only_the_types_of_its_signatures_from_released() {
-    let mut taken = BTreeSet::new();
-
-    for file in
-        sources().iter().filter(|file| file.path.starts_with("simulation/") && !file.is_for_releases())
-    {
-        let imported = file.imports().into_iter().filter(|path| path[0] == "released");
-        taken.extend(imported.filter_map(|path| path.get(1).cloned()));
-
-        let words = file.words();
-        let qualified = words.windows(4).filter(|it| it[..3] == ["released", ":", ":"] && it[3] != "{");
-        taken.extend(qualified.map(|it| it[3].clone()));
-    }
-    assert_eq!(taken, IN_SIGNATURES.map(str::to_owned).into());
-}
-
-#[test]
 fn each_crate_consists_of_its_layers() {
     for (sources, layers) in [(sources(), LAYERS), (runtime_sources(), RUNTIME_LAYERS)] {
         let mut folders: BTreeSet<String> =
@@ -223,10 +203,6 @@ impl Source {
             path,
             crate_name,
         }
-    }
-
-    fn is_for_releases(&self) -> bool {
-        self.path.starts_with("released/") || self.path == "simulation/deprecated.rs"
     }
 
     /// Returns its tokens as texts, with an opening bracket before those of each group.

@@ -4,12 +4,12 @@ use std::{env, fs, process::Stdio, time::Duration};
 
 use maelstrom::Context;
 use maelstrom_workbench::{
+    __private::parallel::cores,
     Run,
     checker::{Options, Verdict},
     cluster::ClusterOptions,
     lockstep,
     nemesis::Nemesis,
-    parallel::cores,
     process::{NodeProgram, Programs},
     workload::Echo,
 };

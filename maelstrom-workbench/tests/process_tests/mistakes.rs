@@ -6,7 +6,7 @@ use expect_test::expect;
 use maelstrom_workbench::{
     OperationErrors,
     cluster::ClusterOptions,
-    process::{FELL_BEHIND, Outcome, Processes},
+    process::{Outcome, Processes},
     workload::{Broadcast, Workload},
 };
 
@@ -114,7 +114,8 @@ pub(crate) fn a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_no
     assert!(!in_topology.run.set_up_failed, "{:?}", problems(in_topology));
 
     // A workbench that is seconds late can read the reply before it looks at the time.
-    let was_late = |text: &String| text.starts_with(FELL_BEHIND) && text.contains("the workbench was up to");
+    let was_late =
+        |text: &String| text.starts_with("the run fell behind") && text.contains("the workbench was up to");
     assert!(with_compat.run.set_up_failed || with_compat.run.warnings.iter().any(was_late));
 
     let first = problems(with_mistake)[0];

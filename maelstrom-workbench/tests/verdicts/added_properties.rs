@@ -1,7 +1,7 @@
 //! The laws of adding a property: it hides the failure of no other, and one that always holds changes no verdict.
 
 use maelstrom::Node;
-use maelstrom_workbench::{Run, Simulation, checker::Verdict, search::RUNS_PER_ROUND};
+use maelstrom_workbench::{__private::RUNS_PER_ROUND, Run, Simulation, checker::Verdict};
 
 use crate::verdicts::{
     coverage::using,

@@ -29,7 +29,7 @@ use crate::verdicts::{
 };
 
 /// One round, in which each strategy has its turn.
-const RUNS_OF_A_SEARCH: u64 = maelstrom_workbench::search::RUNS_PER_ROUND;
+const RUNS_OF_A_SEARCH: u64 = maelstrom_workbench::__private::RUNS_PER_ROUND;
 
 /// Some checks cost more than the rest of a case, so they take turns. A turning point takes hundreds of runs.
 const ROUNDS_PER_MODEL_CHECK: u64 = 3;

@@ -18,9 +18,6 @@ use crate::verdicts::protocols;
 
 /// What no case has, with the reason.
 const NOT_GENERATED: &[(&str, &str)] = &[
-    ("Simulation::budget", "it is the deprecated name of `message_limit`"),
-    ("Simulation::memory", "it is the deprecated name of `memory_limit`"),
-    ("Simulation::with_config", "it is deprecated, and only calls `new` and `config`"),
     (
         "Simulation::check_restarts",
         "the model checker refuses it; `library/modes/restarts.rs` has its right and wrong nodes",

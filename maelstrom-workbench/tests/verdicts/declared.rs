@@ -106,6 +106,10 @@ impl<'t> Allowance<'t> {
             checked.map_err(|excess| format!("{excess}, at {:?}", step.time))?;
         }
 
+        if !schedule.final_jumps.is_empty() {
+            self.fault("time-jump")?;
+        }
+
         self.check_load(schedule)?;
         self.check_latency(schedule)?;
         self.check_journal(run)
@@ -206,7 +210,7 @@ impl<'a> Cluster<'a> {
         if let Some(fault) = fault.message_fault() {
             return self.check_message_fault(fault);
         }
-        if ["time-jump", "final-jump"].contains(&fault.name()) {
+        if let Fault::TimeJump(_) = fault {
             return self.allowance.fault("time-jump").map(drop);
         }
         self.check_lengths(time)?;
@@ -247,7 +251,7 @@ impl<'a> Cluster<'a> {
                 require!(!fault.services || declared.hits_services, "`{}` hits services", declared.kind);
                 Vec::new()
             }
-            Fault::End(_) => unreachable!("it begins nothing"),
+            other => unreachable!("{other:?} begins nothing"),
         };
 
         let active = self.active.entry(declared.kind).or_insert(Active { since: time, nodes: Vec::new() });
@@ -346,7 +350,7 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
-    fn check_message_fault(&self, fault: MessageFault) -> Check {
+    fn check_message_fault(&self, fault: &MessageFault) -> Check {
         let (kind, delay) = match fault.fate {
             Fate::Drop => (Some("loss"), Duration::ZERO),
             Fate::Copy(age) => (Some("duplicate"), age),
@@ -355,7 +359,7 @@ impl<'a> Cluster<'a> {
         };
 
         if let Some(kind) = kind {
-            let is_of_service = [fault.from, fault.to].iter().any(|name| name.ends_with("-kv"));
+            let is_of_service = [&fault.from, &fault.to].iter().any(|name| name.ends_with("-kv"));
             require!(self.allowance.fault(kind)?.hits_services || !is_of_service, "`{kind}` hits a service");
         }
 

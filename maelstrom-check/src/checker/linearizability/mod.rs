@@ -15,7 +15,7 @@ mod counterexample;
 mod legal_order;
 #[cfg(feature = "lin-kv")]
 pub(super) mod lin_kv;
-pub mod model;
+pub(crate) mod model;
 mod model_run;
 mod objects;
 mod overlaps;

@@ -5,10 +5,11 @@
 use std::{collections::BTreeMap, io, process::Stdio, sync::Arc, time::Duration};
 
 use maelstrom_workbench::{
-    __private::{Interrupt, ProcessRun, Transcriber, lockstep},
+    __private::{Interrupt, Transcriber, lockstep},
     Value,
     checker::{CheckResult, Options, Verdict},
     history::History,
+    process::Processes,
     random::Stream,
     workload::{FinalGenerator, Generator, Op, RequestBody, Session, Workload},
 };
@@ -72,7 +73,7 @@ pub(super) fn run(
 
     let (run, signal) = if test.simulate {
         let interrupt = Interrupt::new()?;
-        let run = lockstep::simulate(
+        let run = lockstep::simulate_transcribed(
             &programs,
             Stdio::null,
             cluster,
@@ -83,7 +84,7 @@ pub(super) fn run(
         (run, interrupt.signal())
     } else {
         eprintln!("a further run of {} s compares the nodes", u64::from(load.seconds) + quiet.as_secs());
-        let record = ProcessRun::new(programs, cluster, &workload).run()?;
+        let record = Processes::of(programs, cluster, &workload).run()?;
         (Ok(record.run), record.interrupted)
     };
 

@@ -5,7 +5,7 @@ mod simulated;
 
 use std::io;
 
-use maelstrom_workbench::__private::{ProcessRecord, ReasonKind, RunRecord};
+use maelstrom_workbench::{__private::ReasonKind, Run, process};
 
 pub(super) use self::simulated::is_correct_with_patience;
 use super::{definitions::Challenge, first_reason, judgement::Judgement};
@@ -44,17 +44,17 @@ pub(super) struct FailingRun {
 
 pub(super) enum Evidence {
     Simulated(Box<Transcribed>),
-    RealTime(Box<(Draft, ProcessRecord)>),
+    RealTime(Box<(Draft, process::Outcome)>),
 }
 
 impl FurtherRuns {
     /// Returns how many runs follow a run that has passed.
-    pub(super) fn number(challenge: &Challenge, passed: &Plan, run: &RunRecord) -> u64 {
+    pub(super) fn number(challenge: &Challenge, passed: &Plan, run: &Run) -> u64 {
         if passed.test.simulate { challenge.further_runs } else { real_time::number(run) }
     }
 
     /// Makes runs side by side, with the seeds after the seed of a run that has passed.
-    pub(super) fn make(challenge: &Challenge, passed: &Plan, run: &RunRecord) -> io::Result<Self> {
+    pub(super) fn make(challenge: &Challenge, passed: &Plan, run: &Run) -> io::Result<Self> {
         let planned = Self::number(challenge, passed, run);
 
         let results = if passed.test.simulate {
@@ -72,7 +72,7 @@ impl FurtherRuns {
         self.causes.iter().max_by_key(|(kind, _)| count(kind)).map(|(_, text)| text.as_str())
     }
 
-    fn add_unknown(&mut self, run: &RunRecord) {
+    fn add_unknown(&mut self, run: &Run) {
         self.unknown += 1;
         self.causes.extend(ReasonKind::of(run).map(|kind| (kind, first_reason(run))));
     }
@@ -91,7 +91,7 @@ impl FurtherRuns {
 }
 
 impl Evidence {
-    fn run(&self) -> &RunRecord {
+    fn run(&self) -> &Run {
         match self {
             Self::Simulated(simulated) => &simulated.run,
             Self::RealTime(processes) => &processes.1.run,
@@ -135,7 +135,7 @@ mod tests {
             let history = History::read_json_or_edn(text.as_bytes()).unwrap();
             let own = CheckResult::new(Verdict::Valid, [("ok", true.into())]);
 
-            let mut run = RunRecord::default();
+            let mut run = Run::default();
             run.check_results = rule::judge_run("custom", own, &history, &Options::default());
             run.history = history;
             results.add_unknown(&run);

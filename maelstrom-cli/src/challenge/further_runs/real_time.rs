@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom_workbench::__private::{RunRecord, parallel};
+use maelstrom_workbench::{__private::parallel, Run};
 
 use super::{Evidence, FailingRun, FurtherRuns, plan_of};
 use crate::{
@@ -43,7 +43,7 @@ struct Batch {
 }
 
 /// Returns how many runs like this one a batch has.
-pub(super) fn number(run: &RunRecord) -> u64 {
+pub(super) fn number(run: &Run) -> u64 {
     let starts = 1 + MAX_TIME_OF_STARTS.as_millis() / run.history_start.as_millis().max(1);
     u64::try_from(starts).unwrap_or(u64::MAX).min(runs_like(run) as u64)
 }

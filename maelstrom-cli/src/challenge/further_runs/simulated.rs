@@ -12,8 +12,8 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Interrupt, RunRecord, Transcriber, parallel, with_ticker},
-    Value,
+    __private::{Interrupt, Transcriber, parallel, with_ticker},
+    Run, Value,
     history::Kind,
 };
 
@@ -146,7 +146,7 @@ impl Attempt {
 }
 
 /// Returns the outcomes of the operations after the recovery, by their nodes.
-fn final_results(run: &RunRecord) -> Vec<(Option<String>, Kind, Value)> {
+fn final_results(run: &Run) -> Vec<(Option<String>, Kind, Value)> {
     let history = &run.history;
     let completions = history.entries().filter(|entry| entry.is_final && entry.kind != Kind::Invoke);
 

@@ -6,7 +6,8 @@
 
 use maelstrom_check::__private::Cause;
 use maelstrom_workbench::{
-    __private::{RunRecord, WarningKind, rule},
+    __private::{WarningKind, rule},
+    Run,
     checker::Verdict,
 };
 
@@ -38,7 +39,7 @@ pub(super) enum Judgement {
 }
 
 impl Judgement {
-    pub(super) fn of(run: &RunRecord) -> Self {
+    pub(super) fn of(run: &Run) -> Self {
         let failed = run.check_results.iter().filter(|(name, result)| rule::has_witness(name, result));
         let failed: Vec<&str> = failed.map(|(name, _)| name.as_str()).collect();
         let has_final_reads = run.history.entries().any(|entry| entry.is_final);
@@ -61,7 +62,7 @@ impl Judgement {
     }
 
     /// Judges a run that has shared the machine with others. A node may end at a timeout that those have caused.
-    pub(super) fn beside_others(run: &RunRecord) -> Self {
+    pub(super) fn beside_others(run: &Run) -> Self {
         let has_timed_out = !run.problems.is_empty() && run.has_only_problems_of_time();
 
         match Self::of(run) {
@@ -97,8 +98,8 @@ pub(super) enum SecondChance {
 }
 
 impl SecondChance {
-    pub(super) fn of(first: Judgement, repetitions: &[(Judgement, &RunRecord)]) -> Self {
-        let has_no_excuse = |(judgement, run): &(Judgement, &RunRecord)| match judgement {
+    pub(super) fn of(first: Judgement, repetitions: &[(Judgement, &Run)]) -> Self {
+        let has_no_excuse = |(judgement, run): &(Judgement, &Run)| match judgement {
             Judgement::Wrong => true,
             // Only then was it repeated without latency.
             Judgement::Unavailable => first == Judgement::Unavailable && !fell_behind(run),
@@ -116,11 +117,11 @@ impl SecondChance {
     }
 }
 
-pub(super) fn has_impossible_result(run: &RunRecord) -> bool {
+pub(super) fn has_impossible_result(run: &Run) -> bool {
     run.check_results.iter().any(|(_, result)| Cause::Impossible.explains(result))
 }
 
-pub(super) fn fell_behind(run: &RunRecord) -> bool {
+pub(super) fn fell_behind(run: &Run) -> bool {
     run.warning(WarningKind::FellBehind).is_some()
 }
 

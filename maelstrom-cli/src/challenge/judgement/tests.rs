@@ -13,16 +13,16 @@ const SEND: &str = r#"{:process 0, :type :invoke, :f :send, :value [[:send "k" 1
 const SEND_AT_SAME_OFFSET: &str = r#"{:process 2, :type :invoke, :f :send, :value [[:send "k" 2]]}
     {:process 2, :type :ok, :f :send, :value [[:send "k" [0 2]]]}"#;
 
-fn recorded(workload: &str, entries: &[&str]) -> RunRecord {
+fn recorded(workload: &str, entries: &[&str]) -> Run {
     let history = History::read_json_or_edn(entries.join("\n").as_bytes()).unwrap();
     let result = maelstrom_check::check(workload, &history, &Options::default()).unwrap();
 
-    let mut run = RunRecord::default();
+    let mut run = Run::default();
     (run.history, run.check_results) = (history, vec![("workload".to_owned(), result)]);
     run
 }
 
-fn with_final_read(workload: &str, write: &str, value: &str) -> RunRecord {
+fn with_final_read(workload: &str, write: &str, value: &str) -> Run {
     let read = format!(
         "{{:process 1, :type :invoke, :f :read, :value nil, :final? true}}
         {{:process 1, :type :ok, :f :read, :value {value}, :final? true}}"
@@ -30,8 +30,8 @@ fn with_final_read(workload: &str, write: &str, value: &str) -> RunRecord {
     recorded(workload, &[write, &read])
 }
 
-fn behind(mut run: RunRecord) -> RunRecord {
-    run.warnings.push(Warning { text: String::new(), kind: WarningKind::FellBehind });
+fn behind(mut run: Run) -> Run {
+    run.warn([Warning { text: String::new(), kind: WarningKind::FellBehind }]);
     run
 }
 
@@ -63,7 +63,7 @@ fn lateness_explains_what_a_final_read_lacks_but_not_what_it_invents() {
 #[test]
 fn a_failure_stands_until_a_repetition_has_cleared_it() {
     let read = |value| with_final_read("broadcast", BROADCAST, value);
-    let second_chance = |runs: &[RunRecord]| {
+    let second_chance = |runs: &[Run]| {
         SecondChance::of(
             MaybeLate,
             &runs.iter().map(|run| (Judgement::beside_others(run), run)).collect::<Vec<_>>(),

@@ -10,8 +10,11 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{ProcessRecord, RunConfig, RunRecord, results::CappedRecorder},
-    results::Store,
+    __private::results::CappedRecorder,
+    Run,
+    cluster::ClusterOptions,
+    process::Outcome,
+    results::{RunHeader, Store},
     run_report::RunInfo,
 };
 
@@ -37,45 +40,44 @@ impl Draft {
     /// Runs the processes of a plan with this configuration, until they end or the supervisor stops them.
     pub(crate) fn run(
         plan: &Plan,
-        config: &RunConfig,
+        config: &ClusterOptions,
         supervisor: &Supervisor,
-    ) -> io::Result<(Self, ProcessRecord)> {
+    ) -> io::Result<(Self, Outcome)> {
         static DRAFTS: AtomicU64 = AtomicU64::new(0);
 
         let name = format!(".running-{}-{}", std::process::id(), DRAFTS.fetch_add(1, Ordering::Relaxed));
         let root = store::root(plan).join(name);
         let mut draft = Self { store: store::create_below(&root, plan), root, error: None };
 
-        let header = config.header(&run_info(plan), &*plan.workload);
+        let header = RunHeader::new(&run_info(plan), &config, &*plan.workload);
         let recorder =
             draft.store.record(header).map(|it| Arc::new(CappedRecorder::new(it, plan.max_journal)));
         let observer = recorder.as_ref().ok().map(|recorder| Arc::clone(recorder) as _);
         let mut config = config.clone();
-        config.recorded.observer = observer;
+        config.observer = observer;
 
-        let mut processes = processes(plan, config, &draft.store)?;
-        processes.stop = supervisor.stop_flag();
+        let processes = processes(plan, config, &draft.store)?.stop_on(supervisor.stop_flag());
         let mut outcome = processes.run()?;
 
         let cut = recorder.as_ref().ok().and_then(|recorder| recorder.warning(outcome.run.history_start));
-        outcome.run.warnings.extend(cut);
+        outcome.run.warn(cut);
         draft.error = recorder.and_then(|recorder| recorder.finish()).err();
 
         Ok((draft, outcome))
     }
 
     /// Stores its run like any other. If files are lost, the run gets a warning.
-    pub(crate) fn store(self, run: &mut RunRecord, plan: &Plan) -> Store {
+    pub(crate) fn store(self, run: &mut Run, plan: &Plan) -> Store {
         let store = store::create(plan);
 
         if let Err(error) = self.keep(run, &store, run_info(plan)) {
-            run.warnings.insert(0, store::loss(&store, &error));
+            run.warn_first([store::loss(&store, &error)]);
         }
         store
     }
 
     /// Moves the files to the folder of a run, and adds its results and its report.
-    pub(crate) fn keep(mut self, run: &mut RunRecord, store: &Store, info: RunInfo) -> io::Result<()> {
+    pub(crate) fn keep(mut self, run: &mut Run, store: &Store, info: RunInfo) -> io::Result<()> {
         // A crash names the log of its node.
         let absolute = |folder: &Path| path::absolute(folder).map(|folder| folder.display().to_string());
         let (old, new) = (absolute(self.store.path())?, absolute(store.path())?);
@@ -83,7 +85,7 @@ impl Draft {
             problem.text = problem.text.replace(&old, &new);
         }
 
-        let written = self.move_to(store).and_then(|()| run.write(store, None, info));
+        let written = self.move_to(store).and_then(|()| store.write(&run, None, info));
         self.error.take().map_or(written, Err)
     }
 

@@ -6,7 +6,7 @@ mod supervisor;
 
 use std::time::Duration;
 
-use maelstrom_workbench::__private::{RunConfig, RunRecord, parallel};
+use maelstrom_workbench::{__private::parallel, Run, cluster::ClusterOptions};
 
 pub(super) use self::shrink::shrink;
 pub(crate) use self::{draft::Draft, supervisor::Supervisor};
@@ -41,7 +41,7 @@ pub(super) fn time_limit(given: Option<Duration>, plan: &Plan) -> Duration {
 }
 
 /// Returns how many runs like this one to make at a time, by what it has cost. Most runs only sleep.
-pub(crate) fn runs_like(run: &RunRecord) -> usize {
+pub(crate) fn runs_like(run: &Run) -> usize {
     run.cpu_time.map_or(1, |cpu_time| runs_that_cost(parallel::cores(), cpu_time, run.duration))
 }
 
@@ -57,7 +57,7 @@ fn runs_that_cost(cores: usize, cpu_time: Duration, duration: Duration) -> usize
 }
 
 /// Returns how many runs of a cluster to make at a time while their cost is not known. More could fail only because the machine is busy.
-pub(super) fn runs_at_a_time(given: Option<u16>, cluster: &RunConfig) -> usize {
+pub(super) fn runs_at_a_time(given: Option<u16>, cluster: &ClusterOptions) -> usize {
     given.map_or_else(|| runs_on(parallel::cores(), cluster.nodes.len(), cluster.rate), usize::from)
 }
 

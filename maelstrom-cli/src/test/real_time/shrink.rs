@@ -7,10 +7,12 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Attempt, ProcessRecord, RealTimeSearch, RunConfig, Shrunk, parallel},
+    __private::{Attempt, RealTimeSearch, parallel},
+    cluster::ClusterOptions,
+    process,
     results::Store,
     run_report::RunInfo,
-    shrink::Reduction,
+    shrink::{Reduction, Shrunk},
 };
 
 use super::{Draft, Supervisor, runs_at_a_time, time_limit};
@@ -126,15 +128,15 @@ impl Shrinker<'_> {
     }
 }
 
-type Made = (Attempt, Draft, ProcessRecord);
+type Made = (Attempt, Draft, process::Outcome);
 
 /// Returns the configuration with the rate that its schedule has left, which decides how busy a run keeps the machine.
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-fn with_actual_rate(config: &RunConfig) -> RunConfig {
+fn with_actual_rate(config: &ClusterOptions) -> ClusterOptions {
     let steps = config.schedule.as_ref().map_or(&[][..], |schedule| &schedule.steps);
     let seconds = steps.last().map_or(0.0, |step| step.time.as_secs_f64());
 
-    RunConfig { rate: steps.len() as f64 / seconds.max(1.0), ..config.clone() }
+    ClusterOptions { rate: steps.len() as f64 / seconds.max(1.0), ..config.clone() }
 }
 
 /// Stores the shrunk run in the folder of the whole one. Returns the command that repeats its schedule.

@@ -17,8 +17,9 @@ use std::{
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{AwakeInstant, Interrupt, RunConfig, Transcriber, parallel},
+    __private::{AwakeInstant, Interrupt, Transcriber, parallel},
     checker::Verdict,
+    cluster::ClusterOptions,
 };
 
 use self::{
@@ -297,7 +298,7 @@ fn simulate_all(
 }
 
 fn simulate(Job { plan, seed, place }: &Job, is_first: bool, repeater: &Repeater) -> io::Result<Record> {
-    let cluster = RunConfig { seed: *seed, ..plan.cluster.clone() };
+    let cluster = ClusterOptions { seed: *seed, ..plan.cluster.clone() };
     let transcribed = Transcribed::simulate(plan, crate::output::for_nodes, cluster, Transcriber::default())?;
 
     let mut record =

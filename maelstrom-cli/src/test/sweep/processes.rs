@@ -10,10 +10,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom_workbench::{
-    __private::{RunRecord, Warning, parallel},
-    checker::Verdict,
-};
+use maelstrom_workbench::{__private::parallel, Run, checker::Verdict};
 
 use super::{EarlyEnd, Job, Results, record::Record};
 use crate::{
@@ -112,7 +109,7 @@ fn run(
         if run.verdict() != Verdict::Invalid {
             return Ok(None);
         }
-        run.warnings.push(Warning::remark("the sweep ended during this run, which may be cut off"));
+        run.warnings.push("the sweep ended during this run, which may be cut off".to_owned());
     }
 
     let mut stored = None;
@@ -132,7 +129,7 @@ fn run(
 
 /// Says where a run is, with what the table has no room for: why it did not start, and whether the machine
 /// may be to blame.
-fn describe_failure(run: &RunRecord, folder: &str) -> String {
+fn describe_failure(run: &Run, folder: &str) -> String {
     let mut lines = Lines(format!("seed {} is {}, and stored in {folder}\n", run.seed, run.verdict()));
 
     if run.set_up_failed {

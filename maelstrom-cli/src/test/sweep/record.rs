@@ -9,11 +9,10 @@ use std::{
 
 use maelstrom_workbench::{
     __private::{
-        RunRecord,
         format_version::Format,
         input::{InputError, Json, Members, excerpt, in_file, meant, numbered_lines, printable, read_file},
     },
-    MessageBytes,
+    MessageBytes, Run,
     checker::Verdict,
     workload::WORKLOADS,
 };
@@ -72,7 +71,7 @@ pub(super) struct Record {
     verdict: String,
     pub(super) availability: Option<f64>,
     pub(super) messages_per_op: Option<f64>,
-    /// Files of earlier releases have no bytes.
+    /// A sweep file may lack this member.
     pub(super) bytes_per_op: Option<f64>,
     /// The bytes of the whole run.
     #[serde(default)]
@@ -90,7 +89,7 @@ pub(super) struct Record {
     pub(super) warnings_by_kind: BTreeMap<String, String>,
     /// The command that reproduces it.
     pub(super) again: String,
-    /// Files of earlier releases have none.
+    /// A sweep file may lack this member.
     pub(super) place: Option<Place>,
     /// Whether its nodes were processes in real time, so that `again` need not give the same run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -115,7 +114,7 @@ pub(super) struct Place {
 }
 
 impl Record {
-    pub(super) fn of(run: &RunRecord, plan: &Plan, again: String, place: Place) -> Self {
+    pub(super) fn of(run: &Run, plan: &Plan, again: String, place: Place) -> Self {
         let bytes = run.bytes();
         let types = bytes.iter().flat_map(MessageBytes::by_type);
 

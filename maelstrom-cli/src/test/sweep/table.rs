@@ -44,7 +44,7 @@ pub(super) fn text(records: &[Record]) -> String {
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<String> {
-    // Sweeps of earlier releases have none.
+    // A sweep file may have none.
     let has_bytes = cells.values().flatten().any(|record| record.bytes_per_op.is_some());
     let bytes_column = |text: &str| if has_bytes { format!(" {text:>9}") } else { String::new() };
 

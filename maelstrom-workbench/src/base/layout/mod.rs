@@ -27,7 +27,7 @@ pub struct Layout {
     pub ordered_links: bool,
     /// Whether the calls of the scenario are administration, and not operations of the history.
     pub(crate) has_administration: bool,
-    /// Whether operations are calls in the node's own types. The released `ClusterOptions` can't carry this fact, so the layout does.
+    /// Whether operations are calls in the node's own types.
     pub(crate) has_calls: bool,
     pub(crate) reads: Reads,
 }

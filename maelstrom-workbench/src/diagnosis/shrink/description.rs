@@ -1,12 +1,18 @@
 //! A smaller run in words.
 
+use std::time::Duration;
+
 use crate::{
-    harness::record::{Reason, RunRecord, Telling},
+    base::history::History,
+    harness::{
+        record::{Reason, Run, Telling},
+        schedule::Schedule,
+    },
     report::findings::{Reduction, Size},
 };
 
 impl Size {
-    pub(crate) fn of(run: &RunRecord) -> Self {
+    pub(crate) fn of(run: &Run) -> Self {
         let schedule = &run.schedule;
         Self {
             nodes: schedule.nodes.len(),
@@ -17,7 +23,13 @@ impl Size {
     }
 }
 
-/// Describes a smaller run: a heading, and its story.
-pub fn describe(reduction: Reduction, run: &RunRecord, reasons: &[Reason]) -> String {
+/// Describes a smaller run: a heading, and a line for each fault, operation and reason why it is not valid.
+pub fn describe(reduction: Reduction, schedule: &Schedule, history: &History, reasons: &[Reason]) -> String {
+    let run = Run::unjudged(history.clone(), schedule.clone(), Duration::ZERO);
+    describe_run(reduction, &run, reasons)
+}
+
+/// Like [`describe`], with all that the run has recorded.
+pub fn describe_run(reduction: Reduction, run: &Run, reasons: &[Reason]) -> String {
     format!("{reduction}\n  {}", run.story(Telling::Shrunk, reasons).join("\n  "))
 }

@@ -11,7 +11,7 @@ use crate::{
     Value,
     harness::{
         checker::{CheckResult, Evidence},
-        record::{ProblemKind, RunRecord},
+        record::{ProblemKind, Run},
     },
 };
 
@@ -26,7 +26,7 @@ pub(crate) enum Failure {
 
 impl Failure {
     /// Returns the failure of a run, if it fails. Problems such as panics come first, then the workload's checker.
-    pub(crate) fn of(run: &RunRecord) -> Option<Self> {
+    pub(crate) fn of(run: &Run) -> Option<Self> {
         if let Some(first) = run.problems.first() {
             let kinds = run.problems.iter().map(|problem| problem.kind.clone()).collect();
             return Some(Self::Problems { first: first.kind.clone(), kinds });
@@ -38,7 +38,7 @@ impl Failure {
     }
 
     /// Whether another run fails in the same way.
-    pub(crate) fn is_in(&self, run: &RunRecord) -> bool {
+    pub(crate) fn is_in(&self, run: &Run) -> bool {
         match (self, Self::of(run)) {
             (Self::Problems { kinds, .. }, Some(Self::Problems { kinds: others, .. })) => {
                 !kinds.is_disjoint(&others)
@@ -52,7 +52,7 @@ impl Failure {
 
     /// Whether a smaller run shows what the verdict names, and has no problem that is new: shrinking would have caused that. Each
     /// liveness property still has to fail, or one would hide another.
-    pub(crate) fn is_alone_in(&self, run: &RunRecord) -> bool {
+    pub(crate) fn is_alone_in(&self, run: &Run) -> bool {
         match self {
             Self::Problems { first, kinds } => {
                 let mut liveness = kinds.iter().filter(|kind| matches!(kind, ProblemKind::Liveness(_)));
@@ -73,7 +73,7 @@ impl Failure {
 
     /// Whether another run fails in the same way, or the same checker gave up its search for a linearization. Most such histories
     /// are invalid, since the search ends at the first order that is legal.
-    pub(crate) fn is_likely_in(&self, run: &RunRecord) -> bool {
+    pub(crate) fn is_likely_in(&self, run: &Run) -> bool {
         let gave_up = |(name, result): &(String, CheckResult)| {
             matches!(self, Self::Checker { name: checker, .. } if checker == name)
                 && Cause::SearchExhausted.explains(result)
@@ -83,7 +83,7 @@ impl Failure {
 }
 
 /// Takes the explanations from a smaller run that are no reasons of the `original` one, such as that no `read` is left.
-pub(crate) fn drop_new_findings(smaller: &mut RunRecord, original: &RunRecord) {
+pub(crate) fn drop_new_findings(smaller: &mut Run, original: &Run) {
     let was_reason = |checker: &str| {
         original.check_results.iter().any(|(name, result)| name == checker && has_witness(name, result))
     };

@@ -23,7 +23,7 @@ mod time_jumps;
 
 use std::{fmt, ops::ControlFlow, time::Duration};
 
-pub use self::description::describe;
+pub use self::description::{describe, describe_run};
 use self::smaller_schedules::{size, with_faults, with_operations};
 pub(crate) use self::{
     failure::{Failure, drop_new_findings},
@@ -35,13 +35,13 @@ use crate::{
     harness::{
         derived::Replies,
         network::Distribution,
-        record::RunRecord,
+        record::Run,
         schedule::{Schedule, Scheduled, Step},
         workload::Workload,
     },
     report::findings::{Reduction, Size},
     timed::{
-        config::{self, RunConfig},
+        config::{self, ClusterOptions},
         transcript::{Transcriber, Transcript},
     },
 };
@@ -72,21 +72,23 @@ impl Effort {
 }
 
 /// Makes a run with other options, if it can.
-pub(crate) type Rerun<'r> = &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>;
+pub(crate) type Rerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<Run>;
 
 /// Like [`Rerun`], with the steps of the run, to which later runs of the result are compared.
-type TranscribedRerun<'r> = &'r mut dyn FnMut(RunConfig) -> Option<(RunRecord, Transcriber)>;
+type TranscribedRerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<(Run, Transcriber)>;
 
 /// A smaller run that fails in the same way as the original one.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Shrunk {
     /// The smaller run.
-    pub run: RunRecord,
+    pub run: Run,
     /// The options that reproduce it.
-    pub config: RunConfig,
+    pub options: ClusterOptions,
     /// How much smaller it is.
     pub reduction: Reduction,
     /// Whether it was shrunk from another run than the original one.
+    #[doc(hidden)]
     pub is_of_other_run: bool,
 }
 
@@ -104,7 +106,7 @@ impl fmt::Display for Shrunk {
         if self.is_of_other_run {
             write!(f, "another run, with seed {}, has ", self.run.seed)?;
         }
-        f.write_str(&describe(self.reduction, &self.run, &self.run.reasons()))
+        f.write_str(&describe_run(self.reduction, &self.run, &self.run.reasons()))
     }
 }
 
@@ -112,8 +114,8 @@ impl fmt::Display for Shrunk {
 ///
 /// Returns `None` if the run is valid, or if a replay of its schedule does not fail in the same way.
 pub(crate) fn shrink(
-    original: &RunRecord,
-    config: &RunConfig,
+    original: &Run,
+    config: &ClusterOptions,
     workload: &dyn Workload,
     effort: Effort,
     candidates: Candidates,
@@ -166,20 +168,20 @@ pub(crate) fn shrink(
 
     let reduction = Reduction { runs, left: Size::of(&run), original: Size::of(original) };
     let is_of_other_run = config.seed != original.schedule.seed;
-    Some((Shrunk { run, config, reduction, is_of_other_run }, transcript))
+    Some((Shrunk { run, options: config, reduction, is_of_other_run }, transcript))
 }
 
 /// A run that fails in the same way, with its options and its steps.
 struct Found {
-    run: RunRecord,
-    config: RunConfig,
+    run: Run,
+    config: ClusterOptions,
     transcriber: Transcriber,
 }
 
 struct Shrinker<'o> {
     failure: Failure,
     scope: Scope,
-    config: &'o RunConfig,
+    config: &'o ClusterOptions,
     workload: &'o dyn Workload,
     rerun: TranscribedRerun<'o>,
     effort: Effort,
@@ -201,7 +203,7 @@ struct Shrinker<'o> {
 
 impl Shrinker<'_> {
     /// Looks for a first replay that fails in the same way, as short as is cheap to find. `thinned` is known to fail.
-    fn begin(&mut self, original: &RunRecord, thinned: Option<&Schedule>) -> bool {
+    fn begin(&mut self, original: &Run, thinned: Option<&Schedule>) -> bool {
         let named = smaller_schedules::named_operations(original);
         let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
         let is_long = original.steps > self.effort.steps || original.schedule.steps.len() > LONG_SCHEDULE;
@@ -250,12 +252,12 @@ impl Shrinker<'_> {
         is_alike
     }
 
-    fn config_of(&self, schedule: &Schedule, time_limit: Duration) -> RunConfig {
-        RunConfig { time_limit, seed: schedule.seed, ..self.config.replaying(schedule.clone()) }
+    fn config_of(&self, schedule: &Schedule, time_limit: Duration) -> ClusterOptions {
+        ClusterOptions { time_limit, seed: schedule.seed, ..self.config.replaying(schedule.clone()) }
     }
 
     /// Makes a run, if the effort allows it.
-    fn make(&mut self, config: RunConfig) -> Option<(RunRecord, Transcriber)> {
+    fn make(&mut self, config: ClusterOptions) -> Option<(Run, Transcriber)> {
         if self.is_exhausted() {
             return None;
         }
@@ -268,7 +270,7 @@ impl Shrinker<'_> {
 
     /// Tries ever longer beginnings of a run, up to its anomaly. Their steps do not count: together they are at most a few times
     /// those of the run itself, and the effort would not be enough to get to a late anomaly.
-    fn cut_off(&mut self, original: &RunRecord) -> bool {
+    fn cut_off(&mut self, original: &Run) -> bool {
         let whole = &original.schedule;
         let anomaly =
             time_of_first_problem(original).or_else(|| smaller_schedules::end_of_named_operations(original));
@@ -288,7 +290,7 @@ impl Shrinker<'_> {
 
     /// Tries the schedule up to the first problem, or the end of the operations that show the failure, and else all of it. What follows can't
     /// have caused it.
-    fn try_beginning(&mut self, original: &RunRecord, named: &[Step]) -> bool {
+    fn try_beginning(&mut self, original: &Run, named: &[Step]) -> bool {
         let whole = &original.schedule;
         let timeout = self.config.timeout_of(self.workload);
         let end = time_of_first_problem(original).or_else(|| Some(named.last()?.time + timeout));
@@ -503,6 +505,6 @@ impl Shrinker<'_> {
 }
 
 /// By the clock of the run's schedule.
-fn time_of_first_problem(run: &RunRecord) -> Option<Duration> {
+fn time_of_first_problem(run: &Run) -> Option<Duration> {
     Some(run.problems.first()?.time.saturating_sub(run.history_start))
 }

@@ -8,8 +8,8 @@ use std::time::Duration;
 use super::{Effort, Failure, Found, Shrinker, smaller_schedules::size};
 use crate::{
     diagnosis::progress::is_past,
-    harness::record::{ProblemKind, RunRecord},
-    timed::config::RunConfig,
+    harness::record::{ProblemKind, Run},
+    timed::config::ClusterOptions,
 };
 
 /// A schedule with this many steps can be told whole, with the changes of status between them.
@@ -93,11 +93,11 @@ impl Shrinker<'_> {
     }
 
     /// Returns the options of the original run, with another seed and less time.
-    fn other_config(&self, number: usize) -> RunConfig {
+    fn other_config(&self, number: usize) -> ClusterOptions {
         let part = PARTS_OF_LENGTH[number % PARTS_OF_LENGTH.len()];
         let seconds = (self.length.as_secs() / part).max(MIN_SECONDS);
 
-        let mut config = RunConfig {
+        let mut config = ClusterOptions {
             seed: self.config.seed.wrapping_add(number as u64),
             time_limit: Duration::from_secs(seconds).min(self.config.time_limit),
             ..self.config.clone()
@@ -118,7 +118,7 @@ impl Shrinker<'_> {
     }
 
     /// Also returns the number of steps that this has taken.
-    fn shrink_other_run(&mut self, run: &RunRecord, time_limit: Duration) -> (Option<Found>, u64) {
+    fn shrink_other_run(&mut self, run: &Run, time_limit: Duration) -> (Option<Found>, u64) {
         let mut other = Shrinker {
             failure: self.failure.clone(),
             scope: self.scope.of_other_run(run),

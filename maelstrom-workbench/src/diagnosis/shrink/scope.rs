@@ -7,12 +7,12 @@ use maelstrom_check::__private::needs_all_operations;
 use crate::{
     base::layout::Layout,
     harness::{
-        nemesis::FaultStep,
-        record::{ProblemKind, RunRecord},
+        nemesis::Fault,
+        record::{ProblemKind, Run},
         schedule::{Schedule, Scheduled, Step},
         tolerance::{Strain, Tolerance},
     },
-    timed::{config::RunConfig, control::ControlRuns},
+    timed::{config::ClusterOptions, control::ControlRuns},
 };
 
 /// The schedules that may stand for a failing run: none is harder on the nodes than the test allows, or lacks the load that
@@ -34,9 +34,9 @@ pub(crate) struct Scope {
 impl Scope {
     /// `rerun` makes a control run, if one is needed.
     pub(crate) fn from_control_runs(
-        original: &RunRecord,
-        config: &RunConfig,
-        mut rerun: impl FnMut(RunConfig) -> Option<RunRecord>,
+        original: &Run,
+        config: &ClusterOptions,
+        mut rerun: impl FnMut(ClusterOptions) -> Option<Run>,
     ) -> Self {
         let mut kinds = original.problems.iter().map(|problem| &problem.kind);
         let is_of_property =
@@ -66,7 +66,7 @@ impl Scope {
     }
 
     /// Returns the scope for another run of the same test, which fails in the same way.
-    pub(super) fn of_other_run(&self, run: &RunRecord) -> Self {
+    pub(super) fn of_other_run(&self, run: &Run) -> Self {
         Self {
             tolerance: self.tolerance.clone(),
             layout: self.layout.clone(),
@@ -93,7 +93,7 @@ impl Scope {
     }
 
     /// Whether it still has a schedule whose `run` is known. A fault without an end has lasted as long as the main phase.
-    pub(super) fn has_as_played(&self, smaller: &Schedule, run: &RunRecord) -> bool {
+    pub(super) fn has_as_played(&self, smaller: &Schedule, run: &Run) -> bool {
         self.has(&as_played(smaller, run))
     }
 
@@ -114,7 +114,7 @@ fn last_late_arrival(schedule: &Schedule) -> Option<Duration> {
     schedule.steps.iter().filter_map(|step| Some(step.time + step.message_fault()?.fate.latency()?)).max()
 }
 
-fn as_played(schedule: &Schedule, run: &RunRecord) -> Schedule {
+fn as_played(schedule: &Schedule, run: &Run) -> Schedule {
     Schedule { end: schedule.end.max(Some(run.main_phase)), ..schedule.clone() }
 }
 
@@ -124,7 +124,7 @@ fn operations(schedule: &Schedule) -> impl Iterator<Item = &Step> {
 
 fn changes(schedule: &Schedule) -> impl Iterator<Item = &Scheduled> {
     let actions = schedule.steps.iter().map(|step| &step.action);
-    actions.filter(|action| matches!(action, Scheduled::Fault(FaultStep::Node(..))))
+    actions.filter(|action| matches!(action, Scheduled::Fault(Fault::Node(..))))
 }
 
 #[cfg(test)]
@@ -137,20 +137,22 @@ mod tests {
     }
 
     /// A run whose only step is a pause without an end.
-    fn paused(since: Duration, main_phase: Duration) -> RunRecord {
-        let action = Scheduled::Fault(FaultStep::Begin(Fault::Pause(vec![0])));
+    fn paused(since: Duration, main_phase: Duration) -> Run {
+        let action = Scheduled::Fault(Fault::Pause { nodes: vec![0] });
         let steps = vec![Step { time: since, action }];
         let schedule = Schedule { nodes: vec!["n0".to_owned()], steps, ..Schedule::default() };
 
-        RunRecord { main_phase, ..RunRecord::new(schedule) }
+        Run { main_phase, ..Run::new(schedule) }
     }
 
     #[test]
     fn a_scenario_may_not_stretch_a_fault_that_was_moved_forward() {
-        let config =
-            RunConfig { nemeses: vec![Nemesis::pauses().interval(ms(200))], ..RunConfig::new(["n0"]) };
+        let config = ClusterOptions {
+            nemeses: vec![Nemesis::pauses().interval(ms(200))],
+            ..ClusterOptions::new(["n0"])
+        };
         let scope = Scope::from_control_runs(&paused(ms(600), ms(700)), &config, |_| None);
-        let has = |run: RunRecord| scope.has_as_played(&run.schedule, &run);
+        let has = |run: Run| scope.has_as_played(&run.schedule, &run);
 
         assert!(has(paused(ms(300), ms(700))));
         assert!(!has(paused(ms(299), ms(700))));

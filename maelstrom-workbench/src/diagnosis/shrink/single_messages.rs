@@ -16,8 +16,8 @@ use crate::{
         journal::{Event, EventKind, Heading},
     },
     harness::{
-        nemesis::{Effect, Fate, FaultKind, FaultStep, LinkFaultKind, MessageFault},
-        record::RunRecord,
+        nemesis::{Effect, Fate, Fault, FaultKind, LinkFaultKind, MessageFault},
+        record::Run,
         schedule::{Schedule, Scheduled, Step},
         service,
     },
@@ -45,7 +45,7 @@ pub(super) fn has_random_faults(schedule: &Schedule) -> bool {
 
 /// Returns the schedule of a run with a journal, with faults of single messages in place of those that hit at random. With
 /// `fixes_latencies` every message keeps its latency, too.
-pub(super) fn with_single_messages(run: &RunRecord, fixes_latencies: bool) -> Option<Schedule> {
+pub(super) fn with_single_messages(run: &Run, fixes_latencies: bool) -> Option<Schedule> {
     let start = start_of_main_phase(run)?;
     let messages = messages(run);
     let reorderings = if fixes_latencies { vec![start..Duration::MAX] } else { reorderings(run) };
@@ -66,10 +66,8 @@ pub(super) fn with_single_messages(run: &RunRecord, fixes_latencies: bool) -> Op
     // The journal also has what faults of single messages did.
     steps.retain(|step| random_fault(step).is_none() && step.message_fault().is_none());
     let mut add = |time: Duration, fault| {
-        steps.push(Step {
-            time: time.saturating_sub(start),
-            action: Scheduled::Fault(FaultStep::Message(fault)),
-        });
+        steps
+            .push(Step { time: time.saturating_sub(start), action: Scheduled::Fault(Fault::Message(fault)) });
     };
 
     for (id, message) in &messages {
@@ -145,15 +143,15 @@ impl Series {
 }
 
 /// Returns the fault of a step that begins or ends one that hits messages at random. Slow links hit all.
-fn random_fault(step: &Step) -> Option<&FaultStep> {
+fn random_fault(step: &Step) -> Option<&Fault> {
     let Scheduled::Fault(fault) = &step.action else { return None };
     let is_random = matches!(fault.kind(), FaultKind::Messages(kind) if kind != LinkFaultKind::Slow);
 
-    (is_random && !matches!(fault, FaultStep::Message(_))).then_some(fault)
+    (is_random && !matches!(fault, Fault::Message(_))).then_some(fault)
 }
 
 /// Returns the time of the journal at which that of the schedule begins, from the first step that the history has at once.
-fn start_of_main_phase(run: &RunRecord) -> Option<Duration> {
+fn start_of_main_phase(run: &Run) -> Option<Duration> {
     let step = run.schedule.steps.iter().find(|step| step.message_fault().is_none())?;
     let is_its_entry = |entry: &&Operation| match &step.action {
         Scheduled::Fault(fault) => entry.process == Process::Nemesis && &*entry.f == fault.name(),
@@ -165,7 +163,7 @@ fn start_of_main_phase(run: &RunRecord) -> Option<Duration> {
 }
 
 /// Returns the times of the journal in which messages were reordered.
-fn reorderings(run: &RunRecord) -> Vec<std::ops::Range<Duration>> {
+fn reorderings(run: &Run) -> Vec<std::ops::Range<Duration>> {
     let time = |ns| run.history_start + Duration::from_nanos(ns);
 
     let mut faults = run.fault_windows().into_iter();
@@ -175,7 +173,7 @@ fn reorderings(run: &RunRecord) -> Vec<std::ops::Range<Duration>> {
 }
 
 /// Returns the messages by their ids, but for those of clients.
-fn messages(run: &RunRecord) -> BTreeMap<u64, Message<'_>> {
+fn messages(run: &Run) -> BTreeMap<u64, Message<'_>> {
     let services = service::all(false);
     let is_server = |name: &str| {
         run.schedule.nodes.iter().any(|node| node == name)

@@ -6,8 +6,8 @@ use maelstrom_check::__private::CompactSort;
 
 use crate::harness::{
     checker::Verdict,
-    nemesis::{self, Fate, Fault, FaultStep, MessageFault},
-    record::RunRecord,
+    nemesis::{self, Fate, Fault, MessageFault},
+    record::Run,
     schedule::{Schedule, Scheduled, Step},
 };
 
@@ -47,12 +47,12 @@ pub(crate) fn operations(schedule: &Schedule) -> Vec<Step> {
 }
 
 /// Returns the scheduled operations that show the failure, according to the checker.
-pub(crate) fn named_operations(run: &RunRecord) -> Vec<Step> {
+pub(crate) fn named_operations(run: &Run) -> Vec<Step> {
     named_invocations(run).map(|(step, _)| step.clone()).collect()
 }
 
 /// Returns the time at which the last of those has ended.
-pub(super) fn end_of_named_operations(run: &RunRecord) -> Option<Duration> {
+pub(super) fn end_of_named_operations(run: &Run) -> Option<Duration> {
     let entries = run.history.outline().operations();
 
     let ends = named_invocations(run).map(|(step, invoked)| {
@@ -63,7 +63,7 @@ pub(super) fn end_of_named_operations(run: &RunRecord) -> Option<Duration> {
 }
 
 /// Returns them with the positions of their invocations.
-fn named_invocations(run: &RunRecord) -> impl Iterator<Item = (&Step, usize)> {
+fn named_invocations(run: &Run) -> impl Iterator<Item = (&Step, usize)> {
     let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
     let check_result = check_results.find(|check_result| check_result.verdict() == Verdict::Invalid);
     let mut evidence = check_result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
@@ -95,17 +95,12 @@ pub(crate) fn with_nodes(schedule: &Schedule, kept: &[usize], concurrency: usize
                 let worker = worker / nodes * kept.len() + number(worker % nodes)?;
                 (worker < concurrency).then(|| Scheduled::Op { worker, op: op.clone() })?
             }
-            Scheduled::Fault(FaultStep::Message(fault)) if is_on_removed_node(fault) => return None,
-            Scheduled::Fault(FaultStep::Begin(fault)) => {
-                Scheduled::Fault(FaultStep::Begin(fault.renumbered(&number)))
-            }
+            Scheduled::Fault(Fault::Message(fault)) if is_on_removed_node(fault) => return None,
             // Nothing is left of a change of a removed node.
-            Scheduled::Fault(FaultStep::Node(change, node)) => {
-                Scheduled::Fault(FaultStep::Node(*change, number(*node)?))
+            Scheduled::Fault(Fault::Node(change, node)) => {
+                Scheduled::Fault(Fault::Node(*change, number(*node)?))
             }
-            Scheduled::Fault(FaultStep::End(_) | FaultStep::Message(_) | FaultStep::TimeJump(_)) => {
-                step.action.clone()
-            }
+            Scheduled::Fault(fault) => Scheduled::Fault(fault.renumbered(&number)),
         };
         Some(Step { time: step.time, action })
     };
@@ -126,11 +121,11 @@ pub(crate) fn with_clients(schedule: &Schedule, concurrency: usize) -> Schedule 
 
 /// Returns the schedule with a fault on one node less, if it is on several.
 pub(crate) fn with_fault_on_fewer(schedule: &Schedule, step: usize) -> Option<Schedule> {
-    let Scheduled::Fault(FaultStep::Begin(fault)) = &schedule.steps.get(step)?.action else { return None };
+    let Scheduled::Fault(fault) = &schedule.steps.get(step)?.action else { return None };
     let last = match fault {
-        Fault::Kill(nodes) | Fault::Pause(nodes) if nodes.len() > 1 => *nodes.last()?,
-        Fault::Clocks(ahead_ms) if ahead_ms.len() > 1 => ahead_ms.last()?.0,
-        Fault::OneWay(links) | Fault::Hold(links) => match &links[..] {
+        Fault::Kill { nodes } | Fault::Pause { nodes } if nodes.len() > 1 => *nodes.last()?,
+        Fault::SetClocks { ahead_ms } if ahead_ms.len() > 1 => ahead_ms.last()?.0,
+        Fault::StartOneWay { blocked: links } | Fault::StartHold { held: links } => match &links[..] {
             [_, .., (receiver, _)] => *receiver,
             [(_, senders)] if senders.len() > 1 => *senders.last()?,
             _ => return None,
@@ -139,7 +134,7 @@ pub(crate) fn with_fault_on_fewer(schedule: &Schedule, step: usize) -> Option<Sc
     };
     let fewer = fault.renumbered(&|node| (node != last).then_some(node));
     let mut schedule = schedule.clone();
-    schedule.steps[step].action = Scheduled::Fault(FaultStep::Begin(fewer));
+    schedule.steps[step].action = Scheduled::Fault(fewer);
     Some(schedule)
 }
 
@@ -161,7 +156,7 @@ pub(crate) fn with_shorter_wait(schedule: &Schedule, step: usize) -> Option<Sche
 
 /// Moves a step earlier, since the time after `since` was shortened by `less`. A copy stays that of the same message.
 fn move_earlier(step: &mut Step, less: Duration, since: Duration) {
-    if let Scheduled::Fault(FaultStep::Message(fault)) = &mut step.action
+    if let Scheduled::Fault(Fault::Message(fault)) = &mut step.action
         && let Fate::Copy(age) = fault.fate
         && step.time.saturating_sub(age) <= since
     {

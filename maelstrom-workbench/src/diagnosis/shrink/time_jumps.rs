@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::Shrinker;
 use crate::harness::{
-    nemesis::{FaultStep, TimeJump},
+    nemesis::{Fault, TimeJump},
     schedule::{Schedule, Scheduled},
 };
 
@@ -59,7 +59,7 @@ fn with_length(schedule: &Schedule, number: usize, length: Duration) -> Schedule
 
 /// Returns the schedule without a step, if that is a jump whose time a later jump can take over.
 fn with_jump_added_to_next(schedule: &Schedule, step: usize) -> Option<Schedule> {
-    let Scheduled::Fault(FaultStep::TimeJump(length)) = schedule.steps.get(step)?.action else { return None };
+    let Scheduled::Fault(Fault::TimeJump(length)) = schedule.steps.get(step)?.action else { return None };
 
     let mut merged = schedule.clone();
     merged.steps.remove(step);
@@ -70,7 +70,7 @@ fn with_jump_added_to_next(schedule: &Schedule, step: usize) -> Option<Schedule>
 /// Returns the lengths of the jumps from a step on, with the final ones.
 fn lengths_from(schedule: &mut Schedule, step: usize) -> impl Iterator<Item = &mut Duration> {
     let of_main_phase = schedule.steps[step..].iter_mut().filter_map(|step| match &mut step.action {
-        Scheduled::Fault(FaultStep::TimeJump(length)) => Some(length),
+        Scheduled::Fault(Fault::TimeJump(length)) => Some(length),
         _ => None,
     });
     of_main_phase.chain(&mut schedule.final_jumps)

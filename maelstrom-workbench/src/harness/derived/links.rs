@@ -11,7 +11,7 @@ use crate::{
     Value,
     base::history::Kind,
     harness::{
-        record::RunRecord,
+        record::Run,
         schedule::{Scheduled, Step},
         workload::Op,
     },
@@ -81,7 +81,7 @@ impl Replies {
     }
 
     /// Returns the replies to the numbered calls of a finished run.
-    pub(crate) fn of(run: &RunRecord) -> Self {
+    pub(crate) fn of(run: &Run) -> Self {
         let reply_to = |(step, invoked): (&Step, usize)| {
             let Scheduled::Op { op, .. } = &step.action else { return None };
             let call = op.value.get(NUMBER)?.as_i64()?;

@@ -16,7 +16,7 @@ use crate::{
     base::history::{History, Kind, OperationError, is_transient, without_numbers},
     harness::{
         handler_coverage::HandlerCoverage,
-        record::{RunRecord, TimerFindings},
+        record::{Run, TimerFindings},
     },
 };
 
@@ -52,7 +52,7 @@ pub(super) struct Occurrences {
 }
 
 impl Outcomes {
-    pub(crate) fn add(&mut self, run: &RunRecord, load: &DerivedLoad) {
+    pub(crate) fn add(&mut self, run: &Run, load: &DerivedLoad) {
         self.runs += 1;
         self.add_history(&run.history, load);
         self.add_evidence(&run.derived.evidence, &run.derived.handlers, run.seed);

@@ -1,8 +1,7 @@
 //! The details of a step as JSON: all that a schedule needs to repeat it, beside its name.
 
 use super::{
-    BlockedLinks, Fault, FaultKind, FaultStep, LinkFault, LinkFaultKind, MessageFault, PartitionKind,
-    TimeJump,
+    BlockedLinks, Fault, FaultKind, LinkFault, LinkFaultKind, MessageFault, PartitionKind, TimeJump,
 };
 use crate::{
     Value,
@@ -16,11 +15,26 @@ struct Reader<'r> {
     nodes: &'r [String],
 }
 
-impl FaultStep {
+impl Fault {
     /// Returns its details, in a cluster whose nodes have these names.
     pub(crate) fn details(&self, nodes: &[String]) -> Value {
         match self {
-            Self::Begin(fault) => fault.details(nodes),
+            Self::StartPartition { kind, blocked } => Value::object([
+                ("kind", Value::from(kind.name())),
+                ("isolated", links_to_json(blocked, nodes)),
+            ]),
+            Self::StartOneWay { blocked: links } | Self::StartHold { held: links } => {
+                links_to_json(links, nodes)
+            }
+            Self::Kill { nodes: hit } | Self::Pause { nodes: hit } => {
+                hit.iter().map(|node| nodes[*node].as_str()).collect()
+            }
+            Self::StartLinkFault(LinkFault { probability, services, .. }) => {
+                Value::object([("probability", Value::from(*probability)), ("services", (*services).into())])
+            }
+            Self::SetClocks { ahead_ms: clocks } => {
+                Value::object(clocks.iter().map(|(node, ms)| (nodes[*node].as_str(), (*ms).into())))
+            }
             Self::End(_) => Value::Null,
             Self::Node(_, node) => nodes[*node].as_str().into(),
             Self::Message(fault) => fault.details(None),
@@ -45,48 +59,29 @@ impl FaultStep {
     }
 }
 
-impl Fault {
-    pub(crate) fn details(&self, nodes: &[String]) -> Value {
-        match self {
-            Self::Partition(kind, blocked) => Value::object([
-                ("kind", Value::from(kind.name())),
-                ("isolated", links_to_json(blocked, nodes)),
-            ]),
-            Self::OneWay(links) | Self::Hold(links) => links_to_json(links, nodes),
-            Self::Kill(hit) | Self::Pause(hit) => hit.iter().map(|node| nodes[*node].as_str()).collect(),
-            Self::Links(LinkFault { probability, services, .. }) => {
-                Value::object([("probability", Value::from(*probability)), ("services", (*services).into())])
-            }
-            Self::Clocks(clocks) => {
-                Value::object(clocks.iter().map(|(node, ms)| (nodes[*node].as_str(), (*ms).into())))
-            }
-        }
-    }
-}
-
 impl Reader<'_> {
-    fn beginning(&self, kind: FaultKind) -> Result<FaultStep, String> {
+    fn beginning(&self, kind: FaultKind) -> Result<Fault, String> {
         let fault = match kind {
             FaultKind::Partition => self.partition()?,
-            FaultKind::OneWay => Fault::OneWay(self.links(self.details)?),
-            FaultKind::Hold => Fault::Hold(self.links(self.details)?),
-            FaultKind::Kill => Fault::Kill(self.list(self.details)?),
-            FaultKind::Pause => Fault::Pause(self.list(self.details)?),
+            FaultKind::OneWay => Fault::StartOneWay { blocked: self.links(self.details)? },
+            FaultKind::Hold => Fault::StartHold { held: self.links(self.details)? },
+            FaultKind::Kill => Fault::Kill { nodes: self.list(self.details)? },
+            FaultKind::Pause => Fault::Pause { nodes: self.list(self.details)? },
             FaultKind::Messages(kind) => self.link_fault(kind)?,
             FaultKind::Clock => self.clocks()?,
             FaultKind::TimeJump => {
                 let length = TimeJump::length_from(self.details);
                 return length
-                    .map(FaultStep::TimeJump)
+                    .map(Fault::TimeJump)
                     .ok_or_else(|| self.expected(r#"`{"seconds": WHOLE_NUMBER}`"#));
             }
             FaultKind::Node(change) => {
                 self.details.as_str().ok_or_else(|| self.expected("the name of a node"))?;
-                return Ok(FaultStep::Node(change, self.node(self.details)?));
+                return Ok(Fault::Node(change, self.node(self.details)?));
             }
         };
 
-        Ok(FaultStep::Begin(fault))
+        Ok(fault)
     }
 
     fn partition(&self) -> Result<Fault, String> {
@@ -95,7 +90,7 @@ impl Reader<'_> {
         let name = self.details.get("kind").and_then(Value::as_str);
         let kind = PartitionKind::ALL.into_iter().find(|known| Some(known.name()) == name);
 
-        Ok(Fault::Partition(kind.ok_or_else(|| self.expected("a `kind`"))?, blocked))
+        Ok(Fault::StartPartition { kind: kind.ok_or_else(|| self.expected("a `kind`"))?, blocked })
     }
 
     fn link_fault(&self, kind: LinkFaultKind) -> Result<Fault, String> {
@@ -104,7 +99,7 @@ impl Reader<'_> {
         let probability = probability.ok_or_else(|| self.expected("a `probability`"))?;
         let services = self.details.get("services") == Some(&true.into());
 
-        Ok(Fault::Links(LinkFault { kind, probability, services }))
+        Ok(Fault::StartLinkFault(LinkFault { kind, probability, services }))
     }
 
     fn clocks(&self) -> Result<Fault, String> {
@@ -117,7 +112,7 @@ impl Reader<'_> {
             let ms = ms.as_i64().ok_or_else(|| self.expected("whole milliseconds"))?;
             clocks.push((self.node(&node.as_str().into())?, ms));
         }
-        Ok(Fault::Clocks(clocks))
+        Ok(Fault::SetClocks { ahead_ms: clocks })
     }
 
     fn links(&self, value: &Value) -> Result<BlockedLinks, String> {
@@ -178,23 +173,22 @@ mod tests {
     #[test]
     fn every_fault_is_read_back_as_it_was_written() {
         let nodes: Vec<String> = (0..12).map(|k| format!("n{k}")).collect();
-        let link_fault = |kind| Fault::Links(LinkFault { kind, probability: 0.25, services: true });
+        let link_fault = |kind| Fault::StartLinkFault(LinkFault { kind, probability: 0.25, services: true });
         let blocked: BlockedLinks = vec![(0, vec![1, 11]), (1, vec![0])];
         let lasting = [
-            Fault::Partition(PartitionKind::MajoritiesRing, blocked.clone()),
-            Fault::Partition(PartitionKind::MinorityThird, Vec::new()),
-            Fault::OneWay(blocked.clone()),
-            Fault::Hold(blocked),
-            Fault::Kill(vec![1, 10]),
-            Fault::Pause(vec![]),
-            Fault::Clocks(vec![(0, -5), (3, 70_000)]),
+            Fault::StartPartition { kind: PartitionKind::MajoritiesRing, blocked: blocked.clone() },
+            Fault::StartPartition { kind: PartitionKind::MinorityThird, blocked: Vec::new() },
+            Fault::StartOneWay { blocked: blocked.clone() },
+            Fault::StartHold { held: blocked },
+            Fault::Kill { nodes: vec![1, 10] },
+            Fault::Pause { nodes: vec![] },
+            Fault::SetClocks { ahead_ms: vec![(0, -5), (3, 70_000)] },
         ];
 
-        let mut faults: Vec<_> =
-            lasting.into_iter().chain(LinkFaultKind::ALL.map(link_fault)).map(FaultStep::Begin).collect();
-        faults.extend(FaultKind::all().filter(|kind| kind.is_lasting()).map(FaultStep::End));
-        faults.push(FaultStep::TimeJump(Duration::from_secs(86_400)));
-        faults.extend(NodeChange::ALL.iter().map(|change| FaultStep::Node(*change, 11)));
+        let mut faults: Vec<_> = lasting.into_iter().chain(LinkFaultKind::ALL.map(link_fault)).collect();
+        faults.extend(FaultKind::all().filter(|kind| kind.is_lasting()).map(Fault::End));
+        faults.push(Fault::TimeJump(Duration::from_secs(86_400)));
+        faults.extend(NodeChange::ALL.iter().map(|change| Fault::Node(*change, 11)));
         for fate in [
             Fate::Drop,
             Fate::Delay(Duration::from_nanos(7)),
@@ -202,12 +196,12 @@ mod tests {
             Fate::Hold { latency: Duration::from_nanos(9) },
         ] {
             let fault = MessageFault::new("n1", "lin-kv", "raft/Vote", fate);
-            faults.extend([fault.clone(), MessageFault { skip: 2, ..fault }].map(FaultStep::Message));
+            faults.extend([fault.clone(), MessageFault { skip: 2, ..fault }].map(Fault::Message));
         }
 
         for fault in faults {
             let text = fault.details(&nodes).to_string();
-            let read = FaultStep::from_details(fault.name(), &text.parse().unwrap(), &nodes);
+            let read = Fault::from_details(fault.name(), &text.parse().unwrap(), &nodes);
             assert_eq!(read, Ok(fault), "{text}");
         }
     }
@@ -215,8 +209,7 @@ mod tests {
     #[test]
     fn errors_in_faults_are_described() {
         let nodes = ["n0".to_owned()];
-        let read =
-            |name, text: &str| FaultStep::from_details(name, &text.parse().unwrap(), &nodes).unwrap_err();
+        let read = |name, text: &str| Fault::from_details(name, &text.parse().unwrap(), &nodes).unwrap_err();
         assert_eq!(read("kill", r#"["n1"]"#), r#"there is no node "n1"; there are n0"#);
         assert_eq!(read("kill", "3"), "`kill` needs a list of nodes, not 3");
         assert_eq!(

@@ -3,7 +3,7 @@
 use std::{ops::Range, time::Duration};
 
 use super::{
-    Fault, FaultKind, FaultStep, LinkFault, Nemesis, Opening, PartitionKind, Targets, blocked_links,
+    Fault, FaultKind, LinkFault, Nemesis, Opening, PartitionKind, Targets, blocked_links,
     partition::{links_among_members, one_way, separation},
     time_jump::DrawnJumps,
 };
@@ -92,7 +92,7 @@ impl FaultGenerator {
     }
 
     /// Generates the step that is due at `due`. There is none if no node is left to change.
-    pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<FaultStep> {
+    pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<Fault> {
         // A small jump would fall between two operations. This one spans the whole run so far.
         let jump = (!self.opening.is_empty()).then_some(due);
 
@@ -102,7 +102,7 @@ impl FaultGenerator {
         if self.is_active || !self.nemesis.kind.is_lasting() {
             self.begin(roster, jump)
         } else {
-            Some(FaultStep::End(self.nemesis.kind))
+            Some(Fault::End(self.nemesis.kind))
         }
     }
 
@@ -121,7 +121,7 @@ impl FaultGenerator {
     }
 
     /// `jump` is how far clocks jump at least.
-    fn begin(&mut self, roster: &Roster, jump: Option<Duration>) -> Option<FaultStep> {
+    fn begin(&mut self, roster: &Roster, jump: Option<Duration>) -> Option<Fault> {
         let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
         let n = roster.len();
         let is_aimed_at = |node| roster.has_role(node, role);
@@ -129,19 +129,20 @@ impl FaultGenerator {
         let fault = match kind {
             FaultKind::Partition if role.is_some() => {
                 let kind = if targets == Targets::One { PartitionKind::One } else { PartitionKind::Majority };
-                Fault::Partition(kind, separation(&self.targets(roster), n))
+                Fault::StartPartition { kind, blocked: separation(&self.targets(roster), n) }
             }
             FaultKind::Partition => self.blocking(roster, |random| {
                 let kind = PartitionKind::ALL[random.index(4)];
-                Fault::Partition(kind, blocked_links(kind, n, random))
+                Fault::StartPartition { kind, blocked: blocked_links(kind, n, random) }
             }),
-            FaultKind::OneWay => {
-                self.blocking(roster, |random| Fault::OneWay(one_way(n, is_aimed_at, random)))
+            FaultKind::OneWay => self
+                .blocking(roster, |random| Fault::StartOneWay { blocked: one_way(n, is_aimed_at, random) }),
+            FaultKind::Hold => {
+                self.blocking(roster, |random| Fault::StartHold { held: one_way(n, is_aimed_at, random) })
             }
-            FaultKind::Hold => self.blocking(roster, |random| Fault::Hold(one_way(n, is_aimed_at, random))),
-            FaultKind::Kill => Fault::Kill(self.targets(roster)),
-            FaultKind::Pause => Fault::Pause(self.targets(roster)),
-            FaultKind::Messages(kind) => Fault::Links(LinkFault { kind, probability, services }),
+            FaultKind::Kill => Fault::Kill { nodes: self.targets(roster) },
+            FaultKind::Pause => Fault::Pause { nodes: self.targets(roster) },
+            FaultKind::Messages(kind) => Fault::StartLinkFault(LinkFault { kind, probability, services }),
 
             FaultKind::Clock => {
                 let nodes = self.targets(roster);
@@ -150,19 +151,19 @@ impl FaultGenerator {
                     let drawn = jump_ms(&mut self.kinds);
                     (node, size_ms.map_or(drawn, |size| size.max(drawn.abs()) * drawn.signum()))
                 });
-                Fault::Clocks(clocks.collect())
+                Fault::SetClocks { ahead_ms: clocks.collect() }
             }
             FaultKind::TimeJump => {
-                return Some(FaultStep::TimeJump(self.jumps.as_mut()?.draw(&mut self.kinds)));
+                return Some(Fault::TimeJump(self.jumps.as_mut()?.draw(&mut self.kinds)));
             }
             FaultKind::Node(change) => {
                 let mut candidates = roster.candidates(change, role);
                 self.kinds.shuffle(&mut candidates);
-                return Some(FaultStep::Node(change, *candidates.first()?));
+                return Some(Fault::Node(change, *candidates.first()?));
             }
         };
 
-        Some(FaultStep::Begin(fault))
+        Some(fault)
     }
 
     /// Draws a fault of links until it blocks one between members, if the cluster has such a link.
@@ -170,9 +171,9 @@ impl FaultGenerator {
         let has_link = roster.members().count() > 1
             && roster.members().any(|node| roster.has_role(node, self.nemesis.role));
         let blocks = |fault: &Fault| match fault {
-            Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links) => {
-                links_among_members(links, roster).next().is_some()
-            }
+            Fault::StartPartition { blocked: links, .. }
+            | Fault::StartOneWay { blocked: links }
+            | Fault::StartHold { held: links } => links_among_members(links, roster).next().is_some(),
             _ => true,
         };
 
@@ -221,14 +222,11 @@ mod tests {
     fn beginnings_and_ends_alternate_from_the_start() {
         let mut partitions = generator(Nemesis::partitions());
         assert_eq!(partitions.due(None), Some(Duration::ZERO));
-        assert!(matches!(
-            partitions.next(Duration::ZERO, &roster(5)).unwrap(),
-            FaultStep::Begin(Fault::Partition(..))
-        ));
+        assert!(matches!(partitions.next(Duration::ZERO, &roster(5)).unwrap(), Fault::StartPartition { .. }));
         let due = partitions.due(None).unwrap();
         assert!(due > Duration::ZERO && due < Duration::from_secs(20));
-        assert_eq!(partitions.next(due, &roster(5)).unwrap(), FaultStep::End(FaultKind::Partition));
-        assert!(matches!(partitions.next(due, &roster(5)).unwrap(), FaultStep::Begin(Fault::Partition(..))));
+        assert_eq!(partitions.next(due, &roster(5)).unwrap(), Fault::End(FaultKind::Partition));
+        assert!(matches!(partitions.next(due, &roster(5)).unwrap(), Fault::StartPartition { .. }));
     }
 
     #[test]
@@ -238,7 +236,7 @@ mod tests {
             let steps = (0..200).map(|_| partitions.next(Duration::ZERO, &roster(nodes)).unwrap());
             steps
                 .filter(
-                    |step| matches!(step, FaultStep::Begin(Fault::Partition(_, links)) if links.is_empty()),
+                    |step| matches!(step, Fault::StartPartition { blocked: links, .. } if links.is_empty()),
                 )
                 .count()
         };
@@ -279,7 +277,7 @@ mod tests {
             [(Targets::One, 1, 1), (Targets::Minority, 2, 0), (Targets::Majority, 3, 1), (Targets::All, 5, 1)]
         {
             for (n, expected) in [(5, of_five), (1, of_one)] {
-                let FaultStep::Begin(Fault::Kill(nodes)) =
+                let Fault::Kill { nodes } =
                     generator(Nemesis::kills().targets(targets)).next(Duration::ZERO, &roster(n)).unwrap()
                 else {
                     panic!("the first step kills");

@@ -4,15 +4,14 @@
 //! verdict, shrinking and reports use the log, so they need not parse the history.
 
 use super::{
-    Effect, Fault, FaultStep, FaultWindows, MessageEvent, NodeChange, NodeEvent, TimeJump, message_fault,
-    node_event,
+    Effect, Fault, FaultWindows, MessageEvent, NodeChange, NodeEvent, TimeJump, message_fault, node_event,
 };
 
 /// The faults that have taken effect in a run, each list in order of time. Times are in ns by the history's clock.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct FaultLog {
     /// The beginnings and ends of faults that last.
-    pub(crate) lasting: Vec<(u64, FaultStep)>,
+    pub(crate) lasting: Vec<(u64, Fault)>,
     /// The changes of nodes.
     pub changes: Vec<NodeEvent>,
     /// The faults that have hit single messages.
@@ -44,7 +43,7 @@ impl FaultLog {
 
     /// Returns the effects of the faults that last, in the order in which they began. `nodes` are the run's.
     pub fn windows(&self, nodes: &[String]) -> Vec<FaultWindows> {
-        let mut faults = FaultWindows::of(&self.lasting, nodes);
+        let mut faults = FaultWindows::of_steps(&self.lasting, nodes);
 
         for FaultWindows { effect, windows } in &mut faults {
             let Effect::Paused(node) = effect else { continue };
@@ -98,7 +97,7 @@ impl FaultLog {
     /// Returns the times at which a node was killed or changed.
     fn stops_of(&self, node: &str, nodes: &[String]) -> impl Iterator<Item = u64> {
         let kills = self.lasting.iter().filter(move |(_, step)| {
-            matches!(step, FaultStep::Begin(Fault::Kill(killed)) if killed.iter().any(|it| nodes[*it] == node))
+            matches!(step, Fault::Kill { nodes: killed } if killed.iter().any(|it| nodes[*it] == node))
         });
         let changes = self.changes.iter().filter(move |event| event.node == node);
 

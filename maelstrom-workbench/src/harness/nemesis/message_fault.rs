@@ -18,7 +18,8 @@ const MAX_LEAD: Duration = Duration::from_millis(50);
 ///
 /// It finds its message by link, kind and time. Unlike the message's id, these hardly change when other steps of a
 /// schedule are removed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[non_exhaustive]
 pub struct MessageFault {
     /// The sender.
     pub from: SmolStr,
@@ -69,7 +70,7 @@ impl MessageFault {
         ["drop-message", "delay-message", "copy-message", "hold-message"];
 
     /// Creates the fault of the first message that fits.
-    pub(crate) fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
+    pub fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
         Self { from: from.into(), to: to.into(), kind: kind.into(), skip: 0, fate }
     }
 

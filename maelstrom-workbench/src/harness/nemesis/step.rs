@@ -4,11 +4,44 @@ use std::time::Duration;
 
 use super::{BlockedLinks, FaultKind, LinkFault, MessageFault, NodeChange, PartitionKind};
 
-/// One step of a nemesis. Nodes are given by their indices.
+/// One step of a nemesis, such as the beginning or the end of a fault. Nodes are given by their indices.
 #[derive(Clone, Debug, PartialEq)]
-pub enum FaultStep {
-    /// Begins a fault that lasts.
-    Begin(Fault),
+#[non_exhaustive]
+pub enum Fault {
+    /// Starts a partition.
+    StartPartition {
+        /// The kind of partition.
+        kind: PartitionKind,
+        /// The links that it blocks.
+        blocked: BlockedLinks,
+    },
+    /// Blocks links in one direction.
+    StartOneWay {
+        /// The links.
+        blocked: BlockedLinks,
+    },
+    /// Holds the messages of links.
+    StartHold {
+        /// The links.
+        held: BlockedLinks,
+    },
+    /// Kills nodes.
+    Kill {
+        /// The nodes.
+        nodes: Vec<usize>,
+    },
+    /// Pauses nodes.
+    Pause {
+        /// The nodes.
+        nodes: Vec<usize>,
+    },
+    /// Starts a fault of all links.
+    StartLinkFault(LinkFault),
+    /// Sets wall clocks wrong.
+    SetClocks {
+        /// The nodes, each with the milliseconds by which its clock is fast.
+        ahead_ms: Vec<(usize, i64)>,
+    },
     /// Ends all faults of a kind: heals links, restarts killed nodes, resumes paused ones, or corrects clocks.
     End(FaultKind),
     /// Changes a node.
@@ -19,30 +52,37 @@ pub enum FaultStep {
     TimeJump(Duration),
 }
 
-/// A fault that lasts until a step ends it.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Fault {
-    /// A partition of this kind blocks these links.
-    Partition(PartitionKind, BlockedLinks),
-    /// These links are blocked in one direction.
-    OneWay(BlockedLinks),
-    /// The messages of these links are held.
-    Hold(BlockedLinks),
-    /// These nodes are down.
-    Kill(Vec<usize>),
-    /// These nodes are paused.
-    Pause(Vec<usize>),
-    /// Something happens to the messages of all links.
-    Links(LinkFault),
-    /// The wall clocks of these nodes are fast, each by this many milliseconds.
-    Clocks(Vec<(usize, i64)>),
-}
+impl Fault {
+    /// Returns the change of a node.
+    pub fn of_node(change: NodeChange, node: usize) -> Self {
+        Self::Node(change, node)
+    }
 
-impl FaultStep {
+    /// Returns the change and its node, if it is one.
+    pub fn node_change(&self) -> Option<(NodeChange, usize)> {
+        if let Self::Node(change, node) = self { Some((*change, *node)) } else { None }
+    }
+
+    /// Returns the fault of a single message.
+    pub fn of_message(fault: MessageFault) -> Self {
+        Self::Message(fault)
+    }
+
+    /// Returns the fault of a single message, if it is one.
+    pub fn message_fault(&self) -> Option<&MessageFault> {
+        if let Self::Message(fault) = self { Some(fault) } else { None }
+    }
+
     /// The kind of fault that it belongs to. For a single message, it is the kind that does the same at random.
-    pub(crate) fn kind(&self) -> FaultKind {
+    pub fn kind(&self) -> FaultKind {
         match self {
-            Self::Begin(fault) => fault.kind(),
+            Self::StartPartition { .. } => FaultKind::Partition,
+            Self::StartOneWay { .. } => FaultKind::OneWay,
+            Self::StartHold { .. } => FaultKind::Hold,
+            Self::Kill { .. } => FaultKind::Kill,
+            Self::Pause { .. } => FaultKind::Pause,
+            Self::StartLinkFault(fault) => FaultKind::Messages(fault.kind),
+            Self::SetClocks { .. } => FaultKind::Clock,
             Self::End(kind) => *kind,
             Self::Node(change, _) => FaultKind::Node(*change),
             Self::Message(fault) => FaultKind::Messages(fault.fate.link_fault()),
@@ -50,32 +90,21 @@ impl FaultStep {
         }
     }
 
-    /// The name in histories and schedules.
-    pub(crate) fn name(&self) -> &'static str {
+    /// The name in histories and schedules, which is Jepsen's where it has the same fault.
+    pub fn name(&self) -> &'static str {
         match self {
-            Self::Begin(fault) => fault.kind().names().begin,
             Self::End(kind) => kind.names().end,
-            Self::Node(change, _) => change.name(),
             Self::Message(fault) => fault.fate.name(),
-            Self::TimeJump(_) => FaultKind::TimeJump.name(),
-        }
-    }
-}
-
-impl Fault {
-    pub(crate) fn kind(&self) -> FaultKind {
-        match self {
-            Self::Partition(..) => FaultKind::Partition,
-            Self::OneWay(_) => FaultKind::OneWay,
-            Self::Hold(_) => FaultKind::Hold,
-            Self::Kill(_) => FaultKind::Kill,
-            Self::Pause(_) => FaultKind::Pause,
-            Self::Links(fault) => FaultKind::Messages(fault.kind),
-            Self::Clocks(_) => FaultKind::Clock,
+            other => other.kind().names().begin,
         }
     }
 
-    /// Returns it with new numbers of nodes, and without the nodes that have none.
+    /// Whether it begins a fault that lasts until a step ends it.
+    pub(crate) fn is_beginning(&self) -> bool {
+        self.kind().is_lasting() && !matches!(self, Self::End(_) | Self::Message(_))
+    }
+
+    /// Returns a beginning with new numbers of nodes, and without the nodes that have none.
     pub(crate) fn renumbered(&self, number: &dyn Fn(usize) -> Option<usize>) -> Self {
         let nodes =
             |nodes: &[usize]| -> Vec<usize> { nodes.iter().filter_map(|node| number(*node)).collect() };
@@ -86,15 +115,21 @@ impl Fault {
         };
 
         match self {
-            Self::Partition(kind, blocked) => Self::Partition(*kind, links(blocked)),
-            Self::OneWay(blocked) => Self::OneWay(links(blocked)),
-            Self::Hold(held) => Self::Hold(links(held)),
-            Self::Kill(killed) => Self::Kill(nodes(killed)),
-            Self::Pause(paused) => Self::Pause(nodes(paused)),
-            Self::Links(fault) => Self::Links(*fault),
-            Self::Clocks(clocks) => {
-                Self::Clocks(clocks.iter().filter_map(|(node, ms)| Some((number(*node)?, *ms))).collect())
+            Self::StartPartition { kind, blocked } => {
+                Self::StartPartition { kind: *kind, blocked: links(blocked) }
             }
+            Self::StartOneWay { blocked } => Self::StartOneWay { blocked: links(blocked) },
+            Self::StartHold { held } => Self::StartHold { held: links(held) },
+            Self::Kill { nodes: killed } => Self::Kill { nodes: nodes(killed) },
+            Self::Pause { nodes: paused } => Self::Pause { nodes: nodes(paused) },
+            Self::SetClocks { ahead_ms: clocks } => Self::SetClocks {
+                ahead_ms: clocks.iter().filter_map(|(node, ms)| Some((number(*node)?, *ms))).collect(),
+            },
+            Self::StartLinkFault(_)
+            | Self::End(_)
+            | Self::Node(..)
+            | Self::Message(_)
+            | Self::TimeJump(_) => self.clone(),
         }
     }
 }

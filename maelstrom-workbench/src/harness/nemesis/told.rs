@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use maelstrom_check::__private::{CompactSort, format};
 
-use super::{Effect, FaultKind, FaultLog, FaultStep, MessageEvent, TimeJump};
+use super::{Effect, Fault, FaultKind, FaultLog, MessageEvent, TimeJump};
 use crate::base::history::{History, Process};
 
 /// The beginning or the end of a fault, a change of a node, a jump of time, or the fate of a message.
@@ -80,12 +80,12 @@ impl FaultLog {
         for &(time, ref step) in &self.lasting {
             let position = positions.take(time, step.name());
             let (effects, describe): (_, fn(&Effect) -> String) = match step {
-                FaultStep::Begin(fault) => {
+                fault if fault.is_beginning() => {
                     let effects = Effect::of(fault, nodes);
                     active.entry(fault.kind()).or_default().extend(effects.iter().cloned());
                     (effects, Effect::beginning)
                 }
-                FaultStep::End(kind) => (active.remove(kind).unwrap_or_default(), recovery),
+                Fault::End(kind) => (active.remove(kind).unwrap_or_default(), recovery),
                 _ => continue,
             };
 
@@ -99,7 +99,7 @@ impl FaultLog {
             let mut texts: Vec<String> = effects.iter().map(describe).collect();
             texts.dedup();
 
-            let begun = effects.iter().filter(|_| matches!(step, FaultStep::Begin(_)));
+            let begun = effects.iter().filter(|_| step.is_beginning());
             let hit = begun.filter_map(singled_out).map(str::to_owned).collect();
             told.push(ToldFault { time, position, text: format::list(&texts, "and"), subject, hit });
         }

@@ -9,7 +9,7 @@ use std::{
 use maelstrom_check::__private::{CompactCollect, CompactSort, format};
 use serde::{Deserialize, Serialize};
 
-use super::{BlockedLinks, Fault, FaultStep, LinkFaultKind};
+use super::{BlockedLinks, Fault, LinkFaultKind};
 
 /// How many windows of a fault are listed; further ones are counted.
 const MAX_LISTED_WINDOWS: usize = 4;
@@ -19,6 +19,7 @@ const MAX_NAMED_NODES: usize = 8;
 /// What a fault does while it lasts.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
 pub enum Effect {
     /// No message gets from one group of nodes to the other. The smaller group comes first.
     Partition([Vec<String>; 2]),
@@ -55,6 +56,7 @@ pub enum Effect {
 
 /// All windows in which faults had the same effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct FaultWindows {
     /// The effect.
     pub effect: Effect,
@@ -64,12 +66,10 @@ pub struct FaultWindows {
 
 impl FaultWindows {
     /// Returns the effects of steps with their times, in the order in which they began.
-    pub(super) fn of(steps: &[(u64, FaultStep)], nodes: &[String]) -> Vec<Self> {
+    pub(super) fn of_steps(steps: &[(u64, Fault)], nodes: &[String]) -> Vec<Self> {
         let mut by_effect: BTreeMap<Effect, Vec<(u64, Option<u64>)>> = BTreeMap::new();
         for (step, start, end) in windows(steps.iter().map(|(time, step)| (*time, step))) {
-            let FaultStep::Begin(fault) = step else { continue };
-
-            for effect in Effect::of(fault, nodes) {
+            for effect in Effect::of(step, nodes) {
                 by_effect.entry(effect).or_default().push((start, end));
             }
         }
@@ -94,18 +94,18 @@ impl FaultWindows {
 
 /// Pairs each step that begins a fault with the step that ends it, if one does. Other steps stand alone.
 pub(crate) fn windows<'f, T: Copy>(
-    steps: impl IntoIterator<Item = (T, &'f FaultStep)>,
-) -> Vec<(&'f FaultStep, T, Option<T>)> {
-    let mut windows: Vec<(&FaultStep, T, Option<T>)> = Vec::new();
+    steps: impl IntoIterator<Item = (T, &'f Fault)>,
+) -> Vec<(&'f Fault, T, Option<T>)> {
+    let mut windows: Vec<(&Fault, T, Option<T>)> = Vec::new();
 
     for (at, step) in steps {
-        let FaultStep::End(kind) = step else {
+        let Fault::End(kind) = step else {
             windows.push((step, at, None));
             continue;
         };
 
         for (earlier, _, end) in &mut windows {
-            if matches!(earlier, FaultStep::Begin(fault) if fault.kind() == *kind) {
+            if earlier.is_beginning() && earlier.kind() == *kind {
                 end.get_or_insert(at);
             }
         }
@@ -114,11 +114,12 @@ pub(crate) fn windows<'f, T: Copy>(
 }
 
 impl Effect {
+    /// Returns the effects that a step begins.
     pub(super) fn of(fault: &Fault, nodes: &[String]) -> Vec<Self> {
         let name = |node: &usize| nodes[*node].clone();
         let names = |list: &[usize]| -> Vec<String> { list.iter().map(name).collect() };
         match fault {
-            Fault::Partition(_, blocked) | Fault::OneWay(blocked) => match groups(blocked) {
+            Fault::StartPartition { blocked, .. } | Fault::StartOneWay { blocked } => match groups(blocked) {
                 Some(groups) => vec![Self::Partition(groups.map(|group| names(&group)))],
                 None => blocked
                     .iter()
@@ -129,7 +130,7 @@ impl Effect {
                     })
                     .collect(),
             },
-            Fault::Hold(held) => match groups(held) {
+            Fault::StartHold { held } => match groups(held) {
                 Some(groups) => vec![Self::HeldBetween(groups.map(|group| names(&group)))],
                 None => held
                     .iter()
@@ -139,13 +140,14 @@ impl Effect {
                     })
                     .collect(),
             },
-            Fault::Kill(nodes) => names(nodes).into_iter().map(Self::Killed).collect(),
-            Fault::Pause(nodes) => names(nodes).into_iter().map(Self::Paused).collect(),
-            Fault::Clocks(ahead_ms) => ahead_ms
+            Fault::Kill { nodes } => names(nodes).into_iter().map(Self::Killed).collect(),
+            Fault::Pause { nodes } => names(nodes).into_iter().map(Self::Paused).collect(),
+            Fault::SetClocks { ahead_ms } => ahead_ms
                 .iter()
                 .map(|(node, ahead_ms)| Self::WrongClock { node: name(node), ahead_ms: *ahead_ms })
                 .collect(),
-            Fault::Links(fault) => vec![Self::Messages(fault.kind)],
+            Fault::StartLinkFault(fault) => vec![Self::Messages(fault.kind)],
+            Fault::End(_) | Fault::Node(..) | Fault::Message(_) | Fault::TimeJump(_) => Vec::new(),
         }
     }
 

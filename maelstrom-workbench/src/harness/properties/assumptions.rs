@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use super::PropertyViolation;
-use crate::harness::{checker::format, record::RunRecord};
+use crate::harness::{checker::format, record::Run};
 
 /// Runs say too little unless at least one in this many has kept to the assumptions.
 const RUNS_PER_WHOLE_RUN: usize = 10;
@@ -37,12 +37,12 @@ impl BrokenAssumption {
     }
 
     /// The step that has broken it is not judged, nor are the others of its moment.
-    pub(crate) fn drop_unjudged_problems(&self, run: &mut RunRecord) {
+    pub(crate) fn drop_unjudged_problems(&self, run: &mut Run) {
         run.problems.retain(|problem| problem.time < self.time || problem.failed_node.is_none());
     }
 
     /// Gives a judged run its early end.
-    pub(crate) fn end(&self, run: &mut RunRecord) {
+    pub(crate) fn end(&self, run: &mut Run) {
         let explanation = format!("{}, so the run ended {}", self.description, run.clock().read(self.time));
         run.end_by_assumption(Arc::clone(&self.name), explanation);
     }

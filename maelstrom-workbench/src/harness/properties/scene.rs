@@ -4,7 +4,7 @@ use std::{any::Any, time::Duration};
 
 use maelstrom::storage::Snapshot;
 
-use crate::harness::{node::SimulatedNode, record::RunRecord};
+use crate::harness::{node::SimulatedNode, record::Run};
 
 /// A cluster at one moment.
 pub(crate) struct Scene<'s> {
@@ -13,7 +13,7 @@ pub(crate) struct Scene<'s> {
     /// `None` if the nodes have no common clock.
     pub(crate) time: Option<Duration>,
     /// What clients have done: a timed run, a trace, or the one followed by the other.
-    pub(crate) runs: &'s [&'s RunRecord],
+    pub(crate) runs: &'s [&'s Run],
 }
 
 /// A node that has joined, or was there from the beginning, and has not left.

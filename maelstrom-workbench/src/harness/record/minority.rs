@@ -17,7 +17,7 @@ use crate::{
     harness::{
         checker::format,
         nemesis::{Effect, FaultWindows},
-        record::RunRecord,
+        record::Run,
     },
 };
 
@@ -36,7 +36,7 @@ pub struct MinorityActivity {
 
 /// Returns what minorities acknowledged during the partitions that lasted until a time, in ns. Nodes that need a majority
 /// can't acknowledge anything then.
-pub(super) fn minorities(run: &RunRecord, faults: &[FaultWindows], until: u64) -> Vec<MinorityActivity> {
+pub(super) fn minorities(run: &Run, faults: &[FaultWindows], until: u64) -> Vec<MinorityActivity> {
     let members = run.faults.members(&run.schedule.nodes, until);
     // Before that there were other majorities.
     let members_since = run.faults.last_change_of_members(until);
@@ -73,7 +73,7 @@ fn outvoted<'m>(side: &[String], other_side: &[String], members: &[&'m String]) 
 }
 
 /// Counts the operations of nodes in a time. Returns `None` if they acknowledged none.
-fn activity(run: &RunRecord, nodes: &[&String], time: &RangeInclusive<u64>) -> Option<MinorityActivity> {
+fn activity(run: &Run, nodes: &[&String], time: &RangeInclusive<u64>) -> Option<MinorityActivity> {
     let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
     let mut asked = BTreeSet::new();
 
@@ -168,7 +168,7 @@ mod tests {
         let windows = vec![(SECOND, Some(9 * SECOND))];
         let partition = FaultWindows { effect: Effect::Partition(groups), windows };
         let schedule = Schedule { nodes: nodes.to_vec(), concurrency: 3, ..Schedule::default() };
-        let run = RunRecord::of_history(history, schedule, std::time::Duration::ZERO);
+        let run = Run::of_history(history, schedule, std::time::Duration::ZERO);
         let text = |until: u64| -> Vec<String> {
             let faults = [partition.clone()];
             minorities(&run, &faults, until * SECOND).iter().map(ToString::to_string).collect()

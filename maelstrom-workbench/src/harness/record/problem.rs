@@ -1,7 +1,7 @@
 //! Problems and warnings of a run. Their kinds are for logic, and their texts for people.
 //!
 //! No logic reads the wording of a problem, a warning or a fault, in Rust or in the viewer. There are two exceptions.
-//! `read_back.rs` parses the texts of runs that come from files or from the released API. `story` shortens texts for
+//! `read_back.rs` parses the texts of runs that come from files. `story` shortens texts for
 //! printing: it leaves out a client's address, and does not repeat the text of an error.
 
 use std::{fmt, sync::Arc, time::Duration};
@@ -20,7 +20,7 @@ pub struct Problem {
     /// The time since the beginning of the run. In a [`Reason`](super::Reason) it is by the history's clock, like all times there.
     #[serde(with = "crate::base::history::nanos")]
     pub time: Duration,
-    /// Files have only the text, from which [`read_back`](super::RunRecord::read_back) tells the kind.
+    /// Files have only the text, from which [`read_back`](super::Run::read_back) tells the kind.
     #[serde(skip)]
     pub(crate) kind: ProblemKind,
     /// The node that has crashed, failed or stopped answering, if that is the problem.
@@ -73,7 +73,7 @@ pub(crate) enum ProblemKind {
     Machine,
     /// Two runs with the same options differ.
     DoesNotRepeat,
-    /// Only its text is known: it is from a file, or from a backend that a user has written.
+    /// Only its text is known: it is from a file.
     Untyped(Gist),
 }
 

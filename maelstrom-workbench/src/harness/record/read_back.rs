@@ -1,26 +1,21 @@
 //! The facts of a stored run, from its history and its texts.
 //!
-//! Files, and the released `Run`, have faults only as entries of the history, statuses as log lines, and problems and
-//! warnings as sentences. Nothing else reads those: a run that is made here has its facts as types from the beginning.
-
-use std::mem;
+//! Files have faults only as entries of the history, and problems and warnings as sentences. Nothing else reads those: a run
+//! that is made here has its facts as types from the beginning.
 
 use maelstrom::driver_api::dropped::LOST_ACKNOWLEDGEMENT;
 
-use super::{Gist, Limit, ProblemKind, Reason, RunRecord, StatusChange, TRAFFIC_STOPS, Warning, WarningKind};
+use super::{Gist, Limit, ProblemKind, Reason, Run, TRAFFIC_STOPS, Warning, WarningKind};
 use crate::{
     Difference, Quirk, Value,
     base::history::{History, Operation, Process},
-    harness::{
-        nemesis::{
-            FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent, TimeJump,
-        },
-        node::SIMULATED_EPOCH,
+    harness::nemesis::{
+        Fault, FaultKind, FaultLog, FaultWindows, MessageEvent, MessageFault, NodeChange, NodeEvent, TimeJump,
     },
 };
 
-impl RunRecord {
-    /// Restores the faults, the statuses, and the kinds of problems and warnings of a run that was stored.
+impl Run {
+    /// Restores the faults, and the kinds of problems and warnings of a run that was stored.
     #[must_use]
     pub(crate) fn read_back(mut self) -> Self {
         self.faults = FaultLog::read_back(&self.history, &self.schedule.nodes);
@@ -32,24 +27,14 @@ impl RunRecord {
             let named = first_named(&self.schedule.nodes, problem.headline_and_details().0);
             problem.failed_node = named.filter(|_| is_untyped).cloned();
         }
-        for warning in &mut self.warnings {
-            warning.kind = WarningKind::read_back(&warning.text);
-        }
 
-        for line in mem::take(&mut self.logs) {
-            match (line.text.strip_prefix(StatusChange::PREFIX), &line.node) {
-                (Some(status), Some(node)) => self.statuses.push(StatusChange {
-                    time: line.time.saturating_sub(SIMULATED_EPOCH),
-                    node: node.clone(),
-                    status: status.to_owned(),
-                }),
-                _ => self.logs.push(line),
-            }
-        }
+        let kind_of = |text: &String| (text.clone(), WarningKind::read_back(text));
+        self.warning_kinds = self.warnings.iter().map(kind_of).collect();
         self
     }
 
     /// Restores the kinds of the reasons that were stored with this run. Files call all sentences findings.
+    #[doc(hidden)]
     pub fn read_back_reasons(&self, reasons: Vec<Reason>) -> Vec<Reason> {
         let changes: Vec<String> = self.faults.changes.iter().map(ToString::to_string).collect();
         let messages: Vec<String> = self.faults.messages.iter().map(ToString::to_string).collect();
@@ -83,6 +68,37 @@ impl FaultLog {
             messages: entries.filter_map(fault_of_message).collect(),
             crashes: Vec::new(),
         }
+    }
+}
+
+impl FaultWindows {
+    /// Returns the faults of a history, in the order in which they began. `nodes` are the run's.
+    pub fn of(history: &History, nodes: &[String]) -> Vec<Self> {
+        FaultLog::read_back(history, nodes).windows(nodes)
+    }
+}
+
+impl MessageEvent {
+    /// Returns the faults of single messages in a history, in order.
+    pub fn of(history: &History) -> Vec<Self> {
+        FaultLog::read_back(history, &[]).messages
+    }
+
+    /// Describes the last faults of a history up to a time in ns in one sentence, if there are any.
+    pub fn summary(history: &History, until: u64) -> Option<String> {
+        FaultLog::read_back(history, &[]).summary_of_messages(until)
+    }
+}
+
+impl NodeEvent {
+    /// Returns the changes of a history that took effect, in order.
+    pub fn of(history: &History) -> Vec<Self> {
+        FaultLog::read_back(history, &[]).changes
+    }
+
+    /// Describes the last changes of a history up to a time in ns in one sentence, if there are any.
+    pub fn summary(history: &History, until: u64) -> Option<String> {
+        FaultLog::read_back(history, &[]).summary_of_changes(until)
     }
 }
 
@@ -135,8 +151,8 @@ impl WarningKind {
     }
 }
 
-/// Returns the differences that were noted during a run. The first release stored them only as texts, together with the
-/// checkers' differences.
+/// Returns the differences that were noted during a run. Results without `during-run` have them only as texts,
+/// together with the checkers' differences.
 pub(crate) fn read_back_differences(lines: &[String]) -> Vec<Difference> {
     let parse = |line: &String| {
         let (text, name) = line.strip_suffix(')')?.rsplit_once(" (")?;
@@ -148,7 +164,7 @@ pub(crate) fn read_back_differences(lines: &[String]) -> Vec<Difference> {
     lines.iter().filter(|line| !line.starts_with("say ")).filter_map(parse).collect()
 }
 
-fn lasting_fault(asked: &Operation, done: &Operation, nodes: &[String]) -> Option<FaultStep> {
+fn lasting_fault(asked: &Operation, done: &Operation, nodes: &[String]) -> Option<Fault> {
     // Jepsen's form: `["isolated", links]`.
     let isolated = || done.value.as_list().and_then(|value| value.get(1)).cloned().unwrap_or_default();
 
@@ -160,8 +176,8 @@ fn lasting_fault(asked: &Operation, done: &Operation, nodes: &[String]) -> Optio
         done.value.clone()
     };
 
-    let step = FaultStep::from_details(&done.f, &details, nodes).ok()?;
-    matches!(step, FaultStep::Begin(_) | FaultStep::End(_)).then_some(step)
+    let step = Fault::from_details(&done.f, &details, nodes).ok()?;
+    (step.is_beginning() || matches!(step, Fault::End(_))).then_some(step)
 }
 
 /// Only the second entry of a change that took effect names the node.

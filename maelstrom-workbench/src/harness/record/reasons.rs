@@ -15,7 +15,7 @@ use crate::{
         checker::format::count,
         nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
-        record::{HistoryTime, MinorityActivity, Problem, ProblemKind, RunRecord, minority::minorities},
+        record::{HistoryTime, MinorityActivity, Problem, ProblemKind, Run, minority::minorities},
     },
 };
 
@@ -25,15 +25,16 @@ const MAX_PROBLEMS: usize = 5;
 /// One reason why a run is not valid.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
 pub enum Reason {
     /// Something that makes a run invalid whatever its history says.
     Problem(Problem),
     /// What a checker found in the history.
     Finding(String),
-    /// How nodes were changed before the failure.
+    /// How nodes [were changed](crate::nemesis::NodeEvent) before the failure.
     #[serde(rename(serialize = "finding"), skip_deserializing)]
     Changes(String),
-    /// Which single messages faults hit before it.
+    /// Which [single messages](crate::nemesis::MessageEvent) faults hit before it.
     #[serde(rename(serialize = "finding"), skip_deserializing)]
     SingleMessages(String),
     /// Nodes went on without a majority.
@@ -58,7 +59,7 @@ enum Source {
 
 impl ReasonKind {
     /// Returns the kind of the first of a run's reasons, if it has any.
-    pub fn of(run: &RunRecord) -> Option<Self> {
+    pub fn of(run: &Run) -> Option<Self> {
         if let Some(problem) = run.problems.first() {
             return Some(Self(Source::Problem(problem.kind.clone())));
         }
@@ -75,7 +76,7 @@ impl Reason {
     }
 }
 
-impl RunRecord {
+impl Run {
     /// Returns the reasons why it is not valid; none if it is.
     pub fn reasons(&self) -> Vec<Reason> {
         let history = &self.history;
@@ -189,7 +190,7 @@ fn hits(fault: &Effect, nodes: &[&String]) -> bool {
 ///
 /// The time is from the beginning of the operations that show the failure, or that may be wrong, to their end, in ns. Where
 /// they do not tell when it began, it is from the beginning of the run. Without such operations it ends with the last problem.
-pub(super) fn suspicion(run: &RunRecord) -> (RangeInclusive<u64>, bool) {
+pub(super) fn suspicion(run: &Run) -> (RangeInclusive<u64>, bool) {
     let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
     let needs_majority = results.clone().any(|check_result| check_result.evidence().needs_majority());
     let Some(check_result) = results.find(|check_result| check_result.explanation().is_some()) else {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::{NodeId, engine::LogLine};
 use maelstrom_check::__private::CompactSort;
 
-use super::RunRecord;
+use super::Run;
 use crate::harness::node::SIMULATED_EPOCH;
 
 /// The status that a node has from a time on.
@@ -20,25 +20,24 @@ pub(crate) struct StatusChange {
 impl StatusChange {
     /// The maximum number of changes that a run keeps. Older ones are dropped.
     pub(crate) const MAX_KEPT: usize = 20_000;
-    pub(super) const PREFIX: &str = "#[status] ";
 
     fn to_line(&self) -> LogLine {
-        let text = format!("{}{}", Self::PREFIX, self.status);
-        LogLine::new(SIMULATED_EPOCH + self.time, self.node.clone(), text)
+        LogLine::new(SIMULATED_EPOCH + self.time, self.node.clone(), format!("#[status] {}", self.status))
     }
 }
 
-impl RunRecord {
-    /// Returns the log as people and files get it: with a line for each change of a status.
-    pub fn log_with_statuses(&self) -> Vec<LogLine> {
-        with_statuses(self.logs.clone(), &self.statuses)
+impl Run {
+    /// Adds a line for each change of a status to its log. A backend calls this once, at the end.
+    pub(crate) fn log_statuses(&mut self) {
+        if !self.statuses.is_empty() {
+            self.logs.extend(self.statuses.iter().map(StatusChange::to_line));
+            self.logs.compact_sort_by_key(|line| line.time);
+        }
     }
-}
 
-pub(crate) fn with_statuses(mut log: Vec<LogLine>, statuses: &[StatusChange]) -> Vec<LogLine> {
-    if !statuses.is_empty() {
-        log.extend(statuses.iter().map(StatusChange::to_line));
-        log.compact_sort_by_key(|line| line.time);
+    /// Returns the lines of its log that the nodes have written.
+    pub(crate) fn logs_without_statuses(&self) -> impl Iterator<Item = &LogLine> {
+        let mut statuses = self.statuses.iter().map(StatusChange::to_line).peekable();
+        self.logs.iter().filter(move |line| statuses.next_if_eq(*line).is_none())
     }
-    log
 }

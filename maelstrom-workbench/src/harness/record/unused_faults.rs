@@ -1,6 +1,6 @@
 //! The faults that had no effect in any of several runs.
 
-use super::{RunRecord, Warning, WarningKind};
+use super::{Run, Warning, WarningKind};
 
 /// The warnings about unused faults and hollow properties that all runs so far have. That a fault misses in some runs is only bad luck.
 #[derive(Debug, Default)]
@@ -10,9 +10,9 @@ pub(crate) struct UnusedFaults {
 }
 
 impl UnusedFaults {
-    pub(crate) fn add(&mut self, run: &RunRecord) {
-        let common = self.common.get_or_insert_with(|| run.warnings.clone());
-        common.retain(|warning| run.warnings.contains(warning));
+    pub(crate) fn add(&mut self, run: &Run) {
+        let common = self.common.get_or_insert_with(|| run.typed_warnings().collect());
+        common.retain(|warning| run.warnings.contains(&warning.text));
     }
 
     /// Whether a warning of one run is worth showing for all of them.

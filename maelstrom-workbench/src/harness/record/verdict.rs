@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use maelstrom_check::__private::{Cause, Tally, rule};
 
-use super::{RunRecord, Warning};
+use super::Run;
 use crate::{
     Difference, Quirk,
     base::history::History,
@@ -15,23 +15,24 @@ use crate::{
     },
 };
 
-/// The results of checkers, by their names.
-type CheckResults = [(String, CheckResult)];
-
-impl RunRecord {
+impl Run {
     /// The verdict: false beats unknown beats true.
     pub fn verdict(&self) -> Verdict {
-        verdict(&self.check_results, !self.problems.is_empty())
+        let of_problems = if self.problems.is_empty() { Verdict::Valid } else { Verdict::Invalid };
+        self.check_results.iter().map(|(_, result)| result.verdict()).fold(of_problems, Verdict::max)
     }
 
     /// Returns what Maelstrom would have done differently, during the run and in its verdict over all checkers.
     pub fn differences(&self) -> Vec<Difference> {
-        differences(&self.maelstrom_would, &self.check_results, !self.problems.is_empty())
+        // A problem, such as a crash, can fail the run in Maelstrom whatever its checkers say.
+        let judged = rule::divergences(&self.check_results).into_iter().filter(|_| self.problems.is_empty());
+        self.maelstrom_would.iter().cloned().chain(judged.map(Difference::from)).collect()
     }
 
     /// Returns the warnings of the cluster and of the checkers.
     pub fn all_warnings(&self) -> Vec<String> {
-        all_warnings(self.warnings.iter().map(ToString::to_string).collect(), &self.check_results)
+        let of_checkers = self.check_results.iter().flat_map(|(_, result)| result.warnings());
+        self.warnings.iter().cloned().chain(of_checkers.map(ToString::to_string)).collect()
     }
 
     /// Returns the assumption that has ended it, unless something was wrong before.
@@ -83,8 +84,7 @@ impl RunRecord {
 
         for (name, outcomes) in tally.by_request(|asked| is_model_idle || is_of_load(&asked.f)) {
             if !outcomes.has_success() {
-                self.warnings
-                    .push(Warning::remark(format!("no `{name}` succeeded, so its effect is untested")));
+                self.warnings.push(format!("no `{name}` succeeded, so its effect is untested"));
             }
         }
     }
@@ -100,28 +100,8 @@ impl RunRecord {
     }
 }
 
-pub(crate) fn verdict(results: &CheckResults, has_problems: bool) -> Verdict {
-    let of_problems = if has_problems { Verdict::Invalid } else { Verdict::Valid };
-    results.iter().map(|(_, result)| result.verdict()).fold(of_problems, Verdict::max)
-}
-
-pub(crate) fn differences(
-    during_run: &[Difference],
-    results: &CheckResults,
-    has_problems: bool,
-) -> Vec<Difference> {
-    // A problem, such as a crash, can fail the run in Maelstrom whatever its checkers say.
-    let judged = rule::divergences(results).into_iter().filter(|_| !has_problems);
-    during_run.iter().cloned().chain(judged.map(Difference::from)).collect()
-}
-
 pub(crate) fn is_lack_of_operations(warning: &checker::Warning) -> bool {
     warning.quirk == Quirk::SuccessOfEachKind
-}
-
-pub(crate) fn all_warnings(mut during_run: Vec<String>, results: &CheckResults) -> Vec<String> {
-    during_run.extend(results.iter().flat_map(|(_, result)| result.warnings()).map(ToString::to_string));
-    during_run
 }
 
 /// Returns the number of messages for each operation, if there are operations.

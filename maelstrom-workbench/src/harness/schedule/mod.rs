@@ -11,12 +11,38 @@ use crate::{
     Value,
     base::format_version::{self, Format},
     harness::{
-        nemesis::{FaultStep, MessageFault},
+        nemesis::{Fault, MessageFault},
         workload::Op,
     },
 };
 
-/// The operations and faults of a run's main phase, with their times.
+/// The operations and faults of a run's main phase, with their times. The set-up and the final operations follow from
+/// the workload, and the latencies of messages from the seed.
+///
+/// In JSON each step has its own line, so that it can be removed by deleting the line:
+///
+/// ```
+/// use maelstrom_workbench::Schedule;
+///
+/// let text = r#"{
+///   "seed": 7,
+///   "nodes": ["n0", "n1"],
+///   "concurrency": 2,
+///   "steps": [
+///     {"time": 0, "fault": "kill", "value": ["n1"]},
+///     {"time": 250000000, "worker": 0, "f": "broadcast", "value": 0},
+///     {"time": 900000000, "fault": "start", "value": null}
+///   ]
+/// }
+/// "#;
+/// let mut schedule: Schedule = text.parse()?;
+/// assert_eq!(schedule.to_string(), text);
+/// schedule.steps.retain(|step| !step.is_fault());
+/// assert_eq!(schedule.steps.len(), 1);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// More fields may come, so take those that you don't set from [`default`](Self::default).
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Schedule {
     /// The seed of the run, which determines latencies.
@@ -55,7 +81,7 @@ pub enum Scheduled {
         op: Op,
     },
     /// The nemesis makes a step.
-    Fault(FaultStep),
+    Fault(Fault),
 }
 
 impl Step {
@@ -67,15 +93,15 @@ impl Step {
     /// Returns its fault, if that is of a single message.
     pub fn message_fault(&self) -> Option<&MessageFault> {
         match &self.action {
-            Scheduled::Fault(FaultStep::Message(fault)) => Some(fault),
-            _ => None,
+            Scheduled::Fault(fault) => fault.message_fault(),
+            Scheduled::Op { .. } => None,
         }
     }
 }
 
 impl Schedule {
     /// Returns the steps of the nemesis, with their times.
-    pub(crate) fn faults(&self) -> impl Iterator<Item = (Duration, &FaultStep)> {
+    pub(crate) fn faults(&self) -> impl Iterator<Item = (Duration, &Fault)> {
         self.steps.iter().filter_map(|step| match &step.action {
             Scheduled::Fault(fault) => Some((step.time, fault)),
             Scheduled::Op { .. } => None,
@@ -85,7 +111,7 @@ impl Schedule {
     /// Returns the lengths of all its jumps of time, in order.
     pub(crate) fn jumps(&self) -> impl Iterator<Item = Duration> {
         let of_main_phase = self.faults().filter_map(|(_, step)| match step {
-            FaultStep::TimeJump(length) => Some(*length),
+            Fault::TimeJump(length) => Some(*length),
             _ => None,
         });
         of_main_phase.chain(self.final_jumps.iter().copied())
@@ -98,8 +124,17 @@ impl Schedule {
 
     /// Returns the worker of a process. When its process ends, a worker continues with a new one, whose number is
     /// greater by the number of workers.
+    ///
+    /// ```
+    /// use maelstrom_workbench::Schedule;
+    ///
+    /// let nodes = ["n0", "n1", "n2"].map(str::to_owned).to_vec();
+    /// let schedule = Schedule { nodes, concurrency: 6, ..Schedule::default() };
+    /// assert_eq!((schedule.worker_of(17), schedule.node_of(17)), (Some(5), Some(2)));
+    /// ```
     pub fn worker_of(&self, process: u64) -> Option<usize> {
-        worker_of(process, self.concurrency)
+        let workers = u64::try_from(self.concurrency).ok()?;
+        usize::try_from(process.checked_rem(workers)?).ok()
     }
 
     /// Returns the index of the node that a process talks to.
@@ -183,12 +218,6 @@ impl fmt::Display for ParseScheduleError {
 }
 
 impl std::error::Error for ParseScheduleError {}
-
-/// Returns the worker of a process, among this many.
-pub(crate) fn worker_of(process: u64, workers: usize) -> Option<usize> {
-    let workers = u64::try_from(workers).ok()?;
-    usize::try_from(process.checked_rem(workers)?).ok()
-}
 
 #[cfg(test)]
 mod tests {

@@ -10,7 +10,7 @@ use crate::{
         input::{InputError, Json, Members, excerpt},
     },
     harness::{
-        nemesis::{Fate, Fault, FaultStep, TimeJump},
+        nemesis::{Fate, Fault, TimeJump},
         workload::Op,
     },
 };
@@ -126,21 +126,21 @@ fn worker(json: Json<'_>, concurrency: usize) -> Result<usize, InputError> {
     Ok(worker)
 }
 
-fn fault(name: Json<'_>, details: &Value, nodes: &[String]) -> Result<FaultStep, InputError> {
+fn fault(name: Json<'_>, details: &Value, nodes: &[String]) -> Result<Fault, InputError> {
     let text: String = name.decode("fault", "the name of a fault")?;
-    FaultStep::from_details(&text, details, nodes).map_err(|error| name.error(error))
+    Fault::from_details(&text, details, nodes).map_err(|error| name.error(error))
 }
 
 /// Checks the members of a fault's value that have a default or a range.
 fn check_details(
-    fault: &FaultStep,
+    fault: &Fault,
     details: Option<Json<'_>>,
     warnings: &mut Vec<InputError>,
 ) -> Result<(), InputError> {
     let Some(details) = details else { return Ok(()) };
 
     match fault {
-        FaultStep::Begin(Fault::Links(fault)) => {
+        Fault::StartLinkFault(fault) => {
             let members = details.members()?;
             check_names(&members, &["probability", "services"], warnings)?;
 
@@ -154,10 +154,8 @@ fn check_details(
             }
             Ok(())
         }
-        FaultStep::Begin(Fault::Partition(..)) => {
-            check_names(&details.members()?, &["kind", "isolated"], warnings)
-        }
-        FaultStep::Message(fault) => {
+        Fault::StartPartition { .. } => check_names(&details.members()?, &["kind", "isolated"], warnings),
+        Fault::Message(fault) => {
             let mut known = vec!["from", "to", "type", "skip"];
             match fault.fate {
                 Fate::Drop => {}

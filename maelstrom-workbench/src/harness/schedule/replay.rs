@@ -18,7 +18,7 @@ use crate::{
         layout::{Layout, Roster},
     },
     harness::{
-        nemesis::{Fault, FaultKind, FaultStep, MessageFault, TimeJump},
+        nemesis::{Fault, FaultKind, MessageFault, TimeJump},
         service,
     },
 };
@@ -53,6 +53,7 @@ impl Schedule {
     ///
     /// # Errors
     /// If it is malformed, contradicts itself, or is for another test.
+    #[doc(hidden)]
     pub fn read_for(
         text: &str,
         replay: ScheduleReplay<'_>,
@@ -108,7 +109,7 @@ impl ScheduleReplay<'_> {
 
         // A fault also ends while the last operations complete.
         let is_left_out = |step: &Step| {
-            let is_end = matches!(step.action, Scheduled::Fault(FaultStep::End(_)));
+            let is_end = matches!(step.action, Scheduled::Fault(Fault::End(_)));
             step.time >= self.time_limit.saturating_add(if is_end { LONG_OPERATION } else { Duration::ZERO })
         };
         let late: Vec<usize> =
@@ -140,7 +141,7 @@ impl ScheduleReplay<'_> {
             }
         };
 
-        if let FaultStep::Begin(Fault::Kill(nodes) | Fault::Pause(nodes)) = fault {
+        if let Fault::Kill { nodes } | Fault::Pause { nodes } = fault {
             let node = nodes.iter().find(|node| !roster.is_member(**node))?;
             return Some(format!(
                 "`{}` has no effect on {}, which is no member then",
@@ -149,21 +150,21 @@ impl ScheduleReplay<'_> {
             ));
         }
 
-        let FaultStep::Node(change, node) = *fault else { return None };
+        let Fault::Node(change, node) = *fault else { return None };
         let obstacle = roster.obstacle(change, node);
         roster.apply(change, node);
         Some(format!("`{}` has no effect: {} {}", change.name(), self.nodes[node], obstacle?))
     }
 
     /// Returns why a fault has no effect. That is no error, since people delete lines of a schedule to experiment.
-    fn why_idle(&self, fault: &FaultStep, active: &ActiveFaults) -> Option<String> {
+    fn why_idle(&self, fault: &Fault, active: &ActiveFaults) -> Option<String> {
         let kind = fault.kind();
 
         match (fault, active.0.get(kind.name())) {
-            (FaultStep::End(_), None) => {
+            (Fault::End(_), None) => {
                 Some(format!("`{}` has no effect without a `{}` before it", fault.name(), kind.names().begin))
             }
-            (FaultStep::Begin(Fault::Kill(nodes)), Some(killed)) => {
+            (Fault::Kill { nodes }, Some(killed)) => {
                 let node = nodes.iter().find(|node| killed.contains(node))?;
                 Some(format!(
                     "killing {} again has no effect without a `start` in between",
@@ -174,20 +175,15 @@ impl ScheduleReplay<'_> {
         }
     }
 
-    fn check_fault(
-        &self,
-        fault: &FaultStep,
-        step: Json<'_>,
-        active: &mut ActiveFaults,
-    ) -> Result<(), String> {
+    fn check_fault(&self, fault: &Fault, step: Json<'_>, active: &mut ActiveFaults) -> Result<(), String> {
         match fault {
-            FaultStep::Begin(fault) => self.check_beginning(fault, active),
-            FaultStep::End(kind) => {
+            Fault::End(kind) => {
                 let affected = active.0.remove(kind.name());
                 affected.map_or(Ok(()), |affected| self.check_end(fault, step, &affected))
             }
-            FaultStep::Node(..) | FaultStep::TimeJump(_) => Ok(()),
-            FaultStep::Message(fault) => self.check_link(fault),
+            Fault::Node(..) | Fault::TimeJump(_) => Ok(()),
+            Fault::Message(fault) => self.check_link(fault),
+            beginning => self.check_beginning(beginning, active),
         }
     }
 
@@ -195,12 +191,12 @@ impl ScheduleReplay<'_> {
         let affected = active.0.entry(fault.kind().name()).or_default();
 
         match fault {
-            Fault::Kill(nodes) | Fault::Pause(nodes) => {
+            Fault::Kill { nodes } | Fault::Pause { nodes } => {
                 affected.extend(nodes);
                 Ok(())
             }
-            Fault::Clocks(..) if !self.is_simulated => Err("clock skew needs --simulate".to_owned()),
-            Fault::Clocks(ahead_ms)
+            Fault::SetClocks { .. } if !self.is_simulated => Err("clock skew needs --simulate".to_owned()),
+            Fault::SetClocks { ahead_ms }
                 if ahead_ms.iter().any(|(_, ms)| ms.unsigned_abs() > MAX_CLOCK_OFFSET_MS) =>
             {
                 Err("a clock is off by more than the limit of ten years; offsets are in milliseconds"
@@ -228,7 +224,7 @@ impl ScheduleReplay<'_> {
     }
 
     /// The end of a fault is for all nodes, so it must not name others than those that are affected.
-    fn check_end(&self, end: &FaultStep, step: Json<'_>, affected: &BTreeSet<usize>) -> Result<(), String> {
+    fn check_end(&self, end: &Fault, step: Json<'_>, affected: &BTreeSet<usize>) -> Result<(), String> {
         if !matches!(end.kind(), FaultKind::Kill | FaultKind::Pause) {
             return Ok(());
         }

@@ -12,7 +12,7 @@ use super::Tolerance;
 use crate::{
     base::layout::{Layout, NodeChange, Roster, intended_role},
     harness::{
-        nemesis::{Fault, FaultKind, FaultStep, windows},
+        nemesis::{Fault, FaultKind, windows},
         schedule::Schedule,
     },
 };
@@ -127,27 +127,27 @@ impl Walk<'_> {
         self.now = time;
     }
 
-    fn follow(&mut self, step: &FaultStep) {
+    fn follow(&mut self, step: &Fault) {
         let kind = step.kind();
 
         match step {
-            FaultStep::Begin(Fault::Kill(nodes)) if !nodes.is_empty() => {
+            Fault::Kill { nodes } if !nodes.is_empty() => {
                 self.take_down(kind);
                 self.hit(kind, nodes.iter().copied());
             }
-            FaultStep::Begin(Fault::Pause(nodes)) => self.hit(kind, nodes.iter().copied()),
-            FaultStep::Begin(Fault::Clocks(clocks)) => self.hit(kind, clocks.iter().map(|(node, _)| *node)),
-            FaultStep::Begin(Fault::Partition(..) | Fault::OneWay(_) | Fault::Hold(_)) => {
+            Fault::Pause { nodes } => self.hit(kind, nodes.iter().copied()),
+            Fault::SetClocks { ahead_ms: clocks } => self.hit(kind, clocks.iter().map(|(node, _)| *node)),
+            Fault::StartPartition { .. } | Fault::StartOneWay { .. } | Fault::StartHold { .. } => {
                 self.blocking.insert(kind);
             }
-            FaultStep::End(_) => {
+            Fault::End(_) => {
                 if self.hit.remove(&kind).is_some() && kind == FaultKind::Kill {
                     self.last_start = Some(self.now);
                 }
                 self.blocking.remove(&kind);
             }
-            FaultStep::Node(change, node) => self.change(*change, *node),
-            FaultStep::Begin(_) | FaultStep::Message(_) | FaultStep::TimeJump(_) => {}
+            Fault::Node(change, node) => self.change(*change, *node),
+            Fault::Kill { .. } | Fault::StartLinkFault(_) | Fault::Message(_) | Fault::TimeJump(_) => {}
         }
     }
 
@@ -207,9 +207,9 @@ fn lengths(schedule: &Schedule) -> BTreeMap<FaultKind, Duration> {
     let mut lengths: BTreeMap<FaultKind, Duration> = BTreeMap::new();
 
     for (step, start, end) in windows(schedule.faults()) {
-        if let FaultStep::Begin(fault) = step {
+        if step.is_beginning() {
             let length = end.unwrap_or_else(|| schedule.length()).saturating_sub(start);
-            let longest = lengths.entry(fault.kind()).or_default();
+            let longest = lengths.entry(step.kind()).or_default();
             *longest = length.max(*longest);
         }
     }

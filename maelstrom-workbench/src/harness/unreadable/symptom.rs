@@ -1,7 +1,7 @@
 //! The texts of errors and log lines by which a node shows that it can't read something.
 //!
-//! Texts are what all nodes have in common: engines in this process, programs in lock step or in real time, and those
-//! of an earlier release, which the old version in an upgrade often is. `docs/formats.md` lists them.
+//! Texts are what all nodes have in common: engines in this process, and programs in lock step or in real time. In an
+//! upgrade, the old version may be built with the last release. `docs/formats.md` lists them.
 
 use maelstrom_check::__private::without_position;
 

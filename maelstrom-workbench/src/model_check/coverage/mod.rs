@@ -233,16 +233,13 @@ impl Coverage {
             self.add_gap("lost and duplicated messages of services");
         }
 
-        if space.servers.has_observed(|node| node.may_have_jitter || node.is_unobservable) {
+        if space.servers.has_observed(|node| node.may_have_jitter) {
             self.sampled.push("1 value of each jitter of a timer or a backoff".to_owned());
         }
         if space.verdicts.evidence.has_drawing_scenario {
             self.sampled.push("1 outcome of each cluster.rng() draw in a scenario".to_owned());
         }
-        if space.servers.has_observed(|node| node.is_unobservable) {
-            self.sampled
-                .push("1 outcome of each ctx.rng() draw, which repeats for equal messages".to_owned());
-        } else if space.servers.has_observed(|node| node.has_drawn) {
+        if space.servers.has_observed(|node| node.has_drawn) {
             let outcomes = count(bounds.outcomes.into(), "outcome");
             self.sampled.push(format!("{outcomes} of each ctx.rng() draw or ULID, or of intercepted entropy, such as the order of a \
                  `HashMap` (bound `outcomes`)"));
@@ -285,7 +282,7 @@ impl Coverage {
         }
         if space.setup.bounds.timers > 0
             || space.verdicts.evidence.has_timing_scenario
-            || space.servers.has_observed(|node| node.has_read_clock || node.is_unobservable)
+            || space.servers.has_observed(|node| node.has_read_clock)
         {
             self.add_gap("time that passes while no timer fires");
         }

@@ -7,7 +7,7 @@ use crate::{
         history::nanos::nanos,
         journal::{Event, EventKind, is_client, summary},
     },
-    harness::{nemesis::FaultWindows, record::RunRecord},
+    harness::{nemesis::FaultWindows, record::Run},
     report::html::menu::EarlierSteps,
 };
 
@@ -18,7 +18,7 @@ const MAX_OF_SORT: usize = 20;
 /// A time in ns by the history's clock, and what happened then.
 type Step = (u64, String);
 
-pub(super) fn earlier_steps(run: &RunRecord) -> EarlierSteps {
+pub(super) fn earlier_steps(run: &Run) -> EarlierSteps {
     let ends =
         run.journal.iter().filter(|event| event.kind != EventKind::Send && event.time > run.history_start);
     let (of_clients, of_nodes): (Vec<_>, Vec<_>) = ends.partition(|event| {
@@ -43,11 +43,11 @@ fn last<T>(all: &[T]) -> &[T] {
     &all[all.len().saturating_sub(MAX_OF_SORT)..]
 }
 
-fn is_caller(run: &RunRecord, name: &String) -> bool {
+fn is_caller(run: &Run, name: &String) -> bool {
     is_client(name) && !run.schedule.nodes.contains(name)
 }
 
-fn message(run: &RunRecord, event: &Event) -> Step {
+fn message(run: &Run, event: &Event) -> Step {
     let [kind, src, dest] = summary(&event.line);
     let [src, dest] = [src, dest].map(|name| if is_caller(run, &name) { "client".to_owned() } else { name });
 
@@ -61,7 +61,7 @@ fn message(run: &RunRecord, event: &Event) -> Step {
 }
 
 /// Returns the beginnings and ends of faults, in order of time.
-fn faults(run: &RunRecord) -> Vec<Step> {
+fn faults(run: &Run) -> Vec<Step> {
     let mut steps = Vec::new();
 
     for FaultWindows { effect, windows } in run.fault_windows() {

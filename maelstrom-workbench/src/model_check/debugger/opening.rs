@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     diagnosis::{Diagnosis, repeat::FirstRun},
-    harness::record::RunRecord,
+    harness::record::Run,
     model_check::{
         self, Bounds, Exploration, Setup,
         trace::{Origin, ShrunkRun, Trace},
@@ -33,7 +33,7 @@ impl<'r> Opening<'r> {
         }
 
         let shrunk = diagnosis.shrunk.as_ref().and_then(|shrunk| {
-            let changes = ShrunkRun::of(&shrunk.config)?;
+            let changes = ShrunkRun::of(&shrunk.options)?;
             let run = Box::new(first.of_shrunk(shrunk, &diagnosis.shrunk_transcript));
             Some(Self::Shrunk { run, changes, until: time_in_shrunk_run(&shrunk.run) })
         });
@@ -69,12 +69,12 @@ pub(crate) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) ->
 
 /// Returns the time at which a shrunk run is opened. If a checker blames an operation, its request is then in flight: it is often
 /// the first one, and there would be nothing to see before it.
-fn time_in_shrunk_run(run: &RunRecord) -> Duration {
+fn time_in_shrunk_run(run: &Run) -> Duration {
     if run.problems.is_empty() { run.failure_time() } else { last_good_time(run, None) }
 }
 
 /// Returns the time right before a run's failure became inevitable, or else before it showed.
-pub(crate) fn last_good_time(run: &RunRecord, turning_point: Option<&TurningPoint>) -> Duration {
+pub(crate) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) -> Duration {
     let first_bad_time = match turning_point.and_then(|turning_point| turning_point.event.as_ref()) {
         Some(event) => run.history_start + Duration::from_nanos(event.time),
         None => run.failure_time(),

@@ -15,7 +15,7 @@ use crate::{
         trace::{Label, Outcome, TraceEvent, TraceStep, reproduce},
     },
     report::html::{
-        Controls, RunInfo,
+        Controls, ReportData, ReportPage, RunInfo,
         menu::{Anchor, Menu, MenuEntry, Route},
     },
 };
@@ -32,10 +32,10 @@ impl ByHand {
     /// failed.
     pub(super) fn page(&mut self, place: &Place, file: &Path, problem: Option<String>) -> String {
         let run = self.run(place.at);
-        let data = run.report_data(RunInfo::new(self.space.setup.name()));
+        let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
         let menu = self.menu(place);
 
-        run.page(data).with_controls(self.controls(place, file, problem), menu).html()
+        ReportPage::of(&run, data).with_controls(self.controls(place, file, problem), menu).html()
     }
 
     fn controls(&mut self, place: &Place, file: &Path, problem: Option<String>) -> Controls {

@@ -8,13 +8,13 @@ use crate::{
     harness::{
         checker::Verdict,
         nemesis::{Effect, FaultWindows},
-        record::RunRecord,
+        record::Run,
     },
     model_check::{
         Action, Address, Choice, ImpossibleStep, NodeIndex, Setup, StateSpace, TraceRecording,
         trace::{Caption, Trace, Version},
     },
-    report::html::RunInfo,
+    report::html::{ReportData, RunInfo},
 };
 
 // Each step has a report of its own, which stays small by showing only the recent past.
@@ -65,8 +65,8 @@ impl ByHand {
     }
 
     /// Lets the page say how the run that is opened has failed. Its steps so far may all be correct.
-    pub(crate) fn before_failure_of(self, run: &RunRecord) -> Self {
-        let headline = run.report_data(RunInfo::new(self.space.setup.name())).headline;
+    pub(crate) fn before_failure_of(self, run: &Run) -> Self {
+        let headline = ReportData::new(&run, RunInfo::new(self.space.setup.name())).headline;
         Self { failure: Some(headline), ..self }
     }
 
@@ -142,13 +142,13 @@ impl ByHand {
     /// Starts over with the version and the start of a trace, and follows it. One without a version has the
     /// one in which it can be followed.
     pub(super) fn restart_with(&mut self, trace: &Trace) -> Followed {
-        let followed = self.restart_as(trace, trace.version.unwrap_or(Version::Current));
+        let followed = self.restart_as(trace, trace.version.unwrap_or(Version::V2));
         if followed.result.is_ok() || trace.version.is_some() {
             return followed;
         }
 
-        let released = self.restart_as(trace, Version::Released);
-        if released.result.is_ok() { released } else { self.restart_as(trace, Version::Current) }
+        let as_v1 = self.restart_as(trace, Version::V1);
+        if as_v1.result.is_ok() { as_v1 } else { self.restart_as(trace, Version::V2) }
     }
 
     fn restart_as(&mut self, trace: &Trace, version: Version) -> Followed {
@@ -196,7 +196,7 @@ impl ByHand {
     }
 
     /// Returns the steps up to a point as a checked run.
-    pub(super) fn run(&mut self, at: PointId) -> RunRecord {
+    pub(super) fn run(&mut self, at: PointId) -> Run {
         let path = self.tree.path(at);
 
         let reusable =

@@ -12,7 +12,7 @@ use crate::{
     base::history::Kind,
     harness::{
         checker::{Verdict, Warning},
-        record::RunRecord,
+        record::Run,
     },
     model_check::{
         Oracle, Setup, doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages,
@@ -53,7 +53,7 @@ impl Evidence {
         self.by_events.get(events)
     }
 
-    pub(crate) fn insert(&mut self, setup: &Setup, events: &[MessageId], checked: &RunRecord) -> Judgement {
+    pub(crate) fn insert(&mut self, setup: &Setup, events: &[MessageId], checked: &Run) -> Judgement {
         let missing_evidence = missing_evidence(setup, checked).map(Rc::from);
         let judgement = Judgement { verdict: checked.verdict(), missing_evidence };
         self.by_events.insert(events.to_vec(), judgement.clone());

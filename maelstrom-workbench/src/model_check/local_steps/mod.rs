@@ -100,8 +100,6 @@ pub(super) struct Observed {
     pub(super) hidden_version: Option<usize>,
     /// Whether states were merged by fingerprints that need not be exact.
     pub(super) has_inexact_merges: bool,
-    /// Whether it is a program of a release whose steps can't be observed.
-    pub(super) is_unobservable: bool,
 }
 
 #[derive(Default)]
@@ -384,7 +382,6 @@ impl LocalSteps {
         self.observed.has_continued |= report.has_continued;
         self.observed.has_started_slowly |= participant.unanswered().is_some();
         self.observed.hidden_version = self.observed.hidden_version.or(report.hidden_version);
-        self.observed.is_unobservable |= report.is_unobservable;
 
         for finding in participant.findings() {
             if self.findings.len() < MAX_FINDINGS {

@@ -187,8 +187,6 @@ pub(super) struct StepReport {
     pub(super) is_self_contained: bool,
     /// Whether it went on with what a handler had left for later, but without a delay.
     pub(super) has_continued: bool,
-    /// Whether it has started a node whose steps can't be observed.
-    pub(super) is_unobservable: bool,
     /// The version of the node, if a fingerprint after it has found that the node hides its state.
     pub(super) hidden_version: Option<usize>,
 }
@@ -267,14 +265,13 @@ impl Default for StepReport {
             may_know_clients: false,
             is_self_contained: false,
             has_continued: false,
-            is_unobservable: false,
             hidden_version: None,
         }
     }
 }
 
 /// Returns the seed of a step in a trace of version 1. The numbers are arbitrary, but those traces rely on them.
-fn released_seed(state: PinnedHash, event: StepInput<'_>) -> PinnedHash {
+fn v1_seed(state: PinnedHash, event: StepInput<'_>) -> PinnedHash {
     state.and(match event {
         StepInput::Start | StepInput::Join(_) | StepInput::Change(_) => PinnedHash(1),
         StepInput::Message(line) | StepInput::Timeout(line) => PinnedHash::of_text(line),

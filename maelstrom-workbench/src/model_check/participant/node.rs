@@ -8,7 +8,7 @@ use maelstrom::{driver_api::StateHash, engine::Output, storage::Snapshot};
 
 use super::{
     Failure, Fingerprint, Fired, Firing, NodePlan, Participant, PendingTimer, Shown, StepInput, StepReport,
-    released_seed, unreadable::Unreadable,
+    unreadable::Unreadable, v1_seed,
 };
 use crate::{
     base::layout::NodeChange,
@@ -130,7 +130,7 @@ impl RunningNode {
         self.report.has_continued = is_due && !matches!(event, StepInput::Wait(_));
         continue_tasks(node, self.now)?;
 
-        if node.is_observable() && beginning.outcome != Outcome::RELEASED {
+        if node.is_observable() && beginning.outcome != Outcome::V1 {
             self.report.uses = node.step_uses();
             self.report.may_have_jitter = node.may_have_jitter();
             self.report.is_self_contained = node.is_step_self_contained();
@@ -148,16 +148,15 @@ impl RunningNode {
 
     fn begin_step(&mut self, Beginning { name, outcome }: Beginning, event: StepInput<'_>) -> io::Result<()> {
         let Some(node) = &mut self.node else { return Ok(()) };
-        if node.is_observable() && outcome != Outcome::RELEASED {
+        if node.is_observable() && outcome != Outcome::V1 {
             return node.begin_observed_step(name.bits(), outcome.0);
         }
 
         // Nothing tells whether it reads the clock or draws, so each step gets another time and another seed.
-        let state = if outcome == Outcome::RELEASED { node.released_state_hash() } else { None };
-        self.seed = released_seed(state.map_or(self.seed, PinnedHash), event);
+        let state = if outcome == Outcome::V1 { node.v1_state_hash() } else { None };
+        self.seed = v1_seed(state.map_or(self.seed, PinnedHash), event);
 
         if let StepInput::Start = event {
-            self.report.is_unobservable = !node.is_observable();
             return Ok(());
         }
         self.now += TICK;
@@ -190,7 +189,7 @@ impl RunningNode {
         let Some(init) = self.init.clone() else { return Ok(()) };
 
         // The wall clock goes on. In traces of version 1 it did not, and their messages can contain it.
-        if beginning.outcome != Outcome::RELEASED {
+        if beginning.outcome != Outcome::V1 {
             let passed = if is_first { self.now } else { self.now + DOWNTIME };
             self.next_start.epoch += passed;
             self.next_start.started_at += passed;

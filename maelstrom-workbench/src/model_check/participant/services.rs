@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maelstrom::engine::{Output, OutputLine};
 
-use super::{Failure, Fingerprint, Participant, StepInput, StepReport, released_seed};
+use super::{Failure, Fingerprint, Participant, StepInput, StepReport, v1_seed};
 use crate::{
     base::{
         journal::EventKind,
@@ -76,8 +76,8 @@ impl Participant for RunningServices {
         let StepInput::Message(line) = event else { return Ok(()) };
         let request: ServiceRequest<'_> = serde_json::from_str(line).expect("engines write messages");
 
-        let served = if outcome == Outcome::RELEASED {
-            let seed = released_seed(PinnedHash::of_text(&self.text()), event);
+        let served = if outcome == Outcome::V1 {
+            let seed = v1_seed(PinnedHash::of_text(&self.text()), event);
             self.services.serve(Duration::ZERO, &request, Randomness::Seed(seed.0))
         } else {
             self.serve(&request, outcome)

@@ -35,7 +35,7 @@ use crate::{
         attempts::KeyedOperations,
         nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
-        record::{NodeState, RunRecord, StatusChange, Warning},
+        record::{NodeState, Run, StatusChange},
         recorder::{Further, Recorder, line_with_id, one_way_mark},
         schedule::Schedule,
         workload::Op,
@@ -49,7 +49,7 @@ const STALE_ANSWERS: &str = "a service gave the final operations its most stale 
 /// A run that grows step by step.
 #[derive(Clone, Default)]
 pub(crate) struct TraceRecording {
-    run: RunRecord,
+    run: Run,
     next_journal_id: u64,
     in_flight: Vec<JournaledMessage>,
     open: Vec<OpenOperation>,
@@ -148,7 +148,7 @@ impl TraceRecording {
     pub(super) fn add_violation(&mut self, violation: &Violation) {
         match violation {
             Violation::History { has_stale_answers } => {
-                self.run.warnings.extend(has_stale_answers.then(|| Warning::remark(STALE_ANSWERS)));
+                self.run.warnings.extend(has_stale_answers.then(|| STALE_ANSWERS.to_owned()));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
                 self.recorder().problem_of(defect.failed_node(), defect.kind(), defect.to_string());
@@ -165,7 +165,7 @@ impl TraceRecording {
         keep_last(&mut self.run.statuses, StatusChange::MAX_KEPT);
     }
 
-    pub(super) fn into_checked_run(self, setup: &Setup) -> RunRecord {
+    pub(super) fn into_checked_run(self, setup: &Setup) -> Run {
         let mut run = self.into_run();
         let has_final_operations = run.history.operations().iter().any(|entry| entry.is_final);
 
@@ -175,7 +175,7 @@ impl TraceRecording {
         run
     }
 
-    pub(super) fn into_interrupted_run(self, setup: &Setup) -> RunRecord {
+    pub(super) fn into_interrupted_run(self, setup: &Setup) -> Run {
         let mut run = self.into_run();
         verdict::check(setup, &mut run, true);
         run
@@ -194,19 +194,20 @@ impl TraceRecording {
         &self.run.statuses
     }
 
-    pub(super) fn into_run(mut self) -> RunRecord {
+    pub(super) fn into_run(mut self) -> Run {
         std::mem::take(&mut self.keyed).close(self.recorder());
 
         let mut run = self.run;
         run.history = run.history.with_nodes_of_clients(run.schedule.nodes_of_workers());
         run.duration += STEP_TIME;
+        run.log_statuses();
         run
     }
 
     fn empty(setup: &Setup) -> Self {
         let nodes = setup.nodes().to_vec();
         let schedule = Schedule { concurrency: nodes.len(), nodes, ..Schedule::default() };
-        Self { run: RunRecord::new(schedule), ..Self::default() }
+        Self { run: Run::new(schedule), ..Self::default() }
     }
 
     /// Takes over an operation that a timed prefix has left open.
@@ -287,7 +288,7 @@ impl TraceRecording {
             Action::Timer(_) | Action::NextTimer(_) => Some(Cause::Timer),
             Action::Kill(node) => {
                 self.statuses.remove(&node.index());
-                self.recorder().fault_began(Fault::Kill(vec![node.index()]));
+                self.recorder().fault_began(Fault::Kill { nodes: vec![node.index()] });
                 self.recorder().faults_ended(FaultKind::Kill, None);
                 None
             }
@@ -533,7 +534,7 @@ impl TraceRecording {
 
     /// Returns the first process of a node that no other client has, and whose last operation has a definite outcome.
     fn free_process(&self, client: Address, node: usize) -> u64 {
-        let RunRecord { schedule, history, .. } = &self.run;
+        let Run { schedule, history, .. } = &self.run;
         let is_free = |process: &u64| {
             let last = history.operations().iter().rfind(|entry| entry.process == Process::Client(*process));
             last.is_none_or(|last| matches!(last.kind, Kind::Ok | Kind::Fail))
@@ -563,7 +564,7 @@ impl TraceRecording {
     }
 }
 
-fn recorder_of(run: &mut RunRecord) -> Recorder<'_> {
+fn recorder_of(run: &mut Run) -> Recorder<'_> {
     Recorder { now: run.duration, run, keeps_journal: true, observer: None }
 }
 

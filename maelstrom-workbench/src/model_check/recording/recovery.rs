@@ -10,7 +10,7 @@ use maelstrom_check::__private::CompactCollect;
 use super::{Context, STEP_TIME, TraceRecording};
 use crate::{
     base::journal::{Cause, EventKind},
-    harness::{checker::format::count, record::Warning},
+    harness::checker::format::count,
     model_check::{
         ids::{Address, MessageId},
         messages::Messages,
@@ -69,7 +69,7 @@ impl TraceRecording {
 
                 let steps = count(omitted.len(), "step");
                 let remark = format!("the report leaves out {steps} in the middle of the recovery");
-                self.run.warnings.push(Warning::remark(remark));
+                self.run.warnings.push(remark);
             }
         }
         times

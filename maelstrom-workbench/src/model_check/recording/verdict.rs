@@ -12,7 +12,7 @@ use crate::{
     harness::{
         checker::Verdict,
         operation::malformed_reason,
-        record::{Problem, ProblemKind, RunRecord},
+        record::{Problem, ProblemKind, Run},
     },
     model_check::{Oracle, Setup},
 };
@@ -20,7 +20,7 @@ use crate::{
 /// Adds the result of the workload's checker to a run, and the first problem that its history shows.
 ///
 /// If the run `is_interrupted`, only a final read can show that a value is lost.
-pub(super) fn check(setup: &Setup, run: &mut RunRecord, is_interrupted: bool) {
+pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
     let options = if is_interrupted { setup.test.checks.interrupted(true) } else { setup.test.checks };
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
@@ -29,7 +29,7 @@ pub(super) fn check(setup: &Setup, run: &mut RunRecord, is_interrupted: bool) {
 }
 
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.
-pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String> {
+pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
     let entries = run.history.operations();
     let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
 
@@ -43,7 +43,7 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String>
 }
 
 /// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
-pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) -> Option<String> {
+pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Option<String> {
     // Properties are checked after each step, so a trace such as that of an election needs no clients.
     let has_properties = setup.properties.iter().any(|property| property.when != When::Assumed)
         || setup.test.config.silent_within.is_some();
@@ -62,7 +62,7 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) ->
 }
 
 /// Describes the first gap with this verdict that no further step could close.
-fn gap(setup: &Setup, run: &RunRecord, verdict: Verdict) -> Option<String> {
+fn gap(setup: &Setup, run: &Run, verdict: Verdict) -> Option<String> {
     let history = &run.history;
     if !matches!(setup.oracle, Oracle::EveryHistory) {
         return None;

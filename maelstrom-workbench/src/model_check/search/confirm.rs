@@ -6,7 +6,7 @@ use maelstrom_check::__private::Cause;
 
 use super::{Plan, shrink::follow};
 use crate::{
-    harness::{checker::Verdict, record::Warning},
+    harness::checker::Verdict,
     model_check::{
         Action, Choice, FailingOrder, State, StateSpace, commentary::Commentary, replay,
         state_space::RecoveryLog, trace::Trace,
@@ -72,7 +72,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             commentary.add_failure(space, &mut recording, &log, &violation);
 
             let mut run = recording.into_checked_run(&space.setup);
-            run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
+            run.warnings.extend(space.servers.take_warnings(true));
 
             let mut results = run.check_results.iter().map(|(_, result)| result);
             if let Some(reason) =

@@ -216,10 +216,6 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
 
     let reason = if pass.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {
         return None;
-    } else if pass.space.servers.has_observed(|node| node.is_unobservable) {
-        return Some(
-            "no states were merged: rebuild the program with this release of `maelstrom`".to_owned(),
-        );
     } else if merging == Merging::Never {
         let node = named(all_types);
         format!("no states were merged, since {node} has states that look equal and behave differently")

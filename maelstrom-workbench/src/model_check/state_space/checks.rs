@@ -8,7 +8,7 @@ use super::{
     properties::Liveness,
 };
 use crate::{
-    harness::{checker::Verdict, record::RunRecord},
+    harness::{checker::Verdict, record::Run},
     model_check::{
         Oracle, TraceRecording,
         doubt::Doubt,
@@ -117,7 +117,7 @@ impl StateSpace {
     ///
     /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. The loss
     /// stands only if final reads after a recovery confirm it. Otherwise the read was merely stale.
-    pub(crate) fn checked_run(&mut self, recording: TraceRecording, state: &State) -> RunRecord {
+    pub(crate) fn checked_run(&mut self, recording: TraceRecording, state: &State) -> Run {
         if !matches!(self.setup.oracle, Oracle::WholeRun) {
             return recording.into_checked_run(&self.setup);
         }
@@ -134,7 +134,7 @@ impl StateSpace {
     }
 
     /// Checks a recorded trace that goes no further. If a person's operations decide nothing, final reads do.
-    pub(crate) fn ended_run(&mut self, recording: TraceRecording, state: &State) -> RunRecord {
+    pub(crate) fn ended_run(&mut self, recording: TraceRecording, state: &State) -> Run {
         let run = self.checked_run(recording.clone(), state);
 
         if matches!(self.setup.oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
@@ -163,7 +163,7 @@ impl StateSpace {
 
     /// Adds a recovery and the final operations to a recorded trace, and checks it. `None` if the workload has no final
     /// operations, or if the cluster does not recover.
-    fn recovered_run(&mut self, mut recording: TraceRecording, state: &State) -> Option<RunRecord> {
+    fn recovered_run(&mut self, mut recording: TraceRecording, state: &State) -> Option<Run> {
         self.recovery.final_phase.as_ref()?;
 
         let mut log = RecoveryLog::default();

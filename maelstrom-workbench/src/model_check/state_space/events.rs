@@ -68,7 +68,7 @@ pub(super) fn unknown_name<'e>(
     }
 }
 
-/// In the traces of earlier releases, a sender of reliable messages keeps its stream when it restarts.
+/// Saved steps may have a sender of reliable messages that keeps its stream when it restarts.
 fn differ_only_in_streams(saved: &Label, actual: &Label) -> bool {
     let content = |label: &Label| without_streams(&label.kind, label.fields.as_deref()?);
     let is_same_link = saved.src == actual.src && saved.dest == actual.dest;

@@ -24,7 +24,7 @@ pub(in crate::model_check) struct Rules {
 impl Rules {
     pub(super) fn new(setup: &Setup) -> Self {
         Self {
-            version: Version::Current,
+            version: Version::V2,
             start_outcomes: Vec::new(),
             warm_up: setup.warm_up(),
             shrunk: None,
@@ -70,7 +70,7 @@ impl Rules {
     /// Returns the outcome that stands for a chosen one in this version of traces.
     #[inline]
     pub(super) fn in_version(&self, outcome: Outcome) -> Outcome {
-        if self.version == Version::Released { Outcome::RELEASED } else { outcome }
+        if self.version == Version::V1 { Outcome::V1 } else { outcome }
     }
 
     /// Returns a trace without steps that has these rules.

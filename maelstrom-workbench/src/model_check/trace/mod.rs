@@ -18,7 +18,7 @@ use std::{sync::Arc, time::Duration};
 use crate::{
     base::{input::InputError, layout::NodeChange},
     harness::schedule::Schedule,
-    timed::{config::RunConfig, strategy::Named},
+    timed::{config::ClusterOptions, strategy::Named},
 };
 
 /// The size of a file with steps, in MiB.
@@ -62,9 +62,9 @@ pub(crate) struct LineNumbers {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Version {
     /// Version 1: a hash of the state and of the input seeds each step.
-    Released,
+    V1,
     /// Version 2: each step names its [`Outcome`].
-    Current,
+    V2,
 }
 
 /// The options of a search that change what its steps mean.
@@ -111,9 +111,9 @@ pub(crate) enum Origin {
         seed: u64,
         strategy: &'static Named,
         until: Duration,
-        /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. Not so in earlier releases.
+        /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. A steps file says so.
         has_own_clients: bool,
-        /// Whether its faults were fitted to a short run, which they were not in earlier releases.
+        /// Whether its faults were fitted to a short run. A steps file says so.
         fits_faults: bool,
     },
 }
@@ -210,14 +210,14 @@ impl Trace {
 
 impl ShrunkRun {
     /// Returns what the options of a shrunk run have changed.
-    pub(crate) fn of(config: &RunConfig) -> Option<Self> {
+    pub(crate) fn of(config: &ClusterOptions) -> Option<Self> {
         Some(Self { time_limit: config.time_limit, schedule: config.schedule.clone()? })
     }
 
     /// Returns its options, given those of the run that was shrunk.
-    pub(crate) fn config(&self, original: &RunConfig) -> RunConfig {
+    pub(crate) fn config(&self, original: &ClusterOptions) -> ClusterOptions {
         let replay = original.replaying(Schedule::clone(&self.schedule));
-        RunConfig { time_limit: self.time_limit, seed: self.schedule.seed, ..replay }
+        ClusterOptions { time_limit: self.time_limit, seed: self.schedule.seed, ..replay }
     }
 }
 
@@ -234,8 +234,8 @@ impl Outcome {
     pub(crate) const FIRST: Self = Self(0);
     /// The most stale answer of a service, however many it has.
     pub(crate) const STALEST: Self = Self(u16::MAX - 1);
-    /// The only one in traces of [`Version::Released`].
-    pub(crate) const RELEASED: Self = Self(u16::MAX);
+    /// The only one in traces of [`Version::V1`].
+    pub(crate) const V1: Self = Self(u16::MAX);
     /// The maximum number of outcomes of a step.
     pub(crate) const MAX_COUNT: u16 = Self::STALEST.0;
 

@@ -82,7 +82,7 @@ impl Reader {
         };
 
         Format::Steps.check(&excerpt(found)).map_err(|error| error.to_string())?;
-        let version = if found.parse() == Ok(1) { Version::Released } else { Version::Current };
+        let version = if found.parse() == Ok(1) { Version::V1 } else { Version::V2 };
 
         match self.trace.version.replace(version) {
             Some(earlier) if earlier != version => Err("an earlier line names another version".to_owned()),
@@ -148,7 +148,7 @@ impl Trace {
 
     /// Returns the contents of its file, which begins with the version of the format.
     pub(crate) fn to_file(&self) -> String {
-        let version = if self.version == Some(Version::Released) { 1 } else { Format::Steps.version() };
+        let version = if self.version == Some(Version::V1) { 1 } else { Format::Steps.version() };
         format!("{}{self}", format_version::comment(version))
     }
 

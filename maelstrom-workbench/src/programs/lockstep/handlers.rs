@@ -24,7 +24,7 @@ pub(in crate::programs) struct ProgramHandlers(Rc<RefCell<Vec<(String, ProcessHa
 pub(in crate::programs) struct ProcessHandlers(Rc<RefCell<BTreeSet<DeclaredHandler>>>);
 
 impl ProgramHandlers {
-    /// Asks a process that is about to start for its handlers. Released programs ignore that.
+    /// Asks a process that is about to start for its handlers.
     pub(super) fn ask(&self, program: &NodeProgram, command: &mut Command) -> ProcessHandlers {
         command.env("MAELSTROM_LOCKSTEP_HANDLERS", "1");
 

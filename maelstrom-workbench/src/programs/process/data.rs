@@ -9,7 +9,7 @@ use std::{
 use super::node::context;
 use crate::{
     harness::nemesis::{FaultKind, NodeChange},
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// Returns the directory of a node. A relative path is resolved as the node would.
@@ -18,7 +18,7 @@ pub(super) fn directory_of(root: &Path, node: &str) -> PathBuf {
 }
 
 /// Refuses a run in which a disk loss could delete anything that the node has not stored during this run.
-pub(super) fn check_erasable(root: &Path, config: &RunConfig) -> io::Result<()> {
+pub(super) fn check_erasable(root: &Path, config: &ClusterOptions) -> io::Result<()> {
     if !has_disk_loss(config) {
         return Ok(());
     }
@@ -54,7 +54,7 @@ pub(super) fn erase(directory: &Path) -> io::Result<()> {
     }
 }
 
-fn has_disk_loss(config: &RunConfig) -> bool {
+fn has_disk_loss(config: &ClusterOptions) -> bool {
     let faults = config.schedule.iter().flat_map(|schedule| schedule.faults());
     let scheduled = faults.map(|(_, fault)| fault.kind());
 

@@ -32,7 +32,7 @@ use signal_hook::{
 use super::Exit;
 use crate::{
     base::signals::{FLAGS, Flags},
-    harness::record::{RunRecord, Warning},
+    harness::record::{Run, Warning},
 };
 
 static HANDLERS: LazyLock<Handlers> = LazyLock::new(Handlers::register);
@@ -53,13 +53,14 @@ struct State {
     /// The process groups of all nodes.
     groups: Vec<Pid>,
     /// One for each [`Interrupt`].
-    runs: BTreeMap<u64, Run>,
+    runs: BTreeMap<u64, Listener>,
     next_run: u64,
     /// The number of [`StepInProgress`].
     steps: usize,
 }
 
-struct Run {
+/// Where a signal goes, for one [`Interrupt`].
+struct Listener {
     signal: Arc<AtomicUsize>,
     /// Wakes its owner.
     pipe: PipeWriter,
@@ -97,7 +98,7 @@ impl Interrupt {
     fn register(ends_with_output: bool) -> io::Result<Self> {
         let (pipe, writer) = io::pipe()?;
         let signal = Arc::new(AtomicUsize::new(0));
-        let run = Run { signal: Arc::clone(&signal), pipe: writer.try_clone()?, ends_with_output };
+        let run = Listener { signal: Arc::clone(&signal), pipe: writer.try_clone()?, ends_with_output };
 
         let number = State::change(|state| {
             state.next_run += 1;
@@ -241,7 +242,7 @@ pub fn hang_up() -> bool {
     let state = State::lock();
     let runs = || state.runs.values().filter(|run| run.ends_with_output);
 
-    for Run { signal, pipe, .. } in runs() {
+    for Listener { signal, pipe, .. } in runs() {
         HANDLERS.pending.store(as_flag(SIGHUP), Ordering::SeqCst);
         signal.store(as_flag(SIGHUP), Ordering::Relaxed);
         // A full pipe is readable already.
@@ -251,7 +252,7 @@ pub fn hang_up() -> bool {
 }
 
 /// Returns the warning for a run that a signal has ended.
-pub(crate) fn interruption_warning(signal: i32, run: &RunRecord) -> Warning {
+pub(crate) fn interruption_warning(signal: i32, run: &Run) -> Warning {
     let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
     Warning::remark(format!("interrupted by {by} after {at:.1} s; the verdict covers only the time before"))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rustix::process::Pid;
 
 use super::activity::scheduling_of;
-use crate::harness::record::{MessageBytes, RunRecord, Warning, WarningKind};
+use crate::harness::record::{MessageBytes, Run, Warning, WarningKind};
 
 /// A shorter delay is usual on any machine.
 const MIN_DELAY: Duration = Duration::from_millis(20);
@@ -88,7 +88,7 @@ fn is_much(time: Duration, run: Duration) -> bool {
 }
 
 /// Returns how long each operation of a run has taken.
-pub(super) fn waits_of_clients(run: &RunRecord) -> Vec<Duration> {
+pub(super) fn waits_of_clients(run: &Run) -> Vec<Duration> {
     let invocations = run.history.outline().invocations();
     let waits =
         invocations.filter_map(|(invocation, completion)| completion?.time.checked_sub(invocation.time));
@@ -97,7 +97,7 @@ pub(super) fn waits_of_clients(run: &RunRecord) -> Vec<Duration> {
 }
 
 /// Adds to the warning of a run that fell behind that its own messages may be the cause.
-pub(super) fn name_storm(run: &mut RunRecord) {
+pub(super) fn name_storm(run: &mut Run) {
     let sent = run.servers.sent;
     let is_storm = sent >= STORM_RATE * run.duration.as_secs().max(1);
     let per_operation =
@@ -111,9 +111,11 @@ pub(super) fn name_storm(run: &mut RunRecord) {
         ". The cause may be a storm of messages: the nodes sent {sent}, or {per_operation:.0} for each operation{kind}"
     );
 
-    for warning in run.warnings.iter_mut().filter(|warning| warning.kind == WarningKind::FellBehind) {
+    let mut warnings = run.take_warnings();
+    for warning in warnings.iter_mut().filter(|warning| warning.kind == WarningKind::FellBehind) {
         warning.text.push_str(&storm);
     }
+    run.warn(warnings);
 }
 
 /// Returns the longest time that a thread of a process was ready, but did not run. Only Linux tells.

@@ -31,6 +31,7 @@ mod startup;
 mod unresponsive;
 
 use std::{
+    ffi::OsString,
     fs, io,
     path::{Path, PathBuf},
     sync::{Arc, atomic::AtomicBool},
@@ -60,10 +61,10 @@ pub use self::{
 use crate::{
     harness::{
         checker::Options,
-        record::{RunRecord, Warning, WarningKind},
+        record::{Run, Warning, WarningKind},
         workload::Workload,
     },
-    timed::{cluster::Cluster, config::RunConfig},
+    timed::{cluster::Cluster, config::ClusterOptions},
 };
 
 /// Default limit of bytes queued for a node.
@@ -72,47 +73,97 @@ const MAX_QUEUED_BYTES: usize = 64 << 20;
 /// The environment variable with a node's directory for persistent data.
 const DATA: &str = "MAELSTROM_DATA";
 
-/// A run of programs, each node in a process of its own.
+/// A test of a program, which is started once per node, as Maelstrom does; or of [several](Self::of).
+///
+/// Each node has its own process group, runs in the system's temporary directory, and inherits the environment. All nodes
+/// are killed when the run ends, also by a panic. Ctrl-C, SIGTERM and SIGHUP end a run early, and its history so far is
+/// checked. After the run these signals end the program, as usual.
+///
+/// ```no_run
+/// use std::time::Duration;
+/// use maelstrom_workbench::{cluster::ClusterOptions, process::Processes, workload::Echo};
+///
+/// let options = ClusterOptions {
+///     rate: 100.0,
+///     time_limit: Duration::from_secs(5),
+///     ..ClusterOptions::new(["n0", "n1"])
+/// };
+/// let outcome = Processes::new("target/release/echo", options, &Echo).node_logs("store/node-logs").run()?;
+/// println!("{:?}", outcome.run.verdict());
+/// # Ok::<(), std::io::Error>(())
+/// ```
+///
+/// # Start-up
+///
+/// Services exist before the first node. Nodes get their `init` in a random order, 10 ms apart but all within two
+/// seconds. As in Maelstrom, `/bin/sh` runs an executable text file that does not begin with `#!`.
+///
+/// Messages from other nodes wait until their receiver has answered `init`, also after a restart. The wait ends earlier
+/// if the receiver sends to another node, after five seconds, or at 1 MiB of messages. In compatibility mode nothing
+/// waits.
+///
+/// # Mistakes in the protocol
+///
+/// A line on stdout that is not a well-formed message to a known receiver makes the run invalid. A malformed reply
+/// makes its operation indeterminate. Other mistakes, such as a reply that reaches no client, cause a warning, unless
+/// they explain why the handshake failed or a kind of operation never succeeded.
+///
+/// If a node was mostly silent, its stdin is closed after the run. Replies that appear only then reveal a missing flush
+/// or a blocked loop.
+///
+/// # Limits
+///
+/// - With 1,000,000 messages or 128 MiB in flight, senders have to wait, and the run has a warning.
+/// - A node's log is truncated at 1 GiB.
+/// - A run is said to have *fallen behind* if the workbench missed a deadline by half a second. The same holds if its
+///   delays, or on Linux a node's waits for a processor, add up to two seconds and a fifth of the run.
+/// - The program `maelstrom-workbench` raises its soft limit of open files to at most 65,536, and nodes inherit that.
 #[derive(Debug)]
-pub struct ProcessRun<'w> {
-    pub(crate) programs: Programs,
-    config: RunConfig,
+pub struct Processes<'w> {
+    programs: Programs,
+    config: ClusterOptions,
     workload: &'w dyn Workload,
     /// The directory for the stderr of each node.
-    pub node_logs: Option<PathBuf>,
+    node_logs: Option<PathBuf>,
     /// The directory for their persistent data.
-    pub data: Option<PathBuf>,
+    data: Option<PathBuf>,
     /// The directory in which nodes on our runtime list what clients can send them.
     requests: Option<PathBuf>,
     /// The directory in which they keep their statuses.
     statuses: Option<PathBuf>,
     /// The maximum number of bytes that are queued for a node.
-    pub(crate) input_limit: usize,
+    input_limit: usize,
     /// Whether their stderr is copied to this program's.
-    pub echo_stderr: bool,
+    echo_stderr: bool,
     /// Ends the run early once it is set. The history so far is checked, as after a signal.
-    pub stop: Arc<AtomicBool>,
+    stop: Arc<AtomicBool>,
     /// The options of the checkers.
-    pub checks: Options,
+    checks: Options,
 }
 
-/// A run of processes that has ended.
+/// The outcome of a run.
 #[derive(Debug)]
-pub struct ProcessRecord {
+#[non_exhaustive]
+pub struct Outcome {
     /// The run with the results of the checkers. Its problems include crashes.
-    pub run: RunRecord,
+    pub run: Run,
     /// Nodes that ended before the run, in order of time.
     pub crashes: Vec<Crash>,
     /// The number of the signal that interrupted the run.
     pub interrupted: Option<i32>,
 }
 
-impl<'w> ProcessRun<'w> {
-    /// Creates a run without logs and data. The programs decide its layout.
-    pub fn new(programs: Programs, config: RunConfig, workload: &'w dyn Workload) -> Self {
+impl<'w> Processes<'w> {
+    /// Tests the program at this path. The latency's `hop` should be zero, since real messages take time anyway.
+    pub fn new(program: impl Into<PathBuf>, options: ClusterOptions, workload: &'w dyn Workload) -> Self {
+        Self::of(Programs::only(program, [""; 0]), options, workload)
+    }
+
+    /// Like [`new`](Self::new), for a cluster with roles, versions, spare nodes or ordered links.
+    pub fn of(programs: Programs, options: ClusterOptions, workload: &'w dyn Workload) -> Self {
         Self {
-            checks: Options::default().compat(config.compat),
-            config: RunConfig { layout: programs.layout(), ..config },
+            checks: Options::default().compat(options.compat),
+            config: ClusterOptions { layout: programs.layout(), ..options },
             programs,
             workload,
             node_logs: None,
@@ -125,12 +176,67 @@ impl<'w> ProcessRun<'w> {
         }
     }
 
+    /// Adds arguments for the program; of several, for the first.
+    #[must_use]
+    pub fn arguments<A: Into<OsString>>(mut self, arguments: impl IntoIterator<Item = A>) -> Self {
+        self.programs.first_mut().arguments.extend(arguments.into_iter().map(Into::into));
+        self
+    }
+
+    /// Writes the stderr of each node to `<directory>/<node>.log`. The directory is created if necessary.
+    #[must_use]
+    pub fn node_logs(mut self, directory: impl Into<PathBuf>) -> Self {
+        self.node_logs = Some(directory.into());
+        self
+    }
+
+    /// Gives each node the directory `<directory>/<node>` for persistent data, in the environment variable
+    /// `MAELSTROM_DATA`. Without it, killed and upgraded nodes lose what they have stored.
+    ///
+    /// A [disk loss](crate::nemesis::Nemesis::disk_losses) deletes a node's directory. So with that fault it must not
+    /// exist before the run.
+    #[must_use]
+    pub fn data(mut self, directory: impl Into<PathBuf>) -> Self {
+        self.data = Some(directory.into());
+        self
+    }
+
+    /// Copies the stderr of nodes to that of this program, each line prefixed with the node's name.
+    #[must_use]
+    pub fn echo_stderr(mut self) -> Self {
+        self.echo_stderr = true;
+        self
+    }
+
+    /// Limits the bytes queued for a node that does not read its input. The default is 64 MiB. Messages beyond the limit
+    /// are dropped, and the run is invalid. A single message may be longer.
+    #[must_use]
+    pub fn input_limit(mut self, bytes: usize) -> Self {
+        self.input_limit = bytes;
+        self
+    }
+
+    /// Ends the run early once another thread sets this flag. Its history so far is checked, as after a signal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stop_on(mut self, flag: Arc<AtomicBool>) -> Self {
+        self.stop = flag;
+        self
+    }
+
+    /// Sets the options of the checkers.
+    #[must_use]
+    pub fn checks(mut self, checks: Options) -> Self {
+        self.checks = checks;
+        self
+    }
+
     /// Runs and checks the nodes.
     ///
     /// # Errors
     /// If a program can't be started, a fault can't happen in this cluster, or a file or pipe can't be used. A failed
     /// restart is a problem of the run.
-    pub fn run(&self) -> io::Result<ProcessRecord> {
+    pub fn run(&self) -> io::Result<Outcome> {
         self.programs.check(&self.config)?;
         let programs = self.programs.with_paths(locate)?;
         if let Some(root) = &self.data {
@@ -157,17 +263,20 @@ impl<'w> ProcessRun<'w> {
             cluster.recording.warn(WarningKind::WithoutLoad, Warning::WITHOUT_LOAD.to_owned());
         }
 
-        let mut run = RunRecord::judge(cluster, &checks);
+        let mut run = Run::judge(cluster, &checks);
         run.cpu_time =
             run.cpu_time.map(|of_nodes| of_nodes + thread_cpu_time().saturating_sub(cpu_time_before));
         lag::name_storm(&mut run);
 
         // It qualifies everything else.
-        run.warnings.compact_sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
+        let mut warnings = run.take_warnings();
+        warnings.compact_sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
+        run.warn(warnings);
+
         if let Some(signal) = interrupted {
-            run.warnings.insert(0, interruption_warning(signal, &run));
+            run.warn_first([interruption_warning(signal, &run)]);
         }
-        Ok(ProcessRecord { run, crashes, interrupted })
+        Ok(Outcome { run, crashes, interrupted })
     }
 
     fn start_node(&self, programs: &Programs, launch: Launch) -> io::Result<NodeProcess> {

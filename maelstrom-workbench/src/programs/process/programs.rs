@@ -10,7 +10,7 @@ use std::{
 use crate::{
     base::layout::{Layout, role_of},
     harness::nemesis::{TimeJump, check_fitness},
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// A node program with its arguments.
@@ -182,7 +182,7 @@ impl Programs {
     }
 
     /// Checks that a run has the nodes that these programs name, and that its faults can happen.
-    pub(crate) fn check(&self, config: &RunConfig) -> io::Result<()> {
+    pub(crate) fn check(&self, config: &ClusterOptions) -> io::Result<()> {
         Self::refuse_time_jumps(config)?;
 
         // Shrinking may have removed any node.
@@ -203,7 +203,7 @@ impl Programs {
         check_fitness(&config.nodes, &self.layout(), &faults).map_err(|unfit| invalid(unfit.to_string()))
     }
 
-    pub(crate) fn refuse_time_jumps(config: &RunConfig) -> io::Result<()> {
+    pub(crate) fn refuse_time_jumps(config: &ClusterOptions) -> io::Result<()> {
         if config.has_time_jumps() {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, TimeJump::NOT_FOR_PROGRAMS));
         }

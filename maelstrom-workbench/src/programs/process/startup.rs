@@ -4,7 +4,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use crate::timed::config::RunConfig;
+use crate::timed::config::ClusterOptions;
 
 /// How long messages wait. A node may need one of them to answer its `init`, for which it has ten seconds.
 const MAX_WAIT: Duration = Duration::from_secs(5);
@@ -21,7 +21,7 @@ pub(super) struct Waiting {
 
 impl Waiting {
     /// Begins to wait for a node that was just started. In Maelstrom no message waits.
-    pub(super) fn unless_compat(config: &RunConfig, now: Duration) -> Option<Self> {
+    pub(super) fn unless_compat(config: &ClusterOptions, now: Duration) -> Option<Self> {
         (!config.compat).then(|| Self { lines: Vec::new(), bytes: 0, until: now + MAX_WAIT })
     }
 

@@ -8,7 +8,7 @@ use crate::{
         with_operations,
     },
     harness::{
-        record::RunRecord,
+        record::Run,
         schedule::{Schedule, Scheduled, Step},
         workload::Workload,
     },
@@ -53,7 +53,7 @@ pub(crate) struct Piece {
 
 impl Change {
     /// Returns the changes of a run, each with a number N: it removes about an N-th of something.
-    pub(super) fn all(run: &RunRecord) -> Vec<(Self, usize)> {
+    pub(super) fn all(run: &Run) -> Vec<(Self, usize)> {
         let schedule = &run.schedule;
         let mut all = vec![
             (Self::Focus(LONG_WAIT), 1),
@@ -85,7 +85,7 @@ impl Change {
     }
 
     /// Returns the changed schedule of a run, unless it is not smaller.
-    pub(super) fn apply(&self, run: &RunRecord, workload: &dyn Workload, compat: bool) -> Option<Schedule> {
+    pub(super) fn apply(&self, run: &Run, workload: &dyn Workload, compat: bool) -> Option<Schedule> {
         let schedule = &run.schedule;
         let nodes = schedule.nodes.len();
         let named = || Some(named_operations(run)).filter(|named| !named.is_empty());
@@ -228,7 +228,7 @@ mod tests {
     }
 
     fn applied(change: Change) -> Option<Schedule> {
-        change.apply(&RunRecord { schedule: schedule(), ..RunRecord::default() }, &Broadcast, false)
+        change.apply(&Run { schedule: schedule(), ..Run::default() }, &Broadcast, false)
     }
 
     fn millis(schedule: &Schedule) -> Vec<u128> {

@@ -13,10 +13,10 @@ use maelstrom_check::__private::CompactSort;
 use super::shrink::changes::{Change, MIN_WAIT};
 use crate::{
     diagnosis::shrink::{Failure, Scope, Shrunk, drop_new_findings},
-    harness::{record::RunRecord, workload::Workload},
-    programs::process::{Crash, Exit, ProcessRecord},
+    harness::{record::Run, workload::Workload},
+    programs::process::{Crash, Exit, Outcome},
     report::findings::{Reduction, Size},
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// How often a change of the same run has to miss before it is given up.
@@ -40,7 +40,7 @@ pub struct RealTimeSearch<'w> {
 #[derive(Debug)]
 pub struct Attempt {
     /// The options of the run.
-    pub config: RunConfig,
+    pub config: ClusterOptions,
     pub(crate) change: Change,
 }
 
@@ -55,9 +55,9 @@ enum Symptom {
 impl<'w> RealTimeSearch<'w> {
     /// Begins with a run that was made with these options. Returns `None` if it shows no failure.
     pub fn new(
-        original: &RunRecord,
+        original: &Run,
         crashes: &[Crash],
-        config: &RunConfig,
+        config: &ClusterOptions,
         workload: &'w dyn Workload,
     ) -> Option<Self> {
         let symptom = match crashes.first() {
@@ -68,7 +68,7 @@ impl<'w> RealTimeSearch<'w> {
         let size = Size::of(original);
         let reduction = Reduction { runs: 0, left: size, original: size };
         let best =
-            Shrunk { run: original.clone(), config: config.clone(), reduction, is_of_other_run: false };
+            Shrunk { run: original.clone(), options: config.clone(), reduction, is_of_other_run: false };
 
         Some(Self {
             workload,
@@ -84,7 +84,7 @@ impl<'w> RealTimeSearch<'w> {
 
     /// Returns up to `count` runs to make next, or none if the search is over.
     pub fn next_attempts(&mut self, count: usize) -> Vec<Attempt> {
-        let Shrunk { run, config, .. } = &self.best;
+        let Shrunk { run, options: config, .. } = &self.best;
         let count_of =
             |counts: &BTreeMap<Change, u32>, change: &Change| counts.get(change).copied().unwrap_or(0);
 
@@ -117,7 +117,7 @@ impl<'w> RealTimeSearch<'w> {
     }
 
     /// Takes the outcome of an attempt. Returns whether its run is the best one now.
-    pub fn record(&mut self, attempt: Attempt, mut outcome: ProcessRecord) -> bool {
+    pub fn record(&mut self, attempt: Attempt, mut outcome: Outcome) -> bool {
         self.best.reduction.runs += 1;
 
         let is_alike = self.symptom.is_in(&outcome);
@@ -130,7 +130,7 @@ impl<'w> RealTimeSearch<'w> {
 
         drop_new_findings(&mut outcome.run, &self.best.run);
         let reduction = Reduction { left: Size::of(&outcome.run), ..self.best.reduction };
-        self.best = Shrunk { run: outcome.run, config: attempt.config, reduction, is_of_other_run: false };
+        self.best = Shrunk { run: outcome.run, options: attempt.config, reduction, is_of_other_run: false };
         self.is_smaller = true;
         self.tries.clear();
         true
@@ -148,7 +148,7 @@ impl<'w> RealTimeSearch<'w> {
 }
 
 impl Symptom {
-    fn is_in(&self, ProcessRecord { run, crashes, .. }: &ProcessRecord) -> bool {
+    fn is_in(&self, Outcome { run, crashes, .. }: &Outcome) -> bool {
         // A node that does not start with fewer peers, or on a busy machine, is another matter.
         if run.set_up_failed {
             return false;
@@ -164,7 +164,7 @@ impl Symptom {
 }
 
 /// Returns what orders runs by size. Time is rounded, so that its noise is no progress.
-fn extent(run: &RunRecord) -> (usize, usize, usize, u128) {
+fn extent(run: &Run) -> (usize, usize, usize, u128) {
     let schedule = &run.schedule;
     let end = schedule.length();
 

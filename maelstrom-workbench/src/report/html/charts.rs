@@ -10,7 +10,7 @@ use crate::{
     base::history::{History, Kind},
     harness::{
         checker::quantile::{self, quantile},
-        record::RunRecord,
+        record::Run,
     },
 };
 
@@ -54,7 +54,7 @@ pub struct Rate {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-pub(super) fn charts(run: &RunRecord) -> Charts {
+pub(super) fn charts(run: &Run) -> Charts {
     let length = run.history.last().map_or(0, |operation| operation.time).saturating_add(1);
     // At least 100 ms, and whole ms.
     let bucket = (length / MAX_BUCKETS / 1_000_000 + 1).max(100) * 1_000_000;

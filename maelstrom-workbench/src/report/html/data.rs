@@ -23,7 +23,7 @@ use crate::{
     harness::{
         checker::{Cycle, LinearizationFailure},
         nemesis::{Effect, FaultWindows, LinkFaultKind, NodeChange},
-        record::RunRecord,
+        record::Run,
     },
     report::findings::{Reduction, TurningPoint},
 };
@@ -177,46 +177,53 @@ pub struct StoppedMessages {
     pub links: Vec<(Vec<String>, Vec<String>)>,
 }
 
-impl RunRecord {
-    /// Returns the data of its report, with the messages of its journal.
-    pub fn report_data(&self, info: RunInfo) -> ReportData {
-        self.report_data_with(info, &mut self.journal.iter())
+impl ReportData {
+    /// The data of a run that has its journal.
+    pub fn new(run: &Run, info: RunInfo) -> Self {
+        Self::of_events(run, info, &run.journal)
     }
 
-    /// Returns the data of its report with these events of its journal. Not all of them are kept.
-    pub(crate) fn report_data_with(
-        &self,
-        info: RunInfo,
-        events: &mut dyn Iterator<Item = &Event>,
-    ) -> ReportData {
-        let focus = Focus::of(self);
-        let mut collector = Collector::new(self, &focus);
-        events.for_each(|event| collector.take(event));
+    /// The data of a run with the events of its journal. Not all of them are kept.
+    pub fn of_events<'e>(run: &Run, info: RunInfo, events: impl IntoIterator<Item = &'e Event>) -> Self {
+        let focus = Focus::of(run);
+        let mut collector = Collector::new(run, &focus);
+        events.into_iter().for_each(|event| collector.take(event));
 
-        ReportData::collected(self, info, focus, collector)
+        Self::collected(run, info, focus, collector)
     }
 
-    /// Returns the data of its report, given the file of its journal. With the index of an invocation, it has the
-    /// messages of that operation, and the trace of the value that it added.
+    /// The data of a run whose journal is in a file.
     ///
     /// # Errors
     /// If the journal can't be read: see [`journal::read`].
-    pub fn read_report_data(
-        &self,
+    pub fn read(run: &Run, info: RunInfo, journal: impl io::BufRead) -> io::Result<Self> {
+        Self::read_around(Focus::of(run), run, info, journal)
+    }
+
+    /// The data of a run whose journal is in a file, with the messages of an operation, given by the index of its
+    /// invocation, and the [trace](Propagation::trace) of the value that it added.
+    ///
+    /// # Errors
+    /// See [`read`](Self::read).
+    pub fn read_operation(
+        run: &Run,
         info: RunInfo,
-        operation: Option<usize>,
+        index: usize,
         journal: impl io::BufRead,
-    ) -> io::Result<ReportData> {
-        let focus = operation.map_or_else(|| Focus::of(self), |index| Focus::on(self, index));
-        let mut collector = Collector::new(self, &focus);
+    ) -> io::Result<Self> {
+        Self::read_around(Focus::on(run, index), run, info, journal)
+    }
+
+    fn read_around(focus: Focus, run: &Run, info: RunInfo, journal: impl io::BufRead) -> io::Result<Self> {
+        let mut collector = Collector::new(run, &focus);
         let is_journal_cut_off = journal::read(journal, |event| collector.take(&event))?;
 
-        Ok(ReportData { is_journal_cut_off, ..ReportData::collected(self, info, focus, collector) })
+        Ok(Self { is_journal_cut_off, ..Self::collected(run, info, focus, collector) })
     }
 }
 
 impl ReportData {
-    fn collected(run: &RunRecord, info: RunInfo, focus: Focus, collector: Collector) -> Self {
+    fn collected(run: &Run, info: RunInfo, focus: Focus, collector: Collector) -> Self {
         let (messages, propagation) = collector.finish(run);
         let mut results = run.check_results.iter().map(|(_, check_result)| check_result.result());
         let missing =
@@ -309,13 +316,13 @@ impl ReportData {
     }
 }
 
-fn end(run: &RunRecord) -> i64 {
+fn end(run: &Run) -> i64 {
     let whole = run.duration.saturating_sub(run.history_start);
     let last = run.history.last().map_or(0, |operation| micros(operation.time));
     i64::try_from(whole.as_micros()).unwrap_or(i64::MAX).max(last)
 }
 
-fn faults(run: &RunRecord) -> Vec<FaultWindow> {
+fn faults(run: &Run) -> Vec<FaultWindow> {
     let windows = |FaultWindows { effect, windows }: FaultWindows| {
         let (what, node, stops) = (effect.to_string(), effect.node().map(str::to_owned), stops(&effect));
         windows.into_iter().map(move |(start, end)| FaultWindow {

@@ -9,7 +9,7 @@ use crate::{
     base::history::{History, Kind, Operation, nanos::nanos},
     harness::{
         checker::{Evidence, Verdict},
-        record::RunRecord,
+        record::Run,
     },
 };
 
@@ -27,7 +27,7 @@ pub(super) struct Focus {
 
 impl Focus {
     /// The first problem, or else the first finding of a checker, when the last of its operations began.
-    pub(super) fn of(run: &RunRecord) -> Self {
+    pub(super) fn of(run: &Run) -> Self {
         let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
         let result = results.find(|check_result| check_result.verdict() != Verdict::Valid);
         let mut evidence = result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
@@ -42,7 +42,7 @@ impl Focus {
         Self { time: problem.or(last.map(|operation| operation.time)), evidence }
     }
 
-    pub(super) fn on(run: &RunRecord, index: usize) -> Self {
+    pub(super) fn on(run: &Run, index: usize) -> Self {
         let invocation = invocation(&run.history, index);
         let value =
             invocation.filter(|invocation| invocation.f != "read").map(|invocation| &invocation.value);
@@ -52,7 +52,7 @@ impl Focus {
     }
 }
 
-impl RunRecord {
+impl Run {
     /// Returns when the run failed, by the journal's clock. If a value was lost, that is when it was added.
     pub(crate) fn failure_time(&self) -> Duration {
         let Focus { time, evidence } = Focus::of(self);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Charts, Delivery, Messages, Propagation, ReportData, TypeCounts, charts::charts};
-use crate::{Value, harness::record::RunRecord};
+use crate::{Value, harness::record::Run};
 
 impl ReportData {
     /// Returns the figures:
@@ -23,7 +23,7 @@ impl ReportData {
 }
 
 /// Returns the one figure that needs no journal.
-pub(crate) fn history_figure(run: &RunRecord) -> (String, Value) {
+pub(crate) fn history_figure(run: &Run) -> (String, Value) {
     ("charts".to_owned(), chart_figures(&charts(run)))
 }
 

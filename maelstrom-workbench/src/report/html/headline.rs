@@ -1,12 +1,12 @@
 //! The cause of a verdict in one line.
 
-use crate::harness::{checker::format, record::RunRecord};
+use crate::harness::{checker::format, record::Run};
 
 /// What fits beside the verdict, in characters.
 const MAX_CHARS: usize = 110;
 
 /// Returns the headline of a run: that of its first problem, or the checker's own words for its finding, if it has some.
-pub(super) fn headline(run: &RunRecord, of_checker: Option<String>) -> String {
+pub(super) fn headline(run: &Run, of_checker: Option<String>) -> String {
     let problem = run.problems.first().map(|problem| first_clause(&problem.text).to_owned());
     let explanation = || run.explanations().first().map(|text| first_clause(text).to_owned());
     let text = problem.or(of_checker).or_else(explanation).unwrap_or_default();

@@ -9,7 +9,7 @@ use crate::{
     base::history::OperationError,
     harness::{
         nemesis::Fate,
-        record::{RunRecord, WarningKind},
+        record::{Run, WarningKind},
     },
 };
 
@@ -44,7 +44,7 @@ enum Shape {
 }
 
 impl Labels {
-    pub(super) fn of(run: &RunRecord, data: &ReportData) -> Self {
+    pub(super) fn of(run: &Run, data: &ReportData) -> Self {
         let mut labels = Self {
             faults: fault_labels(run),
             errors: error_names(run),
@@ -66,7 +66,7 @@ impl Labels {
     }
 }
 
-fn fault_labels(run: &RunRecord) -> BTreeMap<String, FaultLabel> {
+fn fault_labels(run: &Run) -> BTreeMap<String, FaultLabel> {
     let mut labels = BTreeMap::new();
 
     for fault in run.fault_windows() {
@@ -92,7 +92,7 @@ fn fault_labels(run: &RunRecord) -> BTreeMap<String, FaultLabel> {
     labels
 }
 
-fn error_names(run: &RunRecord) -> BTreeMap<usize, String> {
+fn error_names(run: &Run) -> BTreeMap<usize, String> {
     let mut names = BTreeMap::new();
 
     for (invocation, completion) in run.history.outline().invocations() {
@@ -106,13 +106,13 @@ fn error_names(run: &RunRecord) -> BTreeMap<usize, String> {
 }
 
 /// The explanation of a problem also has its time.
-fn same_as_headline(run: &RunRecord, headline: &str) -> BTreeSet<String> {
+fn same_as_headline(run: &Run, headline: &str) -> BTreeSet<String> {
     let problems = run.problems.iter().filter(|problem| problem.text.eq_ignore_ascii_case(headline));
     problems.map(|problem| run.clock().reason(problem).to_string()).collect()
 }
 
 /// Returns the nodes that have failed, in that order. The ends of their logs tell why.
-fn failed_nodes(run: &RunRecord) -> Vec<String> {
+fn failed_nodes(run: &Run) -> Vec<String> {
     let mut nodes = Vec::new();
 
     for node in run.problems.iter().filter_map(|problem| problem.failed_node.as_ref()) {

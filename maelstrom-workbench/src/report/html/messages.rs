@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     base::journal::{Cause, Event, EventKind, is_client},
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// The number of message types, and of pairs of nodes, that are counted separately.
@@ -106,7 +106,7 @@ pub(super) struct Collector {
 }
 
 impl Collector {
-    pub(super) fn new(run: &RunRecord, focus: &Focus) -> Self {
+    pub(super) fn new(run: &Run, focus: &Focus) -> Self {
         let evidence = focus.evidence.operations.clone();
         let propagation = Tracker::new(run, evidence.last().copied(), focus.evidence.value.as_ref());
         let time = focus.time.map_or(i64::MIN, super::micros);
@@ -160,7 +160,7 @@ impl Collector {
         self.sample.add(message, is_pinned(&self.evidence, self.propagation.as_ref()));
     }
 
-    pub(super) fn finish(self, run: &RunRecord) -> (Messages, Option<Propagation>) {
+    pub(super) fn finish(self, run: &Run) -> (Messages, Option<Propagation>) {
         let Self { sample, mut out, types, pairs, propagation, .. } = self;
         out.types = types.into_iter().map(|(kind, counts)| TypeCounts { kind, ..counts }).collect();
         out.types.compact_sort_by(|a, b| b.sent.cmp(&a.sent).then_with(|| a.kind.cmp(&b.kind)));

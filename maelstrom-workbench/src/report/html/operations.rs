@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{micros, text, window};
 use crate::{
     base::history::{self, Kind, OperationError, Process},
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// The number of operations that are shown one by one.
@@ -43,7 +43,7 @@ pub struct Operation {
 }
 
 /// Returns all operations, or if there are too many, the evidence and those around the last one of it.
-pub(super) fn around(run: &RunRecord, evidence: &[usize]) -> Vec<Operation> {
+pub(super) fn around(run: &Run, evidence: &[usize]) -> Vec<Operation> {
     let all: Vec<_> = run.history.outline().invocations().collect();
     let at =
         evidence.last().map_or(0, |focus| all.partition_point(|(invocation, _)| invocation.index < *focus));
@@ -62,7 +62,7 @@ pub(super) fn around(run: &RunRecord, evidence: &[usize]) -> Vec<Operation> {
 }
 
 fn operation(
-    run: &RunRecord,
+    run: &Run,
     invocation: &history::Operation,
     completion: Option<&history::Operation>,
     shown: usize,

@@ -19,7 +19,7 @@ use crate::{
     base::history::History,
     harness::{
         checker::{CheckResult, LegalOrder},
-        record::{RunRecord, StoredBytes},
+        record::{Run, StoredBytes},
         schedule::Schedule,
     },
 };
@@ -69,21 +69,6 @@ pub struct HistoryOrigin {
     pub unit: Option<&'static str>,
 }
 
-impl RunRecord {
-    /// Returns the page of its report, given the data.
-    pub fn page(&self, data: ReportData) -> ReportPage {
-        ReportPage {
-            statuses: steps::statuses(self),
-            timers: steps::timers(self),
-            legal_order: Focus::of(self).evidence.legal_order,
-            labels: Labels::of(self, &data),
-            client_names: client_names(&self.history).clone(),
-            bytes: self.bytes().map(StoredBytes::from),
-            ..ReportPage::of_data(data)
-        }
-    }
-}
-
 /// Returns a page whose warnings begin with what its verdict assumes.
 pub fn with_assumptions(mut page: ReportPage, assumptions: &[String]) -> ReportPage {
     page.data.warnings.splice(..0, assumptions.iter().map(|text| format!("assumed: {text}")));
@@ -103,6 +88,24 @@ impl LogFiles {
 }
 
 impl ReportPage {
+    /// The page of a run that has its journal.
+    pub fn new(run: &Run, info: RunInfo) -> Self {
+        Self::of(run, ReportData::new(run, info))
+    }
+
+    /// The page of a run, given its data.
+    pub fn of(run: &Run, data: ReportData) -> Self {
+        Self {
+            statuses: steps::statuses(run),
+            timers: steps::timers(run),
+            legal_order: Focus::of(run).evidence.legal_order,
+            labels: Labels::of(run, &data),
+            client_names: client_names(&run.history).clone(),
+            bytes: run.counted_bytes().map(StoredBytes::from),
+            ..Self::of_data(data)
+        }
+    }
+
     fn of_data(data: ReportData) -> Self {
         let menu = data.by_hand.as_ref().map(Menu::of_texts);
         Self {
@@ -128,13 +131,14 @@ impl ReportPage {
     /// The page of a history that a checker has judged.
     #[doc(hidden)]
     pub fn of_history(history: History, workload: &str, result: CheckResult, file: HistoryOrigin) -> Self {
-        let mut run = RunRecord::of_history(history, Schedule::default(), Duration::ZERO).read_back();
+        let mut run = Run::unjudged(history, Schedule::default(), Duration::ZERO);
         run.check_results.push(("workload".to_owned(), result));
         run.lacks_times = file.unit.is_some();
 
         let info = RunInfo { is_simulated: false, ..RunInfo::new(workload) };
-        let data = ReportData { faults: recorded_faults::windows(&run.history), ..run.report_data(info) };
-        Self { file: Some(file), ..run.page(data) }
+        let data =
+            ReportData { faults: recorded_faults::windows(&run.history), ..ReportData::new(&run, info) };
+        Self { file: Some(file), ..Self::of(&run, data) }
     }
 
     /// The data that it shows.

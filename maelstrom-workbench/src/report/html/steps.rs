@@ -14,7 +14,7 @@ use crate::{
     harness::{
         checker::{Verdict, format},
         node::SIMULATED_EPOCH,
-        record::{NodeState, RunRecord, StatusChange},
+        record::{NodeState, Run, StatusChange},
     },
 };
 
@@ -56,7 +56,7 @@ pub(super) struct ShownStatus {
     status: String,
 }
 
-pub(super) fn statuses(run: &RunRecord) -> Vec<ShownStatus> {
+pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
     let shown = |change: &StatusChange| ShownStatus {
         time: history_time(change.time, run.history_start),
         node: change.node.to_string(),
@@ -66,7 +66,7 @@ pub(super) fn statuses(run: &RunRecord) -> Vec<ShownStatus> {
 }
 
 /// Returns the handlers of the steps that handled no message, by their positions in [`States::steps`].
-pub(super) fn timers(run: &RunRecord) -> Vec<(usize, String)> {
+pub(super) fn timers(run: &Run) -> Vec<(usize, String)> {
     let of_timers = shown_states(run).iter().enumerate().filter(|(_, state)| state.cause == Cause::Timer);
 
     let named = of_timers.filter_map(|(position, state)| {
@@ -76,13 +76,13 @@ pub(super) fn timers(run: &RunRecord) -> Vec<(usize, String)> {
     named.collect()
 }
 
-fn time_of(run: &RunRecord, line: &LogLine) -> i64 {
+fn time_of(run: &Run, line: &LogLine) -> i64 {
     history_time(line.time.saturating_sub(SIMULATED_EPOCH), run.history_start)
 }
 
 /// Returns the log lines around a time, in ns by the history's clock, or the last ones.
-pub(super) fn logs(run: &RunRecord, focus: Option<u64>) -> Vec<LogEntry> {
-    let entries = run.logs.iter().map(|log| LogEntry {
+pub(super) fn logs(run: &Run, focus: Option<u64>) -> Vec<LogEntry> {
+    let entries = run.logs_without_statuses().map(|log| LogEntry {
         time: time_of(run, log),
         node: log.node.as_deref().unwrap_or("?").to_owned(),
         text: text::cut(&log.text, MAX_LOG),
@@ -93,7 +93,7 @@ pub(super) fn logs(run: &RunRecord, focus: Option<u64>) -> Vec<LogEntry> {
 }
 
 /// Returns all states of a run if they fit, and otherwise those that lead to its failure.
-fn shown_states(run: &RunRecord) -> &[NodeState] {
+fn shown_states(run: &Run) -> &[NodeState] {
     let last = last_that_fit(&run.states);
     if last.len() == run.states.len() || run.verdict() != Verdict::Invalid {
         return last;
@@ -119,7 +119,7 @@ fn last_that_fit(states: &[NodeState]) -> &[NodeState] {
 }
 
 impl States {
-    pub(super) fn of(run: &RunRecord) -> Self {
+    pub(super) fn of(run: &Run) -> Self {
         let (mut states, mut known) = (Self::default(), HashMap::new());
         for state in shown_states(run) {
             let text = *known.entry(&*state.text).or_insert_with(|| {

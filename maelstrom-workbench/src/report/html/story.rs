@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Delivery, MessageRow, ReportData, clues, history_time, micros};
 pub use crate::harness::record::StoryTarget;
-use crate::harness::record::{Entry, Problem, ProblemKind, RunRecord, Telling};
+use crate::harness::record::{Entry, Problem, ProblemKind, Run, Telling};
 
 /// The number of problems that are steps, and of operations that show the failure.
 const MAX_EVIDENCE: usize = 9;
@@ -32,7 +32,7 @@ impl StoryStep {
 }
 
 /// Returns the steps of a run that is not valid, in order of time. The failure is the last one, even if the run went on after it.
-pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
+pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     let mut problems = problems(run, data);
     if run.is_unchecked || data.explanations.is_empty() {
         return problems;
@@ -52,7 +52,7 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
 }
 
 /// Returns the entries of the story, and the operations that show the failure, for which it may have had no room.
-fn told_steps(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
+fn told_steps(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     let telling = if data.info.shrunk.is_some() { Telling::Shrunk } else { Telling::Excerpt };
     let mut entries = if run.has_story() { run.story_entries(telling) } else { Vec::new() };
 
@@ -97,14 +97,14 @@ fn take_last_evidence(steps: &mut Vec<StoryStep>, data: &ReportData) -> Option<S
 }
 
 /// Returns the failure of a run whose checker blames no operation.
-fn finding(run: &RunRecord, data: &ReportData) -> Option<StoryStep> {
+fn finding(run: &Run, data: &ReportData) -> Option<StoryStep> {
     let text = data.explanations.first().filter(|_| run.has_story())?;
 
     Some(StoryStep { time: data.end, text: text.clone(), target: StoryTarget::Run })
 }
 
 /// Returns the first problem of each kind.
-fn problems(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
+fn problems(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     // A live cluster goes on after a crash, so each one is an event of its own.
     let is_live_crash = |problem: &Problem| run.is_unchecked && problem.kind == ProblemKind::Crash;
     let mut kinds = BTreeSet::new();

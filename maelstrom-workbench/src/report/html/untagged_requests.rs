@@ -1,6 +1,6 @@
 //! The operations of clients' requests, for journals that do not record them.
 //!
-//! Release bb78a97 wrote requests without a `cause`. The history still determines it: the first request of an
+//! A journal of version 1 may have requests without a `cause`. The history still determines it: the first request of an
 //! operation is sent at the very nanosecond of its invocation, and a client performs one operation at a time.
 
 use std::{
@@ -14,7 +14,7 @@ use crate::{
         history::{Operation, Process, nanos::nanos},
         journal::{Cause, Event, is_client},
     },
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// Matches the requests of a journal, in order, with the invocations of a history.
@@ -38,7 +38,7 @@ struct Invocation {
 }
 
 impl UntaggedRequests {
-    pub(super) fn new(run: &RunRecord) -> Self {
+    pub(super) fn new(run: &Run) -> Self {
         let with_requests = |(invocation, completion): (&Operation, Option<&Operation>)| {
             let Process::Client(process) = invocation.process else { return None };
             let node = run.schedule.node_of(process)?;

@@ -36,17 +36,17 @@ use crate::{
         history::{History, OperationErrors, nanos::nanos},
     },
     harness::{
-        record::{RunRecord, StoredBytes, Traffic, Warning, per_operation, read_back_differences},
+        record::{Run, StoredBytes, Traffic, per_operation, read_back_differences},
         schedule::Schedule,
     },
     report::html::{self, RunInfo},
 };
 
 /// Returns the content of `results.json`. `interrupted` is the number of the signal that ended the run, if one did.
-pub fn results(run: &RunRecord, interrupted: Option<i32>, info: &RunInfo) -> Value {
+pub fn results(run: &Run, interrupted: Option<i32>, info: &RunInfo) -> Value {
     let during_run = Value::object([
         ("maelstrom-would", to_value(&run.maelstrom_would)),
-        ("warnings", run.warnings.iter().map(|warning| warning.text.as_str()).collect()),
+        ("warnings", run.warnings.iter().map(String::as_str).collect()),
     ]);
     let own = [
         version_member(),
@@ -61,7 +61,7 @@ pub fn results(run: &RunRecord, interrupted: Option<i32>, info: &RunInfo) -> Val
         ("options", info.options.clone()),
     ];
     let sometimes = [
-        run.bytes().map(|bytes| ("bytes", to_value(&StoredBytes::from(bytes)))),
+        run.counted_bytes().map(|bytes| ("bytes", to_value(&StoredBytes::from(bytes)))),
         interrupted.map(|signal| ("interrupted", signal_name(signal).into())),
         info.shrunk.as_ref().map(|reduction| ("shrunk", to_value(reduction))),
         info.turning_point.as_ref().map(|point| ("turning-point", to_value(point))),
@@ -72,7 +72,7 @@ pub fn results(run: &RunRecord, interrupted: Option<i32>, info: &RunInfo) -> Val
 }
 
 /// Returns the result of Maelstrom's `net` checker. `init`, `topology` and everything else is counted.
-pub fn net(run: &RunRecord) -> Value {
+pub fn net(run: &Run) -> Value {
     let all = Traffic {
         sent: run.clients.sent + run.servers.sent,
         received: run.clients.received + run.servers.received,
@@ -98,7 +98,7 @@ pub fn net(run: &RunRecord) -> Value {
 }
 
 /// Returns those members of the results that depend on the checkers.
-pub fn verdict_members(run: &RunRecord) -> impl Iterator<Item = (String, Value)> {
+pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
     let reasons = run.reasons();
     let own = [
         ("valid?", run.verdict().into()),
@@ -114,7 +114,7 @@ pub fn verdict_members(run: &RunRecord) -> impl Iterator<Item = (String, Value)>
 }
 
 /// Returns a stored run as it was before it was checked. Check its version first: [`Format::check_json`].
-pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> RunRecord {
+pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run {
     let start = member(results, "history-start").map_or(Duration::ZERO, Duration::from_nanos);
     let during_run = results.get("during-run");
     let maelstrom_would = match during_run {
@@ -124,13 +124,13 @@ pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> RunR
 
     let warnings: Vec<String> = member(during_run.unwrap_or(results), "warnings").unwrap_or_default();
 
-    let run = RunRecord {
+    let run = Run {
         problems: member(results, "problems").unwrap_or_default(),
+        warnings,
         possible_causes: member(results, "possible-causes").unwrap_or_default(),
         byte_counter: results.get("bytes").and_then(|bytes| member(bytes, "types")),
         maelstrom_would,
-        warnings: warnings.into_iter().map(Warning::remark).collect(),
-        ..RunRecord::of_history(history, schedule, start)
+        ..Run::of_history(history, schedule, start)
     };
     run.read_back()
 }

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Value,
     base::{format_version::Format, history::History},
-    harness::{record::RunRecord, schedule::Schedule, workload::Workload},
+    harness::{record::Run, schedule::Schedule, workload::Workload},
     report::html::{ReportData, RunInfo},
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The content of `run.json`. With the history and the journal so far, it makes a report of a run that is still running, or
@@ -27,6 +27,7 @@ use crate::{
 /// ```
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
 pub struct RunHeader {
     /// The workload's name.
     pub workload: String,
@@ -48,23 +49,21 @@ pub struct RunHeader {
     pub history_start: Option<u64>,
 }
 
-impl RunConfig {
-    /// Returns the header of a run with it.
-    pub fn header(&self, info: &RunInfo, workload: &dyn Workload) -> RunHeader {
-        RunHeader {
+impl RunHeader {
+    /// The header of a run with these options.
+    pub fn new(info: &RunInfo, options: &ClusterOptions, workload: &dyn Workload) -> Self {
+        Self {
             workload: info.workload.clone(),
             is_simulated: info.is_simulated,
             reproduce: info.reproduce.clone(),
             options: info.options.clone(),
-            seed: self.seed,
-            nodes: self.nodes.clone(),
-            concurrency: self.clients(workload),
+            seed: options.seed,
+            nodes: options.nodes.clone(),
+            concurrency: options.clients(workload),
             history_start: None,
         }
     }
-}
 
-impl RunHeader {
     /// Returns it as JSON, with the version of the format.
     pub fn to_value(&self) -> Value {
         super::to_value(&Format::Run.versioned(self))
@@ -74,6 +73,7 @@ impl RunHeader {
     ///
     /// # Errors
     /// If the journal can't be read: see [`journal::read`](crate::journal::read).
+    #[doc(hidden)]
     pub fn report_data(
         self,
         history: History,
@@ -85,9 +85,9 @@ impl RunHeader {
         let info = RunInfo { workload, is_simulated, reproduce, options, ..RunInfo::default() };
         let schedule = Schedule { seed, nodes, concurrency, ..Schedule::default() };
         let start = Duration::from_nanos(history_start.unwrap_or_default());
-        let run = RunRecord::of_history(history, schedule, start).read_back();
+        let run = Run::of_history(history, schedule, start).read_back();
 
-        let mut data = run.read_report_data(info, None, journal)?;
+        let mut data = ReportData::read(&run, info, journal)?;
         data.end = data.end.max(data.messages.sent.last().copied().unwrap_or_default());
         // These are counted at the end only.
         data.messages_per_operation = None;

@@ -22,8 +22,6 @@ use super::{
 };
 #[cfg(all(unix, feature = "programs"))]
 use super::{Recorder, recorder::Files};
-#[cfg(all(unix, feature = "programs"))]
-use crate::base::terminal::write_to_terminal;
 use crate::{
     Value,
     base::{
@@ -33,10 +31,12 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{Problem, ProblemKind, RunRecord},
+        record::{Problem, ProblemKind, Run},
     },
     report::html::{LogFiles, ReportData, RunInfo, history_figure},
 };
+#[cfg(all(unix, feature = "programs"))]
+use crate::{base::terminal::write_to_terminal, report::html::ReportPage};
 
 /// The folder of the first run, in that of a rerun which is shown instead.
 pub(crate) const FIRST_RUN: &str = "first-run";
@@ -231,12 +231,7 @@ impl Store {
     }
 
     /// Writes all files of a run but `history.jsonl`.
-    fn write_beside_history(
-        &self,
-        run: &RunRecord,
-        interrupted: Option<i32>,
-        info: RunInfo,
-    ) -> io::Result<()> {
+    fn write_beside_history(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
         let (workload, history) = (info.workload.clone(), &run.history);
         let command_line = info.reproduce.clone();
 
@@ -263,14 +258,15 @@ impl Store {
 
             // Without its journal, or without Maelstrom's files, the run still has a verdict.
             self.write_value("results.json", &results)?;
-            let page = LogFiles::read(&self.node_logs(), &self.report()).add_to(run.page(data?)).html();
+            let page =
+                LogFiles::read(&self.node_logs(), &self.report()).add_to(ReportPage::of(run, data?)).html();
             self.replace(self.report, |file| file.write_all(page.as_bytes()))?;
             for_scripts
         })
     }
 
     /// Writes what happened in a run: its schedule, journal and logs.
-    fn write_records(&self, run: &RunRecord) -> io::Result<()> {
+    fn write_records(&self, run: &Run) -> io::Result<()> {
         self.replace(SCHEDULE, |file| run.schedule.write(file))?;
         // An order of events can fail before its first message.
         let has_no_clients = run.history.outline().invocations().next().is_none();
@@ -304,9 +300,9 @@ impl Store {
         self.replace("jepsen.log", |file| file.write_all(results.log(command_line).as_bytes()))
     }
 
-    fn report_data(&self, run: &RunRecord, info: RunInfo) -> io::Result<ReportData> {
+    fn report_data(&self, run: &Run, info: RunInfo) -> io::Result<ReportData> {
         let journal = BufReader::with_capacity(1 << 16, File::open(self.folder.join(JOURNAL))?);
-        run.read_report_data(info, None, journal)
+        ReportData::read(run, info, journal)
     }
 
     /// The path of the report.
@@ -354,10 +350,9 @@ impl Store {
         fs::rename(self.folder.join(new), self.folder.join(name))
     }
 
-    fn write_logs(&self, run: &RunRecord) -> io::Result<()> {
+    fn write_logs(&self, run: &Run) -> io::Result<()> {
         let mut logs: BTreeMap<&str, String> = BTreeMap::new();
-        let lines = run.log_with_statuses();
-        for line in &lines {
+        for line in &run.logs {
             if let Some(node) = &line.node {
                 logs.entry(node).or_default().extend([&*line.to_string(), "\n"]);
             }
@@ -376,22 +371,28 @@ impl Store {
     }
 }
 
-impl RunRecord {
-    /// Writes all its files: see [`Store::write`].
+impl Store {
+    /// Writes `history.jsonl`, `schedule.json` and `results.json`, and `journal.jsonl` and the logs if the run has them. Then
+    /// it writes `report.html` with the messages of `journal.jsonl`, which has to be complete. `interrupted` is for the
+    /// [`results`].
+    ///
+    /// It also writes Maelstrom's `results.edn`, `jepsen.log`, `history.edn` and `history.txt`, all before `results.json`.
     ///
     /// # Errors
-    /// If a file can't be written, or the journal can't be read.
-    pub fn write(&self, store: &Store, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
-        store.replace(HISTORY, |file| self.history.write(file))?;
-        store.write_beside_history(self, interrupted, info)
+    /// If a file can't be written, or `journal.jsonl` can't be read. Without a readable journal there is still
+    /// `results.json`, but no report.
+    pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
+        self.replace(HISTORY, |file| run.history.write(file))?;
+        self.write_beside_history(run, interrupted, info)
     }
 
-    /// Like [`write`](Self::write), if its history was [recorded](Store::record) there without an error.
+    /// Like [`write`](Self::write), if the history was [recorded](Self::record) here without an error.
     ///
     /// # Errors
     /// Like `write`.
-    pub fn write_recorded(&self, store: &Store, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
-        store.write_beside_history(self, interrupted, info)
+    #[doc(hidden)]
+    pub fn write_recorded(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
+        self.write_beside_history(run, interrupted, info)
     }
 
     /// Like [`write_recorded`](Self::write_recorded), without what takes long and can be made later from the history and the
@@ -399,14 +400,15 @@ impl RunRecord {
     ///
     /// # Errors
     /// If a file can't be written.
-    pub fn write_without_report(&self, store: &Store, info: &RunInfo) -> io::Result<()> {
-        store.write_records(self)?;
+    #[doc(hidden)]
+    pub fn write_without_report(&self, run: &Run, info: &RunInfo) -> io::Result<()> {
+        self.write_records(run)?;
 
-        let mut results = results(self, None, info);
+        let mut results = results(run, None, info);
         if let Value::Object(members) = &mut results {
-            members.extend([history_figure(self), ("report-on-demand".to_owned(), true.into())]);
+            members.extend([history_figure(run), ("report-on-demand".to_owned(), true.into())]);
         }
-        store.write_value("results.json", &results)
+        self.write_value("results.json", &results)
     }
 }
 

@@ -2,13 +2,13 @@
 
 use crate::{
     base::layout::Roster,
-    harness::{node::NodePast, properties::Memory, record::RunRecord, recorder::NumberedLine},
+    harness::{node::NodePast, properties::Memory, record::Run, recorder::NumberedLine},
 };
 
 /// A timed run up to some step.
 pub(crate) struct Prefix {
     /// The run's history, schedule and journal.
-    pub(crate) run: RunRecord,
+    pub(crate) run: Run,
     pub(crate) nodes: Vec<NodePast>,
     pub(crate) roster: Roster,
     pub(crate) in_flight: Vec<NumberedLine>,

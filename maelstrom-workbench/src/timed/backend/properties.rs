@@ -18,9 +18,9 @@ use crate::{
         properties::{
             BrokenAssumption, Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene,
         },
-        record::{RunRecord, Warning},
+        record::{Run, Warning},
     },
-    timed::config::Recorded,
+    timed::config::Experiment,
 };
 
 /// An invariant may rely on requests, as a lease does, or on a partition that a scenario has left.
@@ -50,10 +50,10 @@ impl PropertyChecks {
         properties: &[Property],
         roster: Roster,
         handlers: Rc<StepHandlers>,
-        recorded: &Recorded,
+        experiment: &Experiment,
     ) -> Self {
         let mut monitor = Monitor::new(properties);
-        if recorded.lapses {
+        if experiment.lapses {
             monitor.follow_liveness();
         }
 
@@ -70,7 +70,7 @@ impl PropertyChecks {
     }
 
     /// Adds to a run the properties that it has reached. Returns the liveness properties that do not hold at its end.
-    pub(super) fn conclude(&self, run: &mut RunRecord) -> Vec<PropertyViolation> {
+    pub(super) fn conclude(&self, run: &mut Run) -> Vec<PropertyViolation> {
         run.reached.extend(self.monitor.reached().map(str::to_owned));
         run.has_deferred_wrongly = self.monitor.has_deferred_wrongly();
 
@@ -81,14 +81,14 @@ impl PropertyChecks {
     }
 
     /// Gives a judged run the assumption that has ended it, if one has.
-    pub(super) fn name_broken_assumption(&self, run: &mut RunRecord) {
+    pub(super) fn name_broken_assumption(&self, run: &mut Run) {
         if let Some(broken) = &self.broken_assumption {
             broken.end(run);
         }
     }
 
     /// Adds to the failure of a property the writes that kills have lost. Only a property can see a state that is not synced.
-    pub(super) fn name_lost_writes(&self, run: &mut RunRecord) {
+    pub(super) fn name_lost_writes(&self, run: &mut Run) {
         let clock = run.clock();
         let Some(problem) = run.problems.iter_mut().find(|it| it.kind.property().is_some()) else { return };
 
@@ -185,7 +185,7 @@ impl SimulatedBackend<'_> {
     #[inline]
     pub(super) fn observe_cluster(&mut self) {
         let Some(checks) = self.properties.as_mut().filter(|_| self.cluster.has_begun()) else { return };
-        let RunRecord { history, schedule, .. } = self.cluster.run();
+        let Run { history, schedule, .. } = self.cluster.run();
         let Some(known) = checks.known_entries.replace(history.len()) else {
             return self.observe_start();
         };

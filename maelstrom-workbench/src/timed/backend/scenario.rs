@@ -16,8 +16,8 @@ use maelstrom::{
 };
 
 use crate::{
-    harness::{nemesis::FaultStep, node::node_seed, panics},
-    timed::config::RunConfig,
+    harness::{nemesis::Fault, node::node_seed, panics},
+    timed::config::ClusterOptions,
 };
 
 /// The default time-out of a scenario's calls. Clusters take longer to recover than their nodes wait for each other.
@@ -32,7 +32,7 @@ pub(crate) type Scenario = Arc<dyn Fn(ScenarioControls) -> ScenarioFuture + Send
 pub(crate) struct ScenarioControls {
     pub(crate) ctx: Context<Participant>,
     /// The faults that the backend has to cause.
-    pub(crate) faults: Rc<RefCell<Vec<FaultStep>>>,
+    pub(crate) faults: Rc<RefCell<Vec<Fault>>>,
 }
 
 /// The scenarios of a test, which run at the same time.
@@ -40,7 +40,7 @@ pub(crate) struct ScenarioRun {
     /// The engine of each scenario.
     engines: Vec<Engine<Participant>>,
     work: ScenarioFuture,
-    faults: Rc<RefCell<Vec<FaultStep>>>,
+    faults: Rc<RefCell<Vec<Fault>>>,
     /// The time of the first step.
     started_at: Option<Duration>,
     /// Only its own steps change it, and the backend asks after those of every node.
@@ -49,7 +49,7 @@ pub(crate) struct ScenarioRun {
 
 impl ScenarioRun {
     /// Creates a run of these scenarios. `names` are those of their clients in the network.
-    pub(crate) fn new(scenarios: &[Scenario], names: &[Arc<str>], config: &RunConfig) -> Self {
+    pub(crate) fn new(scenarios: &[Scenario], names: &[Arc<str>], config: &ClusterOptions) -> Self {
         let nodes: Vec<NodeId> = config.nodes.iter().map(|node| node.as_str().into()).collect();
         let timeout = config.client_timeout.unwrap_or(CALL_TIMEOUT);
         let faults = Rc::default();
@@ -121,7 +121,7 @@ impl ScenarioRun {
     }
 
     /// Returns the faults of the last step, which come after its messages.
-    pub(super) fn take_faults(&self) -> Vec<FaultStep> {
+    pub(super) fn take_faults(&self) -> Vec<Fault> {
         self.faults.take()
     }
 }

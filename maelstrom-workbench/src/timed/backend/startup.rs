@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::harness::record::{RunRecord, Warning};
+use crate::harness::record::{Run, Warning};
 
 #[derive(Default)]
 pub(super) struct StartupHolds {
@@ -31,7 +31,7 @@ impl StartupHolds {
     }
 
     /// Names the longest hold before the first problem of a run. Those that the first requests end at once do not count.
-    pub(super) fn warning(&self, run: &RunRecord) -> Option<Warning> {
+    pub(super) fn warning(&self, run: &Run) -> Option<Warning> {
         const AT_ONCE: Duration = Duration::from_millis(10);
 
         let failure = run.problems.first()?.time;

@@ -7,9 +7,9 @@ use crate::{
     base::journal::Cause,
     harness::{
         handler_name::without_tasks_of_events,
-        record::{NodeState, RunRecord},
+        record::{NodeState, Run},
     },
-    timed::config::Recorded,
+    timed::config::Experiment,
 };
 
 /// The maximum number of states that a run keeps, unless it names their steps. Older ones are dropped.
@@ -22,8 +22,8 @@ pub(super) struct States {
 }
 
 impl States {
-    pub(super) fn new(recorded: &Recorded) -> Self {
-        let max_count = if recorded.steps_with_states.is_some() { usize::MAX } else { MAX_STATES };
+    pub(super) fn new(experiment: &Experiment) -> Self {
+        let max_count = if experiment.steps_with_states.is_some() { usize::MAX } else { MAX_STATES };
 
         Self {
             recent: Recent::new(max_count, |state| &mut state.text),
@@ -49,7 +49,7 @@ impl States {
         self.recent.push(state);
     }
 
-    pub(super) fn add_to(self, run: &mut RunRecord) {
+    pub(super) fn add_to(self, run: &mut Run) {
         run.states = self.recent.into_vec();
         run.timer_handlers = self.timer_handlers;
     }

@@ -5,7 +5,7 @@ use crate::{
     base::layout::NodeChange,
     harness::{
         handshake::INIT_MSG_ID,
-        nemesis::{Fault, FaultKind, FaultStep},
+        nemesis::{Fault, FaultKind},
         network::Address,
         properties::NodeFault,
     },
@@ -13,21 +13,47 @@ use crate::{
 
 impl Cluster<'_> {
     /// Makes a step of the nemesis, and records it.
-    pub(crate) fn inject(&mut self, step: &FaultStep, actions: &mut Vec<BackendAction>) {
+    pub(crate) fn inject(&mut self, step: &Fault, actions: &mut Vec<BackendAction>) {
         let elapsed = self.main_elapsed();
         let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
         self.faults.note(step, &self.nodes.roster, &self.transport, &self.recording.run, has_idled);
         self.main_phase.follow(step, elapsed);
 
         match step {
-            FaultStep::Begin(fault) => self.begin_fault(fault.clone(), actions),
-            FaultStep::End(kind) => self.end_faults(*kind, actions),
-            FaultStep::Node(change, node) => self.change_node(*change, *node, actions),
-            FaultStep::TimeJump(length) => {
+            Fault::StartPartition { blocked: links, .. }
+            | Fault::StartOneWay { blocked: links }
+            | Fault::StartHold { held: links } => {
+                for (receiver, senders) in links {
+                    self.transport.block(step.kind(), senders.iter().copied(), *receiver);
+                }
+                self.recording.recorder().fault_began(step.clone());
+            }
+            Fault::Kill { nodes } => {
+                self.kill_all(nodes, actions);
+                self.recording.recorder().fault_began(step.clone());
+            }
+            Fault::Pause { nodes } => {
+                let mut nodes = nodes.clone();
+                nodes.retain(|node| self.transport.is_connected(*node));
+
+                self.nodes.pause(&nodes, actions);
+                self.recording.recorder().fault_began(Fault::Pause { nodes });
+            }
+            Fault::StartLinkFault(fault) => {
+                self.transport.network.faults.insert(fault.kind, *fault);
+                self.recording.recorder().fault_began(step.clone());
+            }
+            Fault::SetClocks { ahead_ms } => {
+                self.nodes.skew_clocks(ahead_ms, actions);
+                self.recording.recorder().fault_began(step.clone());
+            }
+            Fault::End(kind) => self.end_faults(*kind, actions),
+            Fault::Node(change, node) => self.change_node(*change, *node, actions),
+            Fault::TimeJump(length) => {
                 actions.push(BackendAction::TimeJump(*length));
                 self.recording.recorder().time_jumped(*length);
             }
-            FaultStep::Message(fault) => {
+            Fault::Message(fault) => {
                 let copy = self.faults.aim_at_message(fault.clone(), &self.transport, &mut self.recording);
                 if let Some(copy) = copy {
                     self.deliver(copy, actions);
@@ -40,29 +66,6 @@ impl Cluster<'_> {
     pub(crate) fn obstacle(&self, change: NodeChange, node: usize) -> Option<String> {
         let obstacle = self.roster().obstacle(change, node)?;
         Some(format!("{} {obstacle}", self.config.nodes[node]))
-    }
-
-    fn begin_fault(&mut self, mut fault: Fault, actions: &mut Vec<BackendAction>) {
-        let kind = fault.kind();
-
-        match &mut fault {
-            Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links) => {
-                for (receiver, senders) in links {
-                    self.transport.block(kind, senders.iter().copied(), *receiver);
-                }
-            }
-            Fault::Kill(nodes) => self.kill_all(nodes, actions),
-            Fault::Pause(nodes) => {
-                nodes.retain(|node| self.transport.is_connected(*node));
-                self.nodes.pause(nodes, actions);
-            }
-            Fault::Links(fault) => {
-                self.transport.network.faults.insert(fault.kind, *fault);
-            }
-            Fault::Clocks(clocks) => self.nodes.skew_clocks(clocks, actions),
-        }
-
-        self.recording.recorder().fault_began(fault);
     }
 
     fn end_faults(&mut self, kind: FaultKind, actions: &mut Vec<BackendAction>) {

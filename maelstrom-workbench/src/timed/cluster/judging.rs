@@ -16,11 +16,11 @@ use crate::{
     harness::{
         checker::{CheckResult, Options, Verdict},
         properties::PropertyViolation,
-        record::{Limit, Problem, ProblemKind, RunRecord, Warning, WarningKind, judge},
+        record::{Limit, Problem, ProblemKind, Run, Warning, WarningKind, judge},
     },
 };
 
-impl RunRecord {
+impl Run {
     /// Checks a run that has ended, whichever backend its nodes had.
     pub(crate) fn judge(cluster: Cluster<'_>, checks: &Options) -> Self {
         Self::judge_with_liveness(cluster, checks, &[])
@@ -112,7 +112,10 @@ impl RunRecord {
 
         let possible_causes = recording.possible_causes(&check_results, &nodes.up);
         let maelstrom_would = recording.maelstrom_would.into_iter().collect();
-        Self { check_results, possible_causes, maelstrom_would, warnings, ..recording.run }
+
+        let mut run = Self { check_results, possible_causes, maelstrom_would, ..recording.run };
+        run.warn(warnings);
+        run
     }
 
     /// Collects the problems and warnings of a live cluster. No checker sees its history.
@@ -127,7 +130,10 @@ impl RunRecord {
         let explanation = "the replies were not checked; `run` only records them".to_owned();
         let unknown = CheckResult::new(Verdict::Unknown, [("model", Value::Null)]).explain(Some(explanation));
         let check_results = vec![("workload".to_owned(), unknown)];
-        Self { check_results, is_unchecked: true, warnings, ..recording.run }
+
+        let mut run = Self { check_results, is_unchecked: true, ..recording.run };
+        run.warn(warnings);
+        run
     }
 }
 

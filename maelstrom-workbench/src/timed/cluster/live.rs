@@ -6,7 +6,7 @@ pub use super::clients::call::{Call, CallOutcome};
 pub(crate) use super::clients::callers::{Callers, Waiter};
 use super::{BackendAction, Cluster, Mistake};
 use crate::harness::{
-    nemesis::{Fault, FaultKind, FaultStep, PartitionKind, separation},
+    nemesis::{Fault, FaultKind, PartitionKind, separation},
     network::Address,
     record::WarningKind,
     service::lasting::Entry,
@@ -78,7 +78,7 @@ impl Cluster<'_> {
     /// Takes a node off the network that has ended by itself, so that it can be restarted.
     pub(crate) fn remove_crashed(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         // A crash excuses a repeated reply as a kill does.
-        let kill = FaultStep::Begin(Fault::Kill(vec![node]));
+        let kill = Fault::Kill { nodes: vec![node] };
         self.faults.note(&kill, &self.nodes.roster, &self.transport, &self.recording.run, true);
 
         self.kill(node, actions);
@@ -107,7 +107,7 @@ impl Cluster<'_> {
                 let links = separation(nodes, self.roster().len());
 
                 self.heal(actions);
-                self.inject(&FaultStep::Begin(Fault::Partition(kind, links)), actions);
+                self.inject(&Fault::StartPartition { kind, blocked: links }, actions);
             }
             Intervention::Heal => self.heal(actions),
         }
@@ -128,7 +128,7 @@ impl Cluster<'_> {
         let running = self.transport.connected_among(nodes);
 
         if !running.is_empty() {
-            self.inject(&FaultStep::Begin(Fault::Kill(running)), actions);
+            self.inject(&Fault::Kill { nodes: running }, actions);
         }
     }
 
@@ -143,13 +143,13 @@ impl Cluster<'_> {
         let mut others = self.transport.disconnected_members(self.roster());
         others.retain(|node| !self.has_crashed(*node));
         if !others.is_empty() {
-            self.recording.recorder().fault_began(Fault::Kill(others));
+            self.recording.recorder().fault_began(Fault::Kill { nodes: others });
         }
     }
 
     fn heal(&mut self, actions: &mut Vec<BackendAction>) {
         if !self.network().blocked.is_empty() {
-            self.inject(&FaultStep::End(FaultKind::Partition), actions);
+            self.inject(&Fault::End(FaultKind::Partition), actions);
         }
     }
 }

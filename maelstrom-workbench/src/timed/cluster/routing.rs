@@ -17,7 +17,7 @@ use crate::{
     Difference, Quirk,
     base::journal::{EventKind, Trigger},
     harness::{
-        nemesis::{FaultStep, MessageFault},
+        nemesis::{Fault, MessageFault},
         network::{Address, InFlight},
         record::{Limit, ProblemKind},
         reply::body_of,
@@ -265,8 +265,8 @@ impl Cluster<'_> {
             && let Some((time, fault)) = reactor.fault_of(message.link.map(|end| end.0), &message.line, run)
         {
             // Only a replay has to pass over the earlier messages of this instant.
-            self.inject(&FaultStep::Message(MessageFault { skip: 0, ..fault.clone() }), &mut Vec::new());
-            self.recording.record_earlier_step(time, Scheduled::Fault(FaultStep::Message(fault)));
+            self.inject(&Fault::Message(MessageFault { skip: 0, ..fault.clone() }), &mut Vec::new());
+            self.recording.record_earlier_step(time, Scheduled::Fault(Fault::Message(fault)));
         }
     }
 

@@ -13,7 +13,7 @@ use crate::{
     harness::{
         derived::Caller,
         handshake::SetUp,
-        nemesis::FaultStep,
+        nemesis::Fault,
         network::Address,
         node::SIMULATED_EPOCH,
         record::{Limit, ProblemKind},
@@ -71,7 +71,7 @@ impl Cluster<'_> {
             Phase::Draining if self.main_phase.workers.are_all_free() => self.end_draining(actions),
             Phase::Draining => {
                 let Some(kind) = self.phases.late_ends.take_due(self.main_elapsed()) else { return false };
-                self.inject_and_schedule(FaultStep::End(kind), actions);
+                self.inject_and_schedule(Fault::End(kind), actions);
             }
             Phase::Settling { until } => {
                 let is_busy = !actions.is_empty() || self.network().deadline().is_some();
@@ -166,7 +166,7 @@ impl Cluster<'_> {
         is_over
     }
 
-    fn inject_and_schedule(&mut self, fault: FaultStep, actions: &mut Vec<BackendAction>) {
+    fn inject_and_schedule(&mut self, fault: Fault, actions: &mut Vec<BackendAction>) {
         self.inject(&fault, actions);
         self.recording.record_step(self.main_elapsed(), Scheduled::Fault(fault));
     }
@@ -186,7 +186,7 @@ impl Cluster<'_> {
     }
 
     /// Removes the strategy's next fault, if it is due.
-    fn take_reaction(&mut self) -> Option<FaultStep> {
+    fn take_reaction(&mut self) -> Option<Fault> {
         let (reactor, run) = self.strategy()?;
         reactor.take_fault(run)
     }
@@ -249,14 +249,14 @@ impl Cluster<'_> {
         }
 
         for kind in self.faults.possibly_active(&self.config) {
-            self.inject(&FaultStep::End(kind), actions);
+            self.inject(&Fault::End(kind), actions);
         }
         self.phases.begin_recovery(self.now(), &self.config, &self.nodes, &self.transport.network);
     }
 
     fn jump_or_begin_final(&mut self, actions: &mut Vec<BackendAction>) {
         match self.phases.take_final_jump(self.now(), &self.config, &self.nodes, &self.transport.network) {
-            Some(length) => self.inject(&FaultStep::TimeJump(length), actions),
+            Some(length) => self.inject(&Fault::TimeJump(length), actions),
             None => self.phases.begin_final(self.workload, &self.config, &self.recording),
         }
     }

@@ -11,7 +11,7 @@ use crate::{
         checker::{Verdict, format},
         handler_coverage::HandlerCoverage,
         properties::EarlyEnds,
-        record::RunRecord,
+        record::Run,
     },
     timed::{strategy::STRAGGLERS, transcript::Transcript},
 };
@@ -52,7 +52,7 @@ impl Coverage {
         Self { strategies: strategies.collect(), ..Self::default() }
     }
 
-    pub(super) fn add(&mut self, strategy: &str, run: &RunRecord, transcript: &Transcript) {
+    pub(super) fn add(&mut self, strategy: &str, run: &Run, transcript: &Transcript) {
         if let Some(counted) = self.strategies.iter_mut().find(|counted| counted.name == strategy) {
             counted.runs += 1;
         }
@@ -64,7 +64,7 @@ impl Coverage {
         self.handlers.add(&transcript.handlers);
     }
 
-    pub(super) fn add_short_run(&mut self, run: &RunRecord, transcript: &Transcript) {
+    pub(super) fn add_short_run(&mut self, run: &Run, transcript: &Transcript) {
         self.short_runs += 1;
         self.reached.extend(run.reached.iter().cloned());
         self.handlers.add(&transcript.handlers);

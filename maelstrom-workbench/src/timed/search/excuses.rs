@@ -10,10 +10,10 @@ use super::{Attempt, thinning::thin_out};
 use crate::{
     harness::{
         checker::CheckResult,
-        record::{Problem, ProblemKind, RunRecord},
+        record::{Problem, ProblemKind, Run},
         schedule::Schedule,
     },
-    timed::{config::RunConfig, control::ControlRuns},
+    timed::{config::ClusterOptions, control::ControlRuns},
 };
 
 pub(super) struct Excuse {
@@ -49,11 +49,11 @@ impl Excuse {
     /// Makes a failing run unknown if its `varied` load may explain each of its problems. If an overloaded run is the fault of the
     /// nodes after all, `varied` gets the smaller schedule that shows it.
     pub(super) fn apply(
-        run: &mut RunRecord,
-        given: &RunConfig,
-        varied: &mut RunConfig,
+        run: &mut Run,
+        given: &ClusterOptions,
+        varied: &mut ClusterOptions,
         own_load: &Schedule,
-        make_run: &dyn Fn(RunConfig) -> Attempt,
+        make_run: &dyn Fn(ClusterOptions) -> Attempt,
     ) -> io::Result<Option<Self>> {
         if run.problems.is_empty() || run.has_wrong_history(false) {
             return Ok(None);
@@ -101,7 +101,7 @@ impl Blame {
 fn blame(
     kind: &ProblemKind,
     controls: &mut ControlRuns<'_>,
-    varied: &RunConfig,
+    varied: &ClusterOptions,
     own_load: &Schedule,
 ) -> Blame {
     // No load excuses a crash or a breach of the protocol. Only the test's own expectations are written for its load.
@@ -144,7 +144,7 @@ fn blame(
 }
 
 /// Turns the first problem of a run into the reason why it is unknown. Returns what has failed.
-fn make_unknown(run: &mut RunRecord, change: LoadChange) -> String {
+fn make_unknown(run: &mut Run, change: LoadChange) -> String {
     let advice = match change {
         LoadChange::TooMuch => {
             "that took more operations or a higher rate than the test's own. If that is no excuse, raise the test's rate"

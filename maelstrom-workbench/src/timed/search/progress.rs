@@ -14,14 +14,14 @@ pub(super) fn describe(coverage: &Coverage) -> String {
 mod tests {
     use super::{super::Rounds, *};
     use crate::{
-        harness::record::RunRecord,
-        timed::{config::RunConfig, transcript::Transcript},
+        harness::record::Run,
+        timed::{config::ClusterOptions, transcript::Transcript},
     };
 
     #[test]
     fn the_runs_are_counted_by_strategy() {
-        let mut coverage = Coverage::new(&Rounds::new(&RunConfig::new(["n0"]), &[]));
-        coverage.add("plain", &RunRecord::default(), &Transcript::default());
+        let mut coverage = Coverage::new(&Rounds::new(&ClusterOptions::new(["n0"]), &[]));
+        coverage.add("plain", &Run::default(), &Transcript::default());
 
         assert_eq!(describe(&coverage), "no failure in 1 run (1 plain, 0 swarm)");
     }

@@ -7,10 +7,10 @@ use crate::{
     base::random::hash,
     harness::{
         checker::CheckResult,
-        record::{ProblemKind, RunRecord},
+        record::{ProblemKind, Run},
         schedule::Schedule,
     },
-    timed::{config::RunConfig, control::with_faults_ended},
+    timed::{config::ClusterOptions, control::with_faults_ended},
 };
 
 /// What it takes to set up a run and to judge it, and to make one message late, in steps.
@@ -49,7 +49,7 @@ impl Allowance {
 }
 
 /// Returns the work that a run has taken, in steps.
-pub(super) fn cost_of(run: &RunRecord) -> u64 {
+pub(super) fn cost_of(run: &Run) -> u64 {
     STEPS_OF_SET_UP + run.steps + STEPS_OF_LATE_MESSAGE * run.faults.messages.len() as u64
 }
 
@@ -72,10 +72,10 @@ pub(super) fn seed_of(first_seed: u64, number: u64, index: u64) -> u64 {
 
 /// Makes a wrong short run unknown, unless it is also wrong with the test's whole time. Returns whether it has done so.
 pub(super) fn excuse_shortness(
-    run: &mut RunRecord,
-    short: &mut RunConfig,
-    given: &RunConfig,
-    make_run: &dyn Fn(RunConfig) -> Attempt,
+    run: &mut Run,
+    short: &mut ClusterOptions,
+    given: &ClusterOptions,
+    make_run: &dyn Fn(ClusterOptions) -> Attempt,
 ) -> io::Result<bool> {
     if short.time_limit >= given.time_limit
         || !is_wrong(run, false)
@@ -111,7 +111,7 @@ pub(super) fn excuse_shortness(
 }
 
 /// Checks only the properties that have failed. An invariant that requests uphold would end the replay while the cluster idles.
-fn replay_of(run: &RunRecord, schedule: &Schedule, short: &RunConfig) -> RunConfig {
+fn replay_of(run: &Run, schedule: &Schedule, short: &ClusterOptions) -> ClusterOptions {
     let failed = run.problems.iter().filter_map(|problem| problem.kind.property());
     let mut config = short.replaying(schedule.clone()).with_journal(false);
 
@@ -121,12 +121,12 @@ fn replay_of(run: &RunRecord, schedule: &Schedule, short: &RunConfig) -> RunConf
 }
 
 /// Whether it has a problem that more time can't undo, such as a crash or a breach of the protocol.
-fn has_final_problem(run: &RunRecord) -> bool {
+fn has_final_problem(run: &Run) -> bool {
     run.problems.iter().any(|problem| !problem.kind.is_of_test() && problem.kind != ProblemKind::Silence)
 }
 
 /// Whether a problem has ended the run while a fault lasted.
-fn has_open_fault(run: &RunRecord) -> bool {
+fn has_open_fault(run: &Run) -> bool {
     let mut windows = run.fault_windows().into_iter().flat_map(|fault| fault.windows);
     !run.problems.is_empty() && windows.any(|(_, end)| end.is_none())
 }

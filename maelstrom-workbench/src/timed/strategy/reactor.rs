@@ -12,7 +12,7 @@ use super::{
 use crate::{
     base::{journal::message_kind, layout::Roster, random::Streams},
     harness::{
-        nemesis::{FaultStep, MessageFault},
+        nemesis::{Fault, MessageFault},
         network::{Inboxes, Latency},
         tolerance::Tolerance,
     },
@@ -104,7 +104,7 @@ impl Reactor {
     }
 
     /// Removes the next fault, if it is due.
-    pub(crate) fn take_fault(&mut self, run: Surroundings<'_>) -> Option<FaultStep> {
+    pub(crate) fn take_fault(&mut self, run: Surroundings<'_>) -> Option<Fault> {
         if !std::mem::replace(&mut self.has_started, true) {
             self.react(Stimulus::Start, run);
         }

@@ -21,7 +21,7 @@ use crate::{
         envelope::Envelope,
         history::{Operation, Process},
     },
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// A step that can be compared.
@@ -83,7 +83,7 @@ pub(crate) struct Beginning<'s> {
 }
 
 /// The end of a run that was checked.
-pub(crate) struct Ending<'s>(pub(crate) &'s RunRecord);
+pub(crate) struct Ending<'s>(pub(crate) &'s Run);
 
 impl Digest {
     fn of(value: impl Hash) -> Self {
@@ -157,12 +157,12 @@ impl Transcribed for Beginning<'_> {
 
 impl Transcribed for Ending<'_> {
     fn digest(&self) -> Digest {
-        let RunRecord { duration, problems, reached, .. } = self.0;
+        let Run { duration, problems, reached, .. } = self.0;
         Digest::of((duration, problems.len(), reached, self.0.verdict() as u8))
     }
 
     fn describe(&self) -> Description {
-        let RunRecord { duration, problems, reached, .. } = self.0;
+        let Run { duration, problems, reached, .. } = self.0;
         let problems = problems.iter().rev().map(|problem| problem.text.clone());
         let reached = reached.iter().map(|name| format!("reached \"{name}\""));
 

@@ -5,7 +5,7 @@ mod entry;
 use std::{fmt, sync::Arc};
 
 pub(crate) use self::entry::{Actor, Beginning, Description, Digest, Ending, EngineStep, Transcribed};
-use crate::harness::{handler_coverage::HandlerCoverage, record::RunRecord};
+use crate::harness::{handler_coverage::HandlerCoverage, record::Run};
 
 /// The number of steps that have a digest of their own, of 8 bytes. Later ones are part of that of the end.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
@@ -99,8 +99,8 @@ impl Transcriber {
         }
     }
 
-    /// Like [`RunRecord::transcribe_end`], but if no step differs, it returns the last one that was asked for.
-    pub(crate) fn finish_with_last(mut self, run: &RunRecord) -> (Transcript, Option<Finding>) {
+    /// Like [`Run::transcribe_end`], but if no step differs, it returns the last one that was asked for.
+    pub(crate) fn finish_with_last(mut self, run: &Run) -> (Transcript, Option<Finding>) {
         let ending = Ending(run);
         self.push(ending.digest().and(self.rest), &ending);
 
@@ -136,8 +136,9 @@ impl Transcriber {
     }
 }
 
-impl RunRecord {
+impl Run {
     /// Adds its end to its transcript. Returns that, and the first step in which a rerun differs.
+    #[doc(hidden)]
     pub fn transcribe_end(&self, transcriber: Transcriber) -> (Transcript, Option<Finding>) {
         let (transcript, found) = transcriber.finish_with_last(self);
         (transcript, found.filter(|found| found.differs))

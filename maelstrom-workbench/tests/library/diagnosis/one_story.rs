@@ -5,9 +5,10 @@ use std::{fs, time::Duration};
 use expect_test::expect;
 use maelstrom::Context;
 use maelstrom_workbench::{
+    __private::html::{StoryStep, StoryTarget},
     Bounds, Simulation,
     nemesis::Nemesis,
-    run_report::{ReportData, StoryStep, StoryTarget},
+    run_report::ReportData,
 };
 
 use crate::{reports::report::unpack, support::panics::panic_of};

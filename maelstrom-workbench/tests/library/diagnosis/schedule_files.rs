@@ -5,7 +5,9 @@ use std::time::Duration;
 use expect_test::expect;
 use maelstrom::ErrorCode;
 use maelstrom_workbench::{
-    Schedule, ScheduleReplay,
+    __private::ScheduleReplay,
+    Schedule,
+    cluster::Layout,
     nemesis::{FaultKind, Nemesis},
     workload::{self, Workload},
 };
@@ -19,7 +21,7 @@ fn remarks(workload: &str, text: &str) -> String {
     let time_limit = Duration::from_secs(10);
     let replay = ScheduleReplay { workload, nodes: &nodes, concurrency: 2, time_limit, is_simulated: true };
 
-    match replay.read(text) {
+    match Schedule::read_for(text, replay, &Layout::default()) {
         Ok((_, warnings)) => {
             warnings.iter().map(|warning| ["warning: ", &warning.to_string(), "\n"].concat()).collect()
         }
@@ -61,7 +63,11 @@ fn assert_replayable(workload: impl Workload + Send + Sync + 'static) {
     let Schedule { nodes, concurrency, .. } = &schedule;
     let replay =
         ScheduleReplay { workload: name, nodes, concurrency: *concurrency, time_limit, is_simulated: true };
-    assert_eq!(replay.read(&schedule.to_string()), Ok((schedule.clone(), Vec::new())), "{name}");
+    assert_eq!(
+        Schedule::read_for(&schedule.to_string(), replay, &Layout::default()),
+        Ok((schedule.clone(), Vec::new())),
+        "{name}"
+    );
 }
 
 #[test]

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use maelstrom::{Context, NodeId};
 use maelstrom_workbench::{
-    Run, ScheduleReplay, Simulation,
+    __private::ScheduleReplay,
+    Run, Schedule, Simulation,
     checker::Verdict,
+    cluster::Layout,
     journal::{EventKind, message_kind},
     nemesis::{Fate, FaultWindows, MessageEvent, Nemesis},
     network::Distribution,
@@ -124,7 +126,7 @@ fn a_report_draws_the_fault_and_both_arrivals() {
     let run = run_with(500, "copy-message", r#", "age": 290000000"#);
     let data = ReportData::new(&run, RunInfo::new("g-counter"));
 
-    let [event] = MessageEvent::of(&run.history)[..] else { panic!("{:?}", events(&run)) };
+    let [event] = &MessageEvent::of(&run.history)[..] else { panic!("{:?}", events(&run)) };
     assert!(
         data.faults.iter().any(|fault| fault.what == event.what() && fault.node.as_deref() == Some("n1"))
     );
@@ -170,7 +172,7 @@ fn mistakes_in_a_fault_are_named() {
         ("copy-message", r#"{"from": "n0", "to": "n1", "type": "a"}"#, "its `age` in nanoseconds"),
     ] {
         let text = schedule_with(&format!(r#"{{"time": 0, "fault": "{name}", "value": {value}}}"#));
-        let error = replay.read(&text).unwrap_err().to_string();
+        let error = Schedule::read_for(&text, replay, &Layout::default()).unwrap_err().to_string();
         assert!(error.contains(cause), "{error}");
     }
 }

@@ -7,10 +7,11 @@ use std::{
 
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{
+    __private::html::{PropagatedValue, Propagation},
     Run, Simulation,
     journal::EventKind,
     nemesis::Nemesis,
-    run_report::{PropagatedValue, Propagation, ReportData, RunInfo},
+    run_report::{ReportData, RunInfo},
     workload::{Broadcast, Echo, GSet},
 };
 use serde_json::Value as Json;

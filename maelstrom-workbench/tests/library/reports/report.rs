@@ -5,10 +5,11 @@ use std::{cell::RefCell, fs, panic::catch_unwind, path::Path, time::Duration};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use maelstrom::{Context, Later, Node, Reply, Result};
 use maelstrom_workbench::{
+    __private::html::{FaultWindow, MAX_PAGE_SIZE, Messages, Operation, StoryTarget},
     Simulation,
     journal::{self, Cause, EventKind},
     nemesis::Nemesis,
-    run_report::{FaultWindow, MAX_PAGE_SIZE, Messages, Operation, ReportData, RunInfo, StoryTarget},
+    run_report::{ReportData, RunInfo},
     workload::{Broadcast, Echo},
 };
 use miniz_oxide::inflate::decompress_to_vec;

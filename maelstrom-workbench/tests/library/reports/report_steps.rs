@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use expect_test::{Expect, expect};
 use maelstrom_workbench::{
+    __private::html::StoryTarget,
     Simulation,
     nemesis::Nemesis,
-    run_report::{ReportData, RunInfo, StoryTarget},
+    run_report::{ReportData, RunInfo},
     workload::Broadcast,
 };
 use test_support::fixtures::{LOST_VALUE, SHRUNK, SendsOnce, TXN_CYCLE};

@@ -149,12 +149,12 @@ fn the_printed_call_repeats_a_short_run() {
     }
 }
 
-/// A saved command of an earlier release asks for at most one round.
+/// So one round that begins with the seed of such a failure repeats it.
 #[test]
 fn no_short_run_takes_the_place_of_a_failure_in_the_first_round() {
     let test = overtaken().always("no hold is long", |nodes| nodes[0].is_within(false, 2_500));
 
-    assert_eq!(overtaken().find(14).verdict(), Verdict::Valid);
+    assert_eq!(overtaken().find(14).verdict(), Verdict::Invalid);
     assert_eq!(test.find(24).violated_property(), Some("no hold is long"));
 }
 

@@ -7,7 +7,7 @@ use crate::{
     base::history::{Kind, Operation, Process},
     harness::{
         properties::{Member, Memory, Monitor, Property, Scene},
-        record::RunRecord,
+        record::Run,
         schedule::Schedule,
     },
 };
@@ -17,7 +17,7 @@ use crate::{
 pub(super) struct Past {
     memories: Vec<Memory>,
     /// It has only the calls that have succeeded, since an assumption sees no others.
-    run: Rc<RunRecord>,
+    run: Rc<Run>,
 }
 
 impl Past {

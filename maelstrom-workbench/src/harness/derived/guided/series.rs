@@ -7,7 +7,7 @@ use crate::{
     base::{pieces, random::hash},
     harness::{
         derived::{calls::Call, links},
-        nemesis::{Fault, FaultKind, FaultStep},
+        nemesis::{Fault, FaultKind},
         record::ProblemKind,
         schedule::{self, Schedule, Scheduled},
         workload::{Op, Sending},
@@ -129,15 +129,15 @@ fn schedule_of(subject: &Subject<'_>, seed: u64, steps: &[Step], recovery: Durat
     // The run makes the first start itself.
     for step in &steps[1..] {
         let action = match step {
-            Step::Wait(length) => Scheduled::Fault(FaultStep::TimeJump(*length)),
+            Step::Wait(length) => Scheduled::Fault(Fault::TimeJump(*length)),
             Step::Start => {
                 time = time.max(last_start.map_or(time, |start| start + recovery));
                 last_start = Some(time + STEP_TIME / 4);
 
-                let action = Scheduled::Fault(FaultStep::Begin(Fault::Kill(vec![0])));
+                let action = Scheduled::Fault(Fault::Kill { nodes: vec![0] });
                 schedule.steps.push(schedule::Step { time, action });
                 time += STEP_TIME / 4;
-                Scheduled::Fault(FaultStep::End(FaultKind::Kill))
+                Scheduled::Fault(Fault::End(FaultKind::Kill))
             }
             Step::Call(call) => {
                 let op = Op { f: call.kind.clone().into(), value: call.fields.clone(), is_final: false };

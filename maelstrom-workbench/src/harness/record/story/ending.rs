@@ -23,7 +23,7 @@ use crate::{
     },
     harness::{
         checker::format,
-        record::{Limit, Problem, ProblemKind, RunRecord},
+        record::{Limit, Problem, ProblemKind, Run},
     },
 };
 
@@ -58,7 +58,7 @@ impl Ending {
     }
 }
 
-impl RunRecord {
+impl Run {
     /// Drops the events and the states that its story does not need.
     pub(crate) fn into_story(mut self) -> Self {
         let failure = self.problems.first().map(|problem| problem.time);

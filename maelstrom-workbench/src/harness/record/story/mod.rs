@@ -20,7 +20,7 @@ use self::{
     steps::{StepKind, Steps, ToldStep},
 };
 use super::{
-    ProblemKind, Reason, RunRecord, WarningKind,
+    ProblemKind, Reason, Run, WarningKind,
     reasons::{lines_of, suspicion},
 };
 use crate::{
@@ -84,7 +84,7 @@ impl Telling {
     }
 }
 
-impl RunRecord {
+impl Run {
     /// Returns the [steps](Self::told_steps), and the [conclusions](Self::conclusions) of these reasons.
     pub(crate) fn story(&self, telling: Telling, reasons: &[Reason]) -> Vec<String> {
         let mut conclusions = Vec::new();
@@ -124,18 +124,20 @@ impl RunRecord {
     }
 
     /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
+    #[doc(hidden)]
     pub fn has_story(&self) -> bool {
         self.verdict() == Verdict::Invalid || self.excused_problem.is_some()
     }
 
     /// Returns the lines that name the errors within nodes, and what was not simulated.
     pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
-        let errors = self.warnings.iter().filter(|warning| warning.kind == WarningKind::UnseenError);
+        let errors = self.typed_warnings().filter(|warning| warning.kind == WarningKind::UnseenError);
         errors.chain(self.gaps()).map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
     }
 
     /// Returns a line for each operation, each fault and the changes of status between them, in the order of time. If some are left
     /// out, the first line counts them. The last messages of a long run follow, if it has its journal.
+    #[doc(hidden)]
     pub fn told_steps(&self, telling: Telling) -> Vec<String> {
         self.lines_of_steps(telling, 0)
     }
@@ -166,6 +168,7 @@ impl RunRecord {
     }
 
     /// Returns the texts of the reasons that are no steps. A problem that repeats is there once.
+    #[doc(hidden)]
     pub fn conclusions(&self, reasons: &[Reason]) -> Vec<String> {
         let texts = lines_of(reasons.iter().filter(|reason| !reason.is_fault()));
         texts.iter().map(|lines| self.without_addresses_of_processes(&lines.join("\n"))).collect()
@@ -173,6 +176,7 @@ impl RunRecord {
 
     /// Returns what is wrong in this run and not in its shrunk one, which keeps one failure: the first problem of
     /// another kind, and the errors of functions that never succeeded.
+    #[doc(hidden)]
     pub fn failures_beyond(&self, shrunk: &Self) -> Vec<String> {
         let problem = self.problems.iter().find(|problem| !shrunk.has_problem(&problem.kind));
         let headline =

@@ -7,7 +7,7 @@ use maelstrom_check::__private::CompactSort;
 use super::entry::{Entry, StoryTarget};
 use crate::{
     base::history::nanos::nanos,
-    harness::{checker::format, record::RunRecord},
+    harness::{checker::format, record::Run},
 };
 
 const MAX_CHARS: usize = 80;
@@ -30,7 +30,7 @@ pub(super) struct Narrator<'s> {
 }
 
 impl<'r> Statuses<'r> {
-    pub(super) fn of(run: &'r RunRecord) -> Self {
+    pub(super) fn of(run: &'r Run) -> Self {
         let changes = run.statuses.iter().map(|change| Change {
             time: nanos(change.time.saturating_sub(run.history_start)),
             node: &change.node,

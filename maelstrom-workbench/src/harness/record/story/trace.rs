@@ -8,7 +8,7 @@ use crate::{
         history::nanos::nanos,
         journal::{Event, EventKind, summary},
     },
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// A step of a trace or of its recovery, with its effects.
@@ -21,7 +21,7 @@ pub(crate) struct ToldTraceStep {
     pub(crate) text: String,
 }
 
-impl RunRecord {
+impl Run {
     pub(super) fn trace_entries(&self) -> Vec<Entry> {
         let entry = |step: &ToldTraceStep| {
             let time = nanos(step.time.saturating_sub(self.history_start));

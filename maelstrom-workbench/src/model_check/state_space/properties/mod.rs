@@ -16,7 +16,7 @@ use crate::{
     base::layout::NodeChange,
     harness::{
         properties::{Condition, Memory, Moment, Monitor, NodeFault, PropertyViolation, Scene},
-        record::RunRecord,
+        record::Run,
     },
     model_check::{
         Setup, TraceRecording,
@@ -272,7 +272,7 @@ impl Properties {
         let mut past = self.pasts.get(state.past).clone();
         if let Some(events) = events {
             let run = TraceRecording::from_events(&self.setup, messages, &events).into_run();
-            past.run = Rc::new(RunRecord { journal: Vec::new(), ..run });
+            past.run = Rc::new(Run { journal: Vec::new(), ..run });
             past.events = events.into();
         }
 
@@ -335,7 +335,7 @@ impl Properties {
         }
 
         let prefix = self.setup.prefix.iter().map(|prefix| &prefix.run);
-        let runs: Vec<&RunRecord> = prefix.chain([&*past.run]).collect();
+        let runs: Vec<&Run> = prefix.chain([&*past.run]).collect();
         let scene = Scene { members: &members, time: None, runs: &runs };
         Ok(check(&mut self.monitor, &scene, &mut past.memories)?)
     }

@@ -3,7 +3,7 @@
 use std::{rc::Rc, sync::Arc};
 
 use crate::{
-    harness::{properties::Memory, record::RunRecord},
+    harness::{properties::Memory, record::Run},
     model_check::{
         hashing::{Digest, FastMap},
         ids::{MessageId, PastId},
@@ -24,7 +24,7 @@ pub(super) struct Past {
     /// Requests and replies, in the order in which clients got the latter, which a history need not keep.
     pub(super) events: Rc<[MessageId]>,
     /// The same as operations.
-    pub(super) run: Rc<RunRecord>,
+    pub(super) run: Rc<Run>,
     pub(super) violation: Option<Defect>,
     /// The assumption that has ended the trace.
     pub(super) broken_assumption: Option<Arc<str>>,

@@ -23,19 +23,19 @@ pub use self::{
     remote::{NodeState, Remote},
 };
 use super::{
-    Interrupt, ProcessRun, Programs,
+    Interrupt, Processes, Programs,
     backend::{Launch, Live, ProcessBackend},
 };
 use crate::{
     Value,
-    harness::{record::RunRecord, workload::Typed},
+    harness::{record::Run, workload::Typed},
     report::{
         html::RunInfo,
-        results::{CappedRecorder, Store},
+        results::{CappedRecorder, RunHeader, Store},
     },
     timed::{
         cluster::Cluster,
-        config::{RunConfig, RunLimits},
+        config::{ClusterOptions, RunLimits},
     },
 };
 
@@ -72,7 +72,7 @@ pub enum News {
 #[derive(Debug)]
 pub struct LiveRecord {
     /// Its verdict is unknown, unless it has problems.
-    pub run: RunRecord,
+    pub run: Run,
     /// The number of requests, recorded or not.
     pub requests: u64,
     /// The signal that has stopped it.
@@ -113,11 +113,11 @@ impl LiveRun {
 
         let options = Value::object([("workload", Self::WORKLOAD.into()), ("nodes", self.nodes.into())]);
         let info = RunInfo { workload: Self::WORKLOAD.to_owned(), options, ..RunInfo::default() };
-        let recorder = store.record(processes.config.header(&info, &workload))?;
+        let recorder = store.record(RunHeader::new(&info, &processes.config, &workload))?;
         let recording = Arc::new(CappedRecorder::new(recorder, MAX_JOURNAL));
 
         let mut config = processes.config.clone();
-        config.recorded.observer = Some(Arc::clone(&recording) as _);
+        config.observer = Some(Arc::clone(&recording) as _);
 
         let mut cluster = Cluster::new(config, &workload);
         let entries = self.data.as_ref().map(DataFolder::entries).transpose()?.unwrap_or_default();
@@ -143,28 +143,29 @@ impl LiveRun {
         let (requests, has_failed) = (cluster.callers().sent, cluster.is_done());
         // Requests that still wait end now.
         drop(live);
-        let mut run = RunRecord::without_check(cluster);
+        let mut run = Run::without_check(cluster);
 
-        run.warnings.extend(recording.warning(run.history_start));
-        let stored = recording.finish().and_then(|()| run.write_recorded(store, interrupted, info));
+        run.warn(recording.warning(run.history_start));
+        let stored = recording.finish().and_then(|()| store.write_recorded(&run, interrupted, info));
         Ok(LiveRecord { run, requests, interrupted, has_failed, stored })
     }
 
-    fn processes<'w>(&self, store: &Store, workload: &'w Typed) -> io::Result<ProcessRun<'w>> {
-        let config = RunConfig { rate: 0.0, limits: RunLimits::NONE, ..RunConfig::new(&self.nodes) };
+    fn processes<'w>(&self, store: &Store, workload: &'w Typed) -> io::Result<Processes<'w>> {
+        let config =
+            ClusterOptions { rate: 0.0, limits: RunLimits::NONE, ..ClusterOptions::new(&self.nodes) };
         let data = self.data.as_ref().map_or_else(|| store.data(), |data| data.root.clone());
         let requests = path::absolute(Self::requests_in(store))?;
         let statuses = path::absolute(Self::statuses_in(store))?;
         fs::create_dir_all(&requests)?;
         fs::create_dir_all(&statuses)?;
 
-        Ok(ProcessRun {
+        Ok(Processes {
             node_logs: Some(path::absolute(store.node_logs())?),
             data: Some(path::absolute(data)?),
             requests: Some(requests),
             statuses: Some(statuses),
             echo_stderr: self.echo_stderr,
-            ..ProcessRun::new(self.programs.clone(), config, workload)
+            ..Processes::of(self.programs.clone(), config, workload)
         })
     }
 }

@@ -24,7 +24,7 @@ use crate::{
     base::{history::Process, journal::EventKind},
     harness::{
         checker::quantile::{self, quantile},
-        record::RunRecord,
+        record::Run,
     },
 };
 
@@ -141,7 +141,7 @@ struct Arrival {
 
 impl Tracker {
     /// Returns a tracker if clients add integers and read lists. `lost` is the value to trace.
-    pub(super) fn new(run: &RunRecord, focus: Option<usize>, lost: Option<&Value>) -> Option<Self> {
+    pub(super) fn new(run: &Run, focus: Option<usize>, lost: Option<&Value>) -> Option<Self> {
         run.history.entries().find(|entry| read_values(entry).is_some())?;
         let invocations = run.history.outline().invocations().map(|(invocation, _)| invocation);
         let added = invocations.filter(|invocation| invocation.f != "read").filter_map(|invocation| {
@@ -258,7 +258,7 @@ impl Tracker {
     }
 
     /// Returns the propagation by all paths that carry values, and by reads.
-    pub(super) fn finish(mut self, run: &RunRecord) -> Propagation {
+    pub(super) fn finish(mut self, run: &Run) -> Propagation {
         self.add_reads(run);
         let mut values = std::mem::take(&mut self.values);
         for (position, value) in values.iter_mut().enumerate() {
@@ -304,7 +304,7 @@ impl Tracker {
     }
 
     /// Adds the values that reads show.
-    fn add_reads(&mut self, run: &RunRecord) {
+    fn add_reads(&mut self, run: &Run) {
         for read in run.history.entries() {
             let (Process::Client(process), Some(list)) = (read.process, read_values(&read)) else { continue };
             let Some(node) = run.schedule.node_of(process) else { continue };

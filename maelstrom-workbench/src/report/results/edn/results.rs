@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     Value,
-    harness::{checker::Verdict, record::RunRecord},
+    harness::{checker::Verdict, record::Run},
     report::results::net,
 };
 
@@ -25,7 +25,7 @@ pub(in super::super) struct ResultsEdn {
 }
 
 impl ResultsEdn {
-    pub(in super::super) fn of_run(workload: &str, run: &RunRecord) -> Self {
+    pub(in super::super) fn of_run(workload: &str, run: &Run) -> Self {
         let unpacked = &vec![OnceCell::new(); run.history.len()];
         let operations =
             Some(Operations { history: &run.history, notation: Notation::of(workload), unpacked });
@@ -194,7 +194,7 @@ const TXN_CASE: Shape = fields(&[
 type Members = BTreeMap<String, Value>;
 
 /// Returns the name, the shape and the result of each checker.
-fn checkers(workload: &str, run: &RunRecord) -> Vec<(&'static str, &'static Shape, Value)> {
+fn checkers(workload: &str, run: &Run) -> Vec<(&'static str, &'static Shape, Value)> {
     let members = |name: &str| {
         let (_, check_result) = run.check_results.iter().find(|(checker, _)| checker == name)?;
         Some(check_result.result().clone())

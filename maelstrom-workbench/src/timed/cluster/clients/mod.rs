@@ -40,7 +40,7 @@ use crate::{
         schedule::Schedule,
         workload::{GeneratorContext, RequestBody, Workload},
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The clients of a run. They prepare messages, which the cluster sends.
@@ -78,7 +78,11 @@ pub(crate) enum Receipt {
 }
 
 impl<'w> Clients<'w> {
-    pub(crate) fn new(config: &RunConfig, workload: &'w dyn Workload, transport: &mut Transport) -> Self {
+    pub(crate) fn new(
+        config: &ClusterOptions,
+        workload: &'w dyn Workload,
+        transport: &mut Transport,
+    ) -> Self {
         Self {
             workload,
             workers: (0..config.concurrency as u64).map(|process| Worker::new(process, workload)).collect(),
@@ -116,7 +120,7 @@ impl<'w> Clients<'w> {
         requester: Requester,
         header: RequestHeader,
         body: &RequestBody,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
     ) -> Outgoing {
         let RequestHeader { client, node, msg_id } = header;
@@ -167,7 +171,7 @@ impl<'w> Clients<'w> {
         worker: usize,
         completion: Completion,
         elapsed: Duration,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &Recording,
     ) -> Option<Completion> {
         let end = self.workers[worker].end_attempt(completion, elapsed, config, recording);
@@ -201,7 +205,7 @@ impl<'w> Clients<'w> {
     pub(crate) fn generator_context(
         &self,
         worker: usize,
-        config: &RunConfig,
+        config: &ClusterOptions,
         roster: &Roster,
     ) -> GeneratorContext {
         GeneratorContext {
@@ -214,7 +218,7 @@ impl<'w> Clients<'w> {
     }
 
     /// Returns how long a requester waits for a reply.
-    pub(crate) fn timeout(&self, requester: Requester, config: &RunConfig) -> Duration {
+    pub(crate) fn timeout(&self, requester: Requester, config: &ClusterOptions) -> Duration {
         match requester {
             Requester::Init(_) => Stage::Init.timeout(),
             Requester::SetUp(_, stage) => stage.timeout(),
@@ -260,7 +264,7 @@ impl<'w> Clients<'w> {
 }
 
 /// Counts the workers before this one whose nodes are for clients.
-fn active_workers_before(worker: usize, config: &RunConfig, roster: &Roster) -> usize {
+fn active_workers_before(worker: usize, config: &ClusterOptions, roster: &Roster) -> usize {
     if config.layout.client_roles.is_empty() {
         return worker;
     }

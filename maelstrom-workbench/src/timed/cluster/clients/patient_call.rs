@@ -10,7 +10,7 @@ use crate::{
         random::Streams,
     },
     harness::{attempts::Ending, operation::Completion, workload::Op},
-    timed::{cluster::recording::Recording, config::RunConfig},
+    timed::{cluster::recording::Recording, config::ClusterOptions},
 };
 
 /// A call, with what is left of its patience when its current attempt begins.
@@ -67,7 +67,7 @@ impl PatientCall {
         &mut self,
         completion: Completion,
         elapsed: Duration,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &Recording,
     ) -> AttemptEnd {
         let may_retry = completion.error_name().is_some_and(is_transient);
@@ -85,7 +85,7 @@ impl PatientCall {
     fn pause_before_retry(
         &mut self,
         elapsed: Duration,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &Recording,
     ) -> Option<Duration> {
         let now = recording.now;

@@ -26,7 +26,7 @@ use crate::{
             recording::Recording,
             transport::{Outgoing, Transport},
         },
-        config::RunConfig,
+        config::ClusterOptions,
     },
 };
 
@@ -87,7 +87,7 @@ impl ScenarioClients {
     pub(crate) fn connect(
         &mut self,
         count: usize,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
     ) -> Vec<Arc<str>> {
         if !config.rules().scenarios_share_client {
@@ -103,7 +103,7 @@ impl ScenarioClients {
         client: usize,
         dest: &str,
         line: &str,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> ScenarioMessage {
@@ -252,7 +252,7 @@ impl ScenarioClients {
     }
 
     /// Returns a process of this scenario and this node that has no operation, and makes it busy.
-    fn claim_process(&mut self, client: usize, node: usize, config: &RunConfig) -> u64 {
+    fn claim_process(&mut self, client: usize, node: usize, config: &ClusterOptions) -> u64 {
         // Each node has one of the last workers, which have no other operations.
         let nodes = config.nodes.len();
         let workers = config.concurrency;

@@ -22,7 +22,7 @@ use crate::{
             recording::Recording,
             transport::{Outgoing, Transport},
         },
-        config::RunConfig,
+        config::ClusterOptions,
     },
 };
 
@@ -65,7 +65,7 @@ impl<'w> Worker<'w> {
         &mut self,
         op: Op,
         call: Option<PatientCall>,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> NextMove {
@@ -92,7 +92,7 @@ impl<'w> Worker<'w> {
     pub(crate) fn invoke_one_way(
         &mut self,
         op: &Op,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> Outgoing {
@@ -137,7 +137,7 @@ impl<'w> Worker<'w> {
     pub(crate) fn resume(
         &mut self,
         reply: Option<Value>,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &mut Recording,
     ) -> Option<NextMove> {
         let op = self.op.as_ref()?;
@@ -162,7 +162,7 @@ impl<'w> Worker<'w> {
     pub(crate) fn complete(
         &mut self,
         completion: Completion,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
         recording: &mut Recording,
     ) {
@@ -188,7 +188,7 @@ impl<'w> Worker<'w> {
         &mut self,
         completion: Completion,
         elapsed: Duration,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &Recording,
     ) -> AttemptEnd {
         let Some(mut call) = self.call.take() else {
@@ -209,7 +209,7 @@ impl<'w> Worker<'w> {
         self.call.take()
     }
 
-    pub(super) fn timeout(&self, config: &RunConfig) -> Duration {
+    pub(super) fn timeout(&self, config: &ClusterOptions) -> Duration {
         let usual = config.timeout_of(self.workload);
         self.call.as_ref().map_or(usual, |call| call.timeout(usual))
     }
@@ -248,7 +248,7 @@ impl<'w> Worker<'w> {
     /// Returns its client, after it has got a new one if it had none.
     fn connect(
         &mut self,
-        config: &RunConfig,
+        config: &ClusterOptions,
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> Address {
@@ -267,7 +267,7 @@ impl<'w> Worker<'w> {
     }
 
     /// Takes a new process, since one whose operation may still take effect can't begin another.
-    fn retire_process(&mut self, config: &RunConfig) {
+    fn retire_process(&mut self, config: &ClusterOptions) {
         self.process += config.concurrency as u64;
     }
 }

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 use crate::{
     base::{history::Kind, layout::Roster},
     harness::{
-        nemesis::{Fault, FaultKind, FaultStep, LinkFaultKind, NodeChange, links_among_members},
+        nemesis::{Fault, FaultKind, LinkFaultKind, NodeChange, links_among_members},
         network::Network,
-        record::{RunRecord, Warning, WarningKind},
+        record::{Run, Warning, WarningKind},
     },
-    timed::{cluster::transport::Transport, config::RunConfig},
+    timed::{cluster::transport::Transport, config::ClusterOptions},
 };
 
 /// What the steps of a run's faults have hit. The network knows which of them have hit a message.
@@ -29,28 +29,28 @@ impl FaultEffects {
     /// Notes what a step is about to hit.
     pub(super) fn note(
         &mut self,
-        step: &FaultStep,
+        step: &Fault,
         roster: &Roster,
         transport: &Transport,
-        run: &RunRecord,
+        run: &Run,
         has_idled: bool,
     ) {
         let (named, hit): (&[usize], Vec<usize>) = match step {
-            FaultStep::End(_) | FaultStep::Message(_) => return,
-            FaultStep::TimeJump(_) => (&[], roster.members().collect()),
-            FaultStep::Begin(Fault::Links(_)) => (&[], Vec::new()),
-            FaultStep::Begin(Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links)) => {
+            Fault::End(_) | Fault::Message(_) => return,
+            Fault::TimeJump(_) => (&[], roster.members().collect()),
+            Fault::StartLinkFault(_) => (&[], Vec::new()),
+            Fault::StartPartition { blocked: links, .. }
+            | Fault::StartOneWay { blocked: links }
+            | Fault::StartHold { held: links } => {
                 (&[], links_among_members(links, roster).flatten().collect())
             }
-            FaultStep::Begin(Fault::Kill(nodes) | Fault::Pause(nodes)) => {
-                (nodes, transport.connected_among(nodes))
-            }
-            FaultStep::Begin(Fault::Clocks(clocks)) => {
+            Fault::Kill { nodes } | Fault::Pause { nodes } => (nodes, transport.connected_among(nodes)),
+            Fault::SetClocks { ahead_ms: clocks } => {
                 let wrong =
                     clocks.iter().filter(|(node, ahead_ms)| *ahead_ms != 0 && roster.is_member(*node));
                 (&[], wrong.map(|(node, _)| *node).collect())
             }
-            FaultStep::Node(change, node) => {
+            Fault::Node(change, node) => {
                 let is_possible = roster.obstacle(*change, *node).is_none();
                 (std::slice::from_ref(node), is_possible.then_some(*node).into_iter().collect())
             }
@@ -65,7 +65,7 @@ impl FaultEffects {
     }
 
     /// Returns a warning for each unused fault.
-    pub(super) fn unused(&self, config: &RunConfig, roster: &Roster, network: &Network) -> Vec<Warning> {
+    pub(super) fn unused(&self, config: &ClusterOptions, roster: &Roster, network: &Network) -> Vec<Warning> {
         let mut warnings = Vec::new();
 
         // A schedule takes the place of the nemeses.
@@ -116,7 +116,7 @@ impl FaultEffects {
 }
 
 /// Whether an operation has succeeded or nodes have talked. Without a load, their timers may be all that is tested.
-fn may_have_state(run: &RunRecord, has_idled: bool) -> bool {
+fn may_have_state(run: &Run, has_idled: bool) -> bool {
     run.servers.received > 0
         || has_idled
         || run.history.outline().client_operations().any(|(_, entry)| entry.kind == Kind::Ok)

@@ -7,12 +7,12 @@ use crate::{
     harness::{
         nemesis::{Fate, MessageFault},
         network::{Address, InFlight},
-        record::RunRecord,
+        record::Run,
         schedule::Step,
     },
     timed::{
         cluster::{recording::Recording, transport::Transport},
-        config::RunConfig,
+        config::ClusterOptions,
     },
 };
 
@@ -97,7 +97,7 @@ pub(super) fn copy(
 }
 
 /// Returns a warning if a schedule aims at a link and a kind of which it has hit no message, as with a misspelt kind.
-pub(crate) fn missed_message_fault(config: &RunConfig, run: &RunRecord) -> Option<String> {
+pub(crate) fn missed_message_fault(config: &ClusterOptions, run: &Run) -> Option<String> {
     let scheduled = config.schedule.as_ref()?.steps.iter().filter_map(Step::message_fault);
 
     let mut missed: BTreeSet<_> = scheduled.map(target).collect();

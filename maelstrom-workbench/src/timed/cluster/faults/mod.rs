@@ -16,11 +16,11 @@ use super::{
 use crate::{
     base::layout::Roster,
     harness::{
-        nemesis::{Fate, FaultKind, FaultStep, MessageFault},
+        nemesis::{Fate, Fault, FaultKind, MessageFault},
         network::{InFlight, Network},
-        record::{RunRecord, Warning},
+        record::{Run, Warning},
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The faults that have been injected.
@@ -51,7 +51,7 @@ impl Faults {
     }
 
     /// Returns the kinds of faults that can be active, also by a schedule or a scenario.
-    pub(crate) fn possibly_active(&self, config: &RunConfig) -> Vec<FaultKind> {
+    pub(crate) fn possibly_active(&self, config: &ClusterOptions) -> Vec<FaultKind> {
         let mut kinds: Vec<FaultKind> = config.nemeses.iter().map(|nemesis| nemesis.kind).collect();
         let others = self.kinds.iter().filter(|kind| !kinds.contains(kind));
         kinds.extend(others.copied().collect::<Vec<_>>());
@@ -63,13 +63,13 @@ impl Faults {
     /// Notes a step before it takes effect. `has_idled` says that time has passed in a main phase without a load.
     pub(crate) fn note(
         &mut self,
-        step: &FaultStep,
+        step: &Fault,
         roster: &Roster,
         transport: &Transport,
-        run: &RunRecord,
+        run: &Run,
         has_idled: bool,
     ) {
-        if let FaultStep::TimeJump(length) = step {
+        if let Fault::TimeJump(length) = step {
             self.jumped += *length;
         } else if !self.kinds.contains(&step.kind()) {
             self.kinds.push(step.kind());
@@ -114,7 +114,7 @@ impl Faults {
     }
 
     /// Returns a warning for each fault that the test asked for, and that had no effect.
-    pub(crate) fn unused(&self, config: &RunConfig, roster: &Roster, network: &Network) -> Vec<Warning> {
+    pub(crate) fn unused(&self, config: &ClusterOptions, roster: &Roster, network: &Network) -> Vec<Warning> {
         // A strategy is free to leave faults out.
         if config.variation.steering.is_some() {
             return Vec::new();

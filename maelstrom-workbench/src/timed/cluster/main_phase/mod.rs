@@ -23,14 +23,14 @@ use crate::{
     },
     harness::{
         derived::{Caller, DerivedCalls},
-        nemesis::{Fate, Fault, FaultGenerator, FaultKind, FaultStep, MessageFault},
+        nemesis::{Fate, Fault, FaultGenerator, FaultKind, MessageFault},
         network::Inboxes,
         schedule::{Schedule, Scheduled, Step},
         workload::{Generator, GeneratorContext, Op, Workload},
     },
     timed::{
         cluster::earlier,
-        config::RunConfig,
+        config::ClusterOptions,
         strategy::{Reactor, Surroundings},
     },
 };
@@ -48,7 +48,7 @@ pub(crate) struct MainPhase {
     pub(super) derived: Option<Box<DerivedCalls>>,
     /// Faults are drawn, or given by a schedule.
     generators: Vec<FaultGenerator>,
-    faults: VecDeque<(Duration, FaultStep)>,
+    faults: VecDeque<(Duration, Fault)>,
     /// When the first of either is due. It is asked for after each event of a run, and seldom changes.
     first_fault: Option<Duration>,
     rate: f64,
@@ -88,7 +88,7 @@ struct DrawnOps {
 
 impl MainPhase {
     pub(crate) fn new(
-        config: &RunConfig,
+        config: &ClusterOptions,
         roster: &Roster,
         workload: &dyn Workload,
         streams: Streams,
@@ -175,7 +175,7 @@ impl MainPhase {
     pub(crate) fn strategy<'r>(
         &mut self,
         now: Duration,
-        config: &'r RunConfig,
+        config: &'r ClusterOptions,
         roster: &'r Roster,
         inboxes: Option<&'r Inboxes>,
     ) -> Option<(&mut Reactor, Surroundings<'r>)> {
@@ -198,10 +198,10 @@ impl MainPhase {
     }
 
     /// Notes a step of the nemesis.
-    pub(crate) fn follow(&mut self, step: &FaultStep, elapsed: Duration) {
+    pub(crate) fn follow(&mut self, step: &Fault, elapsed: Duration) {
         match step {
-            FaultStep::Begin(Fault::Hold(_)) => self.recovery.hold_begins(elapsed),
-            FaultStep::End(FaultKind::Hold) => self.recovery.hold_ends(elapsed),
+            Fault::StartHold { .. } => self.recovery.hold_begins(elapsed),
+            Fault::End(FaultKind::Hold) => self.recovery.hold_ends(elapsed),
             _ => return,
         }
         self.find_first_fault();
@@ -209,7 +209,7 @@ impl MainPhase {
 
     /// Returns when its schedule ends a kind of fault next, also if that is after the time limit.
     pub(crate) fn scheduled_end(&self, kind: FaultKind) -> Option<Duration> {
-        self.faults.iter().find(|(_, step)| *step == FaultStep::End(kind)).map(|(time, _)| *time)
+        self.faults.iter().find(|(_, step)| *step == Fault::End(kind)).map(|(time, _)| *time)
     }
 
     /// Draws everything after a time from another seed, also the times for which operations and faults wait.
@@ -230,8 +230,7 @@ impl MainPhase {
 
     /// Whether copies of messages can arrive late. A strategy makes none on ordered links.
     pub(crate) fn may_copy(&self, layout: &Layout) -> bool {
-        let is_copy =
-            |step: &FaultStep| matches!(step, FaultStep::Message(MessageFault { fate: Fate::Copy(_), .. }));
+        let is_copy = |step: &Fault| matches!(step, Fault::Message(MessageFault { fate: Fate::Copy(_), .. }));
         let by_strategy = self.reactor.as_ref().is_some_and(|reactor| reactor.may_copy());
 
         (by_strategy && !layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
@@ -254,7 +253,7 @@ impl MainPhase {
     }
 
     /// Removes the next fault, if it is due.
-    pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<FaultStep> {
+    pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<Fault> {
         let due = self.next_fault().filter(|due| *due <= elapsed)?;
         self.workers.cursor += 1;
         let all_up_since = self.recovery.since();
@@ -382,7 +381,7 @@ impl MainPhase {
 }
 
 /// Splits the steps of a schedule by worker, in the order of their times.
-fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, FaultStep)>) {
+fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, Fault)>) {
     let mut steps: Vec<&Step> = schedule.steps.iter().collect();
     steps.compact_sort_by_key(|step| step.time);
 

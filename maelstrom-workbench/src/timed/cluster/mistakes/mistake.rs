@@ -7,12 +7,12 @@ use maelstrom_check::__private::shortened_with_size;
 use crate::{
     base::history::Kind,
     harness::{
-        record::{Problem, ProblemKind, RunRecord},
+        record::{Problem, ProblemKind, Run},
         recorder::NumberedLine,
     },
     timed::{
         cluster::{recording::Recording, text::MAX_SHOWN},
-        config::RunConfig,
+        config::ClusterOptions,
     },
 };
 
@@ -64,7 +64,7 @@ impl Mistake {
     }
 
     /// Whether it explains why the set-up failed, or why a kind of operation never succeeded.
-    fn is_fatal(&self, config: &RunConfig, run: &RunRecord) -> bool {
+    fn is_fatal(&self, config: &ClusterOptions, run: &Run) -> bool {
         run.set_up_failed
             || !config.compat && self.unanswered.as_ref().is_some_and(|f| !has_succeeded(f, run))
     }
@@ -81,7 +81,7 @@ impl Mistake {
 }
 
 /// Reports the first mistake with each fix: as a problem if any is fatal, and otherwise as a warning.
-pub(super) fn report(mistakes: Vec<Mistake>, config: &RunConfig, recording: &mut Recording) {
+pub(super) fn report(mistakes: Vec<Mistake>, config: &ClusterOptions, recording: &mut Recording) {
     let (mut fatal, mut others): (Vec<_>, Vec<_>) =
         mistakes.into_iter().partition(|mistake| mistake.is_fatal(config, &recording.run));
 
@@ -106,6 +106,6 @@ pub(super) fn as_written(line: &str) -> String {
     NumberedLine::parse(&beginning).map_or_else(|| beginning.into_owned(), |numbered| numbered.line)
 }
 
-fn has_succeeded(f: &str, run: &RunRecord) -> bool {
+fn has_succeeded(f: &str, run: &Run) -> bool {
     run.history.outline().operations().iter().any(|entry| entry.kind == Kind::Ok && entry.f == f)
 }

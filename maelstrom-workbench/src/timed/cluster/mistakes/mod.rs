@@ -51,11 +51,11 @@ use crate::{
     base::layout::Roster,
     harness::{
         network::{InFlight, Network},
-        record::RunRecord,
+        record::Run,
         reply::type_of,
         workload::Workload,
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The detectors of mistakes, and what they have found. They change nothing of a run but its problems and warnings.
@@ -75,7 +75,7 @@ pub(crate) struct Mistakes {
 
 /// What the detectors are shown during a run.
 impl Mistakes {
-    pub(crate) fn new(config: &RunConfig, workload: &dyn Workload) -> Self {
+    pub(crate) fn new(config: &ClusterOptions, workload: &dyn Workload) -> Self {
         Self {
             has_maelstroms_workload: WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload.name()),
             found: Vec::new(),
@@ -165,7 +165,7 @@ impl Mistakes {
     pub(crate) fn explain_timeout(
         &mut self,
         request: TimedOut,
-        config: &RunConfig,
+        config: &ClusterOptions,
         network: &Network,
         clients: &Clients<'_>,
         faults: &Faults,
@@ -188,7 +188,7 @@ impl Mistakes {
     pub(crate) fn watch_delivery(
         &mut self,
         message: &InFlight,
-        config: &RunConfig,
+        config: &ClusterOptions,
         roster: &Roster,
         network: &Network,
     ) {
@@ -201,7 +201,7 @@ impl Mistakes {
 /// What the detectors report.
 impl Mistakes {
     /// Turns the mistakes into problems and warnings, when the run has ended.
-    pub(crate) fn report(&mut self, config: &RunConfig, recording: &mut Recording) {
+    pub(crate) fn report(&mut self, config: &ClusterOptions, recording: &mut Recording) {
         let mut mistakes = mem::take(&mut self.found);
 
         // A repeated id can also be a wrong one, which has a mistake of its own then.
@@ -212,7 +212,7 @@ impl Mistakes {
     }
 
     /// Reports the nodes, and the types of requests, that were silent in a whole run without faults.
-    pub(crate) fn report_silence(&self, config: &RunConfig, recording: &mut Recording) {
+    pub(crate) fn report_silence(&self, config: &ClusterOptions, recording: &mut Recording) {
         // Outside Maelstrom's workloads a request may rightly block, as one for a lock does.
         if self.has_maelstroms_workload {
             self.silence.report(config, recording);
@@ -233,7 +233,7 @@ impl Mistakes {
         }
     }
 
-    pub(crate) fn unresponsive_node(&self, faults: &Faults, run: &RunRecord) -> Option<Unresponsive> {
+    pub(crate) fn unresponsive_node(&self, faults: &Faults, run: &Run) -> Option<Unresponsive> {
         match self.timed_out_in_handshake {
             Some(node) => Some(Unresponsive { node, f: None }),
             None if faults.may_have_stopped_nodes() => None,

@@ -10,7 +10,7 @@ use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
 use crate::{
     Value,
     harness::{network::Address, record::ProblemKind, recovery::RECOVERY_TIME, reply::body_of},
-    timed::{cluster::recording::Recording, config::RunConfig},
+    timed::{cluster::recording::Recording, config::ClusterOptions},
 };
 
 /// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
@@ -73,7 +73,7 @@ impl Silence {
     }
 
     /// Reports the nodes, and the types of requests, that gave no reply to any of several requests.
-    pub(crate) fn report(&self, config: &RunConfig, recording: &mut Recording) {
+    pub(crate) fn report(&self, config: &ClusterOptions, recording: &mut Recording) {
         // A short run can end during the first election, or while replies are in flight.
         let hops = config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
         let patience = config.time_to_recover().max(RECOVERY_TIME);

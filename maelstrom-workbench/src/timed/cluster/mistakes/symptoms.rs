@@ -6,7 +6,7 @@ use maelstrom_check::__private::{rule::MIN_SILENT_REQUESTS, sent_requests};
 use crate::{
     Value,
     base::history::{Kind, NO_REPLY, Operation, Process},
-    harness::record::RunRecord,
+    harness::record::Run,
 };
 
 /// A node that did not answer its handshake, or let most of its operations time out.
@@ -18,7 +18,7 @@ pub(crate) struct Unresponsive {
 }
 
 /// Returns the problem that nodes have served nothing in a whole run without faults.
-pub(crate) fn only_crashes(run: &RunRecord) -> Option<String> {
+pub(crate) fn only_crashes(run: &Run) -> Option<String> {
     // A correct node may pass on an error 13, but only if it has asked someone.
     if run.servers.sent > 0 {
         return None;
@@ -43,7 +43,7 @@ pub(crate) fn only_crashes(run: &RunRecord) -> Option<String> {
 }
 
 /// Returns the first node that has let most of its operations time out.
-pub(super) fn mostly_timeouts(run: &RunRecord) -> Option<Unresponsive> {
+pub(super) fn mostly_timeouts(run: &Run) -> Option<Unresponsive> {
     // For each node, by how many its time-outs outnumber its replies, and the function of the last time-out.
     let mut balances: Vec<(i64, Option<&str>)> = vec![(0, None); run.schedule.nodes.len()];
     for completion in run.history.outline().operations().iter().filter(|it| it.kind != Kind::Invoke) {

@@ -14,7 +14,7 @@ use crate::{
         unreadable::{Finding, Peer, Runtime, Watch, Weight},
         unseen_errors::UnseenErrors,
     },
-    timed::{cluster::recording::Recording, config::RunConfig},
+    timed::{cluster::recording::Recording, config::ClusterOptions},
 };
 
 /// The number of causes of each weight that are reported. Names in a path can be data, so there may be any number.
@@ -55,7 +55,7 @@ impl Unreadable {
     pub(super) fn watch_delivery(
         &mut self,
         message: &InFlight,
-        config: &RunConfig,
+        config: &ClusterOptions,
         roster: &Roster,
         network: &Network,
     ) {

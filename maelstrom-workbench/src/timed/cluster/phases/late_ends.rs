@@ -6,10 +6,10 @@ use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
     harness::{
-        nemesis::{FaultKind, FaultStep, windows},
+        nemesis::{FaultKind, windows},
         schedule::Schedule,
     },
-    timed::{cluster::main_phase::MainPhase, config::RunConfig},
+    timed::{cluster::main_phase::MainPhase, config::ClusterOptions},
 };
 
 /// The times of the main phase at which the faults that outlast it have to end.
@@ -18,7 +18,7 @@ pub(crate) struct LateEnds(BTreeMap<FaultKind, Duration>);
 
 impl LateEnds {
     /// Plans the ends of the faults that the `recorded` schedule has begun, but not ended.
-    pub(super) fn plan(recorded: &Schedule, main_phase: &MainPhase, config: &RunConfig) -> Self {
+    pub(super) fn plan(recorded: &Schedule, main_phase: &MainPhase, config: &ClusterOptions) -> Self {
         if config.compat {
             return Self::default();
         }
@@ -26,8 +26,10 @@ impl LateEnds {
         let mut ends = BTreeMap::new();
         let tolerance = config.tolerance();
         for (step, start, end) in windows(recorded.faults()) {
-            let (FaultStep::Begin(fault), None) = (step, end) else { continue };
-            let kind = fault.kind();
+            if !step.is_beginning() || end.is_some() {
+                continue;
+            }
+            let kind = step.kind();
 
             let latest = tolerance.max_length(kind).map(|length| start.saturating_add(length));
             if let Some(due) = main_phase.scheduled_end(kind).or(latest) {

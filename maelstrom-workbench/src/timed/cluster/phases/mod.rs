@@ -19,11 +19,11 @@ use crate::{
         handshake::Stage,
         network::Network,
         properties::{SentMessage, TrafficWatch},
-        record::{Problem, RunRecord, Warning},
+        record::{Problem, Run, Warning},
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations},
         workload::Workload,
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// How long a run without a recovery waits at most for the messages in flight: this time, and so many mean latencies. Final jumps
@@ -88,7 +88,7 @@ impl Phases {
     pub(crate) fn begin_draining(
         &mut self,
         main_phase: &MainPhase,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &mut Recording,
     ) {
         self.record_end(main_phase.elapsed(recording.now), main_phase, config, recording);
@@ -97,7 +97,7 @@ impl Phases {
     }
 
     /// Lets the messages in flight arrive, in a run without a recovery. Maelstrom does not wait for them.
-    pub(crate) fn begin_settling(&mut self, now: Duration, config: &RunConfig) {
+    pub(crate) fn begin_settling(&mut self, now: Duration, config: &ClusterOptions) {
         let until = now + settling_time(config);
         self.current = if config.compat { Phase::Done } else { Phase::Settling { until } };
     }
@@ -105,7 +105,7 @@ impl Phases {
     pub(crate) fn begin_recovery(
         &mut self,
         now: Duration,
-        config: &RunConfig,
+        config: &ClusterOptions,
         nodes: &Nodes,
         network: &Network,
     ) {
@@ -123,7 +123,7 @@ impl Phases {
     pub(crate) fn take_final_jump(
         &mut self,
         now: Duration,
-        config: &RunConfig,
+        config: &ClusterOptions,
         nodes: &Nodes,
         network: &Network,
     ) -> Option<Duration> {
@@ -141,12 +141,12 @@ impl Phases {
 
     /// Returns the end of a recovery that began at the time `since`.
     #[inline]
-    pub(crate) fn recovery_end(&self, since: Duration, config: &RunConfig) -> Duration {
+    pub(crate) fn recovery_end(&self, since: Duration, config: &ClusterOptions) -> Duration {
         self.traffic_watch.as_ref().map_or(since + config.time_to_recover(), TrafficWatch::end)
     }
 
     /// Returns the next time-out of an `init` that faults may have delayed. The last one counts from the end of all faults.
-    pub(crate) fn extended_init_timeout(&self, now: Duration, config: &RunConfig) -> Option<Duration> {
+    pub(crate) fn extended_init_timeout(&self, now: Duration, config: &ClusterOptions) -> Option<Duration> {
         // A short time to recover does not shorten the time to start.
         let to_start = Stage::Init.timeout();
         let after_faults = config.time_to_recover().max(to_start);
@@ -159,7 +159,12 @@ impl Phases {
     }
 
     /// Begins the final operations, or ends a run that has none.
-    pub(crate) fn begin_final(&mut self, workload: &dyn Workload, config: &RunConfig, recording: &Recording) {
+    pub(crate) fn begin_final(
+        &mut self,
+        workload: &dyn Workload,
+        config: &ClusterOptions,
+        recording: &Recording,
+    ) {
         let streams = Streams::new(config.seed);
         let history = &recording.run.history;
 
@@ -194,7 +199,7 @@ impl Phases {
         &mut self,
         end: Phase,
         main_phase: &MainPhase,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &mut Recording,
     ) {
         // A replay has to get past this instant.
@@ -243,7 +248,7 @@ impl Phases {
         Some(Problem::new(time, violation.kind(), violation.to_string()))
     }
 
-    pub(crate) fn traffic_warnings(&self, config: &RunConfig, run: &RunRecord) -> Vec<Warning> {
+    pub(crate) fn traffic_warnings(&self, config: &ClusterOptions, run: &Run) -> Vec<Warning> {
         let (Some(quiet), Some(watch)) = (config.quiet_time(), &self.traffic_watch) else {
             return Vec::new();
         };
@@ -257,7 +262,7 @@ impl Phases {
         &self,
         elapsed: Duration,
         main_phase: &MainPhase,
-        config: &RunConfig,
+        config: &ClusterOptions,
         recording: &mut Recording,
     ) {
         if !self.is_main() {
@@ -275,6 +280,6 @@ impl Phases {
     }
 }
 
-fn settling_time(config: &RunConfig) -> Duration {
+fn settling_time(config: &ClusterOptions) -> Duration {
     SETTLING_TIME + config.latency.mean * SETTLING_HOPS
 }

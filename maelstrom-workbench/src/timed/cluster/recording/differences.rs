@@ -7,12 +7,12 @@ use crate::{
         network::{Distribution, Latency},
         workload::Workload,
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 pub(super) fn in_concurrency(
     requested: usize,
-    config: &RunConfig,
+    config: &ClusterOptions,
     roster: &Roster,
     workload: &dyn Workload,
 ) -> Vec<Difference> {

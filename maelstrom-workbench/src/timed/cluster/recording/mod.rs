@@ -24,18 +24,18 @@ use crate::{
         checker::{CheckResult, Verdict},
         observer::RunObserver,
         possible_cause::PossibleCause,
-        record::{ByteCounter, Problem, ProblemKind, RunRecord, Warning, WarningKind},
+        record::{ByteCounter, Problem, ProblemKind, Run, Warning, WarningKind},
         recorder::Recorder,
         schedule::{Schedule, Scheduled, Step},
         workload::Workload,
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The record of a run so far, and the clock that dates its entries.
 pub(crate) struct Recording {
     /// The run, whose schedule lacks the steps of a scenario.
-    pub(crate) run: RunRecord,
+    pub(crate) run: Run,
     /// The time since the run began.
     /// A backend sets it before it reports an event such as the failure of a timer. What is due then waits for `Cluster::advance`.
     pub(crate) now: Duration,
@@ -52,7 +52,7 @@ pub(crate) struct Recording {
 }
 
 impl Recording {
-    pub(crate) fn new(config: &RunConfig) -> Self {
+    pub(crate) fn new(config: &ClusterOptions) -> Self {
         let schedule = Schedule {
             seed: config.seed,
             nodes: config.nodes.clone(),
@@ -62,15 +62,15 @@ impl Recording {
             ..Schedule::default()
         };
 
-        let mut run = RunRecord { byte_counter: Some(ByteCounter::default()), ..RunRecord::new(schedule) };
+        let mut run = Run { byte_counter: Some(ByteCounter::default()), ..Run::new(schedule) };
         let spares = config.nodes.iter().filter(|node| config.layout.spare_nodes.contains(*node));
         run.faults.spares = spares.cloned().collect();
 
         Self {
             run,
             now: Duration::ZERO,
-            observer: config.recorded.observer.clone(),
-            keeps_journal: config.recorded.journal,
+            observer: config.observer.clone(),
+            keeps_journal: config.journal,
             keeps_senders: config.layout.has_calls,
             journal_bytes: 0,
             observations: Observations::default(),
@@ -194,7 +194,7 @@ impl Recording {
     pub(crate) fn compare_concurrency(
         &mut self,
         requested: usize,
-        config: &RunConfig,
+        config: &ClusterOptions,
         roster: &Roster,
         workload: &dyn Workload,
     ) {
@@ -208,7 +208,7 @@ impl Recording {
     }
 
     /// Notes how Maelstrom's network differs from this one.
-    pub(crate) fn compare_network(&mut self, config: &RunConfig) {
+    pub(crate) fn compare_network(&mut self, config: &ClusterOptions) {
         if !config.compat {
             self.note_differences(differences::in_latency(config.latency));
         }
@@ -241,7 +241,7 @@ impl Recording {
         check_results: &[(String, CheckResult)],
         running: &BTreeSet<usize>,
     ) -> Vec<PossibleCause> {
-        let RunRecord { history, schedule, problems, .. } = &self.run;
+        let Run { history, schedule, problems, .. } = &self.run;
 
         // The guesses fit the failures of workloads. A property can be about anything, and checkers object to a run that it cuts short.
         if problems.iter().any(|problem| problem.kind.is_own_property()) {

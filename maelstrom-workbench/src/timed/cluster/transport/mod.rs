@@ -27,7 +27,7 @@ use crate::{
         service::Answer,
         services::{Randomness, Served, ServiceRequest, ServiceStreams, Services},
     },
-    timed::config::RunConfig,
+    timed::config::ClusterOptions,
 };
 
 /// The maximum number of messages in flight whose types are counted.
@@ -61,7 +61,7 @@ pub(crate) struct Outgoing {
 }
 
 impl Transport {
-    pub(crate) fn new(config: &RunConfig, roster: &Roster, streams: Streams, may_copy: bool) -> Self {
+    pub(crate) fn new(config: &ClusterOptions, roster: &Roster, streams: Streams, may_copy: bool) -> Self {
         let services = Services::new(config.compat);
         let service_names: Vec<&str> = services.names().collect();
         let mut network = Network::new(&config.nodes, &service_names, config.latency, config.compat, streams);

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use super::{Controls, INSTANT, Order};
-use crate::harness::nemesis::{Fault, FaultKind, FaultStep, Nemesis, PartitionKind, isolation, separation};
+use crate::harness::nemesis::{Fault, FaultKind, Nemesis, PartitionKind, isolation, separation};
 
 /// More than the steps of one change take, which are an instant apart.
 const MARGIN: Duration = Duration::from_micros(1);
@@ -27,7 +27,7 @@ struct Window {
 
 impl Lasting {
     /// Returns a step that brings the run closer to what is wanted, unless it is there.
-    pub(super) fn next_step(&mut self, now: Duration) -> Option<FaultStep> {
+    pub(super) fn next_step(&mut self, now: Duration) -> Option<Fault> {
         if self.last_step.replace(now) == Some(now) {
             return None;
         }
@@ -41,12 +41,12 @@ impl Lasting {
             |window: &&Window| !self.active.contains(window) && !ending.contains(&window.fault.kind());
         if let Some(window) = self.wanted.iter().find(can_begin) {
             self.active.push(window.clone());
-            return Some(FaultStep::Begin(window.fault.clone()));
+            return Some(window.fault.clone());
         }
 
         let kind = *ending.first()?;
         self.active.retain(|window| window.fault.kind() != kind);
-        Some(FaultStep::End(kind))
+        Some(Fault::End(kind))
     }
 
     fn wants(&self, kind: FaultKind) -> bool {
@@ -75,9 +75,11 @@ impl Controls<'_> {
             _ if has_targets && (self.state.lasting.wants(kind) || self.max_targets(&allowed) == 0) => {
                 return false;
             }
-            FaultKind::Partition => Fault::Partition(PartitionKind::One, isolation(&[node], nodes)),
-            FaultKind::Hold => Fault::Hold(isolation(&[node], nodes)),
-            FaultKind::Pause => Fault::Pause(vec![node]),
+            FaultKind::Partition => {
+                Fault::StartPartition { kind: PartitionKind::One, blocked: isolation(&[node], nodes) }
+            }
+            FaultKind::Hold => Fault::StartHold { held: isolation(&[node], nodes) },
+            FaultKind::Pause => Fault::Pause { nodes: vec![node] },
             _ => return false,
         };
         self.want(fault, &allowed, length)
@@ -90,8 +92,8 @@ impl Controls<'_> {
 
         let links = separation(nodes, self.run.roster.len());
         let fault = match kind {
-            FaultKind::Partition => Fault::Partition(PartitionKind::Majority, links),
-            FaultKind::Hold => Fault::Hold(links),
+            FaultKind::Partition => Fault::StartPartition { kind: PartitionKind::Majority, blocked: links },
+            FaultKind::Hold => Fault::StartHold { held: links },
             _ => return false,
         };
         self.want(fault, &allowed, length)
@@ -102,7 +104,7 @@ impl Controls<'_> {
         let Some((allowed, nodes)) = self.killable(nodes) else { return false };
         let is_planned = self.state.lasting.wants(FaultKind::Kill);
 
-        !is_planned && self.want(Fault::Kill(nodes), &allowed, length)
+        !is_planned && self.want(Fault::Kill { nodes }, &allowed, length)
     }
 
     /// Holds the messages from one node to another, also those in flight.
@@ -110,14 +112,16 @@ impl Controls<'_> {
         if let Some(allowed) =
             self.allowed(FaultKind::Hold, receiver).or(self.allowed(FaultKind::Hold, sender))
         {
-            self.want(Fault::Hold(vec![(receiver, vec![sender])]), &allowed, length);
+            self.want(Fault::StartHold { held: vec![(receiver, vec![sender])] }, &allowed, length);
         }
     }
 
     /// Drops the messages from one node to another, also those in flight. Without one-way partitions it isolates the receiver.
     pub(crate) fn block_link(&mut self, [sender, receiver]: [usize; 2], length: Duration) {
         match self.allowed(FaultKind::OneWay, receiver).or(self.allowed(FaultKind::OneWay, sender)) {
-            Some(allowed) => self.want(Fault::OneWay(vec![(receiver, vec![sender])]), &allowed, length),
+            Some(allowed) => {
+                self.want(Fault::StartOneWay { blocked: vec![(receiver, vec![sender])] }, &allowed, length)
+            }
             None => self.take_away(receiver, FaultKind::Partition, length),
         };
     }
@@ -149,29 +153,29 @@ mod tests {
         Duration::from_secs(seconds)
     }
 
-    fn steps_from(lasting: &mut Lasting, time: Duration) -> Vec<FaultStep> {
+    fn steps_from(lasting: &mut Lasting, time: Duration) -> Vec<Fault> {
         (0..).map_while(|instants| lasting.next_step(time + instants * INSTANT)).collect()
     }
 
     #[test]
     fn a_fault_outlasts_the_end_of_another_of_its_kind() {
-        let [short, long] = [0, 1].map(|receiver| Fault::Hold(vec![(receiver, vec![2])]));
+        let [short, long] = [0, 1].map(|receiver| Fault::StartHold { held: vec![(receiver, vec![2])] });
         let wanted = vec![Window { fault: short, until: s(1) }, Window { fault: long.clone(), until: s(2) }];
         let mut lasting = Lasting { wanted, ..Lasting::default() };
 
         assert_eq!(steps_from(&mut lasting, s(0)).len(), 2);
-        assert_eq!(steps_from(&mut lasting, s(1)), [FaultStep::End(FaultKind::Hold), FaultStep::Begin(long)]);
-        assert_eq!(steps_from(&mut lasting, s(2)), [FaultStep::End(FaultKind::Hold)]);
+        assert_eq!(steps_from(&mut lasting, s(1)), [Fault::End(FaultKind::Hold), long]);
+        assert_eq!(steps_from(&mut lasting, s(2)), [Fault::End(FaultKind::Hold)]);
     }
 
     #[test]
     fn a_fault_begins_before_one_of_another_kind_ends() {
-        let active = vec![Window { fault: Fault::Hold(isolation(&[0], 3)), until: s(9) }];
-        let wanted = vec![Window { fault: Fault::Pause(vec![1]), until: s(9) }];
+        let active = vec![Window { fault: Fault::StartHold { held: isolation(&[0], 3) }, until: s(9) }];
+        let wanted = vec![Window { fault: Fault::Pause { nodes: vec![1] }, until: s(9) }];
         let mut lasting = Lasting { wanted, active, last_step: None };
 
-        assert_eq!(lasting.next_step(s(1)), Some(FaultStep::Begin(Fault::Pause(vec![1]))));
+        assert_eq!(lasting.next_step(s(1)), Some(Fault::Pause { nodes: vec![1] }));
         assert_eq!(lasting.next_step(s(1)), None);
-        assert_eq!(lasting.next_step(s(1) + INSTANT), Some(FaultStep::End(FaultKind::Hold)));
+        assert_eq!(lasting.next_step(s(1) + INSTANT), Some(Fault::End(FaultKind::Hold)));
     }
 }

@@ -14,9 +14,7 @@ use super::Surroundings;
 use crate::{
     base::random::Stream,
     harness::{
-        nemesis::{
-            Fate, Fault, FaultKind, FaultStep, MessageFault, Nemesis, PartitionKind, Targets, isolation,
-        },
+        nemesis::{Fate, Fault, FaultKind, MessageFault, Nemesis, PartitionKind, Targets, isolation},
         network::Address,
         tolerance::Tolerance,
     },
@@ -61,7 +59,7 @@ struct Cut {
 /// Something that is to happen later.
 pub(super) enum Order {
     Alarm,
-    Fault(FaultStep),
+    Fault(Fault),
     /// The end of the cut, unless another has replaced it.
     Heal,
     /// A step towards the [lasting] faults that are wanted.
@@ -190,7 +188,7 @@ impl<'c> Controls<'c> {
 
         // The previous cut ends an instant before this one begins, so what it has held arrives in between.
         if let Some(previous) = self.state.cut.take() {
-            self.order(INSTANT, Order::Fault(FaultStep::End(previous.kind)));
+            self.order(INSTANT, Order::Fault(Fault::End(previous.kind)));
         }
 
         let mut isolated = vec![node];
@@ -201,10 +199,10 @@ impl<'c> Controls<'c> {
         let links = isolation(&isolated, roster.len());
         let shape = if isolated.len() == 1 { PartitionKind::One } else { PartitionKind::Majority };
         let start = match fault.kind {
-            FaultKind::Partition => Fault::Partition(shape, links),
-            _ => Fault::Hold(links),
+            FaultKind::Partition => Fault::StartPartition { kind: shape, blocked: links },
+            _ => Fault::StartHold { held: links },
         };
-        self.order(2 * INSTANT, Order::Fault(FaultStep::Begin(start)));
+        self.order(2 * INSTANT, Order::Fault(start));
 
         let length = 3 * INSTANT + self.state.random.uniform(max_length.min(fault.max_length()));
         self.order(length, Order::Heal);
@@ -221,8 +219,8 @@ impl<'c> Controls<'c> {
         let Some((_, nodes)) = self.killable(nodes).filter(|_| !is_planned && !is_too_late) else { return };
 
         self.state.killed_at = Some(now + 2 * INSTANT);
-        self.order(2 * INSTANT, Order::Fault(FaultStep::Begin(Fault::Kill(nodes))));
-        self.order(DOWNTIME, Order::Fault(FaultStep::End(FaultKind::Kill)));
+        self.order(2 * INSTANT, Order::Fault(Fault::Kill { nodes }));
+        self.order(DOWNTIME, Order::Fault(Fault::End(FaultKind::Kill)));
     }
 
     /// Returns the first of these nodes that may be killed together now, if any may, with the fault that allows it.
@@ -291,7 +289,7 @@ impl<'c> Controls<'c> {
         let mut fault =
             MessageFault::new(&names[received.message.src.0], &names[node], received.kind(), fate);
         fault.skip = inboxes.skip_of(Address(node), place);
-        self.order(wait, Order::Fault(FaultStep::Message(fault)));
+        self.order(wait, Order::Fault(Fault::Message(fault)));
     }
 
     /// Returns a fate that makes a message late by a random time of less than `max_lateness`, and within the main phase. Others
@@ -325,17 +323,17 @@ impl<'c> Controls<'c> {
     }
 
     /// Returns the fault of an order that is due.
-    pub(super) fn carry_out(&mut self, order: Order) -> Option<FaultStep> {
+    pub(super) fn carry_out(&mut self, order: Order) -> Option<Fault> {
         let now = self.run.now;
 
         match order {
             Order::Alarm => None,
             Order::Fault(fault) => Some(fault),
-            Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| FaultStep::End(cut.kind)),
+            Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| Fault::End(cut.kind)),
             Order::Adjust => {
                 self.state.lasting.next_step(now).inspect(|_| self.order(INSTANT, Order::Adjust))
             }
-            Order::End => self.state.cut.take().map(|cut| FaultStep::End(cut.kind)),
+            Order::End => self.state.cut.take().map(|cut| Fault::End(cut.kind)),
         }
     }
 

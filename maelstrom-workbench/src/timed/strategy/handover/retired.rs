@@ -1,4 +1,4 @@
-//! Strategies that have left the round, since others find their bugs. Steps files and the commands of earlier releases name
+//! Strategies that have left the round, since others find their bugs. Steps files name
 //! their runs, so what they draw must not change.
 
 use super::{

@@ -29,10 +29,10 @@ use crate::{
     harness::{
         checker::format,
         network::{InFlight, Network},
-        record::RunRecord,
+        record::Run,
         route::Route,
     },
-    timed::config::{RunConfig, RunLimits},
+    timed::config::{ClusterOptions, RunLimits},
 };
 
 /// The messages in flight that a run can afford, as a part of its limit of messages: 400,000 by default.
@@ -76,7 +76,7 @@ impl CirclingWatch {
         &mut self,
         message: &Outgoing,
         network: &Network,
-        config: &RunConfig,
+        config: &ClusterOptions,
         elapsed: Option<Duration>,
     ) -> Option<String> {
         let hop = self.chains.add(message, network);
@@ -114,7 +114,7 @@ impl CirclingWatch {
     }
 
     /// Returns a warning about a run that has ended, if its messages would not have stopped.
-    pub(crate) fn warning(&self, run: &RunRecord, network: &Network, config: &RunConfig) -> Option<String> {
+    pub(crate) fn warning(&self, run: &Run, network: &Network, config: &ClusterOptions) -> Option<String> {
         if !self.chains.has_causes {
             return self.warning_without_causes(run, network);
         }
@@ -187,7 +187,7 @@ impl CirclingWatch {
     fn check_piling_up(
         &mut self,
         network: &Network,
-        config: &RunConfig,
+        config: &ClusterOptions,
         elapsed: Duration,
     ) -> Option<String> {
         self.next_count = network.next_id + COUNT_INTERVAL.max(network.in_flight as u64);
@@ -204,7 +204,7 @@ impl CirclingWatch {
         if survivors.are_piling_up(config.nodes.len()) { survivors.describe() } else { None }
     }
 
-    fn warning_without_causes(&self, run: &RunRecord, network: &Network) -> Option<String> {
+    fn warning_without_causes(&self, run: &Run, network: &Network) -> Option<String> {
         let sent = run.servers.sent;
         if sent <= MIN_FLOOD {
             return None;
@@ -297,7 +297,7 @@ fn circles_by_itself(chains: &Chains, hop: &Hop) -> bool {
 }
 
 /// Returns the indices of the invocations that have ended without success.
-fn failed_operations(run: &RunRecord) -> BTreeSet<usize> {
+fn failed_operations(run: &Run) -> BTreeSet<usize> {
     let invocations = run.history.outline().invocations();
     let failed = invocations.filter(|(_, completion)| completion.is_some_and(|end| end.kind != Kind::Ok));
 

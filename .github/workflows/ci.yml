@@ -25,6 +25,8 @@ jobs:
       RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v5
+        # The step `released_programs` needs the last release.
+        with: { fetch-depth: 0 }
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
       # Keeps the compiled dependencies of the tests and the lints, but none of our own crates.
       - uses: Swatinem/rust-cache@v2

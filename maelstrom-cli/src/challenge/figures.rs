@@ -130,7 +130,22 @@ mod tests {
     }
 
     #[test]
-    fn released_figures_are_read_whole() {
+    fn stored_figures_without_a_version_are_read_whole() {
+        let mut test = Test::parse("-w broadcast --simulate");
+        test.store = test_support::releases::data("bb78a97").join("challenge");
+
+        let figures = Figures {
+            messages_per_op: Some(3.458_333_333_333_333_5),
+            median_latency_ms: Some(0.0),
+            maximum_latency_ms: Some(0.0),
+            operation_latency_ms: Some(0.828_677),
+        };
+        let run = test.store.join("broadcast/20270105T213711.473Z");
+        assert_eq!(Figures::latest(&test, "3b"), Some((figures, run)));
+    }
+
+    #[test]
+    fn stored_figures_are_read_whole() {
         for (release, workload, challenge, run, messages, latency) in [
             ("4d3c36ea", "echo", "1", "20270104T133148.827Z", 0.0, 0.921_007),
             ("4d3c36ea", "kafka", "5b", "20270104T133243.678Z", 6.379_011_155_488_225, 3.113_262),

@@ -281,6 +281,24 @@ fn the_failures_of_explore_are_explained() {
 }
 
 #[test]
+fn the_failures_of_short_runs_are_explained() {
+    let sandbox = sandbox_of("e0a0b1f3");
+
+    assert_contains(
+        &sandbox.run("explain short-runs/held").stdout,
+        &[
+            "0 of 4 operations, 1 of 3 faults",
+            "from n0 to n1 held up its link for 1.76 s",
+            "sent 15, received 12",
+        ],
+    );
+    assert_contains(
+        &sandbox.run("explain short-runs/overtaken").stdout,
+        &["0 of 9 operations, 1 of 7 faults", "from n0 to n1 took 362 ms", "sent 29, received 27"],
+    );
+}
+
+#[test]
 fn sweeps_give_their_table() {
     for (release, messages) in [("bb78a97", 4.87), ("a8dd321f", 5.07)] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;

@@ -16,6 +16,9 @@ use serde_json::{Value, json};
 /// No test depends on the speed of the machine.
 const LONG: Duration = Duration::from_secs(120);
 
+/// A replicated member waits this long for the member that a test leaves out.
+const STARTUP_WAIT: Duration = Duration::from_millis(500);
+
 pub(crate) struct Hosts<N: Node> {
     running: BTreeMap<String, Host<N>>,
     sent: Receiver<String>,
@@ -34,7 +37,7 @@ impl<N: Node<Config = ()>> Hosts<N> {
                 HostOptions::new(node, directory).cluster(cluster.iter().copied(), move |_, line| {
                     let _ = wire.send(line.to_string());
                 });
-            running.insert(node.to_owned(), Host::start(options).unwrap());
+            running.insert(node.to_owned(), Host::start(options.startup_wait(STARTUP_WAIT)).unwrap());
         }
         Self { running, sent, last_id: 0 }
     }

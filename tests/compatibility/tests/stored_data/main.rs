@@ -17,3 +17,4 @@ mod samples;
 mod short_runs;
 #[path = "../../nodes/store.rs"]
 mod store;
+mod timed_steps;

@@ -1,4 +1,4 @@
-//! Any release may change `__private`, which is safe only as long as our crates can't be mixed across releases.
+//! Any release may change `__private` and `driver_api`, which is safe only as long as our crates can't be mixed across releases.
 
 #![allow(clippy::unwrap_used)]
 

@@ -22,7 +22,7 @@ fn a_compaction_without_checkpoints_has_kept_all_data() {
         let value = 1_000_000_000_000_004_i64 + i64::from(index < 3);
         json!([[format!("i{index:02}"), 1], vec![value; 1200]])
     };
-    let expected = json!([42, Vec::from_iter((0..40).map(item)), 1]);
+    let expected = json!([42, (0..40).map(item).collect::<Vec<_>>(), 1]);
 
     // The second start finds whatever the first has rewritten.
     for name in ["killed", "killed", "finished", "finished"] {

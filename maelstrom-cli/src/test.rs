@@ -137,11 +137,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Status, Failure> {
 }
 
 /// Runs a test, and shrinks a failing run thoroughly. `jobs` is the number of runs at a time, in real time.
-pub(crate) fn run_and_shrink(
-    test: &Test,
-    time_limit: Option<Duration>,
-    jobs: Option<u16>,
-) -> Result<Status, Failure> {
+fn run_and_shrink(test: &Test, time_limit: Option<Duration>, jobs: Option<u16>) -> Result<Status, Failure> {
     let plan = plan(&lock_step::simulated_if_possible(test)?)?;
     if !plan.test.simulate {
         real_time::announce(&plan);

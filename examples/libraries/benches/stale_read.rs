@@ -24,7 +24,7 @@ fn main() {
         let (shrinking, shrunk) = own_cpu(|| report.shrink().expect("the search finds a failure"));
 
         let events = MessageEvent::of(&shrunk.run.history);
-        let late: Vec<&str> = events.iter().map(|event| event.fault.kind).collect();
+        let late: Vec<&str> = events.iter().map(|event| &*event.fault.kind).collect();
         println!(
             "| {seed} | {search:.2?} | {shrinking:.1?} | {} | {} |",
             shrunk.reduction.left.operations,

@@ -11,8 +11,8 @@ use maelstrom_workbench::nemesis::MessageEvent;
 fn the_stale_read_is_found_and_shrunk_to_its_late_messages() {
     let shrunk = cluster(Reads::ReadIndex).find(600).shrink().expect("the search finds a failure");
 
-    let late: Vec<&str> =
-        MessageEvent::of(&shrunk.run.history).iter().map(|event| event.fault.kind).collect();
+    let events = MessageEvent::of(&shrunk.run.history);
+    let late: Vec<&str> = events.iter().map(|event| &*event.fault.kind).collect();
     assert_eq!(late, ["raft/MsgReadIndex", "raft/MsgHeartbeatResponse"], "{shrunk}");
     assert!(shrunk.reduction.left.operations <= 8, "{shrunk}");
 }

@@ -5,6 +5,8 @@ mod replay;
 
 use std::{fmt, io, str::FromStr, time::Duration};
 
+use maelstrom_check::__private::decoded;
+
 use self::read::Parsed;
 pub use self::replay::ScheduleReplay;
 use crate::{
@@ -202,7 +204,10 @@ impl FromStr for Schedule {
     type Err = ParseScheduleError;
 
     fn from_str(text: &str) -> Result<Self, ParseScheduleError> {
-        let parsed = Parsed::new(text, usize::MAX).map_err(|error| ParseScheduleError(error.to_string()))?;
+        // `include_str!` keeps a byte-order mark.
+        let text = io::read_to_string(decoded(text.as_bytes())).expect("a string is UTF-8");
+
+        let parsed = Parsed::new(&text, usize::MAX).map_err(|error| ParseScheduleError(error.to_string()))?;
         Ok(parsed.schedule)
     }
 }

@@ -74,7 +74,7 @@ fn assert_replayable(workload: impl Workload + Send + Sync + 'static) {
 fn the_layout_makes_no_difference() {
     let plain =
         with_steps(r#"{"time": 5, "fault": "start-loss", "value": {"probability": 1.0, "services": false}}"#);
-    let typed = "{\"steps\":[{\r\n\t\"value\":{\"probability\":1},\"fault\":\"start-loss\",\"time\":5}],\r\n\
+    let typed = "\u{feff}{\"steps\":[{\r\n\t\"value\":{\"probability\":1},\"fault\":\"start-loss\",\"time\":5}],\r\n\
                  \"concurrency\":2,\"nodes\":[\"n0\",\"n1\"],\"seed\":1,\"comment\":\"mine\"}\r\n";
 
     assert_eq!(typed.parse::<Schedule>().unwrap(), plain.parse().unwrap());

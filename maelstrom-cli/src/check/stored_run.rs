@@ -116,10 +116,10 @@ fn page(stored: &Stored, run: &Run) -> Result<ReportPage, String> {
     };
 
     let Some(journal) = stored.journal()? else {
-        return Ok(ReportPage::of(&run, ReportData::new(&run, info)));
+        return Ok(ReportPage::of(run, ReportData::new(run, info)));
     };
-    let data = ReportData::read(&run, info, journal).map_err(|error| stored.in_journal(&error))?;
-    Ok(ReportPage::of(&run, data))
+    let data = ReportData::read(run, info, journal).map_err(|error| stored.in_journal(&error))?;
+    Ok(ReportPage::of(run, data))
 }
 
 /// Returns the options by which the run was checked. Those that results of older versions lack have their defaults.

@@ -169,11 +169,11 @@ pub(super) fn execute_with(
         let budget = diagnosing.budget(plan, status == Status::Judged(Verdict::Invalid));
         diagnose(plan, &first.first_run(plan), known, (&store, source), budget)
     } else if is_recorded && plan.defers_report && status == Status::Judged(Verdict::Valid) {
-        (Diagnosis::default(), store.write_without_report(&run, &run_info(plan)))
+        (Diagnosis::default(), store.write_without_report(run, &run_info(plan)))
     } else if is_recorded {
-        (Diagnosis::default(), store.write_recorded(&run, interrupted, run_info(plan)))
+        (Diagnosis::default(), store.write_recorded(run, interrupted, run_info(plan)))
     } else {
-        (Diagnosis::default(), store.write(&run, interrupted, run_info(plan)))
+        (Diagnosis::default(), store.write(run, interrupted, run_info(plan)))
     };
 
     let status = interrupt.and_then(|interrupt| interrupt.signal()).map_or(status, Status::Interrupted);

@@ -37,6 +37,7 @@ use crate::{
 /// };
 /// assert_eq!(options.concurrency, 3);
 /// ```
+// With a private field, `..ClusterOptions::new(…)` would not compile. So those that only our own crates need are hidden.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct ClusterOptions {

@@ -49,7 +49,7 @@ impl Draft {
         let root = store::root(plan).join(name);
         let mut draft = Self { store: store::create_below(&root, plan), root, error: None };
 
-        let header = RunHeader::new(&run_info(plan), &config, &*plan.workload);
+        let header = RunHeader::new(&run_info(plan), config, &*plan.workload);
         let recorder =
             draft.store.record(header).map(|it| Arc::new(CappedRecorder::new(it, plan.max_journal)));
         let observer = recorder.as_ref().ok().map(|recorder| Arc::clone(recorder) as _);
@@ -85,7 +85,7 @@ impl Draft {
             problem.text = problem.text.replace(&old, &new);
         }
 
-        let written = self.move_to(store).and_then(|()| store.write(&run, None, info));
+        let written = self.move_to(store).and_then(|()| store.write(run, None, info));
         self.error.take().map_or(written, Err)
     }
 

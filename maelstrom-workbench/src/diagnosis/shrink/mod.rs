@@ -79,7 +79,6 @@ type TranscribedRerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<(Run, Tr
 
 /// A smaller run that fails in the same way as the original one.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Shrunk {
     /// The smaller run.
     pub run: Run,
@@ -88,8 +87,7 @@ pub struct Shrunk {
     /// How much smaller it is.
     pub reduction: Reduction,
     /// Whether it was shrunk from another run than the original one.
-    #[doc(hidden)]
-    pub is_of_other_run: bool,
+    pub(crate) is_of_other_run: bool,
 }
 
 /// The runs that shrinking may begin with.

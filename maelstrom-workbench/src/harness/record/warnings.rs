@@ -4,8 +4,7 @@ use super::{Run, Warning, WarningKind};
 
 impl Run {
     /// Returns its warnings, with their kinds.
-    #[doc(hidden)]
-    pub fn typed_warnings(&self) -> impl Iterator<Item = Warning> {
+    pub(crate) fn typed_warnings(&self) -> impl Iterator<Item = Warning> {
         let kind_of = |text| self.warning_kinds.get(text).copied().unwrap_or(WarningKind::Remark);
         self.warnings.iter().map(move |text| Warning { text: text.clone(), kind: kind_of(text) })
     }

@@ -66,7 +66,7 @@ impl ByHand {
 
     /// Lets the page say how the run that is opened has failed. Its steps so far may all be correct.
     pub(crate) fn before_failure_of(self, run: &Run) -> Self {
-        let headline = ReportData::new(&run, RunInfo::new(self.space.setup.name())).headline;
+        let headline = ReportData::new(run, RunInfo::new(self.space.setup.name())).headline;
         Self { failure: Some(headline), ..self }
     }
 

@@ -8,7 +8,7 @@
 /// upper one of the middle.
 ///
 /// ```
-/// # use maelstrom_check::checker::quantile::quantile;
+/// # use maelstrom_check::__private::quantile::quantile;
 /// let sorted: Vec<u64> = (1..=100).collect();
 /// assert_eq!([0, 50, 95, 99, 100].map(|percent| quantile(&sorted, percent)), [1, 51, 96, 100, 100].map(Some));
 /// assert_eq!(quantile(&[7], 50), Some(7));

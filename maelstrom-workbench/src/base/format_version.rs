@@ -4,7 +4,7 @@
 //! without a version has version 1.
 //!
 //! ```
-//! use maelstrom_workbench::format_version::Format;
+//! use maelstrom_workbench::__private::format_version::Format;
 //!
 //! assert!(Format::Run.check_json(r#"{"valid?": true}"#).is_ok());
 //! assert!(Format::Run.check_json(r#"{"format-version": 99}"#).unwrap_err().is_newer());

@@ -7,7 +7,7 @@ use crate::Value;
 /// Writes a value as JSON with line breaks.
 ///
 /// ```
-/// use maelstrom_workbench::{Value, results::PrettyJson};
+/// use maelstrom_workbench::{__private::results::PrettyJson, Value};
 ///
 /// let value: Value = r#"{"by-f": {"echo": {"ok-count": 3}}, "lost": [1, 2, 3], "stale": {}}"#.parse()?;
 /// assert_eq!(

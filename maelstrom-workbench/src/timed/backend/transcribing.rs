@@ -1,4 +1,4 @@
-//! The steps of a run that go into its [transcript](crate::repeat).
+//! The steps of a run that go into its [transcript](crate::timed::transcript).
 
 use std::{
     cell::{Cell, RefCell},

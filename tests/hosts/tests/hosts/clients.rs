@@ -21,7 +21,7 @@ use crate::{
     nodes::{self, Counter, Differs, Store},
     service::{Service, increment, other_than},
     support::{
-        CLIENT_PASSWORD, NODE_PASSWORD, Program, Server, client_options, signal_process, until, until_logged,
+        CLIENT_PASSWORD, Program, Server, client_options, signal_process, until, until_logged,
     },
 };
 
@@ -32,7 +32,6 @@ trials![
     a_request_that_a_stalled_member_has_held_never_runs,
     a_request_that_a_stalled_host_has_held_never_runs,
     it_avoids_a_silent_host_that_the_server_has_not_noticed: both,
-    it_works_with_the_released_configuration,
     without_a_majority_it_gets_a_definite_error: both,
     it_repeats_nothing_at_nodes_that_are_not_replicated: both,
     it_sends_nothing_later_that_it_has_given_up,
@@ -179,17 +178,6 @@ async fn it_avoids_a_silent_host_that_the_server_has_not_noticed(transport: Tran
         all_succeed().await
     };
     assert_eq!(until("an idle client avoids it too", all_succeed_after_a_pause).await, [0; 50]);
-}
-
-async fn it_works_with_the_released_configuration() {
-    let server = Server::with_configuration(
-        "released-client",
-        include_str!("../../../../examples/nats-host/nats.conf"),
-    );
-    let service = Service::unfounded(&server);
-    service.operate(&["init", "--user", "node", "--password", NODE_PASSWORD]).await.unwrap();
-
-    assert_eq!(increment(&service.client().await).await, 1);
 }
 
 async fn without_a_majority_it_gets_a_definite_error(transport: Transport) {

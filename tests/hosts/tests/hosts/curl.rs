@@ -7,6 +7,8 @@ use std::{
 
 use tokio::{io::AsyncWriteExt, process::Command};
 
+use crate::support::until;
+
 /// Returns the status, which is 0 without a response, and the body.
 pub(crate) async fn curl(port: u16, path: &str, arguments: &[&str]) -> (u16, String) {
     curl_at((Ipv4Addr::LOCALHOST, port).into(), path, arguments, "").await
@@ -39,4 +41,13 @@ pub(crate) async fn curl_at(
 
 pub(crate) async fn status_of(port: u16, path: &str, arguments: &[&str]) -> u16 {
     curl(port, path, arguments).await.0
+}
+
+/// Returns the body of the first response with the status 200.
+pub(crate) async fn until_served(port: u16, path: &str, arguments: &[&str]) -> String {
+    until(&format!("{path} is served"), async || {
+        let (status, body) = curl(port, path, arguments).await;
+        (status == 200).then_some(body)
+    })
+    .await
 }

@@ -44,7 +44,9 @@ mod gossip;
 mod health;
 mod history;
 mod hosts;
+mod interface;
 mod interruptions;
+mod json;
 mod last_disk;
 mod lin_kv;
 mod long_replies;
@@ -59,12 +61,13 @@ mod outsiders;
 mod payloads;
 mod permissions;
 mod raw_client;
-mod released;
 mod security;
 mod service;
+mod shell;
 mod slips;
 mod slow_link;
 mod slowness;
+mod stored;
 mod supervision;
 mod support;
 mod waits;
@@ -98,6 +101,7 @@ fn main() -> ExitCode {
         gossip::trials(),
         health::trials(),
         hosts::trials(),
+        interface::trials(),
         interruptions::trials(),
         last_disk::trials(),
         lin_kv::trials(),
@@ -110,10 +114,10 @@ fn main() -> ExitCode {
         outages::trials(),
         payloads::trials(),
         permissions::trials(),
-        released::trials(),
         security::trials(),
         slips::trials(),
         slowness::trials(),
+        stored::trials(),
         supervision::trials(),
         waits::trials(),
     ];

@@ -31,6 +31,8 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "bank" => maelstrom::run::<crate::outsiders::Bank>(),
         "visits" => maelstrom::run::<crate::gossip::Visits>(),
         "courier" => maelstrom::run::<Courier>(),
+        "kv" => maelstrom::run::<Replicated<crate::stored::kv::Store>>(),
+        "depot" => maelstrom::run::<Replicated<crate::stored::depot::Depot>>(),
         "example" => maelstrom::run::<examples::lin_kv::KvNode>(),
         _ => crate::slips::run_node(name),
     }

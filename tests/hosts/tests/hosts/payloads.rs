@@ -15,7 +15,6 @@ trials![
     an_empty_payload_is_a_request_without_fields,
     an_error_has_the_headers_of_the_service_api,
     a_server_without_accounts_works_too,
-    the_released_configuration_works_too,
     numbers_arrive_and_return_as_they_were_written,
     a_request_is_one_line_with_the_type_of_its_subject,
     a_message_beyond_max_payload_is_reported_or_sent_in_pieces,
@@ -145,13 +144,6 @@ async fn a_server_without_accounts_works_too() {
     // There a client chooses the subject that the host sees.
     service.client.publish_with_reply("request.write", "n2", "{}".into()).await.unwrap();
     service.until_logged("n1: ignored a `write`").await;
-}
-
-async fn the_released_configuration_works_too() {
-    let configuration = include_str!("../../../../examples/nats-host/nats.conf");
-    let service = Service::behind(Server::with_configuration("released", configuration)).await;
-
-    assert_eq!(service.request(r#"{"key":1}"#).await, r#"{"key":1,"msg_id":1,"type":"write"}"#);
 }
 
 async fn numbers_arrive_and_return_as_they_were_written() {

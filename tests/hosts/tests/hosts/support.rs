@@ -135,15 +135,15 @@ impl Server {
         self.directory.join(format!("nats-{}.{extension}", self.port))
     }
 
-    /// Returns the released command of a host, for one of the nodes `n1`, `n2` and `n3`.
+    /// Returns the command of a host, for one of the nodes `n1`, `n2` and `n3`.
     pub(crate) fn host(&self, id: &str, program: &Path) -> Command {
         self.host_among(id, "n1,n2,n3", program)
     }
 
     pub(crate) fn host_among(&self, id: &str, node_ids: &str, program: &Path) -> Command {
-        let mut command = command(env!("CARGO_BIN_EXE_tested-nats-host"));
+        let mut command = command(PROGRAM);
 
-        command.args([id, node_ids]).arg(self.directory.join(id)).arg(program);
+        command.args(["host", id, node_ids]).arg(self.directory.join(id)).arg(program);
         command.env("NATS_URL", &self.url).env("NATS_PASSWORD", NODE_PASSWORD);
         command
     }

@@ -1,13 +1,21 @@
-//! The subjects, as a program without our library uses them, or a host or a client of the release.
+//! The subjects, as a program without our library uses them, or a host or a client of the last release.
 
-use async_nats::{Client, HeaderMap};
+use async_nats::{Client, ConnectOptions, HeaderMap};
 use futures_util::{FutureExt, StreamExt};
 use serde_json::{Value, json};
 
-use super::{assert_has, assert_types, connect, deployment, request};
-use crate::support::{CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, until};
+use super::{kv_service, restored_member};
+use crate::{
+    json::{assert_has, assert_types},
+    support::{CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, Server, until},
+};
 
-trials![a_service_without_a_name_answers, a_service_with_a_name_answers];
+trials![
+    a_service_without_a_name_answers,
+    a_service_with_a_name_answers,
+    a_key_travels_on_the_subject_of_its_type,
+    an_operator_gets_claims_checks_and_local_backups,
+];
 
 async fn a_service_without_a_name_answers() {
     assert_subjects(None, "").await;
@@ -17,9 +25,48 @@ async fn a_service_with_a_name_answers() {
     assert_subjects(Some("shop"), "service.shop.").await;
 }
 
+async fn a_key_travels_on_the_subject_of_its_type() {
+    let server = Server::start("interface-keys");
+    let _service = restored_member(&server).await;
+    let client = connect(&server, "client", CLIENT_PASSWORD).await;
+    let status = request(&client, "hosts", "").await;
+    assert_has(&status, json!({"has_cluster": true}));
+
+    // Each would fail if it ran again. The first key is in the backup.
+    for payload in
+        [r#"["order-17",{"key":1,"from":41,"to":42}]"#, r#"[["f3a9",12],{"key":1,"from":42,"to":43}]"#]
+    {
+        for subject in ["request.cas", &format!("direct.{}.cas", status["host"].as_str().unwrap())] {
+            assert_has(&request(&client, subject, payload).await, json!({"type": "cas_ok"}));
+        }
+    }
+}
+
+async fn an_operator_gets_claims_checks_and_local_backups() {
+    let server = Server::start("interface-operator");
+    let service = restored_member(&server).await;
+    let operator = connect(&server, "operator", OPERATOR_PASSWORD).await;
+
+    let status = service.until_status("it is healthy", |status| status["is_healthy"] == true).await;
+    let row = &status["nodes"][0];
+    assert_types(&status, &["notes"], Value::is_array);
+    assert_types(row, &["election_timeout_ms"], Value::is_u64);
+    assert_types(row, &["program"], Value::is_string);
+    assert_has(row, json!({"recovery": null, "program_version": 0, "data_version": 0}));
+
+    let report = request(&operator, "operator.status", "").await;
+    assert_has(&report, json!({"has_lost_directory": false}));
+    assert_types(&report["claim"], &["is_verified", "has_served"], Value::is_boolean);
+    assert_has(&report["claim"]["cluster"], json!({"origin": 1_798_772_948_156_u64, "is_restored": true}));
+
+    assert_has(&request(&operator, "operator.check_data.n1", "{}").await, json!({"is_fit": true}));
+    assert_has(&request(&operator, "operator.begin_local_backup.n1", "{}").await, json!({"chunks": 1}));
+}
+
 async fn assert_subjects(name: Option<&str>, prefix: &str) {
     let public_name = name.unwrap_or("maelstrom");
-    let (server, mut service) = deployment(&format!("subjects-of-{public_name}"));
+    let server = Server::start(&format!("interface-subjects-of-{public_name}"));
+    let mut service = kv_service(&server);
     service.variables.extend(name.map(|name| ("MAELSTROM_SERVICE", name.to_owned())));
 
     // A single member stays the leader, also on a busy machine.
@@ -117,4 +164,20 @@ async fn act_as_operator(operator: &Client, prefix: &str) {
         chunk["records"].as_array().unwrap().contains(&json!(["put", "$map/\"values\"/1", 3])),
         "{chunk}"
     );
+}
+
+async fn connect(server: &Server, user: &str, password: &str) -> Client {
+    let options = ConnectOptions::with_user_and_password(user.to_owned(), password.to_owned());
+    options.connect(&server.url).await.unwrap()
+}
+
+/// Returns the first answer. The request is repeated while there is no leader.
+async fn request(client: &Client, subject: &str, payload: &str) -> Value {
+    until(&format!("{subject} is served"), async || {
+        let answer = client.request(subject.to_owned(), payload.to_owned().into()).await.ok()?;
+        let answer: Value = serde_json::from_slice(&answer.payload).unwrap();
+
+        (!matches!(answer["code"].as_u64(), Some(0 | 11))).then_some(answer)
+    })
+    .await
 }

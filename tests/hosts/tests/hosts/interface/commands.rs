@@ -1,22 +1,30 @@
 //! Commands, flags, environment variables, and the output of `status --json`.
 
+use std::{env, process::Stdio};
+
 use serde_json::{Value, json};
 
-use super::{assert_has, assert_types, deployment};
+use super::kv_service;
 use crate::{
+    json::{assert_has, assert_types},
+    network::{Network, Transport},
+    nodes,
     service::THREE,
-    support::{NODE_PASSWORD, OPERATOR_PASSWORD, PROGRAM, Program, command, until, until_logged},
+    support::{NODE_PASSWORD, OPERATOR_PASSWORD, Program, Server, command, until, until_logged},
 };
 
 trials![
-    status_keeps_its_json_through_each_command,
+    status_keeps_its_json_through_each_command: both,
     flags_override_their_variables,
     flags_and_variables_name_the_files_of_credentials,
-    a_host_passes_on_arguments_and_the_directory,
+    a_host_passes_on_arguments_and_the_directory: both,
+    flags_and_variables_reach_the_node: both,
+    a_program_answers_the_requests_of_an_import: direct,
 ];
 
-async fn status_keeps_its_json_through_each_command() {
-    let (_server, mut service) = deployment("status");
+async fn status_keeps_its_json_through_each_command(transport: Transport) {
+    let network = Network::start(transport, "interface-status");
+    let mut service = kv_service(&network);
     service.start_three();
 
     let status = service.until_status("all are new", |status| roles(status) == ["new"; 3]).await;
@@ -43,7 +51,8 @@ async fn status_keeps_its_json_through_each_command() {
     assert!(status["problems"][0].is_string(), "{status}");
     assert_eq!(service.operator(&["status", "--json"]).output().unwrap().status.code(), Some(1));
 
-    service.start("n4", "n1,n4");
+    service.set_addresses("n1,n2,n3,n4");
+    service.start("n4", "n1,n2,n4");
     for command in [["remove-member", "n3"], ["add-member", "n4"], ["backup", "kv.backup"]] {
         until(&format!("{command:?} succeeds"), async || service.operate(&command).await.ok()).await;
     }
@@ -54,7 +63,8 @@ async fn status_keeps_its_json_through_each_command() {
 }
 
 async fn flags_override_their_variables() {
-    let (server, mut service) = deployment("flags");
+    let server = Server::start("interface-flags");
+    let mut service = kv_service(&server);
     service.variables.insert("MAELSTROM_SERVICE", "shop".to_owned());
     service.start("n1", "n1");
     service.operate(&["init"]).await.unwrap();
@@ -86,7 +96,8 @@ async fn flags_override_their_variables() {
 }
 
 async fn flags_and_variables_name_the_files_of_credentials() {
-    let (_server, mut service) = deployment("files");
+    let server = Server::start("interface-files");
+    let mut service = kv_service(&server);
 
     for (flag, variable) in [
         ("--creds", "NATS_CREDS"),
@@ -106,16 +117,67 @@ async fn flags_and_variables_name_the_files_of_credentials() {
     }
 }
 
-async fn a_host_passes_on_arguments_and_the_directory() {
-    let (server, _) = deployment("arguments");
+async fn a_host_passes_on_arguments_and_the_directory(transport: Transport) {
+    let network = Network::start(transport, "interface-arguments");
     let script = r#"mkdir -p "$MAELSTROM_DATA"; echo "$0 $1" >"$MAELSTROM_DATA/arguments"; cat >/dev/null"#;
 
-    let mut host = command(PROGRAM);
-    host.args(["host", "--server", &server.url, "--password", NODE_PASSWORD, "n1", "n1,n2", "data"]);
-    host.args(["/bin/sh", "--", "-c", script, "--user", "ada"]).current_dir(&server.directory);
+    // The path of the data is relative to the host's working directory.
+    let mut service = kv_service(&network);
+    service.node_program = "/bin/sh".into();
+    let data = network.directory.join("data");
+    let usual = service.host("n1", "n1,n2", "data");
+
+    let mut host = command(usual.get_program().to_str().unwrap());
+    host.args(usual.get_args().map(|argument| if argument == data { "data".as_ref() } else { argument }));
+    host.envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    host.args(["--", "-c", script, "--user", "ada"]).current_dir(&network.directory);
     let _host = Program::start(&mut host);
 
-    until_logged(&server.directory.join("data/arguments"), "--user ada\n").await;
+    until_logged(&data.join("arguments"), "--user ada\n").await;
+}
+
+async fn flags_and_variables_reach_the_node(transport: Transport) {
+    let script = r#"read -r init; echo "$init as $NATS_USER" >&2; cat >/dev/null"#;
+
+    for (flags, election_ms, startup_ms) in
+        [("", 2_000, 3_000), ("--election-timeout 4s --startup-wait 5s", 4_000, 5_000)]
+    {
+        let network = Network::start(transport, &format!("interface-times-{election_ms}"));
+    let mut service = kv_service(&network);
+        service.node_program = "/bin/sh".into();
+
+        let mut host = service.host("n1", "n1", "n1");
+        host.args(flags.split_whitespace()).args(["--", "-c", script]);
+        host.env("MAELSTROM_ELECTION_TIMEOUT", "2s").env("MAELSTROM_STARTUP_WAIT", "3s");
+        host.env("MAELSTROM_NODE_NATS_USER", "ada");
+        let _host = Program::start(&mut host);
+
+        let log = until_logged(&service.log("n1"), "} as ").await;
+        assert!(transport == Transport::Direct || log.contains(" as ada"), "{log}");
+        assert!(log.contains(&format!(r#""election_timeout_ms":{election_ms}"#)), "{log}");
+        assert!(log.contains(&format!(r#""startup_wait_ms":{startup_ms}"#)), "{log}");
+    }
+}
+
+/// The `import` of the last release asks a program in this way.
+#[expect(clippy::unused_async, reason = "`trials!` takes only async tests")]
+async fn a_program_answers_the_requests_of_an_import() {
+    let last_report = |request: &str| {
+        let mut node = command(env::current_exe().unwrap().to_str().unwrap());
+        node.env(nodes::VARIABLE, "depot").env("MAELSTROM_IMPORT", request).stdin(Stdio::null());
+
+        let output = String::from_utf8(node.output().unwrap().stdout).unwrap();
+        output.lines().last().unwrap().strip_prefix("$import ").unwrap().parse::<Value>().unwrap()
+    };
+
+    let program = last_report("describe")["program"].take();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let fields = program["fields"].as_array().unwrap().iter();
+    let fields: Vec<_> = fields.map(|field| text(&field["part"]) + ":" + &text(&field["name"])).collect();
+
+    assert_eq!(fields, [":stock", ":empty", ":old notes/é", ":expiries", ":last_id", "ledger:accounts"]);
+    assert_eq!(program["versions"], json!({"": 1, "ledger": 0}));
+    assert!(last_report("check")["started"]["written_bytes"].is_u64());
 }
 
 fn roles(status: &Value) -> Vec<&str> {

@@ -1,16 +1,18 @@
 //! The requests that an operator sends to a member of a replicated service, their replies, and what a member [stores](stored).
 //!
 //! `maelstrom-replicated` answers them, and an operator's commands send them. This crate lets both share one definition, although only
-//! the first links openraft. **Its Rust types are no public interface.** Their JSON is one, so each new field needs a default.
+//! the first links openraft. **Its Rust types are no public interface.** Their JSON is one, so a field needs a default until the last
+//! release sends it. [`TooOld`] has the rule for older peers.
 
 mod requests;
 mod status;
 pub mod stored;
+mod too_old;
 
 use maelstrom::{Error, RawPayload, Result, driver_api::wrapper::REPLICATION_PREFIX};
 use serde::{Serialize, de::DeserializeOwned};
 
-pub use self::{requests::*, status::*};
+pub use self::{requests::*, status::*, too_old::TooOld};
 
 /// The beginning of each message type that is for a member, and not for its service.
 pub const PREFIX: &str = REPLICATION_PREFIX;

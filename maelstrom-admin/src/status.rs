@@ -28,7 +28,6 @@ pub struct Status {
     /// The cluster's [generation](crate::BootstrapOptions::generation).
     pub generation: u64,
     /// Whether its cluster was created from a backup.
-    #[serde(default)]
     pub is_restored: bool,
     /// The checksum of the backup that the cluster still waits for.
     pub awaited_backup: Option<String>,
@@ -37,20 +36,19 @@ pub struct Status {
     /// What it waits for, while it does not trust its disk.
     pub recovery: Option<Recovery>,
     /// How long it now waits for a silent leader. Slowness raises this from [`ELECTION_TIMEOUT_MS`].
-    pub election_timeout_ms: Option<u64>,
+    pub election_timeout_ms: u64,
     /// The cluster's [origin](crate::BootstrapOptions::origin).
     pub origin: Option<u64>,
-    /// What it runs. A member that does not say can't answer [`CheckData`] either.
-    pub program: Option<Program>,
+    /// What it runs.
+    pub program: Program,
     /// The version of its copy of the node's data.
-    pub data_version: Option<u32>,
-    /// A member of an earlier release does not say.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub votes: Option<Votes>,
+    pub data_version: u32,
+    /// Which disks can elect a leader.
+    pub votes: Votes,
 }
 
 /// The votes as a member knows them. They belong to disks, so a member that has lost its disk has a new id.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Votes {
     /// The id of its own disk.
     pub own: u64,
@@ -59,7 +57,7 @@ pub struct Votes {
 }
 
 /// The node that a member replicates.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Program {
     /// The name of its type.
     pub name: String,

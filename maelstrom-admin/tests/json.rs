@@ -9,8 +9,8 @@ use maelstrom_admin::{
 };
 use serde_json::{from_str, from_value, json, to_string};
 
-/// The fields of a status in the first release with replication.
-const FIRST_STATUS: &str = concat!(
+/// The first fields of a status.
+const STATUS_START: &str = concat!(
     r#","role":"leader","term":2,"lag":0,"data_bytes":21,"has_leader":true,"is_fit":true,"cluster":7,"generation":9"#,
     r#","is_restored":false,"awaited_backup":null,"members":{"n1":{"is_voter":true,"lag":0}}"#
 );
@@ -34,7 +34,9 @@ fn round_trip<R: Request>(name: &'static str, request: &str, reply: &str) -> &'s
 fn each_request_and_reply_keeps_its_json() {
     let recovery = r#"{"awaited":["n2"],"remaining_ms":900,"is_disk_old":false}"#;
     let program = r#""origin":4,"program":{"name":"Shop","version":1,"types":["buy"],"fields":["stock"]},"data_version":1"#;
-    let status = format!(r#"{FIRST_STATUS},"recovery":{recovery},"election_timeout_ms":700,{program}"#);
+    let votes = r#""votes":{"own":6,"voters":[[6]]}"#;
+    let status =
+        format!(r#"{STATUS_START},"recovery":{recovery},"election_timeout_ms":700,{program},{votes}"#);
     let members = r#","leader":"n1","term":2,"voters":["n1","n2"]"#;
     // A `Value` would round this number.
     let records = r#","records":[["put","wide",18446744073709551617]]"#;
@@ -61,11 +63,12 @@ fn each_request_and_reply_keeps_its_json() {
 }
 
 #[test]
-fn the_messages_of_the_first_release_are_read() {
-    let status: Status = from_str(&message("status_ok", FIRST_STATUS)).unwrap();
-    assert_eq!((status.role, status.election_timeout_ms), (Role::Leader, None));
-    assert!(status.recovery.is_none());
+fn a_status_that_says_less_is_not_completed_by_a_guess() {
+    assert!(from_str::<Status>(&message("status_ok", STATUS_START)).unwrap_err().is_data());
+}
 
+#[test]
+fn an_unknown_field_is_ignored() {
     let forwarded = message("members", r#","node":null"#);
     assert!(matches!(Operation::read(&from_str(&forwarded).unwrap()), Ok(Some(Operation::ListMembers(_)))));
 }

@@ -19,6 +19,8 @@ mod cli;
 #[allow(missing_docs, reason = "only our own crates use it")]
 mod client;
 mod event_loop;
+#[cfg(any(feature = "client", feature = "hosting"))]
+mod text;
 #[allow(missing_docs, reason = "only our own crates use it")]
 mod transport;
 

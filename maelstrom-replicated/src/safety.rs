@@ -103,7 +103,7 @@
 //!   since it only makes the member refuse more. The copied log ends with a higher entry than the member's own log, so it contains every
 //!   entry that the member's acknowledgements could commit (section 3.6.3).
 //!
-//! The member can't copy the log if the voter has failed, has compacted its log or runs an earlier release, or if the member's own disk is
+//! The member can't copy the log if the voter has failed or has compacted its log, or if the member's own disk is
 //! known to be old. It then waits for a leader. Meanwhile it still votes, even with an old disk, but only for a candidate whose log is at
 //! least as advanced as every answer and every mark.
 //!

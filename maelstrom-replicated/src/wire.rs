@@ -18,10 +18,8 @@ use crate::format::{
 
 /// Counts the releases that have added types of messages. A member is sent only the types that its [`Report::revision`] has.
 pub(crate) const REVISION: u32 = 1;
-/// The first revision that has [`FETCH_ENTRIES`].
-pub(crate) const FETCH_ENTRIES_REVISION: u32 = 1;
-/// The first revision that has [`MEASURE`].
-pub(crate) const MEASURE_REVISION: u32 = 1;
+/// The revision of the last release. A member with a lower one is [too old](maelstrom_admin::TooOld).
+pub(crate) const MIN_REVISION: u32 = 1;
 
 pub(crate) const OK: &str = "$replicated.ok";
 
@@ -33,7 +31,7 @@ pub(crate) const APPEND: &str = "$replicated.append";
 pub(crate) const VOTE: &str = "$replicated.vote";
 /// Raft's pre-vote: asks whether the receiver would grant a [`VOTE`], and has the same types.
 pub(crate) const PRE_VOTE: &str = "$replicated.pre_vote";
-/// Asks for any answer. On the wire it is a pre-vote without a candidate, which changes nothing, and which every release answers.
+/// Asks for any answer. On the wire it is a pre-vote without a candidate, which changes nothing.
 pub(crate) const PING: &str = PRE_VOTE;
 /// A [`PING`] with the sender's [`Report`], answered with the receiver's vote, the end of its log and its report.
 pub(crate) const REPORT: &str = PRE_VOTE;
@@ -151,7 +149,7 @@ pub(crate) struct Report {
     /// and will count none from an earlier start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) counted_until: Option<LogId>,
-    /// In a response: the sender has not heard lately from the leader in its vote. An earlier release does not say so.
+    /// In a response: the sender has not heard lately from the leader in its vote.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) misses_leader: bool,
 }

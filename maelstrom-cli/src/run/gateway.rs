@@ -1,10 +1,6 @@
 //! The way of a request into the cluster, and the status of its answer.
 
-use std::{
-    net::SocketAddr,
-    path::PathBuf,
-    time::{Duration, Instant},
-};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use maelstrom::{
     ErrorCode,
@@ -16,9 +12,6 @@ use maelstrom_workbench::__private::{
 };
 
 use super::requests::Requests;
-
-/// A node of d564fcce builds its OpenAPI document on request, for up to 10 s. That may be longer than the timeout of a call.
-const OPENAPI_TIME: Duration = Duration::from_secs(15);
 
 /// A running cluster.
 pub(super) struct Gateway {
@@ -72,8 +65,7 @@ impl Gateway {
                 if key.is_some() && status != Answer::FORBIDDEN && !self.is_known_to_take_keys(node) =>
             {
                 let text = format!(
-                    "{node} may not know idempotency keys: build it with this release, or leave out the header \
-                     `Idempotency-Key`. It replied {json}"
+                    "{node} may not know idempotency keys: leave out the header `Idempotency-Key`. It replied {json}"
                 );
                 Answer::error(ErrorCode::NotSupported, text)
             }
@@ -106,23 +98,20 @@ impl Gateway {
             return Answer::openapi(written);
         }
 
-        let began = Instant::now();
-        loop {
-            let answer = self.call(node, OPENAPI, b"", None);
+        // The node says why it has no document.
+        let answer = self.call(node, OPENAPI, b"", None);
 
-            match answer.code {
-                Some(ErrorCode::Timeout) if began.elapsed() < OPENAPI_TIME => {}
-                // The program may have been rebuilt without a document.
-                None | Some(ErrorCode::NotSupported) => {
-                    let reply: serde_json::Value = answer.json.parse().unwrap_or_default();
-                    return Answer::openapi(reply[OPENAPI].as_str().map(str::to_owned));
-                }
-                Some(_) => return answer,
+        match answer.code {
+            // The program may have been rebuilt since.
+            None | Some(ErrorCode::NotSupported) => {
+                let reply: serde_json::Value = answer.json.parse().unwrap_or_default();
+                Answer::openapi(reply[OPENAPI].as_str().map(str::to_owned))
             }
+            Some(_) => answer,
         }
     }
 
-    /// Our runtime got idempotency keys and the status file in the same release.
+    /// Only our runtime writes a status file, and it knows idempotency keys.
     fn is_known_to_take_keys(&self, node: &str) -> bool {
         self.statuses.join(node).exists()
     }

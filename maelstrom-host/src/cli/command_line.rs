@@ -50,7 +50,7 @@ pub fn split(node_ids: &str) -> Vec<NodeId> {
     }
 }
 
-/// Also removes the byte order mark of a file.
+/// Also removes a byte-order mark, which `$(cat FILE)` passes on to an argument. It would become an invisible part of an id.
 pub fn trim(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim()
 }

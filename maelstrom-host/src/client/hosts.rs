@@ -20,12 +20,8 @@ const FAILOVER_ROUNDS: u32 = 2;
 #[derive(Default)]
 pub(super) struct KnownHosts {
     known: BTreeMap<String, KnownHost>,
-    /// The latest status of a host that can't be addressed, while the others are silent.
-    any: Option<KnownHost>,
     /// `None` until a host has described it.
     pub(super) service: Option<Service>,
-    /// Hosts and configurations of earlier releases send no status.
-    pub(super) has_had_statuses: bool,
     /// Spreads the attempts over equally good hosts.
     turn: usize,
 }
@@ -59,20 +55,11 @@ impl Service {
 impl KnownHosts {
     /// Takes a status. Returns its host, if that has a new connection.
     pub(super) fn add(&mut self, now: Duration, status: HostStatus) -> Option<String> {
-        self.has_had_statuses = true;
-        self.any = None;
         self.describe_service(&status);
 
         let session = status.session;
         let former = self.known.insert(status.host.clone(), KnownHost::new(now, status))?;
         (former.status.session != session).then_some(former.status.host)
-    }
-
-    pub(super) fn add_any(&mut self, now: Duration, status: HostStatus) {
-        if self.known.values().all(|host| host.silent_rounds > FAILOVER_ROUNDS) {
-            self.describe_service(&status);
-            self.any = Some(KnownHost::new(now, status));
-        }
     }
 
     /// Notes a reply, behind which the host's statuses may wait.
@@ -84,7 +71,7 @@ impl KnownHosts {
 
     /// Notes that the client has another session, in which it may reach other hosts.
     pub(super) fn expire_statuses(&mut self) {
-        for host in self.known.values_mut().chain(&mut self.any) {
+        for host in self.known.values_mut() {
             host.is_current = false;
         }
     }
@@ -101,9 +88,8 @@ impl KnownHosts {
             .map(|host| host.status.host.clone())
             .collect();
         self.known.retain(|_, host| host.silent_rounds < limit);
-        self.any.take_if(|host| host.silent_rounds >= SILENT_ROUNDS);
 
-        for host in self.known.values_mut().chain(&mut self.any) {
+        for host in self.known.values_mut() {
             host.silent_rounds += 1;
         }
         silent
@@ -120,7 +106,7 @@ impl KnownHosts {
 
     /// Whether a message that leaves now is likely to reach a node.
     pub(super) fn is_any_open(&self, now: Duration) -> bool {
-        self.best(now).is_some() || self.known.is_empty() && self.is_any_ready()
+        self.best(now).is_some()
     }
 
     pub(super) fn take_turn(&mut self) {
@@ -129,22 +115,15 @@ impl KnownHosts {
 
     /// Returns the statuses of this session whose hosts do not count as gone.
     pub(super) fn statuses(&self) -> impl Iterator<Item = &HostStatus> {
-        self.known.values().chain(&self.any).filter(|host| host.is_current).map(|host| &host.status)
+        self.known.values().filter(|host| host.is_current).map(|host| &host.status)
     }
 
     pub(super) fn are_all_gone(&self) -> bool {
-        self.has_had_statuses && self.known.is_empty() && self.any.is_none()
-    }
-
-    /// Whether a status says that its host would serve a request.
-    pub(super) fn is_ready(&self, status: &HostStatus) -> bool {
-        // An earlier follower does not say whether it has a leader, and only statuses tell of the other hosts.
-        let has_leader = status.has_leader.unwrap_or(status.leads || self.known.is_empty());
-        status.takes_requests && (!status.is_replicated || has_leader)
+        self.known.is_empty()
     }
 
     pub(super) fn is_any_ready(&self) -> bool {
-        self.statuses().any(|status| self.is_ready(status))
+        self.statuses().any(HostStatus::is_ready)
     }
 
     pub(super) fn require_ready_host(&self) -> Result<()> {

@@ -99,7 +99,8 @@ impl KeyedCall<'_> {
             };
             let Err(error) = outcome else { return outcome };
 
-            // An earlier release refuses a numbered key like this. If the error is the handler's, the plain form gets it again.
+            // A node that knows only plain keys refuses a numbered one like this.
+            // If the error is the handler's, the plain form gets it again.
             if purpose == Purpose::Start
                 && error.code() == ErrorCode::MalformedRequest
                 && session.take().is_some()

@@ -40,7 +40,7 @@ use crate::transport::{
 };
 
 const PROBE_TIME: Duration = Duration::from_secs(3);
-/// A node of d564fcce may build its OpenAPI document on request, for up to 10 s.
+/// The document may be long, and the link slow.
 const OPENAPI_TIME: Duration = Duration::from_secs(15);
 /// The field that [`Verbatim`] adds.
 const VERBATIM: &str = "$verbatim";
@@ -215,13 +215,9 @@ fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<Local
     }
     hosts.require_ready_host()?;
 
-    if !hosts.statuses().all(|status| status.answers_probes) {
-        return Ok(ready(Finding::HostReady).boxed_local());
-    }
-
     let finding_of = |outcome: Result<Reply>| match outcome {
         Ok(reply) => {
-            let age_ms = reply.get(SUCCESS_AGE).map_or(Ok(0), |age| age.get().parse());
+            let age_ms = reply.get(SUCCESS_AGE).and_then(|age| age.get().parse().ok());
             Finding::ProbeServed { age: age_ms.map_or(Duration::MAX, Duration::from_millis) }
         }
         Err(error) if error.code() == ErrorCode::NotSupported => Finding::HostReady,
@@ -230,11 +226,7 @@ fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<Local
     Ok(ctx.rpc(SERVICE, &json!({"type": PROBE})).timeout(PROBE_TIME).map(finding_of).boxed_local())
 }
 
-fn begin_openapi(Scope { ctx, hosts, .. }: &Scope<'_>) -> LocalBoxFuture<'static, Answer> {
-    if !hosts.statuses().all(|status| status.answers_openapi) {
-        return ready(Answer::openapi(None)).boxed_local();
-    }
-
+fn begin_openapi(Scope { ctx, .. }: &Scope<'_>) -> LocalBoxFuture<'static, Answer> {
     let answer_of = |outcome: Result<Reply>| match outcome {
         Ok(reply) => {
             Answer::openapi(reply.get(OPENAPI).and_then(|text| serde_json::from_str(text.get()).ok()))

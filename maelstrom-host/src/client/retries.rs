@@ -114,7 +114,7 @@ impl Retries {
                 self.is_key_unknown = true;
                 self.hasten(now);
             }
-            // An earlier release knows no follow-ups, but still answers the open attempts.
+            // A node that knows only plain keys refuses a follow-up, but still answers the open attempts.
             ErrorCode::MalformedRequest if purpose == Purpose::FollowUp => self.due = None,
             code if REFUSALS.contains(&code) => return self.await_others(now, purpose, error),
             _ => return Err(error),

@@ -68,11 +68,13 @@ impl ClientTransport for Transport {
 
             match frame.id {
                 OF_STATUS => {
-                    let Ok(status) = serde_json::from_slice::<HostStatus>(&frame.payload) else { continue };
-                    if status.takes_requests {
+                    let status = HostStatus::read(&frame.payload);
+                    if status.as_ref().is_ok_and(|status| status.takes_requests) {
                         self.last_open = Some(member);
                     }
-                    return Event::Status(HostStatus { session: Some(connection), ..status });
+                    return Event::Status(
+                        status.map(|status| HostStatus { session: Some(connection), ..status }),
+                    );
                 }
                 OF_ONE_WAY => warn!(
                     "dropped the answer to a one-way message: {:.200}",

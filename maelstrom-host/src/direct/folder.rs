@@ -254,8 +254,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String> {
         return Err(wrong(path)("it is longer than 1 MiB"));
     }
 
-    let text = str::from_utf8(&bytes).map_err(|error| wrong(path)(format!("{error}: save it as UTF-8")))?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
+    Ok(crate::text::decode(&bytes).map_err(wrong(path))?.into_owned())
 }
 
 pub(crate) fn read_certificate(path: &Path, pem: &str) -> Result<Certificate> {

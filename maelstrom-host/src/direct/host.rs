@@ -246,7 +246,7 @@ impl HostTransport for Transport {
         let mut certificates = self.listener.certificates();
         certificates.insert(self.node.to_string(), folder.contents().own.remaining().as_secs());
 
-        Some(Network { links, certificates, folder_failure: folder.failure(), trust: Some(folder.trust()) })
+        Some(Network { links, certificates, folder_failure: folder.failure(), trust: folder.trust() })
     }
 
     async fn send_to_node(&self, ToNode { receiver, line, number, is_replicated }: ToNode<'_>) -> Result<()> {
@@ -354,6 +354,8 @@ fn read_inbox(inbox: &str) -> Option<(u64, u64)> {
 
 /// A member can speak only for itself.
 fn read_report(member: &NodeId, frame: &Frame) -> Option<Mail> {
-    let report: Box<Report> = serde_json::from_slice(&frame.payload).ok()?;
-    (report.node == *member).then_some(Mail::Member(Ok(FromMember::Report(report))))
+    let report = Report::read(&frame.payload)?.map(Box::new);
+    let is_of_other = report.as_ref().is_ok_and(|report| report.node != *member);
+
+    (!is_of_other).then_some(Mail::Member(Ok(FromMember::Report(report))))
 }

@@ -71,7 +71,7 @@ impl FromStr for Members {
 
     /// Commas can stand for line breaks, and `#` begins a comment.
     fn from_str(text: &str) -> Result<Self> {
-        let lines = text.trim_start_matches('\u{feff}').split(['\n', '\r']);
+        let lines = text.split(['\n', '\r']);
         let entries = lines.filter_map(|line| line.split('#').next()).flat_map(|line| line.split(','));
 
         let mut members = Self(Vec::new());
@@ -149,7 +149,7 @@ mod tests {
     fn a_list_is_read_as_people_type_and_save_it() {
         let entries = ["n2=db.example.org:7400", "n1=[::1]:7401", "n3=127.0.0.1:7402", "n4=[fe80::1%2]:7400"];
 
-        for start in ["", " ", "\u{feff}", "# The members, in order\r\n"] {
+        for start in ["", " ", "# The members, in order\r\n"] {
             for separator in ["\n", "\r\n", "\r", ", ", "\u{a0}\n\n\t", " # a=b, c\n"] {
                 for (sign, end) in [("=", ""), (" = ", separator)] {
                     let text = format!("{start}{}{end}", entries.join(separator).replace('=', sign));

@@ -170,7 +170,7 @@ fn any_request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Resul
 /// Returns the type and the payload that a node gets for a client's request. `[KEY, FIELDS]` becomes a `$once`, whose request has the
 /// given type.
 ///
-/// An earlier host refuses an array. It would ignore a key in a field or a header, and run each attempt.
+/// The key has no field or header, because a receiver that ignored it there would run each attempt.
 pub(super) fn wrap_if_keyed<'r>(kind: &'r str, payload: &'r [u8]) -> Result<(&'r str, Cow<'r, [u8]>)> {
     let is_array = payload.trim_ascii_start().starts_with(b"[");
     let pair = is_array.then(|| serde_json::from_slice::<[&RawValue; 2]>(payload));

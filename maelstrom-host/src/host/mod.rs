@@ -56,7 +56,7 @@ use crate::{
     cli::{listen_address::ListenAddress, signals::Signals},
     rules::{
         Admission, Decision, Health, Neighbours, Refusal, Reports, STATUS_POLL_INTERVAL, check_health,
-        report::{NodeState, Report, unix_millis},
+        report::{Claim, NodeState, Report, unix_millis},
     },
     transport::{
         HostTransport, Mail,
@@ -309,6 +309,11 @@ impl<T: HostTransport> Supervisor<T> {
             return Ok(());
         }
 
+        if let Err(too_old) = self.node.check_release() {
+            self.stop_for(too_old.of(self.config.program.display()));
+            return Ok(());
+        }
+
         self.advance_probe();
 
         match self.admission.decide(self.observe(), &self.neighbours, self.listening_time()) {
@@ -361,9 +366,13 @@ impl<T: HostTransport> Supervisor<T> {
             self.directory.mark_as_replaced()?;
         }
 
-        self.transport.take_requests(false);
-        self.begin_stop(Err(self.config.explain(refusal)));
+        self.stop_for(self.config.explain(refusal));
         Ok(())
+    }
+
+    fn stop_for(&mut self, error: Error) {
+        self.transport.take_requests(false);
+        self.begin_stop(Err(error));
     }
 
     async fn poll_status_if_due(&mut self) {
@@ -404,7 +413,7 @@ impl<T: HostTransport> Supervisor<T> {
             member: self.node.status().cloned(),
             failing_timers: self.node.failing_timers(),
             suspects: self.node.suspects(),
-            claim: None,
+            claim: Claim::default(),
             has_lost_directory: self.directory.is_lost(),
             probe_failure: self.probe_failure.clone(),
             awaits_probe: self.probe.success_age().is_none(),

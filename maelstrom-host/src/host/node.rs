@@ -11,10 +11,10 @@ use std::{
 
 use bytes::Bytes;
 use maelstrom::{
-    Error, Result,
-    driver_api::wrapper::{ATOMIC, OPENAPI, PROBES, REPLICATED, TYPES},
+    __private::wrapper::{ATOMIC, OPENAPI, PROBES, REPLICATED, TYPES},
+    Error, RawPayload, Result,
 };
-use maelstrom_admin::{GetStatus, PREFIX, Request, Status};
+use maelstrom_admin::{GetStatus, PREFIX, Request, Status, TooOld};
 use rustix::process::Pid;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -76,6 +76,8 @@ struct Life {
     is_on_copy: bool,
     kind: Kind,
     status: Option<Status>,
+    /// Why its status can't be read.
+    too_old: Option<TooOld>,
     /// When the host has asked for the status, if the answer is missing.
     asked: Option<Instant>,
     /// Whether the host has stood still since it last asked for the status.
@@ -152,6 +154,7 @@ impl Node {
             is_on_copy,
             kind: Kind::Unknown,
             status: None,
+            too_old: None,
             asked: None,
             was_frozen: false,
         });
@@ -312,8 +315,24 @@ impl Node {
         let Some(life) = &mut self.life else { return Ok(()) };
         life.asked = None;
 
-        life.status = Some(serde_json::from_str(body)?);
+        let payload: RawPayload<'_> = serde_json::from_str(body)?;
+        if payload.kind() == "error" {
+            return Err(payload.parse()?);
+        }
+
+        match serde_json::from_str(body) {
+            Ok(status) => life.status = Some(status),
+            Err(error) => life.too_old = Some(TooOld::new(error)),
+        }
         Ok(())
+    }
+
+    /// Fails if the running program has shown that it is too old.
+    pub(super) fn check_release(&self) -> Result<(), TooOld> {
+        if let Some(too_old) = self.life.as_ref().and_then(|life| life.too_old.clone()) {
+            return Err(too_old);
+        }
+        self.storage_state().map_or(Ok(()), |state| state.check_release())
     }
 
     pub(super) fn state(&self) -> NodeState {

@@ -79,7 +79,14 @@ impl<T: HostTransport> Supervisor<T> {
                 self.transport.answer_status_poll(&inbox, serde_json::to_vec(&self.report())?.into()).await
             }
             FromMember::NoReceiver { receiver, number } => self.receive_notice(&receiver, number),
+            // A stray host that is too old must not stop a running service. It is only logged there.
+            FromMember::Report(Err(too_old)) if !self.report().claim.has_served => {
+                self.stop_for(too_old);
+                Ok(())
+            }
             FromMember::Report(report) => {
+                let report = report?;
+
                 if report.host != self.id {
                     self.outsiders.add_insiders(&report.node_ids);
                     self.neighbours.add(*report, self.listening_time());

@@ -7,12 +7,12 @@
 //! ```
 //!
 //! The checksum is the CRC-32 of all lines before the summary, each with one line feed. So a file may get a byte-order mark or
-//! carriage returns on its way, and any other change is refused.
+//! carriage returns on its way, or become UTF-16, and any other change is refused.
 
 use std::{
     fmt,
     fs::File,
-    io::{self, BufRead, BufReader, IsTerminal, Read, Write},
+    io::{self, BufRead, IsTerminal, Read, Write},
     path::Path,
     time::SystemTime,
 };
@@ -23,7 +23,7 @@ use maelstrom_admin::{Extent, stored::MAX_BATCH_BYTES};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::transport::MAX_LINE_BYTES;
+use crate::{text::decode_stream, transport::MAX_LINE_BYTES};
 
 const VERSION: u64 = 1;
 /// No more of a foreign file is parsed, since a `Value` takes many times the memory of its text.
@@ -41,7 +41,7 @@ pub(super) enum Format {
     Export,
 }
 
-/// Earlier releases ignore the fields that they do not know, so an optional one needs no new version.
+/// A reader ignores the fields that it does not know, so an optional one needs no new version.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Header {
     format: Format,
@@ -190,8 +190,7 @@ impl<R: BufRead> Reader<R> {
         let mut reader = Self { name: name.to_string(), file, checksum: Hasher::new(), lines: 0 };
 
         let bytes = reader.next_line(MAX_HEADER_BYTES)?.unwrap_or_default();
-        let line = String::from_utf8_lossy(&bytes);
-        let line = line.trim_start_matches('\u{feff}');
+        let line = str::from_utf8(&bytes).unwrap_or_default();
         let header: Value = line.parse().unwrap_or_default();
 
         if header["format"] != json!(format) {
@@ -271,13 +270,13 @@ impl<R: BufRead> Reader<R> {
 pub(super) fn open_input(path: &Path) -> Result<(String, Box<dyn BufRead>)> {
     if path.as_os_str() != "-" {
         let file = File::open(path).map_err(|error| failure("reading", path.display(), error))?;
-        return Ok((path.display().to_string(), Box::new(BufReader::new(file))));
+        return Ok((path.display().to_string(), Box::new(decode_stream(file))));
     }
 
     if io::stdin().is_terminal() {
         return Err(Error::malformed_request("`-` reads the backup from stdin, which is a terminal"));
     }
-    Ok(("stdin".to_owned(), Box::new(io::stdin().lock())))
+    Ok(("stdin".to_owned(), Box::new(decode_stream(io::stdin().lock()))))
 }
 
 fn add_line(checksum: &mut Hasher, line: &str) {
@@ -326,7 +325,7 @@ mod tests {
     fn read(bytes: &[u8]) -> Result<Vec<String>> {
         let mut records = Vec::new();
 
-        Reader::open("file", bytes)?.1.read(|record, _| {
+        Reader::open("file", decode_stream(bytes))?.1.read(|record, _| {
             records.push(record.to_owned());
             Ok(())
         })?;
@@ -342,6 +341,14 @@ mod tests {
         {
             assert_eq!(read(variant.as_bytes()).unwrap(), RECORDS);
         }
+
+        let mut utf16: Vec<u16> = format!("\u{feff}{text}").encode_utf16().collect();
+        let bytes = |units: &[u16]| units.iter().flat_map(|unit| unit.to_le_bytes()).collect::<Vec<u8>>();
+        assert_eq!(read(&bytes(&utf16)).unwrap(), RECORDS);
+
+        // Half of a surrogate pair takes the place of the `é`.
+        *utf16.iter_mut().find(|unit| **unit == 0xe9).unwrap() = 0xd800;
+        assert!(read(&bytes(&utf16)).unwrap_err().text().starts_with("file is damaged"));
     }
 
     #[test]

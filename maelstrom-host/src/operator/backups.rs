@@ -85,8 +85,8 @@ impl<T: OperatorTransport> Operator<T> {
 
     /// Begins again whenever the member has dropped the backup.
     ///
-    /// A member of an earlier release keeps only one, so each attempt ends that of another operator. The waits double and are random,
-    /// so that one of them soon has enough time.
+    /// A member keeps only a few, so an attempt may end that of another operator. The waits double and are random, so that one of them
+    /// soon has enough time.
     async fn until_written(&self, attempt: impl AsyncFn() -> Result<Attempt>) -> Result<Summary> {
         let mut backoff = FIRST_BACKOFF;
 
@@ -118,7 +118,7 @@ impl<T: OperatorTransport> Operator<T> {
             };
             let mut begun = self.call(&leader.node, &BeginBackup {}).await?;
 
-            // A member of an earlier release names no origin.
+            // A stored cluster may have no options, and so no origin. Its host has one.
             begun.origin = begun.origin.or_else(|| leader.claim().cluster?.origin);
             Ok((leader.node, begun))
         })

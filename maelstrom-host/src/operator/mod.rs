@@ -99,7 +99,7 @@ impl<T: OperatorTransport> Operator<T> {
                 break;
             };
             round_trip.get_or_insert(began.elapsed());
-            reports.0.extend(serde_json::from_slice::<Report>(&answer));
+            reports.0.extend(Report::read(&answer).transpose()?);
         }
 
         if reports.0.is_empty() {

@@ -130,11 +130,11 @@ impl Row {
             free_bytes: report.and_then(|report| report.space).map(|space| space.free_bytes),
             restarts: report.map(|report| report.restarts),
             takes_requests: report.is_some_and(|report| report.takes_requests),
-            election_timeout_ms: member.and_then(|member| member.election_timeout_ms),
+            election_timeout_ms: member.map(|member| member.election_timeout_ms),
             recovery: member.and_then(|member| member.recovery.clone()),
             program: program.map(|program| program.name.clone()),
             program_version: program.map(|program| program.version),
-            data_version: member.and_then(|member| member.data_version),
+            data_version: member.map(|member| member.data_version),
             authorities: report.and_then(Trust::of).map(|trust| trust.authorities.clone()),
         }
     }

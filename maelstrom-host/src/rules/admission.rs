@@ -124,14 +124,8 @@ impl Admission {
     }
 
     /// Returns a host's report with its claim.
-    pub(crate) fn complete(&self, mut own: Report) -> Report {
-        own.claim = Some(self.claim);
-
-        // A host of an earlier release gives way to any member that says this.
-        if let Some(member) = &mut own.member {
-            member.is_restored &= self.claim.is_verified;
-        }
-        own
+    pub(crate) fn complete(&self, own: Report) -> Report {
+        Report { claim: self.claim, ..own }
     }
 
     pub(crate) fn decide(

@@ -7,6 +7,7 @@
 
 use std::fmt;
 
+use maelstrom_admin::TooOld;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -15,17 +16,13 @@ use super::{
     report::{NodeState, Report},
 };
 
-const NEED: Need = Need {
-    least: Room { halves_of_stored: 9, further_bytes: 10_000_000 },
-    advised: Room { halves_of_stored: 10, further_bytes: 20_000_000 },
-};
-/// The programs of earlier releases compact later and more slowly, and so take up to seven times their stored size.
-const EARLIER_NEED: Need = Need {
-    least: Room { halves_of_stored: 16, ..NEED.least },
-    advised: Room { halves_of_stored: 20, ..NEED.advised },
-};
-/// The file of such a program is usually no longer than this many times the stored size.
-const FILE_TIMES_STORED: u64 = 4;
+/// With less room, a disk is running out. It is the same for a member, whose stored size may have doubled already.
+const LEAST: Room = Room { halves_of_stored: 9, further_bytes: 10_000_000 };
+/// A member counts as a node with twice the stored size.
+const ADVISED: Room = Room { halves_of_stored: 10, further_bytes: 20_000_000 };
+/// A file's usual size, and its size together with the copy of a compaction, as multiples of the stored size.
+const FILE_TIMES_STORED: u64 = 2;
+const COMPACTION_TIMES_STORED: u64 = 4;
 
 /// What a host sees of its disk.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -41,7 +38,7 @@ pub(crate) struct StorageState {
     /// The size of its file right after a compaction.
     pub(crate) stored_bytes: u64,
     pub(crate) compaction_error: Option<String>,
-    /// False for a program of an earlier release.
+    /// Whether it compacts as the figures of this file assume. Only a program that is too old does not.
     #[serde(default)]
     pub(crate) compacts_early: bool,
 }
@@ -52,7 +49,6 @@ pub(crate) struct DiskUse {
     room_bytes: u64,
     stored_bytes: u64,
     is_member: bool,
-    need: Need,
 }
 
 /// A number of bytes, as people read it.
@@ -60,45 +56,39 @@ pub(crate) struct Size(pub(crate) u64);
 
 /// The room that a node needs.
 #[derive(Clone, Copy, Debug)]
-struct Need {
-    /// With less, a disk is running out. It is the same for a member, whose stored size may have doubled already.
-    least: Room,
-    /// A member counts as a node with twice the stored size.
-    advised: Room,
-}
-
-#[derive(Clone, Copy, Debug)]
 struct Room {
     halves_of_stored: u64,
     further_bytes: u64,
 }
 
-impl DiskUse {
-    /// Returns `None` for a node that has stored nothing, and for a host of an earlier release.
-    pub(crate) fn of(report: &Report) -> Option<Self> {
-        let (space, storage) = (report.space?, report.storage.as_ref());
+impl StorageState {
+    pub(crate) fn check_release(&self) -> Result<(), TooOld> {
+        if self.compacts_early { Ok(()) } else { Err(TooOld::new("its storage lacks `compacts_early`")) }
+    }
+}
 
-        // A node that is down, or of an earlier release, does not tell.
-        let stored_bytes = storage.map_or(space.file_bytes / FILE_TIMES_STORED, |state| state.stored_bytes);
+impl DiskUse {
+    /// Returns `None` for a node that has stored nothing, and while its host can't measure the disk.
+    pub(crate) fn of(report: &Report) -> Option<Self> {
+        let space = report.space?;
         let room_bytes = space.free_bytes.saturating_add(space.file_bytes);
 
-        // The larger figures would be a false alarm at each restart during a compaction.
-        let compacts_early = storage.map_or(report.state != NodeState::Running, |state| state.compacts_early);
-        let need = if compacts_early { NEED } else { EARLIER_NEED };
+        // A node does not tell while it is down, or if a wrapper keeps the host's activity file from it.
+        let stored_bytes = match &report.storage {
+            Some(state) => state.stored_bytes,
+            None if report.state == NodeState::Running => space.file_bytes / FILE_TIMES_STORED,
+            // A higher guess would be a false alarm at each restart during a compaction.
+            None => space.file_bytes / COMPACTION_TIMES_STORED,
+        };
 
-        (space.file_bytes > 0).then_some(Self {
-            room_bytes,
-            stored_bytes,
-            is_member: report.is_replicated(),
-            need,
-        })
+        (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes, is_member: report.is_replicated() })
     }
 
     /// It is negative if the disk is running out. It does not change while the file grows and is compacted.
     pub(crate) fn spare_bytes(self) -> i64 {
         let signed = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
 
-        signed(self.room_bytes) - signed(self.need.least.bytes(self.stored_bytes))
+        signed(self.room_bytes) - signed(LEAST.bytes(self.stored_bytes))
     }
 
     pub(crate) fn is_running_out(self) -> bool {
@@ -133,7 +123,7 @@ pub(super) fn notes(reports: &Reports) -> Vec<Note> {
 /// A sentence without its subject.
 impl fmt::Display for DiskUse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let advice = if self.is_member { self.need.advised.doubled() } else { self.need.advised };
+        let advice = if self.is_member { ADVISED.doubled() } else { ADVISED };
         let (room, advised) = (Size(self.room_bytes), Size(advice.bytes(self.stored_bytes)));
 
         write!(
@@ -181,7 +171,8 @@ mod tests {
         let report = json!({
             "node": "n1", "node_ids": ["n1"], "host": "1", "started": 0, "state": "running", "restarts": 0,
             "disk_bytes": space.file_bytes, "takes_requests": true, "space": space, "storage": storage,
-            "claim": {"cluster": cluster, "is_verified": true, "has_served": true},
+            "claim": {"cluster": cluster, "is_verified": true, "has_served": true}, "failing_timers": [], "suspects": [],
+            "has_lost_directory": false, "awaits_probe": false, "keeps_crashing": false,
         });
         DiskUse::of(&serde_json::from_str(&report.to_string()).unwrap())
     }
@@ -209,15 +200,14 @@ mod tests {
     #[test]
     fn a_member_with_the_advised_disk_gets_no_warning_during_a_catch_up() {
         for stored in [1, MB, 100 * MB, 10_000 * MB] {
-            let space =
-                Space { free_bytes: NEED.advised.doubled().bytes(stored) - stored, file_bytes: stored };
+            let space = Space { free_bytes: ADVISED.doubled().bytes(stored) - stored, file_bytes: stored };
             assert!(!disk_of(true, space, Some(2 * stored)).unwrap().is_running_out(), "{stored}");
         }
     }
 
     #[test]
     fn the_manual_has_the_same_figures() {
-        let [node, member, least] = [NEED.advised, NEED.advised.doubled(), NEED.least].map(|room| {
+        let [node, member, least] = [ADVISED, ADVISED.doubled(), LEAST].map(|room| {
             let half = if room.halves_of_stored % 2 == 1 { ".5" } else { "" };
             format!(
                 "{}{half} times its stored size, plus {} MB",
@@ -242,22 +232,8 @@ mod tests {
 
     #[test]
     fn a_node_that_does_not_tell_is_judged_by_its_file() {
-        assert_eq!(disk(0, 400 * MB, None).unwrap().spare_bytes(), -410_000_000);
+        assert_eq!(disk(0, 400 * MB, None).unwrap().spare_bytes(), -510_000_000);
         assert!(disk(0, 0, None).is_none());
-    }
-
-    #[test]
-    fn a_program_of_an_earlier_release_keeps_its_larger_figures() {
-        let report = json!({
-            "node": "n1", "node_ids": ["n1"], "host": "1", "started": 0, "state": "running", "restarts": 0, "disk_bytes": 0,
-            "takes_requests": true, "claim": {"cluster": null, "is_verified": true, "has_served": true},
-            "space": {"free_bytes": 500 * MB, "file_bytes": 200 * MB},
-            "storage": {"stored_bytes": 100 * MB, "compaction_error": null},
-        });
-        let disk = DiskUse::of(&serde_json::from_str(&report.to_string()).unwrap()).unwrap();
-
-        assert_eq!(disk.spare_bytes(), -110_000_000);
-        assert!(disk.to_string().contains("should have 1020.0 MB"), "{disk}");
     }
 
     #[test]

@@ -84,13 +84,11 @@ pub(crate) enum Note {
     NoMember(NodeId),
     SilentOutsider(NodeId),
     OldAuthority { is_renewed: bool },
-    UnknownTrust(NodeId),
     Expiring { holder: String, remaining_s: u64 },
     // No problems, since the restarts and upgrades that fix these three wait for `status` to succeed.
     DiskRunningOut(NodeId, DiskUse),
     FailingCompaction { node: NodeId, error: String },
     FailingTimers(NodeId, FailingTimers),
-    CheckedOnlyAtStart(NodeId),
     CheckedEarlier { node: NodeId, age_s: u64 },
     Slow { node: NodeId, timeout_ms: u64 },
 }
@@ -282,12 +280,6 @@ impl fmt::Display for Note {
                 "the keys of an old authority still work: once all clients and operators have their latest credentials, run `{}`",
                 if *is_renewed { "drop-old-authorities" } else { "renew" }
             ),
-            Self::UnknownTrust(node) => {
-                write!(
-                    f,
-                    "the host of {node} runs an earlier release, which does not say whether it accepts revoked keys: upgrade it"
-                )
-            }
             Self::NoMember(node) => write!(f, "{node} runs, but is not a member"),
             Self::DiskRunningOut(node, disk) => write!(f, "{node} {disk}"),
             Self::FailingCompaction { node, error } => write!(
@@ -299,12 +291,6 @@ impl fmt::Display for Note {
                 write!(
                     f,
                     "durable timers fail at {node}: {timers}: upgrade to a fixed program, or cancel them and restart the host"
-                )
-            }
-            Self::CheckedOnlyAtStart(node) => {
-                write!(
-                    f,
-                    "{node} runs an earlier release, which checks only at its start that it can read the data"
                 )
             }
             Self::CheckedEarlier { node, age_s } => {

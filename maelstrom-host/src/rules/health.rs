@@ -125,9 +125,9 @@ fn missing_servers(reports: &Reports) -> impl Iterator<Item = MissingServers> {
     findings.into_iter().map(|(servers, hosts)| MissingServers { hosts, servers })
 }
 
-/// Hosts and members of earlier releases know no such request.
+/// A leader shows that it can read the data by running the service.
 fn needs_check(reports: &Reports, report: &Report) -> bool {
-    reports.role_of(report) == Some(Role::Follower) && report.claim.is_some() && report.program().is_some()
+    reports.role_of(report) == Some(Role::Follower)
 }
 
 /// Finds a plain node that serves beside the data of another service.
@@ -172,7 +172,7 @@ fn cause_of_no_leader(reports: &Reports) -> Problem {
 /// Whether no member could be elected by the disks that are left. A new disk may have data before it has a vote.
 fn are_votes_lost(reports: &Reports) -> bool {
     let all: Option<Vec<&Votes>> =
-        reports.0.iter().map(|report| report.member.as_ref()?.votes.as_ref()).collect();
+        reports.0.iter().map(|report| Some(&report.member.as_ref()?.votes)).collect();
     let Some(all) = all else { return false };
 
     let disks: BTreeSet<u64> = all.iter().map(|votes| votes.own).collect();
@@ -236,7 +236,7 @@ fn fault_of_host(reports: &Reports, report: &Report, check: Option<&DataCheck>) 
     })
 }
 
-/// The `init` of an earlier release has skipped ids of another form without a word.
+/// Whether the leader lists this host, whose id has a form that no member may have.
 fn is_left_out(reports: &Reports, report: &Report) -> bool {
     report.is_replicated()
         && reports.leader().is_some_and(|leader| {
@@ -253,10 +253,7 @@ fn fault_of_member(
     let seat = reports.seats().and_then(|seats| seats.get(&report.node));
     let leader = reports.leader().and_then(Report::in_cluster).filter(|leader| leader.has_leader);
     let is_fit = check.map(|check| check.is_fit).or(member.is_fit);
-
-    // A member that names no program knows no versions.
-    let version = member.program.as_ref().map_or(0, |program| program.version);
-    let is_outdated = leader.is_some_and(|leader| leader.data_version > Some(version));
+    let is_outdated = leader.is_some_and(|leader| leader.data_version > member.program.version);
 
     Some(match member.role {
         _ if seat.is_some() && runs_other_program(reports, report) => Fault::OtherProgram,
@@ -264,7 +261,6 @@ fn fault_of_member(
         _ if member.role == Role::Recovering || member.recovery.is_some() => {
             Fault::Recovering(member.recovery.clone())
         }
-        // An earlier host reports a recovering or diverged member like this.
         Role::Other | Role::Stopped => Fault::Inactive,
         Role::New | Role::Joining | Role::NotAMember if seat.is_some() => Fault::Joining,
         _ if seat.is_some_and(|seat| !seat.is_voter) => Fault::Joining,
@@ -306,14 +302,11 @@ fn notes(reports: &Reports, checks: &Checks) -> Vec<Note> {
             report.failing_timers.iter().map(|timers| Note::FailingTimers(node.clone(), timers.clone())),
         );
 
-        if reports.role_of(report) == Some(Role::Follower) && !needs_check(reports, report) {
-            notes.push(Note::CheckedOnlyAtStart(node.clone()));
-        }
         if let Some(check) = checks.get(node).filter(|check| check.age_s > 0) {
             notes.push(Note::CheckedEarlier { node: node.clone(), age_s: check.age_s });
         }
 
-        let timeout = member.as_ref().and_then(|member| member.election_timeout_ms);
+        let timeout = member.as_ref().map(|member| member.election_timeout_ms);
         if let Some(timeout_ms) = timeout.filter(|time| *time > ELECTION_TIMEOUT_MS) {
             notes.push(Note::Slow { node: node.clone(), timeout_ms });
         }

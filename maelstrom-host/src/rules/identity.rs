@@ -5,6 +5,7 @@
 //! ```
 
 use std::{
+    fmt::Display,
     fs::{self, File},
     io::{self, Write},
     path::{Path, PathBuf},
@@ -13,6 +14,8 @@ use std::{
 use maelstrom::{Error, NodeId, Result};
 use maelstrom_admin::Status;
 use serde::{Deserialize, Serialize};
+
+use crate::text;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Identity {
@@ -36,7 +39,7 @@ impl Lineage {
     pub(crate) fn of(member: &Status) -> Option<Self> {
         let Status { cluster, generation, origin, is_restored, .. } = *member;
 
-        // A member of an earlier release reports no origin.
+        // A stored cluster may have no options, and so no origin.
         let origin = origin.or((!is_restored).then_some(generation));
         Some(Self { id: cluster?, generation, origin, is_restored })
     }
@@ -56,13 +59,15 @@ impl Identity {
             Err(error) => return Err(Error::from(error).context(format_args!("reading {}", path.display()))),
         };
 
-        let text = String::from_utf8_lossy(&bytes);
-        serde_json::from_str(text.trim_start_matches('\u{feff}')).map(Some).map_err(|error| {
+        let damage = |error: &dyn Display| {
             Error::precondition_failed(format_args!(
                 "{} is damaged ({error}): check which service the directory belongs to, and remove that file",
                 path.display()
             ))
-        })
+        };
+
+        let text = text::decode(&bytes).map_err(|error| damage(&error))?;
+        serde_json::from_str(&text).map(Some).map_err(|error| damage(&error))
     }
 
     pub(crate) fn write(&self, data: &Path) -> io::Result<()> {

@@ -5,8 +5,8 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use maelstrom::NodeId;
-use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status};
+use maelstrom::{NodeId, Result};
+use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status, TooOld};
 use serde::{Deserialize, Serialize};
 
 use crate::rules::{
@@ -32,28 +32,23 @@ pub struct Report {
     pub(crate) takes_requests: bool,
     /// Only a replicated node that answers has one.
     pub(crate) member: Option<Status>,
-    #[serde(default)]
     pub(crate) failing_timers: Vec<FailingTimers>,
     /// What its node was running at its recent ends.
-    #[serde(default)]
     pub(crate) suspects: Vec<Work>,
-    /// A host of an earlier release sends none, so use [`claim`](Self::claim()).
-    pub(crate) claim: Option<Claim>,
+    /// It may lack a new cluster, so use [`claim`](Self::claim()).
+    pub(crate) claim: Claim,
     /// Whether its storage was deleted or moved while it ran.
-    #[serde(default)]
     pub(crate) has_lost_directory: bool,
     /// Why its probe fails, and the next step. It is a text, so that a later release can have further reasons.
     pub(crate) probe_failure: Option<String>,
     /// Whether no probe has succeeded since its node has started.
-    #[serde(default)]
     pub(crate) awaits_probe: bool,
-    #[serde(default)]
     pub(crate) keeps_crashing: bool,
     /// Only a host that was given several servers surveys them.
     pub servers: Option<Servers>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) network: Option<Network>,
-    /// A host of an earlier release tells neither this nor the next.
+    /// `None` while the host can't measure its disk.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) space: Option<Space>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -61,7 +56,7 @@ pub struct Report {
 }
 
 /// The state of a host that connects to the others itself. Failures are texts, so that a later release can have further ones.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Network {
     /// For each other member in its folder, why it has no connection there.
     pub(crate) links: BTreeMap<NodeId, Option<String>>,
@@ -69,8 +64,7 @@ pub struct Network {
     pub(crate) certificates: BTreeMap<String, u64>,
     /// Why it can't use the files that are now in its folder.
     pub(crate) folder_failure: Option<String>,
-    /// A host of an earlier release does not tell.
-    pub(crate) trust: Option<Trust>,
+    pub(crate) trust: Trust,
 }
 
 /// The servers through which a host could be reached.
@@ -119,12 +113,26 @@ impl Servers {
 }
 
 impl Report {
-    pub(crate) fn claim(&self) -> Claim {
-        let has_served = self.takes_requests && (self.has_leader() || self.is_plain());
-        let claim = self.claim.unwrap_or(Claim { has_served, ..Claim::default() });
+    /// Reads an answer to a status poll, and fails if its host or its node is too old. Returns `None` if it names no node, as a
+    /// server's answer does.
+    pub fn read(json: &[u8]) -> Option<Result<Self>> {
+        #[derive(Deserialize)]
+        struct Sender {
+            node: NodeId,
+        }
 
+        let Sender { node } = serde_json::from_slice(json).ok()?;
+        let report = serde_json::from_slice(json).map_err(TooOld::new).and_then(|report: Self| {
+            report.storage.as_ref().map_or(Ok(()), StorageState::check_release)?;
+            Ok(report)
+        });
+
+        Some(report.map_err(|too_old| too_old.of(node)))
+    }
+
+    pub(crate) fn claim(&self) -> Claim {
         // The host updates its claim only at its next decision.
-        Claim { cluster: claim.cluster.or_else(|| Lineage::of(self.member.as_ref()?)), ..claim }
+        Claim { cluster: self.claim.cluster.or_else(|| Lineage::of(self.member.as_ref()?)), ..self.claim }
     }
 
     pub(crate) fn cluster_id(&self) -> Option<u64> {
@@ -132,7 +140,7 @@ impl Report {
     }
 
     pub(crate) fn program(&self) -> Option<&Program> {
-        self.member.as_ref()?.program.as_ref()
+        Some(&self.member.as_ref()?.program)
     }
 
     /// Whether its node or its data is known to be replicated.
@@ -157,7 +165,7 @@ impl Report {
 
 /// Returns the factor by which a member has lengthened its timeouts. Whoever waits for it does the same.
 pub(crate) fn slowdown(member: &Status) -> u32 {
-    let factor = member.election_timeout_ms.unwrap_or(0).div_ceil(ELECTION_TIMEOUT_MS);
+    let factor = member.election_timeout_ms.div_ceil(ELECTION_TIMEOUT_MS);
     u32::try_from(factor).unwrap_or(u32::MAX).max(1)
 }
 

@@ -22,7 +22,7 @@ pub struct Trust {
 
 impl Trust {
     pub(crate) fn of(report: &Report) -> Option<&Self> {
-        report.network.as_ref()?.trust.as_ref()
+        Some(&report.network.as_ref()?.trust)
     }
 
     /// Returns the round that this folder lacks, and the other one has.
@@ -51,14 +51,11 @@ pub(super) fn problems(reports: &Reports, of_operator: Option<&Trust>) -> Vec<Pr
 }
 
 /// The next round is named only once it is safe.
-pub(super) fn notes(reports: &Reports, is_healthy: bool) -> impl Iterator<Item = Note> {
+pub(super) fn notes(reports: &Reports, is_healthy: bool) -> Option<Note> {
     let changing =
         reports.0.iter().filter_map(Trust::of).find(|trust| is_healthy && trust.authorities.len() > 1);
-    let next_round = changing
-        .map(|trust| Note::OldAuthority { is_renewed: trust.authorities.last() == Some(&trust.issuer) });
 
-    let earlier = reports.0.iter().filter(|report| report.network.is_some() && Trust::of(report).is_none());
-    earlier.map(|report| Note::UnknownTrust(report.node.clone())).chain(next_round)
+    changing.map(|trust| Note::OldAuthority { is_renewed: trust.authorities.last() == Some(&trust.issuer) })
 }
 
 #[cfg(test)]

@@ -47,9 +47,8 @@ pub enum Event {
         msg_id: u64,
         body: Result<Bytes>,
     },
-    Status(HostStatus),
-    /// The status of a host that can't be addressed, or asked again.
-    StatusOfAny(HostStatus),
+    /// What [`HostStatus::read`] has made of a host's answer.
+    Status(Result<HostStatus>),
     /// The other side will end this session soon.
     Closing,
 }

@@ -95,7 +95,8 @@ pub enum FromMember {
     StatusPoll {
         inbox: String,
     },
-    Report(Box<Report>),
+    /// What [`Report::read`] has made of an answer to a status poll.
+    Report(Result<Box<Report>>),
     /// A line was dropped. With its [number](ToNode::number), it has certainly reached nobody.
     NoReceiver {
         receiver: String,

@@ -1,10 +1,12 @@
 //! What a host says of itself to clients.
 
+use maelstrom::Result;
+use maelstrom_admin::TooOld;
 use serde::{Deserialize, Serialize};
 
 /// The type of a request that asks a host whether a client would be served. The reply is `$probe_ok`, or an error with the reason.
 pub const PROBE: &str = "$probe";
-/// The field of `$probe_ok` with the milliseconds since the host's node last served, or null if it has not yet. Earlier hosts leave it out.
+/// The field of `$probe_ok` with the milliseconds since the host's node last served, or null if it has not yet.
 pub(crate) const SUCCESS_AGE: &str = "success_age_ms";
 
 #[derive(Default, Serialize, Deserialize)]
@@ -14,19 +16,17 @@ pub struct HostStatus {
     pub takes_requests: bool,
     pub is_replicated: bool,
     pub leads: bool,
-    /// Whether it answers [`PROBE`]. An earlier host would pass that on to its node.
-    #[serde(default)]
+    /// Always true: it answers [`PROBE`] itself. The clients of the last release read this.
     pub answers_probes: bool,
     /// The same for the request for its program's OpenAPI document.
-    #[serde(default)]
     pub answers_openapi: bool,
-    /// `None` unless a replicated member has said it. Earlier hosts don't tell.
+    /// `None` unless a replicated member has said it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_cluster: Option<bool>,
     /// The types to which its node never replies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub one_way_types: Vec<String>,
-    /// Whether its member knows a leader. Earlier hosts tell neither this nor the rest.
+    /// Whether its member knows a leader. `None` like `has_cluster`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_leader: Option<bool>,
     /// Names its connection for clients. With a new one, the replies to earlier requests may be lost.
@@ -34,6 +34,18 @@ pub struct HostStatus {
     pub session: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub single_node: Option<SingleNode>,
+}
+
+impl HostStatus {
+    /// Fails if its host is too old.
+    pub fn read(json: &[u8]) -> Result<Self> {
+        serde_json::from_slice(json).map_err(|error| TooOld::new(error).of("a host of the service"))
+    }
+
+    /// Whether its host would serve a request.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.takes_requests && (!self.is_replicated || self.has_leader == Some(true))
+    }
 }
 
 /// A node that is not replicated, has no peers, and knows idempotency keys.

@@ -6,7 +6,7 @@
 //!
 //! So an attempt takes the first of these that the server permits, without the `direct` ones if the client has chosen no host:
 //!
-//! 1. `direct.HOST.$once`, then `request.$once`, if it has a key. These come first, because earlier hosts know only `$once`.
+//! 1. `direct.HOST.$once`, then `request.$once`, if it has a key.
 //! 2. `direct.HOST.TYPE`, then `request.TYPE`. `$once` carries any type, so not every user may send it. A key then goes into the payload.
 //!
 //! # Why that runs no request twice
@@ -17,10 +17,6 @@
 //!   meanwhile, which the `&mut self` of `send` ensures. Without a refusal, the attempt counts as sent, and the subject as assumed.
 //! - **Assumed:** the attempt is published, and counts as sent. If a refusal comes after all, the attempt is lost, and is not repeated here.
 //! - **Refused:** the subject is skipped. After a while it is unknown again, since permissions can change.
-//!
-//! # What serves only earlier releases
-//! Their hosts send no status, and their configurations of the server let a client publish only requests. So while no statuses come, the
-//! client also sends [`DISCOVERY`] to the queue group. Any answer shows that some host takes requests.
 
 use std::{mem::replace, sync::Arc, time::Duration};
 
@@ -42,7 +38,7 @@ use super::permissions::{Permission, Permissions};
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
-    subjects::{DISCOVERY, Subjects},
+    subjects::Subjects,
 };
 
 const USER: &str = "client";
@@ -51,12 +47,9 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 const CONNECT_PAUSE: Duration = Duration::from_millis(250);
 /// More than the pings of a round have.
 const CONGESTION_BYTES: u64 = 1_024;
-/// While no statuses come, one question in this many also goes to the queue group.
-const DISCOVERY_PERIOD: u64 = 4;
 
 // The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
 const OF_STATUS: &str = "offer";
-const OF_DISCOVERY: &str = "discovery";
 const OF_ONE_WAY: &str = "none";
 
 pub(crate) struct Transport {
@@ -67,9 +60,6 @@ pub(crate) struct Transport {
     next_link: Option<LocalBoxFuture<'static, Result<Link>>>,
     /// Why the last replacement has failed.
     failure: Option<Error>,
-    /// Hosts and configurations of earlier releases send no status.
-    has_had_statuses: bool,
-    unanswered_questions: u64,
     /// The bytes that had arrived at the last look for congestion, and whether a whole message has come since.
     received_bytes: u64,
     has_received: bool,
@@ -138,14 +128,13 @@ impl ClientTransport for Transport {
     }
 
     async fn ask_for_statuses(&mut self) {
-        self.ask(self.subjects.hosts(), OF_STATUS).await;
+        let subject = self.subjects.hosts();
 
-        // Not with the first question, so a client that gets its statuses never sends this.
-        let is_discovery_due = self.unanswered_questions % DISCOVERY_PERIOD == 1;
-        if is_discovery_due {
-            self.ask(self.subjects.request(DISCOVERY), OF_DISCOVERY).await;
+        // A question that is lost is asked again soon.
+        if !self.is_refused(&subject) {
+            let question = Outgoing::new(subject, "{}").reply_to(self.inbox_for(OF_STATUS));
+            self.link.connection.publish(question).await.ok();
         }
-        self.unanswered_questions += 1;
     }
 
     async fn next(&mut self) -> Event {
@@ -189,7 +178,7 @@ impl ClientTransport for Transport {
         self.missing_permission().unwrap_or_else(|| Error::temporarily_unavailable(format_args!(
             "no host of the service `{}` answers on `{}`: check that one runs, and that this user may publish there",
             self.subjects.service(),
-            self.subjects.request(">"),
+            self.subjects.hosts(),
         )))
     }
 
@@ -220,8 +209,6 @@ impl Transport {
             options,
             next_link: None,
             failure: None,
-            has_had_statuses: false,
-            unanswered_questions: 0,
             received_bytes: 0,
             has_received: false,
         })
@@ -253,18 +240,8 @@ impl Transport {
         self.has_received = true;
 
         match message.subject.rsplit('.').next()? {
-            OF_STATUS => {
-                let status = serde_json::from_slice(&message.payload).ok()?;
-
-                self.has_had_statuses = true;
-                self.unanswered_questions = 0;
-                Some(Event::Status(status))
-            }
-            OF_DISCOVERY if message.status.is_none() => {
-                // A host of an earlier release passes the question on to its node, which refuses it.
-                let status = serde_json::from_slice(&message.payload).unwrap_or_default();
-                Some(Event::StatusOfAny(HostStatus { takes_requests: true, ..status }))
-            }
+            // The server answers if no host does.
+            OF_STATUS => message.status.is_none().then(|| Event::Status(HostStatus::read(&message.payload))),
             OF_ONE_WAY => {
                 let answer = String::from_utf8_lossy(&message.payload);
                 warn!(status = ?message.status, "dropped the answer to a one-way message: {answer:.200}");
@@ -289,8 +266,7 @@ impl Transport {
         }
 
         let hosts = self.subjects.hosts();
-        (self.is_refused(&hosts) && self.is_refused(&self.subjects.request(DISCOVERY)))
-            .then(|| not_permitted("publish", &hosts))
+        self.is_refused(&hosts).then(|| not_permitted("publish", &hosts))
     }
 
     /// Returns whether the message went to that host, or `None` if the server refuses the subjects of this type.
@@ -324,8 +300,7 @@ impl Transport {
     /// The server works in order: once a later question has its answer, no refusal comes any more.
     async fn wait_for_refusal(&self, subject: &str) -> bool {
         let round_trip = async {
-            let question =
-                if self.has_had_statuses { self.subjects.hosts() } else { self.subjects.request(DISCOVERY) };
+            let question = self.subjects.hosts();
             let inbox = self.link.connection.new_inbox();
             let mut answers = self.link.connection.subscribe(inbox.clone()).await.ok()?;
 
@@ -355,24 +330,13 @@ impl Transport {
         let error = not_permitted("publish", &self.subjects.request(kind));
 
         // The user may be limited to `direct`, which needs a status.
-        if self.has_had_statuses && !self.is_refused(&self.subjects.direct("*", kind)) {
+        if !self.is_refused(&self.subjects.direct("*", kind)) {
             return Error::temporarily_unavailable(format_args!(
                 "no host offers to take requests, and {}",
                 error.text()
             ));
         }
         error
-    }
-
-    /// A question that is lost is asked again soon.
-    async fn ask(&self, subject: String, purpose: &str) {
-        if !self.is_refused(&subject) {
-            self.link
-                .connection
-                .publish(Outgoing::new(subject, "{}").reply_to(self.inbox_for(purpose)))
-                .await
-                .ok();
-        }
     }
 
     fn inbox_for(&self, purpose: impl std::fmt::Display) -> String {

@@ -26,7 +26,9 @@ impl Transport {
                 Some(FromMember::StatusPoll { inbox: inbox_of(message, &message.subject)?.to_owned() })
             }
             // The server answers too, if nobody else does.
-            MemberMail::Report => serde_json::from_slice(&message.payload).ok().map(FromMember::Report),
+            MemberMail::Report => {
+                Report::read(&message.payload).map(|report| FromMember::Report(report.map(Box::new)))
+            }
             MemberMail::NoReceiver => {
                 let name = message.subject.trim_start_matches(&self.mailboxes.notice_subject(""));
                 let (number, receiver) = name.split_once('.').unwrap_or_default();

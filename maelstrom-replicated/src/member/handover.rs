@@ -23,7 +23,6 @@ use crate::{
     timing::{
         COSTLY_CHECK_INTERVAL, ELECTION_TIME, ELECTION_TIMEOUT, POLL_INTERVAL, REVIEW_INTERVAL, RPC_TIMEOUT,
     },
-    wire::MEASURE_REVISION,
 };
 
 /// A leader is slow only if it loses this many comparisons in a row.
@@ -54,7 +53,7 @@ impl Member {
     pub(super) async fn hand_over_before_stop(&self) {
         let succession = self.succession();
         let candidates = self.other_voters().into_iter().filter_map(|peer| {
-            // The followers of an earlier release name their programs only when they are asked.
+            // This leader may not have heard of a follower's program yet.
             let program = self.known(peer.id).map(|known| known.program);
             let is_allowed =
                 program.as_ref().is_none_or(|program| succession.allows(Reason::Stopping, program));
@@ -140,10 +139,7 @@ impl Member {
 
                 match known.measured_since(began).and_then(|measurement| measurement.commit_time) {
                     Some(time) => measured.push((time, peer)),
-                    None if known.revision >= MEASURE_REVISION => self.ask_for_measurement(peer, bytes),
-                    // An earlier release can't measure. An append includes its sync, but also the delays of this leader.
-                    None if reason == Reason::Slow => {}
-                    None => measured.push((self.link.answers(peer.id).append_time, peer)),
+                    None => self.ask_for_measurement(peer, bytes),
                 }
             }
 

@@ -2,19 +2,21 @@
 
 use std::{rc::Rc, time::Duration};
 
+use maelstrom::{NodeId, Result};
+use maelstrom_admin::TooOld;
+
 use super::Member;
 use crate::{
     format::MemberId,
     link::Peer,
     succession::Succession,
-    wire::{Measurement, Program, Report},
+    wire::{MIN_REVISION, Measurement, Program, Report},
 };
 
 /// What another member has said last.
 #[derive(Clone, Default)]
 pub(super) struct Known {
     pub(super) program: Program,
-    pub(super) revision: u32,
     pub(super) heard_at: Duration,
     /// With the time at which this member has asked for it.
     pub(super) measurement: Option<(Duration, Measurement)>,
@@ -51,13 +53,25 @@ impl Member {
         self.programs.borrow().get(&member).cloned()
     }
 
-    /// A release that sends no report knows no versions either.
-    pub(super) fn note_program(&self, member: MemberId, report: Option<&Report>) {
+    /// Returns the report that a member owes, unless that member is too old.
+    pub(super) fn require_report<'r>(
+        &self,
+        sender: &NodeId,
+        report: Option<&'r Report>,
+    ) -> Result<&'r Report> {
+        report.filter(|report| report.revision >= MIN_REVISION).ok_or_else(|| {
+            let too_old = TooOld::new(format_args!("its protocol has a revision below {MIN_REVISION}"));
+
+            self.complain_of(sender, &format!("it {too_old}"));
+            too_old.of(sender)
+        })
+    }
+
+    pub(super) fn note_program(&self, member: MemberId, report: &Report) {
         let mut programs = self.programs.borrow_mut();
         let known = programs.entry(member).or_default();
 
-        known.program = report.and_then(|report| report.program.clone()).unwrap_or_default();
-        known.revision = report.map_or(0, |report| report.revision);
+        known.program = report.program.clone().unwrap_or_default();
         known.heard_at = self.node.now();
 
         if known.program.is_unfit && self.raft.leader().is_some_and(|(leader, _)| leader == member) {
@@ -68,8 +82,10 @@ impl Member {
     /// Does not wait for the answer, which shows in [`known`](Self::known).
     pub(super) fn ask_for_program(self: &Rc<Self>, peer: Peer) {
         self.spawn(async move |member| {
-            if let Ok(response) = member.link.exchange_reports(&peer, member.own_report()).await {
-                member.note_program(peer.id, response.report.as_ref());
+            if let Ok(response) = member.link.exchange_reports(&peer, member.own_report()).await
+                && let Ok(report) = member.require_report(&peer.name, response.report.as_ref())
+            {
+                member.note_program(peer.id, report);
                 member.note_ability(peer.id, &response);
             }
         });

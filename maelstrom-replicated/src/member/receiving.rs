@@ -70,13 +70,13 @@ impl Member {
                 });
             }
             VOTE => {
-                let request = payload.field("content")?;
+                let request = self.read_vote_request(message)?;
 
                 self.link.follow_slowdown(sender.id, payload);
                 self.answer_member(message, async |member| member.vote(request).await);
             }
             PRE_VOTE => {
-                let request = payload.field("content")?;
+                let request = self.read_vote_request(message)?;
                 self.answer_member(message, async move |member| member.pre_vote(&sender, request).await);
             }
             FETCH_ENTRIES => {
@@ -105,6 +105,16 @@ impl Member {
             _ => return Err(payload.not_supported()),
         }
         Ok(())
+    }
+
+    fn read_vote_request(&self, message: &RawMessage<'_>) -> Result<VoteRequest> {
+        let request: VoteRequest = message.body.payload.field("content")?;
+
+        // A ping has no report.
+        if request.report.is_some() {
+            self.require_report(&message.src, request.report.as_ref())?;
+        }
+        Ok(request)
     }
 
     fn check_append(&self, leader: &Peer, append: &Append) -> Result<()> {
@@ -158,8 +168,8 @@ impl Member {
     /// Also answers a [`PING`](crate::wire::PING) and a [`REPORT`](crate::wire::REPORT).
     async fn pre_vote(&self, sender: &Peer, request: VoteRequest) -> Result<VoteResponse> {
         self.disk.learn(request.report.as_ref());
-        if request.report.as_ref().is_some_and(|report| report.program.is_some()) {
-            self.note_program(sender.id, request.report.as_ref());
+        if let Some(report) = request.report.as_ref().filter(|report| report.program.is_some()) {
+            self.note_program(sender.id, report);
         }
 
         let may_support = self.disk.may_support(&request);

@@ -30,7 +30,7 @@ use crate::{
     format::{LogId, Members},
     link::{Peer, is_timeout},
     timing::{POLL_INTERVAL, REVIEW_INTERVAL, ROUTINE_INTERVAL, RPC_TIMEOUT, STARTUP_WAIT},
-    wire::{Append, FETCH_ENTRIES_REVISION, Report, VoteResponse},
+    wire::{Append, Report, VoteResponse},
 };
 
 impl Member {
@@ -148,15 +148,16 @@ impl Member {
     async fn hear_witness(&self, name: NodeId) -> Result<()> {
         let was_recovering = self.disk.is_recovering();
         let (witness, VoteResponse { vote, last, report, .. }) = self.ask_by_name(name).await?;
+        let report = self.require_report(&witness.name, report.as_ref())?;
 
         let is_leader = vote.is_won && vote.leader == witness.id && !self.is_outvoted(vote);
-        let has_other_history = report.as_ref().is_some_and(|report| self.disk.contradicts(&report.history));
+        let has_other_history = self.disk.contradicts(&report.history);
         if is_leader && has_other_history {
             return self.replica.mark_diverged();
         }
 
-        self.disk.learn(report.as_ref());
-        self.note_program(witness.id, report.as_ref());
+        self.disk.learn(Some(report));
+        self.note_program(witness.id, report);
         if !was_recovering {
             return Ok(());
         }
@@ -174,13 +175,11 @@ impl Member {
                 witness.name
             ));
         }
-        self.note_answer(&witness, progress, report.as_ref());
+        self.note_answer(&witness, progress, Some(report));
 
         match last {
-            Some(last) if report.is_some_and(|report| report.revision >= FETCH_ENTRIES_REVISION) => {
-                self.catch_up_with_log(&witness, last).await
-            }
-            _ => Ok(()),
+            Some(last) => self.catch_up_with_log(&witness, last).await,
+            None => Ok(()),
         }
     }
 

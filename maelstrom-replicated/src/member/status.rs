@@ -27,11 +27,11 @@ impl Member {
             awaited_backup: self.bootstrap_backup().filter(|_| self.is_restoring()).cloned(),
             members: self.seats(),
             recovery: self.recovery(),
-            election_timeout_ms: Some(self.election_timeout_ms()),
+            election_timeout_ms: self.election_timeout_ms(),
             origin: self.link.cluster().and_then(|cluster| cluster.options.as_ref()?.known_origin()),
-            program: Some(self.service.program.clone()),
-            data_version: Some(self.replica.data_version("")),
-            votes: Some(Votes { own: self.link.id, voters: self.raft.members().voters }),
+            program: self.service.program.clone(),
+            data_version: self.replica.data_version(""),
+            votes: Votes { own: self.link.id, voters: self.raft.members().voters },
         }
     }
 

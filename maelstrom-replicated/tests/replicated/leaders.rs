@@ -59,7 +59,7 @@ fn a_leader_that_slows_down_hands_over_and_leaves_no_long_timeouts() {
 
         assert_eq!(machines.logs.matches("hands the leadership to").count(), 1);
         assert_eq!(machines.retry("n1", &add(0), 10), 0);
-        assert_eq!(machines.status("n1").election_timeout_ms, Some(ELECTION_TIMEOUT_MS));
+        assert_eq!(machines.status("n1").election_timeout_ms, ELECTION_TIMEOUT_MS);
     }
 }
 

@@ -181,7 +181,7 @@ impl Machines {
         let reply = self.call(name, json!({"type": "$replicated.status"}));
         let status: Status = serde_json::from_value(reply).unwrap();
 
-        let votes = status.votes.as_ref().unwrap();
+        let votes = &status.votes;
         let has_vote = votes.voters.iter().any(|voters| voters.contains(&votes.own));
         let seems_whole = matches!(status.role, Role::Leader | Role::Follower);
         assert!(has_vote || !seems_whole, "{name} is a {} without a vote", status.role);

@@ -57,7 +57,7 @@ fn deep_no_hiccup_of_the_last_old_member_ends_the_rollback() {
             }
             machines.retry(names[0], &add(0), 20_000);
             machines.run(1_000);
-            assert_eq!(machines.status(names[0]).data_version, Some(0), "CASE={case}");
+            assert_eq!(machines.status(names[0]).data_version, 0, "CASE={case}");
         }
 
         machines.upgraded.clear();
@@ -80,7 +80,7 @@ fn the_data_is_converted_once_the_last_old_member_is_gone() {
         assert!(machines.now >= began + wait);
 
         machines.run(500);
-        assert_eq!(machines.status("n0").data_version, Some(1));
+        assert_eq!(machines.status("n0").data_version, 1);
         assert_eq!(
             machines.logs.matches(&format!("which ends the rollback if it succeeds: {line}\n")).count(),
             1
@@ -111,7 +111,7 @@ fn an_old_member_that_reaches_only_the_leader_counts_as_silent() {
         }
 
         machines.run(10_000);
-        assert_eq!(machines.status(leader).data_version, Some(0));
+        assert_eq!(machines.status(leader).data_version, 0);
         machines.retry(leader, &add(0), 7_000);
     }
 }
@@ -144,7 +144,7 @@ fn a_leader_does_not_take_its_own_stall_for_the_silence_of_an_old_member() {
     machines.stall("n1", 20_000);
     machines.retry("n0", &add(0), 40_000);
     machines.run(1_000);
-    assert_eq!(machines.status("n0").data_version, Some(0));
+    assert_eq!(machines.status("n0").data_version, 0);
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn deep_an_old_member_whose_links_work_in_one_direction_counts_as_silent() {
 
         machines.retry(names[0], &add(0), 40_000);
         machines.run(500);
-        assert_eq!(machines.status(names[0]).data_version, Some(1));
+        assert_eq!(machines.status(names[0]).data_version, 1);
     }
 }
 
@@ -207,6 +207,6 @@ fn a_member_does_not_take_its_own_lost_link_for_the_silence_of_an_old_leader() {
 
         machines.retry("n1", &add(0), 20_000);
         machines.run(500);
-        assert_eq!(machines.status("n1").data_version, Some(0));
+        assert_eq!(machines.status("n1").data_version, 0);
     }
 }

@@ -51,7 +51,7 @@ fn the_timeouts_return_to_normal() {
 
     machines.run(65_000);
     for name in THREE {
-        assert_eq!(machines.status(name).election_timeout_ms, Some(ELECTION_TIMEOUT_MS));
+        assert_eq!(machines.status(name).election_timeout_ms, ELECTION_TIMEOUT_MS);
     }
 }
 
@@ -108,7 +108,7 @@ fn one_slow_follower_slows_down_nobody_else() {
             assert_eq!(machines.retry(leader, &add(0), 10), 0);
             machines.run(500);
         }
-        assert_eq!(machines.status(leader).election_timeout_ms, Some(ELECTION_TIMEOUT_MS));
+        assert_eq!(machines.status(leader).election_timeout_ms, ELECTION_TIMEOUT_MS);
     }
 }
 

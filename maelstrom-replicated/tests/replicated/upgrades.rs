@@ -2,7 +2,7 @@
 
 use maelstrom::{Context, Durable, DurableMap, Error, Result};
 use maelstrom_replicated::__private::Limits;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     nodes::Bank,
@@ -123,4 +123,34 @@ fn a_start_that_fails_after_some_slices_commits_nothing() {
 
     rig.start::<Bank>("n0", &["n0"]);
     assert_eq!(rig.pay("n0", 0), 7);
+}
+
+#[test]
+fn a_member_that_is_too_old_is_refused_with_advice() {
+    let changes: [fn(&mut Value); 2] =
+        [|content| content["report"]["revision"] = 0.into(), |content| content["report"] = Value::Null];
+
+    for make_old in changes {
+        let mut rig = Rig::new::<Bank>(&THREE);
+        let [_, old, restarted] = rig.roles();
+
+        rig.holds = Box::new(move |message| {
+            message["src"] == old && message["body"]["content"]["report"].is_object()
+        });
+        rig.start::<Bank>(restarted, &THREE);
+        rig.run(1_000);
+        assert!(!rig.held.is_empty() && !rig.logs.contains("too old"));
+
+        for message in &mut rig.held {
+            make_old(&mut message["body"]["content"]);
+        }
+        rig.heal();
+        rig.run(0);
+
+        let refusal =
+            format!("{restarted} can't form a cluster with {old}: it is of a release that is too old");
+        assert!(
+            rig.logs.contains(&refusal) && rig.logs.contains("e0a0b1f3 first, or stop the whole service")
+        );
+    }
 }

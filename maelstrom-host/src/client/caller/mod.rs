@@ -75,6 +75,8 @@ pub(super) struct Caller<T> {
     /// The rounds since a host was ready, or since the client has moved on for that reason.
     unserved_rounds: u32,
     must_move: bool,
+    /// Why the latest status was refused.
+    refused_host: Option<Error>,
     engine: Engine<Participant>,
     ctx: Rc<Context<Participant>>,
     sessions: Rc<Sessions>,
@@ -130,6 +132,7 @@ impl<T: ClientTransport> Caller<T> {
             next_round: Duration::ZERO,
             unserved_rounds: 0,
             must_move: false,
+            refused_host: None,
             engine,
             ctx: Rc::new(ctx),
             sessions: Rc::default(),
@@ -196,12 +199,20 @@ impl<T: ClientTransport> Caller<T> {
             set_call_defaults(&self.ctx, None, ONLY_ATTEMPT_TIME);
         }
 
-        let why_silent = &|| self.transport.why_silent();
-        let scope =
-            Scope { ctx: &self.ctx, sessions: &self.sessions, hosts, now: self.clock.now(), why_silent };
+        let now = self.clock.now();
+        let why_silent = &|| self.why_silent();
+        let scope = Scope { ctx: &self.ctx, sessions: &self.sessions, hosts, now, why_silent };
 
         for job in jobs.drain(..) {
             job(&scope, Rc::clone(&self.finished));
+        }
+    }
+
+    /// Returns the likely reason if the client knows no host. Beside one that is too old, another may still answer.
+    fn why_silent(&self) -> Error {
+        match &self.refused_host {
+            Some(too_old) => Error::temporarily_unavailable(too_old.text()),
+            None => self.transport.why_silent(),
         }
     }
 
@@ -212,12 +223,6 @@ impl<T: ClientTransport> Caller<T> {
     }
 
     fn receive(&mut self, event: Event) {
-        if let Event::Status(status) | Event::StatusOfAny(status) = &event
-            && self.attempts.hosts.is_ready(status)
-        {
-            self.unserved_rounds = 0;
-        }
-
         match event {
             Event::Reply { msg_id, body } => {
                 self.attempts.note_reply(msg_id);
@@ -226,8 +231,15 @@ impl<T: ClientTransport> Caller<T> {
                     self.answer(msg_id, &error);
                 }
             }
-            Event::Status(status) => self.attempts.note_status(self.clock.now(), status),
-            Event::StatusOfAny(status) => self.attempts.hosts.add_any(self.clock.now(), status),
+            Event::Status(Ok(status)) => {
+                if status.is_ready() {
+                    self.unserved_rounds = 0;
+                }
+
+                self.refused_host = None;
+                self.attempts.note_status(self.clock.now(), status);
+            }
+            Event::Status(Err(too_old)) => self.refused_host = Some(too_old),
             Event::Closing => self.must_move = true,
         }
     }

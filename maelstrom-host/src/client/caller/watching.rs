@@ -20,7 +20,7 @@ impl<T: ClientTransport> Caller<T> {
         let is_found = |caller: &Self| caller.attempts.hosts.service.is_some();
 
         while !self.receive_until(ROUND, is_found).await {
-            let error = self.transport.why_silent();
+            let error = self.why_silent();
 
             if self.clock.now() >= DISCOVERY_TIME || error.code() != ErrorCode::TemporarilyUnavailable {
                 // Members that are slow or starting take no requests yet, but calls wait for them.
@@ -102,9 +102,7 @@ impl<T: ClientTransport> Caller<T> {
     pub(super) async fn await_host(&mut self) {
         let now = self.clock.now();
 
-        if self.attempts.hosts.has_had_statuses {
-            self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
-        }
+        self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
     }
 
     /// Takes events without sending attempts. Returns whether the condition has come to hold in time.

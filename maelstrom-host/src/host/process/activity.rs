@@ -1,6 +1,6 @@
 //! The host's side of the file in which a node says what it is running, which of its timers fail, and how much it stores.
 //!
-//! The file has no name, so nothing is left behind. A node on another runtime, or of an earlier release, leaves it empty.
+//! The file has no name, so nothing is left behind. A node on another runtime leaves it empty.
 
 use std::{
     collections::BTreeSet,

@@ -59,7 +59,7 @@ pub(super) async fn import(
     let losses = losses::find(&tables, &manifest, &description, &unread, &data)?;
 
     describe_files(&tables, &manifest, &unchecked, has_export);
-    describe_program(program, &description, &tables);
+    describe_program(program, &description);
     losses.iter().for_each(warn);
 
     let summary = write_backup(destination, &header, &data, &tables)?;
@@ -264,18 +264,13 @@ fn write_backup(
     Ok(summary)
 }
 
-fn describe_program(program: &Program, description: &Description, tables: &[Table]) {
-    let path = program.path.display();
-
-    match description.is_replicated {
-        // The members may run another build of the same node.
-        Some(false) => warn(format_args!(
-            "{path} is not replicated, and `restore` refuses hosts that run such a program: let them run `Replicated<YourNode>`"
-        )),
-        None if tables.iter().any(|table| table.state != State::Unchanged) => note(format_args!(
-            "{path} was built with an earlier release. Rebuild it to have the names of members checked."
-        )),
-        _ => {}
+fn describe_program(program: &Program, description: &Description) {
+    // The members may run another build of the same node.
+    if !description.is_replicated {
+        warn(format_args!(
+            "{} is not replicated, and `restore` refuses hosts that run such a program: let them run `Replicated<YourNode>`",
+            program.path.display()
+        ));
     }
 }
 
@@ -291,10 +286,7 @@ fn describe_files(tables: &[Table], manifest: &Manifest, unchecked: &[String], h
         let rows = match table.shape {
             Shape::Value => String::new(),
             Shape::Map if exported.is_some_and(|exported| exported.rows.is_none()) => {
-                format!(
-                    " (rows: {}). Its export is of an earlier release, and has no count to compare with",
-                    table.len()
-                )
+                format!(" (rows: {}). Its export has no count to compare with", table.len())
             }
             Shape::Map => format!(" (rows: {})", table.len()),
         };

@@ -54,7 +54,7 @@ pub(super) fn find(
         warnings.extend(exported.and_then(|exported| lost_rows(table, exported)));
         warnings.extend(unread_members(table, exported, members)?);
 
-        if description.may_have_timers(&table.field) {
+        if description.has_timers(&table.field) {
             warnings.extend(due_timers(table, unix_time, running_time));
         }
     }

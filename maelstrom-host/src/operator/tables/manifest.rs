@@ -6,7 +6,7 @@
 //! ["part","$export",["put","stock.jsonl",{"field":{"part":"","name":"stock"},"shape":"map","crc32":2383191887,"rows":1,"members":{…}}]]
 //! ```
 
-use std::{collections::BTreeMap, fs::File, io::BufReader, path::Path};
+use std::{collections::BTreeMap, fs::File, path::Path};
 
 use crc32fast::Hasher;
 use maelstrom::{
@@ -19,7 +19,10 @@ use super::{
     member_checksums::MemberChecksums,
     names::{Field, Shape},
 };
-use crate::operator::backup_file::{Format, Header, Reader, failure};
+use crate::{
+    operator::backup_file::{Format, Header, Reader, failure},
+    text::decode_stream,
+};
 
 pub(super) const RUNTIME_FILE: &str = "runtime.records";
 /// The part of that file with the list.
@@ -34,7 +37,7 @@ pub(super) struct ExportedFile {
     pub(super) shape: Shape,
     /// The [checksum](with_row) of its rows.
     pub(super) crc32: u32,
-    /// An export of an earlier release has neither this nor `members`.
+    /// An export without counts has neither this nor `members`.
     pub(super) rows: Option<usize>,
     pub(super) members: Option<MemberChecksums>,
 }
@@ -67,7 +70,7 @@ impl ExportedFile {
 impl RuntimeFile {
     pub(super) fn read(path: &Path) -> Result<Self> {
         let file = File::open(path).map_err(|error| failure("reading", path.display(), error))?;
-        let (header, reader) = Reader::open_as(Format::Export, path.display(), BufReader::new(file))?;
+        let (header, reader) = Reader::open_as(Format::Export, path.display(), decode_stream(file))?;
 
         let mut manifest = Manifest::new();
         let mut records = Batch::default();

@@ -35,16 +35,14 @@ pub(super) struct Program {
 pub(super) struct Description {
     fields: Vec<DeclaredField>,
     pub(super) versions: Versions,
-    /// `None` for a program of an earlier release, which reports no unread members either.
-    pub(super) is_replicated: Option<bool>,
+    pub(super) is_replicated: bool,
 }
 
 #[derive(Deserialize)]
 struct DeclaredField {
     #[serde(flatten)]
     field: Field,
-    /// `None` for a program of an earlier release.
-    has_timers: Option<bool>,
+    has_timers: bool,
 }
 
 /// The members that the program does not read, by their fields.
@@ -104,8 +102,8 @@ impl Description {
         self.fields().any(|own| own == field)
     }
 
-    pub(super) fn may_have_timers(&self, field: &Field) -> bool {
-        self.fields.iter().any(|own| own.field == *field && own.has_timers != Some(false))
+    pub(super) fn has_timers(&self, field: &Field) -> bool {
+        self.fields.iter().any(|own| own.field == *field && own.has_timers)
     }
 }
 
@@ -124,8 +122,7 @@ impl Program {
         match (report, status?) {
             (Some(Report::Program(description)), _) => Ok(description),
             (_, status) if status.success() => Err(self.refusal(
-                "can't check an import: it is no node, or was built with an earlier release. Build it with this release. \
-                 The backup will still restore on members that run the earlier build",
+                "can't check an import: it is no node, or was built with a release that is too old. Build it with this release",
             )),
             (_, status) => Err(self.refusal(&format!(
                 "has ended before `maelstrom::run` ({status}): give it the arguments and the environment that it has under its host"
@@ -160,7 +157,7 @@ impl Program {
     fn start(&self, request: &str, input: Stdio) -> Result<Child> {
         let mut command = Command::new(&self.path);
 
-        // A program of an earlier release would open that storage.
+        // A program that does not know the request would open that storage.
         command.args(&self.arguments).env(VARIABLE, request).env_remove("MAELSTROM_DATA");
         command.stdin(input).stdout(Stdio::piped()).kill_on_drop(true);
         command.spawn().map_err(|error| failure("starting", self.path.display(), error))

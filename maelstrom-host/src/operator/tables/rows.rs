@@ -8,8 +8,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::names::Shape;
-
-const BYTE_ORDER_MARK: char = '\u{feff}';
+use crate::text::{self, Malformed};
 
 pub(super) struct Row<'t> {
     pub(super) line: usize,
@@ -41,32 +40,11 @@ struct Lines<'t> {
     line: usize,
 }
 
-/// Decodes UTF-8, or UTF-16 with a byte-order mark.
-pub(super) fn decode(bytes: Vec<u8>) -> Result<String, BadLine> {
-    let unit: fn([u8; 2]) -> u16 = match bytes[..] {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => {
-            return String::from_utf8(bytes).map_err(|error| {
-                wrong_encoding(&String::from_utf8_lossy(
-                    &error.as_bytes()[..error.utf8_error().valid_up_to()],
-                ))
-            });
-        }
-    };
-
-    let (pairs, rest) = bytes.as_chunks();
-    let mut text = String::new();
-    for letter in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        let letter = letter.map_err(|_| wrong_encoding(&text))?;
-        text.push(letter);
-    }
-
-    if rest.is_empty() { Ok(text) } else { Err(wrong_encoding(&text)) }
+pub(super) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, BadLine> {
+    text::decode(bytes).map_err(|Malformed { line }| BadLine { line, cause: Malformed::CAUSE.to_owned() })
 }
 
 pub(super) fn parse(text: &str, shape: Shape) -> Result<Vec<Row<'_>>, BadLine> {
-    let text = text.trim_start_matches(BYTE_ORDER_MARK);
     let mut lines = Lines { text, position: 0, line: 1 };
 
     match shape {
@@ -96,8 +74,7 @@ fn parse_entries<'t>(lines: &mut Lines<'t>) -> Result<Vec<Row<'t>>, BadLine> {
     let mut rest = lines.text;
 
     loop {
-        // Files that were joined have a byte-order mark each.
-        rest = rest.trim_start_matches(|letter: char| letter.is_whitespace() || letter == BYTE_ORDER_MARK);
+        rest = rest.trim_start();
 
         // The row's first line is named, since a missing bracket shows only in a later row.
         let line = lines.of(rest);
@@ -157,11 +134,6 @@ fn bad_line(error: &serde_json::Error) -> BadLine {
     BadLine { line: error.line(), cause: format!("{kind}{}", without_position(&error.to_string())) }
 }
 
-fn wrong_encoding(before: &str) -> BadLine {
-    let cause = "the text is not in Unicode: save the file as UTF-8".to_owned();
-    BadLine { line: before.matches('\n').count() + 1, cause }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -170,7 +142,8 @@ mod tests {
 
     /// Returns each row as `export` would write it, after its line.
     fn read(bytes: impl Into<Vec<u8>>) -> Result<Vec<(usize, String)>, BadLine> {
-        let text = decode(bytes.into())?;
+        let bytes = bytes.into();
+        let text = decode(&bytes)?;
         let written = |row: Row<'_>| {
             (row.line, format!(r#"{{"key":{},"value":{}}}"#, compact(row.key.unwrap()), compact(row.value)))
         };
@@ -186,7 +159,6 @@ mod tests {
         for (text, lines) in [
             (format!("{first}\n{second}"), [1, 2]),
             (format!("\r\n{first}\r\n\r\n{second}\r\n\r\n"), [2, 4]),
-            (format!("{first}\n\u{feff}{second}\n"), [1, 2]),
             (format!("{spread}\n{second}\n"), [1, 6]),
             (format!("[\n{first},\n{second}\n]\n"), [2, 3]),
         ] {
@@ -210,6 +182,7 @@ mod tests {
             (br#"{"key":1}"#, "missing field `value`"),
             (br#"{"key":1,"key":2,"value":3}"#, "duplicate field `key`"),
             (br#"{"key":1,"value":2,"name":3}"#, "unknown field `name`, expected `key` or `value`"),
+            ("\u{feff}{}".as_bytes(), "invalid JSON: expected value"),
             (b"7", "invalid type: integer `7`, expected an object with `key` and `value`"),
             (b"{\"key\":\"\xe9\",\"value\":2}", "the text is not in Unicode: save the file as UTF-8"),
         ] {

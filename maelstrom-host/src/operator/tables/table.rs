@@ -58,7 +58,7 @@ impl Table {
     ) -> Result<Self> {
         let refuse = |BadLine { line, cause }| refusal(&path, line, cause);
         let bytes = fs::read(&path).map_err(|error| failure("reading", path.display(), error))?;
-        let text = rows::decode(bytes).map_err(refuse)?;
+        let text = rows::decode(&bytes).map_err(refuse)?;
         let rows = rows::parse(&text, shape).map_err(refuse)?;
 
         let add = |crc32, row: &Row<'_>| with_row(crc32, row.key.map_or("", RawValue::get), row.value.get());

@@ -3,7 +3,7 @@
 //! No command may change which volume a member has, since the member would start without its data. So only `setup` creates the file
 //! and names its project, and only an operator changes that name. `set-addresses` rewrites the file unless that would lose an edit.
 
-mod earlier;
+mod from_yaml;
 mod stored;
 mod text;
 
@@ -35,7 +35,7 @@ const OTHER_FILES: [&str; 3] = ["compose.yml", "docker-compose.yaml", "docker-co
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ComposeFile {
-    /// It begins the names of the volumes. A file of release 79932753 has none, and Compose takes the directory's name.
+    /// It begins the names of the volumes. If a stored file has none, Compose takes the directory's name.
     project: Option<String>,
     image: String,
     user: String,

@@ -1,14 +1,14 @@
 //! The settings of the Compose file, as the directory of `setup` stores them.
 //!
-//! The rule: [`DATA_FILE`] counts while the Compose file has the checksum that was stored with it. Otherwise an earlier release or an
-//! operator has changed the Compose file, which then counts, since Compose follows it.
+//! The rule: [`DATA_FILE`] counts while the Compose file has the checksum that was stored with it. Otherwise somebody
+//! has changed the Compose file alone, which then counts, since Compose follows it.
 
 use std::{collections::BTreeSet, path::Path};
 
 use maelstrom::Result;
 use serde::{Deserialize, Serialize};
 
-use super::{ComposeFile, DATA_FILE, ENVIRONMENT_FILE, FILE, earlier, text::HEADER};
+use super::{ComposeFile, DATA_FILE, ENVIRONMENT_FILE, FILE, from_yaml, text::HEADER};
 use crate::direct::folder::{read_text, wrong};
 
 pub(in crate::program) struct Stored {
@@ -63,9 +63,9 @@ impl Stored {
     }
 
     fn of_text(text: &str, outdated: Option<Data>) -> Self {
-        let mut file = earlier::parse(text);
+        let mut file = from_yaml::parse(text);
 
-        let edit = if earlier::is_text_of(&file, text) {
+        let edit = if from_yaml::is_text_of(&file, text) {
             outdated.as_ref().is_some_and(Data::is_edited).then_some(Edit::OfBothFiles)
         } else {
             Some(Edit::OfText)

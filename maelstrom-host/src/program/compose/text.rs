@@ -1,6 +1,6 @@
 //! The text of the Compose file.
 //!
-//! It is still the text of release d564fcce, by which [`earlier`](super::earlier) recognizes that release's files. So give that
+//! By this text, [`from_yaml`](super::from_yaml) recognizes the stored files that have no `deployment.json`. So give that
 //! module a copy before the first change.
 
 use std::fmt;

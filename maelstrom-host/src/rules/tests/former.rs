@@ -1,4 +1,4 @@
-//! The rules of the first release with replication, which the generated histories have to refute.
+//! Naive rules without identities and claims, which the generated histories have to refute.
 
 use std::time::Duration;
 

@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 
 use maelstrom::NodeId;
 use maelstrom_admin::{DataCheck, Recovery, Role};
+use serde_json::{Value, json};
 
 use self::world::{Build, Unit, World};
-use super::{Health, Refusal, Reports, findings::Problem};
+use super::{Health, Refusal, Reports, findings::Problem, report::Report};
 
 const SHOP: &str = "shop";
 
@@ -117,7 +118,7 @@ fn a_cluster_that_was_cut_off_during_its_restoration_gives_way() {
 }
 
 #[test]
-fn a_directory_of_an_earlier_release_is_adopted_only_by_its_own_service() {
+fn a_directory_without_an_identity_is_adopted_only_by_its_own_service() {
     in_each_world(|world, role| {
         let members = world.stopped_cluster(SHOP, &ids("n", 3), false, None, false);
         let drill = world.stopped_cluster("drill", &ids(role, 3), true, None, true);
@@ -237,9 +238,9 @@ fn a_member_that_takes_no_part_is_a_problem_with_advice() {
 
 #[test]
 fn a_raised_election_timeout_is_only_a_note() {
-    assert_eq!(findings(|[_, member]| member.election_timeout_ms = Some(700)), Default::default());
+    assert_eq!(findings(|[_, member]| member.election_timeout_ms = 700), Default::default());
 
-    let (problems, notes) = findings(|[_, member]| member.election_timeout_ms = Some(2_800));
+    let (problems, notes) = findings(|[_, member]| member.election_timeout_ms = 2_800);
     assert!(problems.is_empty() && notes.starts_with("n2 waits 2800 ms"), "{problems} {notes}");
 }
 
@@ -261,13 +262,40 @@ fn a_running_majority_without_a_ready_leader_is_told_to_wait() {
 }
 
 #[test]
-fn a_member_of_an_earlier_release_is_a_note_until_the_data_is_converted() {
-    let with_version =
-        |version| findings(|[leader, member]| (leader.data_version, member.program) = (Some(version), None));
+fn an_older_program_is_no_problem_until_the_data_is_converted() {
+    let with_version = |version| findings(|[leader, _]| leader.data_version = version);
 
-    let (problems, notes) = with_version(0);
-    assert!(problems.is_empty() && notes.starts_with("n2 runs an earlier release"), "{problems} {notes}");
+    assert_eq!(with_version(0), Default::default());
     assert!(with_version(1).0.contains("n2 can't start the service"));
+}
+
+#[test]
+fn a_report_that_says_less_than_the_last_release_is_refused_with_advice() {
+    let world = &mut World::new(0, false);
+    let units = world.stopped_cluster(SHOP, &ids("n", 1), false, None, true);
+    run(world, &units);
+
+    let mut whole = json!(world.reports(SHOP).0[0]);
+    whole["network"] =
+        json!({"links": {}, "certificates": {}, "trust": {"authorities": ["a"], "issuer": "a"}});
+    whole["storage"] = json!({"stored_bytes": 1, "compacts_early": true});
+
+    let read = |report: &Value| Report::read(report.to_string().as_bytes());
+    assert!(read(&whole).unwrap().is_ok());
+    assert!(read(&json!({"type": "error"})).is_none());
+
+    for (object, field) in
+        [("", "claim"), ("/network", "trust"), ("/member", "votes"), ("/storage", "compacts_early")]
+    {
+        let mut report = whole.clone();
+        report.pointer_mut(object).unwrap().as_object_mut().unwrap().remove(field).unwrap();
+
+        let error = read(&report).unwrap().unwrap_err();
+        let text = error.text();
+
+        assert!(text.starts_with("n1 is of a release that is too old") && text.contains(field), "{text}");
+        assert!(text.contains("e0a0b1f3 first, or stop the whole service"), "{text}");
+    }
 }
 
 #[test]
@@ -327,10 +355,8 @@ fn a_restore_is_advised_once_the_remaining_disks_can_elect_nobody() {
         for (report, own) in reports.0.iter_mut().zip(disks) {
             let member = report.member.as_mut().unwrap();
             (member.role, member.has_leader) = (Role::Candidate, false);
-            member.votes = Some(maelstrom_admin::Votes {
-                own,
-                voters: voters.iter().map(|set| (*set).into()).collect(),
-            });
+            member.votes =
+                maelstrom_admin::Votes { own, voters: voters.iter().map(|set| (*set).into()).collect() };
         }
 
         let problem = Health::of(&reports, None).problems[0].to_string();

@@ -43,7 +43,7 @@ impl History {
         let mut rng = world.rng.fork();
         let mut cluster = |service, sizes: &[usize], is_restored, origin| {
             let ids = ids(rng.choice(["n", "n", "m"]).unwrap(), *rng.choice(sizes).unwrap());
-            // An earlier release has left neither an identity nor an origin.
+            // Stored data may have neither an identity nor an origin.
             let is_adopted = rng.bool();
             world.stopped_cluster(service, &ids, is_restored, is_adopted.then_some(origin), is_adopted)
         };

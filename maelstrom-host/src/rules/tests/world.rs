@@ -3,13 +3,13 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::NodeId;
-use maelstrom_admin::{DataCheck, Program, Role, Seat, Status};
+use maelstrom_admin::{DataCheck, Program, Role, Seat, Status, Votes};
 
 use super::former;
 use crate::rules::{
     Admission, Contents, Health, Neighbours, OperatorView, Refusal, Reports,
     identity::{Identity, Lineage},
-    report::{NodeState, Report},
+    report::{Claim, NodeState, Report},
 };
 
 const TICK: Duration = Duration::from_millis(100);
@@ -320,7 +320,7 @@ impl World {
             disk_bytes: self.disks[host.unit.disk].contents.has_storage.into(),
             takes_requests: host.takes_requests,
             member: is_member.then(|| self.status_of(host)),
-            claim: None,
+            claim: Claim::default(),
             failing_timers: Vec::new(),
             suspects: Vec::new(),
             has_lost_directory: self.disks[host.unit.disk].is_deleted && !self.has_former_rules,
@@ -338,7 +338,7 @@ impl World {
         let (name, own_type) =
             if host.unit.build == Build::Locks { ("Locks", "acquire") } else { ("Shop", "restock") };
         let types = Some([own_type, "read"].map(String::from).into());
-        let program = Some(Program { name: name.into(), version: 0, types, fields: [].into() });
+        let program = Program { name: name.into(), version: 0, types, fields: [].into() };
         let Some(Cluster { lineage, voters }) = self.cluster_of(host).map(|index| &self.clusters[index])
         else {
             return Status { program, ..Status::default() };
@@ -362,6 +362,10 @@ impl World {
                 .map(|node| (node.clone(), Seat { is_voter: true, lag: Some(0) }))
                 .collect(),
             program,
+            votes: Votes {
+                own: host.unit.disk as u64,
+                voters: vec![voters.values().map(|disk| *disk as u64).collect()],
+            },
             ..Status::default()
         }
     }

@@ -295,8 +295,8 @@ async fn a_file_that_cannot_be_checked_is_refused() {
 async fn a_program_that_cannot_check_is_refused() {
     let shell = exported(&[]).await;
 
-    // Like a program of an earlier release, it ignores the request, and exits at the end of its input.
-    assert_says(&fail(import(&shell, "witness").await), "was built with an earlier release");
+    // Like a program that is too old, it ignores the request, and exits at the end of its input.
+    assert_says(&fail(import(&shell, "witness").await), "was built with a release that is too old");
     assert_says(&fail(import(&shell, "values").await), "name the program of this service");
 
     assert_says(&fail(shell.attempt("import tables new.backup --program false").await), "has ended before");

@@ -1,6 +1,6 @@
-//! Reads the settings from the text of a Compose file, since releases up to d564fcce kept them nowhere else.
+//! Reads the settings from the text of a Compose file, for a directory that has no `deployment.json`, or an outdated one.
 //!
-//! Those releases also let an operator edit the image, the user and the ports in that text.
+//! An operator may have edited the image, the user and the ports in that text.
 
 use maelstrom::NodeId;
 
@@ -22,11 +22,11 @@ pub(super) fn parse(text: &str) -> ComposeFile {
     }
 }
 
-/// Whether an earlier release has written exactly this text for these settings, so that they hold all of it.
+/// Whether `setup` has written exactly this text for these settings, so that they hold all of it.
 pub(super) fn is_text_of(file: &ComposeFile, text: &str) -> bool {
     let written = file.to_string();
 
-    // Release 79932753 wrote no container for Prometheus.
+    // A file without a project has no container for Prometheus.
     text == written || file.project.is_none() && text == written.replace(&file.prometheus(), "")
 }
 

@@ -1,0 +1,40 @@
+//! The one rule for members, hosts and node programs that are too old.
+//!
+//! A service upgrades one member at a time only from the last release. So whatever that release always says is required of a peer, and has
+//! no default. A peer that does not say it is refused, since a guess could be wrong.
+
+use std::fmt::{self, Display};
+
+use maelstrom::Error;
+
+/// The release through which an older service has to go.
+const LAST_RELEASE: &str = "e0a0b1f3";
+
+/// The refusal of a peer that is too old. Its text has the evidence and the advice, and no subject.
+#[derive(Clone, Debug)]
+pub struct TooOld {
+    evidence: String,
+}
+
+impl TooOld {
+    /// Takes what is missing from the peer's message.
+    pub fn new(evidence: impl Display) -> Self {
+        Self { evidence: evidence.to_string() }
+    }
+
+    /// Returns the error that names the peer. It lasts until an operator acts.
+    pub fn of(&self, peer: impl Display) -> Error {
+        Error::abort(format_args!("{peer} {self}"))
+    }
+}
+
+impl Display for TooOld {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "is of a release that is too old ({:.200}): upgrade all hosts and node programs to release {LAST_RELEASE} first, or stop the \
+             whole service and start it with this release",
+            self.evidence
+        )
+    }
+}

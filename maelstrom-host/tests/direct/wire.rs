@@ -158,7 +158,7 @@ impl Wire {
         Self { input, output: Arc::new(Mutex::new(output)), pings: JoinSet::new() }
     }
 
-    async fn head(&mut self) -> io::Result<Head> {
+    pub(crate) async fn head(&mut self) -> io::Result<Head> {
         let length = self.input.read_u32().await? as usize;
         let kind = self.input.read_u8().await?;
         let id = self.input.read_u64().await?;

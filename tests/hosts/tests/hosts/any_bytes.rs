@@ -15,6 +15,8 @@ use maelstrom::RawMessage;
 use serde_json::{Value, json};
 
 use crate::{
+    connection::{Connection, Peer},
+    network::{Network, Transport},
     raw_client::{Publication, RawClient},
     service::{Service, THREE, increment},
     support::{CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, Program, Server, until_logged},
@@ -26,7 +28,7 @@ trials![
     members_stay_and_serve_other_clients,
     an_operator_does_not_pass_for_a_peer,
     the_log_has_few_lines_about_clients_and_escapes_them,
-    requests_leave_room_for_the_messages_of_peers,
+    requests_leave_room_for_the_messages_of_peers: both,
 ];
 
 /// A node that appends each line to a file, and returns its body.
@@ -307,28 +309,29 @@ async fn the_log_has_few_lines_about_clients_and_escapes_them() {
     assert_eq!(types, (0..10).map(|number| format!("\\u{{1b}}[2J{number}")).collect::<Vec<_>>());
 }
 
-async fn requests_leave_room_for_the_messages_of_peers() {
-    let server = Server::with_rare_pings("bytes-room");
+async fn requests_leave_room_for_the_messages_of_peers(transport: Transport) {
+    let network = Network::with_rare_pings(transport, "bytes-room");
     // It reads nothing until a file exists, and then logs the beginning of each line.
     let script = r#"echo '{"src":"n1","dest":"host","body":{"type":"init_ok","in_reply_to":1}}'
-        while [ ! -e "$0.go" ] && kill -0 $PPID; do sleep 0.1; done; cut -c 1-20 >&2"#;
-    let mut host = start_node(&server, script).await;
+        while [ ! -e "$0.go" ] && kill -0 $PPID; do sleep 0.1; done; cut -c 1-60 >&2"#;
+    let mut service = Service::from(&network);
+    service.node_program = network.script(script);
+    service.start("n1", "n1,n2");
+    service.until_status("it takes requests", |status| status["nodes"][0]["takes_requests"] == true).await;
 
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
-    let large =
-        Publication::new("request.write", "_INBOX.a", &json!({"text": "x".repeat(1 << 20)}).to_string());
+    let mut client = Connection::to_service(&service).await;
+    let large = json!({"text": "x".repeat(1 << 20)}).to_string();
     for _ in 0..70 {
-        client.publish(&large).await;
-        host_id(&mut client).await;
+        client.send(1, "write", &large).await;
+        client.round_trip().await;
     }
-    assert_eq!(client.request("request.read", "{}").await["code"], 11);
+    assert_eq!(client.request("read", "{}").await["code"], 11);
 
-    let mut peer = RawClient::connect(&server, "node", NODE_PASSWORD).await;
-    peer.publish(&Publication::new("node.n1", "", "from a peer")).await;
-    peer.request("operator.status", "").await;
+    let mut peer = Peer::connect(&service, "n2", "n1").await;
+    peer.send("from a peer").await;
+    peer.round_trip().await;
 
-    File::create(server.directory.join("script.go")).unwrap();
-    host.signal("TERM");
-    until_logged(&server.directory.join("log"), "from a peer").await;
-    host.exit().await;
+    File::create(network.directory.join("script.go")).unwrap();
+    service.stop("n1").await;
+    until_logged(&service.log("n1"), "from a peer").await;
 }

@@ -1,7 +1,8 @@
 //! Backups, and the clusters that are restored from them.
 
-use std::{cell::Cell, fmt::Write, fs, os::unix::process::ExitStatusExt, process::Stdio};
+use std::{cell::Cell, fmt::Write, fs, net::SocketAddr, os::unix::process::ExitStatusExt, process::Stdio};
 
+use futures_util::future::select_all;
 use serde_json::Value;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, copy},
@@ -12,15 +13,15 @@ use crate::{
     network::{Network, Transport},
     operators::row,
     service::{Service, THREE, increment},
-    support::{CONFIGURATION, Program, Server, append_to, until, until_logged},
+    support::{CONFIGURATION, Program, append_to, until, until_logged},
 };
 
 trials![
     a_backup_under_load_is_restored_whole_and_old_members_stop: both,
     a_restoration_overwrites_nothing_and_takes_no_damaged_file: both,
-    an_interrupted_restoration_serves_nothing_until_it_is_repeated,
+    an_interrupted_restoration_serves_nothing_until_it_is_repeated: both,
     a_backup_of_version_1_is_restored: both,
-    a_restored_cluster_does_not_replace_a_later_one,
+    a_restored_cluster_does_not_replace_a_later_one: both,
     a_piped_backup_continues_its_line_only_under_its_own_name: both,
     a_repeated_restoration_changes_nothing_and_says_so: both,
     a_dry_run_checks_a_file_without_a_server: both,
@@ -116,11 +117,11 @@ async fn a_restoration_overwrites_nothing_and_takes_no_damaged_file(transport: T
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
+async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated(transport: Transport) {
     const RECORDS: usize = 60;
 
-    let server = Server::start("interrupted");
-    let mut service = Service::unfounded(&server);
+    let network = Network::start(transport, "interrupted");
+    let mut service = Service::unfounded(&network);
     let mut text = format!("{}\n", include_str!("version-1.backup").lines().next().unwrap());
     for key in 0..RECORDS {
         writeln!(text, r#"["put","$map/\"texts\"/{key}","{}"]"#, "x".repeat(100_000)).unwrap();
@@ -129,7 +130,7 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     writeln!(text, r#"{{"records":{RECORDS},"crc32":"{checksum}"}}"#).unwrap();
     fs::write(service.directory.join("large"), &text).unwrap();
 
-    kill_restore_after(text.len() as u64 / 2, "large", &server, &service).await;
+    kill_restore_after(text.len() as u64 / 2, "large", &service).await;
 
     let is_incomplete = |status: &Value| {
         status["problems"][0].as_str().is_some_and(|problem| problem.contains("only partly restored"))
@@ -149,43 +150,69 @@ async fn an_interrupted_restoration_serves_nothing_until_it_is_repeated() {
     for id in THREE {
         service.kill(id);
     }
-    service.node_program = server.script(&format!("sleep 3; exec '{}'", service.node_program.display()));
+    service.node_program = network.script(&format!("sleep 3; exec '{}'", service.node_program.display()));
     service.start_three();
 
     service.operate(&["restore", "large"]).await.unwrap();
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), RECORDS * 100_000);
 }
 
-/// Kills a `restore` once it has sent this much. It connects through a relay that passes on no more, so it can't finish first.
-async fn kill_restore_after(mut bytes: u64, file: &str, server: &Server, service: &Service) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("nats://{}", listener.local_addr().unwrap());
-    let mut restore = Program::start(
-        service.operator(&["restore", file, "--server", &url]).stderr(append_to(&service.log("restore"))),
-    );
+/// Kills a `restore` once it has sent this much to one address. It connects through relays that pass on no more, so it can't finish first.
+async fn kill_restore_after(bytes: u64, file: &str, service: &Service) {
+    let mut restore = service.operator(&["restore", file]);
+    let mut relays = Vec::new();
 
-    // On a busy machine, the command may connect again.
-    let relay = async {
-        while bytes > 0 {
-            let (from_command, mut to_command) = listener.accept().await.unwrap().0.into_split();
-            let (mut from_server, mut to_server) =
-                TcpStream::connect(server.url.replace("nats://", "")).await.unwrap().into_split();
-            let mut from_command = from_command.take(bytes);
+    let mut entrance_to = async |target: SocketAddr| {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let entrance = listener.local_addr().unwrap();
 
-            tokio::select! {
-                _ = copy(&mut from_command, &mut to_server) => {}
-                _ = copy(&mut from_server, &mut to_command) => {}
-            }
-            bytes = from_command.limit();
-        }
+        relays.push(Box::pin(relay(listener, target, bytes)));
+        entrance
     };
+
+    if let Some(url) = service.nats_url() {
+        let entrance = entrance_to(url.trim_start_matches("nats://").parse().unwrap()).await;
+        restore.env("NATS_URL", format!("nats://{entrance}"));
+    } else {
+        let (original, folder) = (service.folder("operator").unwrap(), service.copied_folder("operator"));
+        fs::create_dir(&folder).unwrap();
+        for name in ["identity.pem", "authorities.pem"] {
+            fs::copy(original.join(name), folder.join(name)).unwrap();
+        }
+
+        let mut members = String::new();
+        for id in THREE {
+            writeln!(members, "{id}={}", entrance_to(service.address(id).unwrap()).await).unwrap();
+        }
+        fs::write(folder.join("members"), members).unwrap();
+        restore.env("MAELSTROM_OPERATOR", folder);
+    }
+
+    let mut restore = Program::start(restore.stderr(append_to(&service.log("restore"))));
     tokio::select! {
-        () = relay => {}
+        _ = select_all(relays) => {}
         status = restore.exit() => panic!("`restore` has ended by itself, with {status}"),
     }
 
     restore.signal("KILL");
     assert_eq!(restore.exit().await.signal(), Some(9));
+}
+
+/// Returns once it has passed on this much to the target.
+async fn relay(listener: TcpListener, target: SocketAddr, mut bytes: u64) {
+    // On a busy machine, the command may connect again.
+    while bytes > 0 {
+        let (from_command, mut to_command) = listener.accept().await.unwrap().0.into_split();
+        let Ok(stream) = TcpStream::connect(target).await else { continue };
+        let (mut from_target, mut to_target) = stream.into_split();
+        let mut from_command = from_command.take(bytes);
+
+        tokio::select! {
+            _ = copy(&mut from_command, &mut to_target) => {}
+            _ = copy(&mut from_target, &mut to_command) => {}
+        }
+        bytes = from_command.limit();
+    }
 }
 
 async fn a_backup_of_version_1_is_restored(transport: Transport) {
@@ -199,16 +226,13 @@ async fn a_backup_of_version_1_is_restored(transport: Transport) {
     assert_eq!(client.call(async |store| store.read(1).await).await.unwrap(), Some(7));
 }
 
-async fn a_restored_cluster_does_not_replace_a_later_one() {
-    let server = Server::start("later");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn a_restored_cluster_does_not_replace_a_later_one(transport: Transport) {
+    let network = Network::start(transport, "later");
+    let mut service = Service::from(&network);
     fs::write(service.directory.join("backup"), include_str!("version-1.backup")).unwrap();
 
     for (id, founding) in [("n1", &["restore", "backup"][..]), ("n2", &["init"])] {
-        service.start(id, id);
-        service.operate(founding).await.unwrap();
-        service.until_healthy().await;
-        service.stop(id).await;
+        service.found_alone(id, founding).await;
     }
 
     service.start_rivals(["n1", "n2"]).await;

@@ -8,7 +8,6 @@ use futures_util::{
 };
 use maelstrom::{CallError, ErrorCode};
 use maelstrom_nats::Options;
-use serde_json::Value;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional},
     net::{TcpListener, TcpStream},
@@ -17,24 +16,23 @@ use tokio::{
 
 use crate::{
     any_client::Client,
+    connection::Connection,
     network::{Network, Transport},
     nodes::{self, Counter, Differs, Store},
-    service::{Service, increment, other_than},
-    support::{
-        CLIENT_PASSWORD, Program, Server, client_options, signal_process, until, until_logged,
-    },
+    service::{Service, THREE, increment, other_than},
+    support::{CLIENT_PASSWORD, Program, Server, signal_process, until, until_logged},
 };
 
 trials![
     it_has_the_methods_and_errors_of_a_node_or_a_protocol: both,
     no_call_fails_or_runs_twice_while_leaders_are_killed: both,
     a_retry_waits_for_a_slow_handler: both,
-    a_request_that_a_stalled_member_has_held_never_runs,
-    a_request_that_a_stalled_host_has_held_never_runs,
+    a_request_that_a_stalled_member_has_held_never_runs: both,
+    a_request_that_a_stalled_host_has_held_never_runs: both,
     it_avoids_a_silent_host_that_the_server_has_not_noticed: both,
     without_a_majority_it_gets_a_definite_error: both,
     it_repeats_nothing_at_nodes_that_are_not_replicated: both,
-    it_sends_nothing_later_that_it_has_given_up,
+    it_sends_nothing_later_that_it_has_given_up: both,
     a_failure_to_connect_names_its_cause,
     a_login_that_meets_a_reload_is_repeated,
 ];
@@ -118,34 +116,26 @@ async fn a_retry_waits_for_a_slow_handler(transport: Transport) {
     assert_eq!(increment(&client).await, 2);
 }
 
-async fn a_request_that_a_stalled_member_has_held_never_runs() {
-    hold_a_request("stalled-member", Program::child).await;
+async fn a_request_that_a_stalled_member_has_held_never_runs(transport: Transport) {
+    hold_a_request(transport, "stalled-member", Program::child).await;
 }
 
-async fn a_request_that_a_stalled_host_has_held_never_runs() {
-    hold_a_request("stalled-host", |host| host.0.id().to_string()).await;
+async fn a_request_that_a_stalled_host_has_held_never_runs(transport: Transport) {
+    hold_a_request(transport, "stalled-host", |host| host.0.id().to_string()).await;
 }
 
 /// Stops a process of the leader, with a request on its way through it. That stands for an attempt whose key has expired.
-async fn hold_a_request(test: &str, process: fn(&Program) -> String) {
-    let server = Server::with_rare_pings(test);
-    let service = Service::founded(&server).await;
+async fn hold_a_request(transport: Transport, test: &str, process: fn(&Program) -> String) {
+    let network = Network::with_rare_pings(transport, test);
+    let service = Service::founded(&network).await;
     let leader = service.until_healthy().await;
 
-    let nats = client_options().connect(&server.url).await.unwrap();
-    let inbox = nats.new_inbox();
-    let mut statuses = nats.subscribe(inbox.clone()).await.unwrap();
-    let host = until("the leader sends its status", async || {
-        nats.publish_with_reply("hosts", inbox.clone(), "{}".into()).await.unwrap();
-        let status: Value = serde_json::from_slice(&statuses.next().await?.payload).unwrap();
-        status["host"].as_str().filter(|_| status["leads"] == true).map(str::to_owned)
-    })
-    .await;
+    let mut client = Connection::to_host(&service, &leader).await;
 
     let process = process(&service.hosts[&leader]);
     signal_process(&process, "STOP");
-    nats.publish_with_reply(format!("direct.{host}.increment"), inbox, "{}".into()).await.unwrap();
-    nats.flush().await.unwrap();
+    client.send(1, "increment", "{}").await;
+    client.flush().await;
 
     // A stalled node has been killed by now.
     sleep(Duration::from_secs(21)).await;
@@ -231,12 +221,19 @@ async fn it_repeats_nothing_at_nodes_that_are_not_replicated(transport: Transpor
     assert_eq!([keyed().await.unwrap(), keyed().await.unwrap()], [3, 3]);
 }
 
-async fn it_sends_nothing_later_that_it_has_given_up() {
-    let mut server = Server::start("outage");
-    let service = Service::founded(&server).await;
+async fn it_sends_nothing_later_that_it_has_given_up(transport: Transport) {
+    let mut network = Network::start(transport, "outage");
+    let mut service = Service::founded(&network).await;
     let client = service.client().await;
 
-    server.program = None;
+    // Without a server, the outage is that of all hosts.
+    network.stop_any_server();
+    if transport == Transport::Direct {
+        for id in THREE {
+            service.stop(id).await;
+        }
+    }
+
     until("it notices", async || {
         client
             .call(async |store| store.total().retries(0).await)
@@ -251,7 +248,11 @@ async fn it_sends_nothing_later_that_it_has_given_up() {
     let error = client.call(async |store| store.increment().await).await.unwrap_err();
     assert_eq!(error.code(), ErrorCode::TemporarilyUnavailable);
 
-    server.restart();
+    network.restart_any_server();
+    if transport == Transport::Direct {
+        service.start_three();
+    }
+
     service.until_healthy().await;
     assert_eq!(increment(&client).await, 1);
 }

@@ -6,21 +6,21 @@ use futures_util::future::join_all;
 use maelstrom::{Context, DurableMap, DurableTimers, Error, ErrorCode, Handle, Result};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use tokio::join;
 
 use crate::{
     any_client::Client,
+    connection::Connection,
     metrics,
     network::{Network, Transport},
     nodes,
-    service::{Service, THREE},
-    support::{PATIENCE, Server, client_options, signal_process, until, until_logged},
+    service::{Service, THREE, other_than},
+    support::{PATIENCE, signal_process, until, until_logged},
 };
 
 trials![
     a_request_that_ends_its_leader_fails_alone: both,
-    a_forwarded_request_is_given_up_too,
+    a_forwarded_request_is_given_up_too: both,
     a_single_node_refuses_the_key_of_a_culprit: both,
     a_kill_during_a_handler_fails_no_call: both,
     a_condition_that_ends_the_process_is_found: both,
@@ -188,18 +188,16 @@ async fn a_request_that_ends_its_leader_fails_alone(transport: Transport) {
     assert_eq!(count_in_logs(&service, "a request of the type `strike_after`"), crashes(&service));
 }
 
-async fn a_forwarded_request_is_given_up_too() {
-    let server = Server::start("forwarded-fatal-request");
-    let (service, ..) = start(&server, &THREE).await;
-    let nats = client_options().connect(&server.url).await.unwrap();
-    let ask = async |subject: String, payload: &'static str| {
-        serde_json::from_slice::<Value>(&nats.request(subject, payload.into()).await.ok()?.payload).ok()
-    };
+async fn a_forwarded_request_is_given_up_too(transport: Transport) {
+    let network = Network::start(transport, "forwarded-fatal-request");
+    let (service, ..) = start(&network, &THREE).await;
 
     until("the request is given up", async || {
-        let status = ask("hosts".to_owned(), "").await.filter(|status| status["leads"] == false)?;
-        let reply =
-            ask(format!("direct.{}.strike", status["host"].as_str()?), r#"["k",{"bug":"Exit"}]"#).await?;
+        let leader = service.until_healthy().await;
+        let mut follower = Connection::to_host(&service, other_than(&leader)).await;
+
+        let request = follower.request("strike", r#"["k",{"bug":"Exit"}]"#);
+        let reply = tokio::time::timeout(Duration::from_secs(10), request).await.ok()?;
         (reply["code"] == 13).then_some(())
     })
     .await;

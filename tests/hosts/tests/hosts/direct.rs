@@ -1,19 +1,12 @@
-//! The way to the direct transport and back, and what a test can't provoke there as it does over NATS.
-
-use std::time::Duration;
-
-use tokio::time::sleep;
+//! The way to the direct transport and back.
 
 use crate::{
     network::{Network, Transport},
     service::{Service, THREE, increment},
-    support::{CONFIGURATION, empty_directory, until_logged},
+    support::{CONFIGURATION, empty_directory},
 };
 
-trials![
-    a_service_moves_from_nats_and_back_with_one_stop_and_start,
-    a_request_that_a_stalled_host_has_held_never_runs: direct,
-];
+trials![a_service_moves_from_nats_and_back_with_one_stop_and_start,];
 
 async fn a_service_moves_from_nats_and_back_with_one_stop_and_start() {
     for name in [None, Some("shop")] {
@@ -37,26 +30,4 @@ async fn a_service_moves_from_nats_and_back_with_one_stop_and_start() {
             }
         }
     }
-}
-
-/// The member is alone, so that the client has no other way.
-async fn a_request_that_a_stalled_host_has_held_never_runs() {
-    let network = Network::start(Transport::Direct, "stalled-host");
-    let mut service = Service::from(&network);
-    service.start("n1", "n1");
-    service.operate(&["init"]).await.unwrap();
-
-    let client = service.client().await;
-    assert_eq!(increment(&client).await, 1);
-
-    service.hosts["n1"].signal("STOP");
-    let held = client.call(async |store| store.increment().timeout(Duration::from_secs(1)).retries(0).await);
-    held.await.unwrap_err();
-
-    sleep(Duration::from_secs(21)).await;
-    service.hosts["n1"].signal("CONT");
-    until_logged(&service.log("n1"), "has stalled").await;
-
-    service.until_healthy().await;
-    assert_eq!(increment(&client).await, 2);
 }

@@ -5,12 +5,13 @@ use std::{fs, net::TcpListener, process::Command, time::Duration};
 use tokio::time::sleep;
 
 use crate::{
+    network::{Network, Transport},
     nodes,
     service::Service,
     support::{CLIENT_PASSWORD, Program, Server, after_shell, append_to, until_logged},
 };
 
-trials![only_a_failure_that_may_pass_exits_with_75, an_ignored_signal_stays_ignored];
+trials![only_a_failure_that_may_pass_exits_with_75, an_ignored_signal_stays_ignored: both];
 
 fn gateway(service: &Service, address: &str) -> Command {
     let mut gateway = service.operator(&["gateway", "--listen", address]);
@@ -55,15 +56,18 @@ async fn only_a_failure_that_may_pass_exits_with_75() {
     assert_status(&mut service.host("n1", "n1", "n1"), 75).await;
 }
 
-async fn an_ignored_signal_stays_ignored() {
-    let server = Server::start("ignored-signals");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn an_ignored_signal_stays_ignored(transport: Transport) {
+    let network = Network::start(transport, "ignored-signals");
+    let mut service = Service::from(&network);
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
 
-    for (name, program, ready) in [
-        ("n1", service.host("n1", "n1", "n1"), "started n1"),
-        ("gateway", gateway(&service, "127.0.0.1:0"), "listening"),
-    ] {
+    // Over the direct transport, the gateway is a part of the host.
+    let mut programs = vec![("n1", service.host("n1", "n1", "n1"), "started n1")];
+    if transport == Transport::Nats {
+        programs.push(("gateway", gateway(&service, "127.0.0.1:0"), "listening"));
+    }
+
+    for (name, program, ready) in programs {
         let log = service.log(name);
         let mut shell = after_shell("trap '' HUP INT", &program);
         shell.stderr(append_to(&log));

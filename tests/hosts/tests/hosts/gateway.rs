@@ -37,7 +37,7 @@ trials![
     the_openapi_document_follows_the_running_program: both,
     a_start_that_has_failed_for_another_reason_does_not_cost_the_document: both,
     it_waits_for_nats_and_its_service_but_not_for_a_wrong_password,
-    it_names_a_missing_init_and_serves_afterwards,
+    it_names_a_missing_init_and_serves_afterwards: both,
     polls_leave_room_for_their_write_and_free_it_when_they_disconnect: both,
     surplus_connections_and_slow_bodies_are_refused: both,
     a_stopping_gateway_answers_its_open_requests: both,
@@ -85,15 +85,20 @@ impl Gateway {
     }
 
     async fn start_at(service: &Service, id: &str) -> Self {
-        let gateway = match service.http_address(id) {
+        let gateway = Self::of_host(service, id);
+
+        gateway.until_logged(service, "found the service").await;
+        gateway
+    }
+
+    /// Returns the gateway within this host, or starts one over NATS.
+    pub(crate) fn of_host(service: &Service, id: &str) -> Self {
+        match service.http_address(id) {
             Some(address) => {
                 Self { port: address.port(), name: id.to_owned(), metrics_port: None, program: None }
             }
             None => Self::spawn(service, CLIENT_PASSWORD),
-        };
-
-        gateway.until_logged(service, "found the service").await;
-        gateway
+        }
     }
 
     pub(crate) async fn until_logged(&self, service: &Service, text: &str) {
@@ -291,7 +296,7 @@ async fn the_openapi_document_follows_the_running_program(transport: Transport) 
     let (mut service, gateway) = start(&network, "bare").await;
     assert_eq!(status_of(gateway.port, "/openapi.json", &[]).await, 200);
 
-    // A program of an earlier release does not know the request for its document.
+    // A program on another runtime does not know the request for its document.
     let script = format!("sed -u s/wants_openapi/unknown/ | '{}'", service.node_program.display());
     kill_and_wait(&mut service, "n1").await;
     service.node_program = write_script(&service.directory, &script);
@@ -413,18 +418,21 @@ async fn it_waits_for_nats_and_its_service_but_not_for_a_wrong_password() {
     assert_eq!(gateway.field("/increment", "", "total").await, 1);
 }
 
-async fn it_names_a_missing_init_and_serves_afterwards() {
-    let mut server = Server::start("gateway-before-init");
-    let mut service = service_of(&server, "replicated");
+async fn it_names_a_missing_init_and_serves_afterwards(transport: Transport) {
+    let mut network = Network::start(transport, "gateway-before-init");
+    let mut service = service_of(&network, "replicated");
 
-    server.program = None;
-    let error = service.operate(&["init"]).await.unwrap_err();
-    assert!(error.contains("waiting: no NATS server has answered yet"), "{error}");
-    assert!(error.contains("can't connect to NATS at 127.0.0.1:"), "{error}");
+    if transport == Transport::Nats {
+        network.stop_any_server();
+        let error = service.operate(&["init"]).await.unwrap_err();
+        assert!(error.contains("waiting: no NATS server has answered yet"), "{error}");
+        assert!(error.contains("can't connect to NATS at 127.0.0.1:"), "{error}");
 
-    server.restart();
+        network.restart_any_server();
+    }
+
     service.start_three();
-    let gateway = Gateway::spawn(&service, CLIENT_PASSWORD);
+    let gateway = Gateway::of_host(&service, "n1");
     gateway.until_logged(&service, "has no cluster yet").await;
 
     let (status, body) = gateway.post("/increment", "").await;

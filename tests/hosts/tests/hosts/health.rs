@@ -8,7 +8,9 @@ use tokio::time::sleep;
 
 use crate::{
     any_client::JsonClient,
+    connection::Connection,
     metrics::{start, sum, until_health},
+    network::{Network, Transport},
     nodes,
     raw_client::{Publication, RawClient},
     service::{Service, THREE, increment},
@@ -21,8 +23,8 @@ use crate::{
 
 trials![
     each_wrong_permission_shows_until_it_is_corrected,
-    probes_leave_no_trace_and_need_no_further_permission,
-    a_node_that_hangs_or_keeps_crashing_shows_until_it_is_steady,
+    probes_leave_no_trace_and_need_no_further_permission: both,
+    a_node_that_hangs_or_keeps_crashing_shows_until_it_is_steady: both,
     a_host_leaves_a_server_without_routes_and_reports_missing_ones,
     a_silent_server_does_not_count_against_the_others,
     no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck,
@@ -41,8 +43,8 @@ fn with_routes(own: u16, others: &[u16]) -> String {
 }
 
 /// Returns a service of one durable node, and the port of its metrics.
-async fn single(url: &str, server: &Server) -> (Service, u16) {
-    let mut service = Service::new(url, &server.directory);
+async fn single(network: impl Into<Service>) -> (Service, u16) {
+    let mut service = network.into();
     service.variables.insert(nodes::VARIABLE, "bare".to_owned());
 
     let port = start(&mut service, "n1", "n1");
@@ -60,7 +62,7 @@ async fn request(server: &Server, subject: &str) -> Value {
 
 async fn each_wrong_permission_shows_until_it_is_corrected() {
     let server = Server::start("wrong-permissions");
-    let (service, port) = single(&server.url, &server).await;
+    let (service, port) = single(&server).await;
 
     let faults = [
         (r#"subscribe: { deny: "request.>" }"#, "subscribe to `request.>`", false),
@@ -98,9 +100,10 @@ async fn each_wrong_permission_shows_until_it_is_corrected() {
     service.until_healthy().await;
 }
 
-async fn probes_leave_no_trace_and_need_no_further_permission() {
-    let server = Server::with_configuration("quiet-probes", &with_node_permissions(ONLY_RESPONSES));
-    let mut service = Service::new(&server.url, &server.directory);
+async fn probes_leave_no_trace_and_need_no_further_permission(transport: Transport) {
+    let network =
+        Network::with_configuration(transport, "quiet-probes", &with_node_permissions(ONLY_RESPONSES));
+    let mut service = Service::from(&network);
     let ports = THREE.map(|id| start(&mut service, id, "n1,n2,n3"));
     service.init().await;
 
@@ -114,7 +117,8 @@ async fn probes_leave_no_trace_and_need_no_further_permission() {
     sleep(Duration::from_secs(8)).await;
     service.until_healthy().await;
     until("a client's probe succeeds", async || {
-        (request(&server, "request.$probe").await["type"] == "$probe_ok").then_some(())
+        (Connection::to_host(&service, "n1").await.request("$probe", "").await["type"] == "$probe_ok")
+            .then_some(())
     })
     .await;
 
@@ -128,9 +132,9 @@ async fn probes_leave_no_trace_and_need_no_further_permission() {
     assert_eq!(increment(&service.client().await).await, 1);
 }
 
-async fn a_node_that_hangs_or_keeps_crashing_shows_until_it_is_steady() {
-    let server = Server::start("unsteady");
-    let (service, port) = single(&server.url, &server).await;
+async fn a_node_that_hangs_or_keeps_crashing_shows_until_it_is_steady(transport: Transport) {
+    let network = Network::start(transport, "unsteady");
+    let (service, port) = single(&network).await;
     let signal = |name| signal_process(&service.hosts["n1"].child(), name);
 
     for restarts in 1..=3 {
@@ -145,7 +149,7 @@ async fn a_node_that_hangs_or_keeps_crashing_shows_until_it_is_steady() {
     until_logged(&service.log("n1"), "does not serve its clients").await;
     until_health(port, 503).await;
     until_found(&service, "problems", "requests get no reply").await;
-    assert_eq!(request(&server, "request.$probe").await["code"], 11);
+    assert_eq!(Connection::to_service(&service).await.request("$probe", "").await["code"], 11);
 
     signal("CONT");
     service.until_healthy().await;
@@ -160,8 +164,11 @@ async fn a_host_leaves_a_server_without_routes_and_reports_missing_ones() {
         server.program = None;
     }
 
-    let (service, port) =
-        single(&format!("{},{},{}", lonely.url, others[0].url, others[1].url), &lonely).await;
+    let (service, port) = single(Service::new(
+        &format!("{},{},{}", lonely.url, others[0].url, others[1].url),
+        &lonely.directory,
+    ))
+    .await;
     until_found(&service, "problems", "n1 can use only 1 of 3 NATS servers").await;
     until("the gauge has them", async || (sum(port, "nats_servers", "down").await == 2).then_some(())).await;
 
@@ -189,7 +196,9 @@ async fn a_silent_server_does_not_count_against_the_others() {
     let directory = empty_directory("silent-server-of-three");
     let ports = [free_port(), free_port(), free_port()];
     let servers = ports.map(|port| Server::in_directory(directory.clone(), &with_routes(port, &ports)));
-    let (service, _) = single(&servers.each_ref().map(|server| &*server.url).join(","), &servers[0]).await;
+    let (service, _) =
+        single(Service::new(&servers.each_ref().map(|server| &*server.url).join(","), &servers[0].directory))
+            .await;
 
     servers[2].program.as_ref().unwrap().signal("STOP");
     let named = servers[2].url.trim_start_matches("nats://");
@@ -216,7 +225,7 @@ async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
     });
 
     let link = Link { bytes_per_s: 10_000_000, delay: Duration::from_millis(20) };
-    let (mut service, _) = single(&link.to(&first.url), &first).await;
+    let (mut service, _) = single(Service::new(&link.to(&first.url), &first.directory)).await;
     service.variables.insert("NATS_URL", second.url.clone());
     service.until_healthy().await;
 
@@ -235,7 +244,7 @@ async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
 
 async fn a_host_learns_a_reloaded_max_payload() {
     let server = Server::start("reloaded-payload");
-    let (service, _) = single(&server.url, &server).await;
+    let (service, _) = single(&server).await;
     service.client().await.call(async |store| store.fill(1, 200_000).await).await.unwrap();
 
     let client =

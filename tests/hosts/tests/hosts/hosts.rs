@@ -1,51 +1,56 @@
 //! A host and its node: ids, starts, stops and crashes.
 
 use std::{
-    fs::{self, File},
+    fs,
     path::{Path, PathBuf},
     time::Duration,
 };
 
-use async_nats::ConnectOptions;
 use futures_util::future::try_join_all;
 use tokio::time::sleep;
 
 use crate::{
+    connection::{Connection, Peer},
     network::{Network, Transport},
     service::{Service, THREE, increment},
-    support::{NODE_PASSWORD, Program, Server, client_options, until, until_logged},
+    support::{Program, Server, until_logged},
 };
 
 trials![
-    a_node_with_dots_in_its_id_gets_its_messages,
-    the_messages_that_wait_for_a_busy_node_are_bounded,
+    a_node_with_dots_in_its_id_gets_its_messages: both,
+    the_messages_that_wait_for_a_busy_node_are_bounded: both,
     an_id_that_fits_no_subject_is_refused,
     a_repeated_id_gets_only_a_warning,
-    a_missing_program_ends_the_host,
-    a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log,
-    a_client_hears_at_once_that_its_node_has_crashed,
+    a_missing_program_ends_the_host: both,
+    a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log: both,
+    a_client_hears_at_once_that_its_node_has_crashed: both,
     a_second_host_with_the_same_id_ends: both,
-    sigterm_answers_open_requests_and_stops_the_node_cleanly,
-    a_slow_shutdown_is_not_cut_short,
-    a_second_signal_kills_a_node_that_does_not_end,
+    sigterm_answers_open_requests_and_stops_the_node_cleanly: both,
+    a_slow_shutdown_is_not_cut_short: both,
+    a_second_signal_kills_a_node_that_does_not_end: both,
     a_burst_of_requests_is_answered: both,
 ];
 
-/// Starts the host of a single node that is a shell script. Returns it with the path of its log.
-fn start(server: &Server, id: &str, script: &str) -> (Program, PathBuf) {
-    let (node, log) = (server.script(script), server.directory.join("log"));
+/// Starts the host of the first id, whose node is a shell script. Also returns the path of its log.
+fn start(network: &Network, ids: &[&str], script: &str) -> (Service, Program, PathBuf) {
+    let mut service = Service::from(network);
+    service.node_program = network.script(script);
 
-    (Program::start(server.host_among(id, id, &node).stderr(File::create(&log).unwrap())), log)
+    let host = Program::start(&mut service.host(ids[0], &ids.join(","), ids[0]));
+    let log = service.log(ids[0]);
+    (service, host, log)
+}
+
+async fn client_once_it_takes_requests(service: &Service) -> Connection {
+    service.until_status("it takes requests", |status| status["nodes"][0]["takes_requests"] == true).await;
+    Connection::to_service(service).await
 }
 
 /// Sends a node 100 messages at a time, until its host's log has this text.
-async fn send_until(server: &Server, id: &str, log: &Path, text: &str) {
-    let options = ConnectOptions::with_user_and_password("node".to_owned(), NODE_PASSWORD.to_owned());
-    let client = options.retry_on_initial_connect().connect(&server.url).await.unwrap();
-
+async fn send_until(mut peer: Peer, log: &Path, text: &str) {
     for _ in 0..300 {
         for _ in 0..100 {
-            client.publish(format!("node.{id}"), format!("{:20000}", "hello").into()).await.unwrap();
+            peer.send(&format!("{:20000}", "hello")).await;
         }
         sleep(Duration::from_millis(100)).await;
 
@@ -56,19 +61,21 @@ async fn send_until(server: &Server, id: &str, log: &Path, text: &str) {
     panic!("the log lacks {text:?}: {:.2000}", fs::read_to_string(log).unwrap());
 }
 
-async fn a_node_with_dots_in_its_id_gets_its_messages() {
-    let server = Server::start("dots");
-    let (_host, log) = start(&server, "db1.example.org", "exec cat 3>&1 >&2");
+async fn a_node_with_dots_in_its_id_gets_its_messages(transport: Transport) {
+    let network = Network::start(transport, "dots");
+    let ids @ [own, other] = ["db1.example.org", "db2.example.org"];
+    let (service, _host, log) = start(&network, &ids, "exec cat 3>&1 >&2");
 
-    send_until(&server, "db1.example.org", &log, "hello").await;
+    send_until(Peer::connect(&service, other, own).await, &log, "hello").await;
 }
 
-async fn the_messages_that_wait_for_a_busy_node_are_bounded() {
-    let server = Server::start("busy");
+async fn the_messages_that_wait_for_a_busy_node_are_bounded(transport: Transport) {
+    let network = Network::start(transport, "busy");
     // It ends with its host, and reads nothing.
-    let (_host, log) = start(&server, "n1", "while kill -0 $PPID 2>/dev/null; do sleep 1; done");
+    let (service, _host, log) =
+        start(&network, &["n1", "n2"], "while kill -0 $PPID 2>/dev/null; do sleep 1; done");
 
-    send_until(&server, "n1", &log, "slow consumer").await;
+    send_until(Peer::connect(&service, "n2", "n1").await, &log, "slow consumer").await;
 }
 
 async fn an_id_that_fits_no_subject_is_refused() {
@@ -97,17 +104,18 @@ async fn a_repeated_id_gets_only_a_warning() {
     until_logged(&service.log("n1"), "n1 is listed twice").await;
 }
 
-async fn a_missing_program_ends_the_host() {
-    let server = Server::start("missing");
-    let output = server.host("n1", Path::new("/none")).output().unwrap();
+async fn a_missing_program_ends_the_host(transport: Transport) {
+    let network = Network::start(transport, "missing");
+    let mut service = Service::from(&network);
+    service.node_program = "/none".into();
 
-    assert!(!output.status.success());
-    assert!(String::from_utf8(output.stderr).unwrap().contains("error: starting /none: No such file"));
+    assert_eq!(Program::start(&mut service.host("n1", "n1,n2,n3", "n1")).exit().await.code(), Some(75));
+    until_logged(&service.log("n1"), "error: starting /none: No such file").await;
 }
 
-async fn a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log() {
-    let server = Server::start("crashing");
-    let (_host, log) = start(&server, "n1", "echo 'last words' >&2; exit 3");
+async fn a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log(transport: Transport) {
+    let network = Network::start(transport, "crashing");
+    let (_, _host, log) = start(&network, &["n1"], "echo 'last words' >&2; exit 3");
 
     let log = until_logged(&log, "in 2s\n").await;
     let pauses: Vec<&str> = log
@@ -126,15 +134,12 @@ async fn a_crashing_node_is_restarted_with_a_growing_pause_and_a_dated_log() {
     );
 }
 
-async fn a_client_hears_at_once_that_its_node_has_crashed() {
-    let server = Server::start("crash");
-    let (_host, _) = start(&server, "n1", "read -r init; read -r request");
-    let client =
-        client_options().request_timeout(Some(Duration::from_secs(1))).connect(&server.url).await.unwrap();
+async fn a_client_hears_at_once_that_its_node_has_crashed(transport: Transport) {
+    let network = Network::start(transport, "crash");
+    let (service, _host, _) = start(&network, &["n1"], "read -r init; read -r request");
 
-    let reply =
-        until("it is answered", async || client.request("request.read", "{}".into()).await.ok()).await;
-    assert_eq!(serde_json::from_slice::<serde_json::Value>(&reply.payload).unwrap()["code"], 0);
+    let reply = client_once_it_takes_requests(&service).await.request("read", "{}").await;
+    assert_eq!(reply["code"], 0, "{reply}");
 }
 
 async fn a_second_host_with_the_same_id_ends(transport: Transport) {
@@ -148,32 +153,30 @@ async fn a_second_host_with_the_same_id_ends(transport: Transport) {
     assert!(!fs::read_to_string(service.log("n1")).unwrap().contains("another host"));
 }
 
-async fn sigterm_answers_open_requests_and_stops_the_node_cleanly() {
-    let server = Server::start("sigterm");
+async fn sigterm_answers_open_requests_and_stops_the_node_cleanly(transport: Transport) {
+    let network = Network::start(transport, "sigterm");
     // It replies only when its input has ended.
     let script = r#"read -r init; read -r line; echo asked >&2; cat >/dev/null; client=${line#'{"src":'}
         printf '{"src":"n1","dest":%s,"body":{"type":"read_ok"}}\n' "${client%%,*}""#;
-    let (mut host, log) = start(&server, "n1", script);
-    let client =
-        client_options().request_timeout(Some(Duration::from_secs(60))).connect(&server.url).await.unwrap();
+    let (service, mut host, log) = start(&network, &["n1"], script);
+    let mut client = client_once_it_takes_requests(&service).await;
 
-    let service = Service::new(&server.url, &server.directory);
-    service.until_status("it takes requests", |status| status["nodes"][0]["takes_requests"] == true).await;
     let stop = async {
         until_logged(&log, "asked").await;
         host.signal("TERM");
     };
 
-    let (reply, ()) = tokio::join!(client.request("request.read", "{}".into()), stop);
-    assert_eq!(reply.unwrap().payload, r#"{"type":"read_ok"}"#);
+    let (reply, ()) = tokio::join!(client.request_text("read", "{}"), stop);
+    assert_eq!(reply, r#"{"type":"read_ok"}"#);
     assert!(host.exit().await.success());
     until_logged(&log, "n1 has stopped (exit status: 0)").await;
 }
 
-async fn a_slow_shutdown_is_not_cut_short() {
-    let server = Server::start("slow-shutdown");
+async fn a_slow_shutdown_is_not_cut_short(transport: Transport) {
+    let network = Network::start(transport, "slow-shutdown");
     // Its last output fills more than a pipe.
-    let (mut host, log) = start(&server, "n1", "cat >/dev/null; sleep 10; seq 50000 && echo stored >&2");
+    let (_, mut host, log) =
+        start(&network, &["n1"], "cat >/dev/null; sleep 10; seq 50000 && echo stored >&2");
 
     until_logged(&log, "started n1").await;
     host.signal("TERM");
@@ -183,9 +186,9 @@ async fn a_slow_shutdown_is_not_cut_short() {
     assert!(log.contains("stored\n") && log.contains("n1 has stopped (exit status: 0)"), "{log}");
 }
 
-async fn a_second_signal_kills_a_node_that_does_not_end() {
-    let server = Server::start("no-shutdown");
-    let (mut host, log) = start(&server, "n1", "while kill -0 $PPID 2>/dev/null; do sleep 1; done");
+async fn a_second_signal_kills_a_node_that_does_not_end(transport: Transport) {
+    let network = Network::start(transport, "no-shutdown");
+    let (_, mut host, log) = start(&network, &["n1"], "while kill -0 $PPID 2>/dev/null; do sleep 1; done");
 
     for line in ["started n1", "waiting for n1 to end"] {
         until_logged(&log, line).await;

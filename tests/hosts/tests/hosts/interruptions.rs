@@ -10,19 +10,19 @@ use tokio::{
 
 use crate::{
     any_client::Client,
+    connection::Connection,
     curl::{curl, status_of},
     gateway::{Gateway, service_of},
     network::{Network, Transport},
-    raw_client::RawClient,
     service::Service,
-    support::{CLIENT_PASSWORD, CONFIGURATION, PATIENCE, Server, until},
+    support::{CONFIGURATION, PATIENCE, Server, until},
 };
 
 trials![
     polls_get_what_they_took_after_a_restart_of_nats,
     a_call_without_a_key_ends_after_a_restart_of_nats,
     the_gateway_does_not_retry_the_error_of_a_handler: both,
-    a_follow_up_gets_a_reply_and_starts_nothing,
+    a_follow_up_gets_a_reply_and_starts_nothing: both,
     clients_leave_a_server_without_hosts,
     clients_leave_a_server_in_lame_duck_mode,
     a_client_notices_that_its_service_is_replicated: both,
@@ -178,16 +178,16 @@ async fn the_gateway_does_not_retry_the_error_of_a_handler(transport: Transport)
     }
 }
 
-async fn a_follow_up_gets_a_reply_and_starts_nothing() {
+async fn a_follow_up_gets_a_reply_and_starts_nothing(transport: Transport) {
     const FOLLOW_UP: &str = r#"[{"follow_up": "a#7"}, {}]"#;
 
-    let server = Server::with_rare_pings("follow-up");
-    let _service = start(&server, "bare-desk").await;
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
+    let network = Network::with_rare_pings(transport, "follow-up");
+    let service = start(&network, "bare-desk").await;
+    let mut client = Connection::to_service(&service).await;
 
-    assert_eq!(client.request("request.increment", FOLLOW_UP).await["code"], 10);
-    assert_eq!(client.request("request.increment", r#"[["a", 7], {}]"#).await["total"], 1);
-    assert_eq!(client.request("request.increment", FOLLOW_UP).await["total"], 1);
+    assert_eq!(client.request("increment", FOLLOW_UP).await["code"], 10);
+    assert_eq!(client.request("increment", r#"[["a", 7], {}]"#).await["total"], 1);
+    assert_eq!(client.request("increment", FOLLOW_UP).await["total"], 1);
 }
 
 async fn clients_leave_a_server_without_hosts() {
@@ -283,7 +283,7 @@ async fn an_idle_gateway_reports_an_outage_refuses_calls_and_recovers() {
 }
 
 async fn a_gateway_that_may_not_probe_is_healthy() {
-    for publish in [r#"["hosts", "direct.*.increment"]"#, r#"["request.$service", "request.increment"]"#] {
+    for publish in [r#"["hosts", "direct.*.increment"]"#, r#"["hosts", "request.increment"]"#] {
         let server = crate::permissions::server_with("no-probe", publish, "_INBOX.>");
         let mut service = start(&server, "bare-desk").await;
         let gateway = Gateway::start(&service).await;

@@ -10,16 +10,17 @@ use tokio::time::sleep;
 
 use crate::{
     any_client::{Client, JsonClient},
+    connection::Connection,
     gateway::service_of,
     history::History,
     network::{Network, Transport},
     service::Service,
-    support::{Program, Server, signal_process, until},
+    support::{Program, signal_process, until},
 };
 
 trials![
     a_typed_client_gets_values_and_errors: both,
-    a_client_cannot_send_what_is_only_for_peers,
+    a_client_cannot_send_what_is_only_for_peers: both,
     soak_a_follower_that_missed_ten_megabytes_catches_up: both,
     soak_lin_kv_is_linearizable_as_a_service_while_nodes_are_killed: both,
 ];
@@ -98,19 +99,21 @@ async fn a_typed_client_gets_values_and_errors(transport: Transport) {
     assert_eq!(read("other").await.unwrap_err().code(), ErrorCode::KeyDoesNotExist);
 }
 
-async fn a_client_cannot_send_what_is_only_for_peers() {
-    let server = Server::start("peers-only");
-    let (_service, client) = start(&server).await;
+async fn a_client_cannot_send_what_is_only_for_peers(transport: Transport) {
+    let network = Network::start(transport, "peers-only");
+    let (service, client) = start(&network).await;
     client.until_ok(None, "write", json!({"key": "x", "value": 7})).await;
+
+    let mut raw = Connection::to_host(&service, "n1").await;
 
     // No field makes it another sender's message, one of another type, or a reply.
     let fields = json!({"src": "n2", "type": "read", "in_reply_to": 1, "term": 99, "last_log_index": 99, "last_log_term": 99});
     for kind in ["request_vote", "append_entries", "execute", "$reliable", "$reliable_ack"] {
-        let reply = client.request(kind, fields.clone()).await;
+        let reply = raw.request(kind, &fields.to_string()).await;
         assert_eq!((&reply["code"], &reply["peers_only"]), (&json!(10), &json!(true)), "{reply}");
     }
 
-    let init = client.request("init", json!({"node_id": "n9", "node_ids": ["n9"]})).await;
+    let init = raw.request("init", r#"{"node_id": "n9", "node_ids": ["n9"]}"#).await;
     assert_eq!(init["text"], "only the host sends `init`");
 
     let with_prefix = client.request("part.read", json!({})).await;

@@ -3,14 +3,14 @@
 //! | Prefix of a test's name | What it tests | Who runs it |
 //! | --- | --- | --- |
 //! | `direct::` | the direct transport, and all that needs no server | `cargo test` |
-//! | `nats::` | what is tested only over NATS | `.ci/run hosts` |
+//! | `nats::` | what is about NATS itself: its servers, subjects, permissions and flags | `.ci/run hosts` |
 //! | `nats_twin::` | the same as a `direct::` test, over NATS | `.ci/soak nats` |
 //!
 //! With the variable `TEST_NODE`, this program is a node.
 
 #![allow(clippy::unwrap_used)]
 
-/// Lists the tests of a module. A test needs NATS unless it is marked `direct`. One that is marked `both` takes its transport.
+/// Lists the tests of a module. Most are marked `both`, and take their transport. The others are about NATS, or marked `direct`.
 macro_rules! trials {
     ($($test:ident $(: $mark:ident)?),* $(,)?) => {
         pub(crate) fn trials() -> Vec<libtest_mimic::Trial> {
@@ -34,6 +34,7 @@ mod any_bytes;
 mod any_client;
 mod backups;
 mod clients;
+mod connection;
 mod crashes;
 mod curl;
 mod direct;
@@ -70,7 +71,11 @@ mod slowness;
 mod stored;
 mod supervision;
 mod support;
+mod too_old;
 mod waits;
+#[allow(dead_code, reason = "the tests of `maelstrom-host` use the rest")]
+#[path = "../../../../maelstrom-host/tests/direct/wire.rs"]
+mod wire;
 
 use std::{
     env,
@@ -119,6 +124,7 @@ fn main() -> ExitCode {
         slowness::trials(),
         stored::trials(),
         supervision::trials(),
+        too_old::trials(),
         waits::trials(),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials.into_iter().flatten().collect()).exit()

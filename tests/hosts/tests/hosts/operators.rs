@@ -20,7 +20,7 @@ trials![
     a_member_is_replaced_by_another_name: both,
     a_copy_of_a_directory_is_refused_until_it_is_emptied: both,
     two_services_share_a_server_without_hearing_each_other,
-    two_clusters_under_one_name_take_no_requests,
+    two_clusters_under_one_name_take_no_requests: both,
     the_tools_of_nats_see_each_host_and_its_requests,
 ];
 
@@ -208,15 +208,12 @@ async fn two_services_share_a_server_without_hearing_each_other() {
     assert!(!log.contains("another"), "{log}");
 }
 
-async fn two_clusters_under_one_name_take_no_requests() {
-    let server = Server::start("rivals");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn two_clusters_under_one_name_take_no_requests(transport: Transport) {
+    let network = Network::start(transport, "rivals");
+    let mut service = Service::from(&network);
 
     for id in ["n1", "n2"] {
-        service.start(id, id);
-        service.operate(&["init"]).await.unwrap();
-        service.until_healthy().await;
-        service.stop(id).await;
+        service.found_alone(id, &["init"]).await;
     }
     service.start_rivals(["n1", "n2"]).await;
 
@@ -228,6 +225,7 @@ async fn two_clusters_under_one_name_take_no_requests() {
     assert!(status["problems"].to_string().contains("the hosts have the data of different clusters"));
 
     service.stop("n2").await;
+    service.set_addresses("n1");
     service.until_healthy().await;
 }
 

@@ -5,31 +5,36 @@ use maelstrom::ErrorCode;
 use maelstrom_nats::Client;
 
 use crate::{
+    connection::Connection,
+    network::{Network, Transport},
     nodes::{self, Store},
-    raw_client::RawClient,
     service::{Service, increment},
-    support::{CLIENT_PASSWORD, CONFIGURATION, PATIENCE, Server},
+    support::{CONFIGURATION, PATIENCE, Server},
 };
 
 trials![
     the_typed_client_has_keys_on_whichever_subject_is_permitted,
     calls_without_retries_find_their_subject_and_run_once,
-    a_key_carries_no_other_type_than_that_of_its_subject,
-    a_key_is_the_same_in_both_of_its_forms,
+    a_key_carries_no_other_type_than_that_of_its_subject: both,
+    a_key_is_the_same_in_both_of_its_forms: both,
     a_user_who_cannot_find_the_hosts_is_told_why,
 ];
 
 pub(crate) fn server_with(test: &str, publish: &str, subscribe: &str) -> Server {
+    Server::with_configuration(test, &configuration_with(publish, subscribe))
+}
+
+fn configuration_with(publish: &str, subscribe: &str) -> String {
     let (before, rest) = CONFIGURATION.split_once("MAY_CALL: {").unwrap();
     let (_, after) = rest.split_once('}').unwrap();
 
     let configuration =
         format!("{before}MAY_CALL: {{ publish: {publish}, subscribe: {subscribe:?} }}{after}");
-    Server::with_configuration(test, &configuration.replace("\"1s\"", "\"1h\""))
+    configuration.replace("\"1s\"", "\"1h\"")
 }
 
-async fn single(server: &Server, node: &str) -> Service {
-    let mut service = Service::new(&server.url, &server.directory);
+async fn single(network: impl Into<Service>, node: &str) -> Service {
+    let mut service = network.into();
     service.variables.insert(nodes::VARIABLE, node.to_owned());
     service.start("n1", "n1");
 
@@ -45,7 +50,6 @@ async fn the_typed_client_has_keys_on_whichever_subject_is_permitted() {
         r#"["hosts", "request.increment", "direct.*.increment"]"#,
         r#"["hosts", "request.increment"]"#,
         r#"["hosts", "direct.*.increment"]"#,
-        r#"["request.$service", "request.increment"]"#,
         r#"{ deny: ["request.write", "direct.*.write", "request.$once", "direct.*.$once"] }"#,
     ] {
         let server = server_with("permitted", publish, "_INBOX.>");
@@ -80,10 +84,11 @@ async fn calls_without_retries_find_their_subject_and_run_once() {
     assert_eq!(calls.await.unwrap(), (2..302).collect::<Vec<_>>());
 }
 
-async fn a_key_carries_no_other_type_than_that_of_its_subject() {
-    let server = server_with("keyed-type", r#"["request.total"]"#, "_INBOX.>");
-    let _service = single(&server, "bare").await;
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
+async fn a_key_carries_no_other_type_than_that_of_its_subject(transport: Transport) {
+    let configuration = configuration_with(r#"["request.total"]"#, "_INBOX.>");
+    let network = Network::with_configuration(transport, "keyed-type", &configuration);
+    let service = single(&network, "bare").await;
+    let mut client = Connection::to_service(&service).await;
 
     for payload in [
         r#"["a", {"type": "increment"}]"#,
@@ -91,35 +96,38 @@ async fn a_key_carries_no_other_type_than_that_of_its_subject() {
         r#"["d\",\"request\":{\"type\":\"increment\"},\"e\":\"", {}]"#,
         r#"{"type": "$once", "key": "f", "request": {"type": "increment"}}"#,
     ] {
-        let reply = client.request("request.total", payload).await;
+        let reply = client.request("total", payload).await;
         assert_eq!((&reply["type"], &reply["total"]), (&"total_ok".into(), &0.into()), "{payload}");
     }
 
     for payload in [r#"["", {}]"#, r#"["a"]"#, r#"["a", 1]"#, r#"["a", {}, {}]"#, "[1, {}]"] {
-        assert_eq!(client.request("request.total", payload).await["code"], 12, "{payload}");
+        assert_eq!(client.request("total", payload).await["code"], 12, "{payload}");
     }
 }
 
-async fn a_key_is_the_same_in_both_of_its_forms() {
-    let server = Server::with_rare_pings("keyed-forms");
-    let mut service = single(&server, "bare").await;
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
+async fn a_key_is_the_same_in_both_of_its_forms(transport: Transport) {
+    let network = Network::with_rare_pings(transport, "keyed-forms");
+    let mut service = single(&network, "bare").await;
+    let mut client = Connection::to_service(&service).await;
 
     let wrapped = r#"{"key": "a", "request": {"type": "increment_slowly", "millis": 1}}"#;
-    assert_eq!(client.request("request.$once", wrapped).await["total"], 1);
-    assert_eq!(client.request("request.increment_slowly", r#"["a", {"millis": 1}]"#).await["total"], 1);
+    assert_eq!(client.request("$once", wrapped).await["total"], 1);
+    assert_eq!(client.request("increment_slowly", r#"["a", {"millis": 1}]"#).await["total"], 1);
 
     // Several nodes that are not replicated share no keys.
     service.stop("n1").await;
     service.start("n1", "n1,n2");
     service.start("n2", "n1,n2");
     service.until_healthy().await;
-    assert_eq!(client.request("request.increment", r#"["b", {}]"#).await["code"], 10);
+
+    let mut client = Connection::to_host(&service, "n1").await;
+    assert_eq!(client.request("increment", r#"["b", {}]"#).await["code"], 10);
 }
 
 async fn a_user_who_cannot_find_the_hosts_is_told_why() {
     for (publish, subscribe, action) in [
         (r#""request.total""#, "_INBOX.>", "publish to `hosts`"),
+        (r#""request.>""#, "_INBOX.>", "publish to `hosts`"),
         (r#"">""#, "other", "subscribe to `_INBOX.>`"),
     ] {
         let server = server_with("unpermitted", publish, subscribe);

@@ -30,7 +30,11 @@ impl Publication {
 
 impl RawClient {
     pub(crate) async fn connect(server: &Server, user: &str, password: &str) -> Self {
-        let stream = TcpStream::connect(server.url.trim_start_matches("nats://")).await.unwrap();
+        Self::connect_to(&server.url, user, password).await
+    }
+
+    pub(crate) async fn connect_to(url: &str, user: &str, password: &str) -> Self {
+        let stream = TcpStream::connect(url.trim_start_matches("nats://")).await.unwrap();
         stream.set_nodelay(true).unwrap();
 
         let inbox = format!("_INBOX.{}", fastrand::u64(..));

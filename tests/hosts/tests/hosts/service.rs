@@ -105,6 +105,18 @@ impl Service {
         self.hosts.insert(id.to_owned(), host);
     }
 
+    /// Creates a cluster of one member with this command, and stops it.
+    pub(crate) async fn found_alone(&mut self, id: &str, command: &[&str]) {
+        if self.folder("operator").is_some_and(|folder| folder.exists()) {
+            self.set_addresses(id);
+        }
+        self.start(id, id);
+
+        self.operate(command).await.unwrap();
+        self.until_healthy().await;
+        self.stop(id).await;
+    }
+
     /// Starts the sole members of two clusters. Their nodes wait until each host knows the other, or the faster one would expel that.
     pub(crate) async fn start_rivals(&mut self, ids: [&str; 2]) {
         let wait = r#"until [ -e "$0.go" ]; do kill -0 $PPID || exit; sleep 0.1; done"#;
@@ -112,7 +124,9 @@ impl Service {
         self.node_program = write_script(&self.directory, &script);
 
         for id in ids {
-            self.start(id, id);
+            // Over NATS, hosts hear each other without being listed.
+            let node_ids = if self.folders.is_some() { ids.join(",") } else { id.to_owned() };
+            self.start(id, &node_ids);
         }
         for id in ids {
             until_logged(&self.log(id), "serves another cluster").await;
@@ -200,6 +214,10 @@ impl Service {
         status["leader"].as_str().unwrap_or_default().to_owned()
     }
 
+    pub(crate) fn nats_url(&self) -> Option<&str> {
+        self.variables.get("NATS_URL").map(String::as_str)
+    }
+
     pub(crate) fn options(&self) -> Options {
         let options = Options::new(&self.variables["NATS_URL"]).user("client", CLIENT_PASSWORD);
         self.variables.get("MAELSTROM_SERVICE").into_iter().fold(options, Options::service)
@@ -222,6 +240,10 @@ impl Service {
 impl Service {
     pub(crate) fn folder(&self, name: &str) -> Option<PathBuf> {
         Some(self.folders.as_ref()?.original(self.name(), name))
+    }
+
+    pub(crate) fn address(&self, id: &str) -> Option<SocketAddr> {
+        Some(self.folders.as_ref()?.addresses(self.name(), id).own)
     }
 
     pub(crate) fn http_address(&self, id: &str) -> Option<SocketAddr> {

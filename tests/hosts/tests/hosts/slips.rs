@@ -11,12 +11,12 @@ use crate::{
     nodes,
     operators::row,
     service::{Service, THREE, increment, other_than},
-    support::{Program, Server, signal_process, until_logged},
+    support::{Program, signal_process, until_logged},
 };
 
 trials![
     a_directory_refuses_another_service_and_id_until_it_is_renamed: both,
-    a_host_of_a_drill_is_refused_and_the_service_goes_on,
+    a_host_of_a_drill_is_refused_and_the_service_goes_on: both,
     a_wrong_program_fails_status_until_it_is_exchanged: both,
     a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fields: both,
     status_notices_data_that_a_running_member_can_no_longer_read: both,
@@ -139,25 +139,27 @@ async fn a_directory_refuses_another_service_and_id_until_it_is_renamed(transpor
     assert!(status["notes"].to_string().contains("fewer than three members"), "{status}");
 }
 
-async fn a_host_of_a_drill_is_refused_and_the_service_goes_on() {
-    let server = Server::start("slip-drill");
-    let service = Service::founded(&server).await;
+async fn a_host_of_a_drill_is_refused_and_the_service_goes_on(transport: Transport) {
+    let network = Network::start(transport, "slip-drill");
+    let service = Service::founded(&network).await;
     let client = service.client().await;
     service.operate(&["backup", "file"]).await.unwrap();
     increment(&client).await;
 
-    let mut drill = Service::new(&server.url, &server.directory);
+    let mut drill = Service::from(&network);
     drill.variables.insert("MAELSTROM_SERVICE", "drill".to_owned());
     drill.start("d1", "d1");
     drill.operate(&["restore", "file"]).await.unwrap();
     until_adopted(&drill, "d1").await;
     drill.stop("d1").await;
 
-    assert_refused(&service, "d1", "d1", "d1", "`--service drill`").await;
+    // Over NATS, hosts hear each other without being listed.
+    let node_ids = if transport == Transport::Nats { "d1" } else { "d1,n1,n2,n3" };
+    assert_refused(&service, "d1", node_ids, "d1", "`--service drill`").await;
 
-    // As in a directory of an earlier release.
+    // A stored directory may have no identity.
     fs::remove_file(service.directory.join("d1/host.identity")).unwrap();
-    assert_refused(&service, "d1", "d1", "d1", "so d1 does not run").await;
+    assert_refused(&service, "d1", node_ids, "d1", "so d1 does not run").await;
 
     service.until_healthy().await;
     assert_eq!(increment(&client).await, 2);

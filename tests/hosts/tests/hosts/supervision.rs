@@ -11,8 +11,8 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
+    connection::Connection,
     network::{Network, Transport},
-    raw_client::{Publication, RawClient},
     service::Service,
     slow_link::Link,
     support::{
@@ -26,9 +26,9 @@ trials![
     the_children_of_a_node_end_with_it: both,
     a_host_reaps_children_that_it_has_not_started: both,
     the_output_that_waits_for_the_network_is_bounded,
-    one_way_messages_take_no_room_and_still_get_their_errors,
-    a_request_that_comes_while_the_node_stops_is_refused,
-    a_message_that_reaches_no_client_is_logged,
+    one_way_messages_take_no_room_and_still_get_their_errors: both,
+    a_request_that_comes_while_the_node_stops_is_refused: both,
+    a_message_that_reaches_no_client_is_logged: both,
     a_node_gets_only_a_login_that_is_meant_for_it,
     only_a_new_directory_is_made_private: both,
     variables_may_have_blanks_and_carriage_returns,
@@ -108,73 +108,70 @@ async fn the_output_that_waits_for_the_network_is_bounded() {
     }
 }
 
-async fn one_way_messages_take_no_room_and_still_get_their_errors() {
-    let server = Server::with_rare_pings("one-way");
-    let mut service = Service::new(&server.url, &server.directory);
+async fn one_way_messages_take_no_room_and_still_get_their_errors(transport: Transport) {
+    let network = Network::with_rare_pings(transport, "one-way");
+    let mut service = Service::from(&network);
     service.start("n1", "n1");
     service.operate(&["init"]).await.unwrap();
     service.until_healthy().await;
 
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
-    let mut observer = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
-    observer.subscribe("_INBOX.one-way").await;
-    observer.request("hosts", "").await;
+    let mut client = Connection::to_service(&service).await;
 
     // Together they exceed both the number and the size of the requests that a member holds.
     let fields = json!({"padding": "x".repeat(3_400)}).to_string();
     for sent in (500..=10_500).step_by(500) {
         for _ in 0..500 {
-            client.publish(&Publication::new("request.increment_silently", "_INBOX.one-way", &fields)).await;
+            client.send(1, "increment_silently", &fields).await;
         }
-        assert_eq!(client.request("request.total", "").await["total"], sent);
+
+        // No error comes before this reply, as it would for a message that makes room.
+        client.send(2, "total", "").await;
+        let (number, reply) = client.next().await;
+        assert_eq!((number, &reply.parse::<Value>().unwrap()["total"]), (2, &json!(sent)), "{reply}");
     }
 
-    // No error has come before this one, as it would for a message that makes room.
-    client.publish(&Publication::new("request.increment_silently", "_INBOX.one-way", "[[], {}]")).await;
-    let error: Value = serde_json::from_slice(&observer.next().await.payload).unwrap();
-    assert_eq!(error["code"], 12, "{error}");
+    client.send(1, "increment_silently", "[[], {}]").await;
+    let (number, error) = client.next().await;
+    assert_eq!((number, &error.parse::<Value>().unwrap()["code"]), (1, &json!(12)), "{error}");
 }
 
-async fn a_request_that_comes_while_the_node_stops_is_refused() {
-    let server = Server::with_rare_pings("last-requests");
+async fn a_request_that_comes_while_the_node_stops_is_refused(transport: Transport) {
+    let network = Network::with_rare_pings(transport, "last-requests");
     // The node suspends its host, so that the request can't come too late.
-    let (mut service, _) = scripted(&server, "cat >/dev/null; kill -s STOP $PPID");
+    let (mut service, _) = scripted(&network, "cat >/dev/null; kill -s STOP $PPID");
     service.start("n1", "n1");
     service.until_healthy().await;
 
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
-    let status = client.request("hosts", "").await;
-    let subject = format!("direct.{}.read", status["host"].as_str().unwrap());
+    let mut client = Connection::to_host(&service, "n1").await;
 
     let host = &service.hosts["n1"];
     host.signal("TERM");
     until("it is suspended", async || state_of(&host.0.id().to_string()).filter(|state| *state == b'T'))
         .await;
 
-    client.subscribe("_INBOX.last").await;
-    client.publish(&Publication::new(&subject, "_INBOX.last", "")).await;
+    client.send(1, "read", "").await;
     client.flush().await;
     host.signal("CONT");
 
-    let reply: Value = serde_json::from_slice(&client.next().await.payload).unwrap();
+    let reply: Value = client.next().await.1.parse().unwrap();
     assert_eq!(reply["code"], 11);
 }
 
-async fn a_message_that_reaches_no_client_is_logged() {
-    let server = Server::with_rare_pings("reaching-no-client");
+async fn a_message_that_reaches_no_client_is_logged(transport: Transport) {
+    let network = Network::with_rare_pings(transport, "reaching-no-client");
     let script = r#"read -r line; rest=${line#'{"src":'}; client=${rest%%,*}
         printf '{"src":"n1","dest":%s,"body":{"type":"news"}}\n' "$client" '"c1"'
         read -r line
         printf '{"src":"n1","dest":%s,"body":{"type":"news"}}\n' "$client"; cat >/dev/null"#;
-    let (mut service, log) = scripted(&server, script);
+    let (mut service, log) = scripted(&network, script);
     service.start("n1", "n1");
     service.until_healthy().await;
 
-    let mut client = RawClient::connect(&server, "client", CLIENT_PASSWORD).await;
-    client.request("request.watch", "").await;
+    let mut client = Connection::to_service(&service).await;
+    client.request("watch", "").await;
     assert!(!until_logged(&log, "`c1` is neither a running node").await.contains("to a client"));
 
-    client.publish(&Publication::new("request.write", "_INBOX.a", "")).await;
+    client.send(1, "write", "").await;
     until_logged(&log, "a message to a client is probably dropped").await;
 }
 

@@ -135,11 +135,6 @@ impl Server {
         self.directory.join(format!("nats-{}.{extension}", self.port))
     }
 
-    /// Returns the command of a host, for one of the nodes `n1`, `n2` and `n3`.
-    pub(crate) fn host(&self, id: &str, program: &Path) -> Command {
-        self.host_among(id, "n1,n2,n3", program)
-    }
-
     pub(crate) fn host_among(&self, id: &str, node_ids: &str, program: &Path) -> Command {
         let mut command = command(PROGRAM);
 

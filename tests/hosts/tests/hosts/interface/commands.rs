@@ -143,7 +143,7 @@ async fn flags_and_variables_reach_the_node(transport: Transport) {
         [("", 2_000, 3_000), ("--election-timeout 4s --startup-wait 5s", 4_000, 5_000)]
     {
         let network = Network::start(transport, &format!("interface-times-{election_ms}"));
-    let mut service = kv_service(&network);
+        let mut service = kv_service(&network);
         service.node_program = "/bin/sh".into();
 
         let mut host = service.host("n1", "n1", "n1");

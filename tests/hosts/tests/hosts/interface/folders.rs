@@ -128,8 +128,7 @@ async fn assert_routes(shell: &Shell, http: u16, metrics: u16) {
 
     // Generated clients have these names.
     let document: Value = until_served(http, "/openapi.json", &[]).await.parse().unwrap();
-    let stored: Value =
-        fs::read_to_string(sample("79932753", "openapi.json")).unwrap().parse().unwrap();
+    let stored: Value = fs::read_to_string(sample("79932753", "openapi.json")).unwrap().parse().unwrap();
 
     for (path, operation) in stored["paths"].as_object().unwrap() {
         assert_eq!(document["paths"][path]["post"]["operationId"], operation["post"]["operationId"]);
@@ -172,8 +171,7 @@ pub(crate) async fn assert_status(shell: &Shell, release: &str) {
         output.ok().filter(|output| output.status.success())
     });
     let status: Value = serde_json::from_slice(&output.await.stdout).unwrap();
-    let stored: Value =
-        fs::read_to_string(sample(release, "status.json")).unwrap().parse().unwrap();
+    let stored: Value = fs::read_to_string(sample(release, "status.json")).unwrap().parse().unwrap();
 
     for (now, then) in [(&status, &stored), (&status["nodes"][0], &stored["nodes"][0])] {
         for (name, value) in then.as_object().unwrap() {

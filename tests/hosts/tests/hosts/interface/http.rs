@@ -6,10 +6,10 @@ use super::{kv_service, restored_member};
 use crate::{
     any_client::JsonClient,
     curl::{curl, status_of, until_served},
+    gateway::Gateway,
     json::assert_has,
     network::{Network, Transport},
-    service::Service,
-    support::{CLIENT_PASSWORD, Program, append_to, free_port, until},
+    support::{free_port, until},
 };
 
 trials![
@@ -20,7 +20,8 @@ trials![
 async fn the_gateway_keeps_its_statuses(transport: Transport) {
     let network = Network::start(transport, "interface-gateway");
     let service = restored_member(&network).await;
-    let (_gateway, port) = gateway(&service);
+    let gateway = Gateway::of_host(&service, "n1");
+    let port = gateway.port;
 
     let reply = until_served(port, "/read", &["--data", r#"{"key":1}"#]).await;
     assert_has(&reply.parse().unwrap(), json!({"type": "read_ok", "value": 42}));
@@ -49,7 +50,10 @@ async fn metrics_keep_their_names_and_labels(transport: Transport) {
     until_served(port, "/healthz", &[]).await;
 
     let client = JsonClient::of(&service).await;
-    until("a read is served", async || (client.request("read", json!({"key": 1})).await["code"] == 20).then_some(())).await;
+    until("a read is served", async || {
+        (client.request("read", json!({"key": 1})).await["code"] == 20).then_some(())
+    })
+    .await;
 
     for (name, label) in [
         ("healthy", r#"service="maelstrom""#),
@@ -72,17 +76,4 @@ async fn metrics_keep_their_names_and_labels(transport: Transport) {
         })
         .await;
     }
-}
-
-/// Returns a port for requests, with its program unless that is the host.
-fn gateway(service: &Service) -> (Option<Program>, u16) {
-    if let Some(address) = service.http_address("n1") {
-        return (None, address.port());
-    }
-
-    let port = free_port();
-    let mut gateway = service.operator(&["gateway", "--listen", &format!("127.0.0.1:{port}")]);
-    gateway.env("NATS_PASSWORD", CLIENT_PASSWORD).stderr(append_to(&service.log("gateway")));
-
-    (Some(Program::start(&mut gateway)), port)
 }

@@ -10,7 +10,10 @@ use libtest_mimic::Trial;
 use crate::{nodes, service::Service, stored::sample};
 
 pub(crate) fn trials() -> Vec<Trial> {
-    [commands::trials(), folders::trials(), http::trials(), subjects::trials()].into_iter().flatten().collect()
+    [commands::trials(), folders::trials(), http::trials(), subjects::trials()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// Returns a service of a key-value store, without hosts.

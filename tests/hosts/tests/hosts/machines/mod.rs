@@ -59,7 +59,7 @@ async fn soak_the_same_trial_finds_planted_mistakes(transport: Transport) {
 async fn soak_a_release_is_upgraded_and_rolled_back(transport: Transport) {
     let mut site = Site::new(transport, "machines-release");
     let folder = PathBuf::from(env::var_os("RELEASED").expect("`.ci/soak machines` builds the release"));
-    let host = if transport == Transport::Nats { "host" } else { "bin/maelstrom-host" };
+    let host = if transport == Transport::Nats { "maelstrom-nats" } else { "maelstrom-host" };
     let released = (folder.join(host), folder.join("node"));
     let present = (site.service.host_program.clone(), site.service.node_program.clone());
 

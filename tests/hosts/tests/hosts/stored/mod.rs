@@ -27,7 +27,10 @@ const DIRECT: [&str; 4] = ["cd1ec5b1", "79932753", "d564fcce", "4d3c36ea"];
 const SERVICE: &str = "kv";
 
 pub(crate) fn trials() -> Vec<Trial> {
-    [credentials::trials(), deployments::trials(), members::trials(), tables::trials()].into_iter().flatten().collect()
+    [credentials::trials(), deployments::trials(), members::trials(), tables::trials()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 pub(crate) fn sample(release: &str, name: &str) -> PathBuf {

@@ -81,8 +81,9 @@ async fn assert_imported_and_served(release: &str) {
     shell.run(&format!("setup keys n1=127.0.0.1:{port}"));
 
     let mut host = shell.command(&format!("run keys/n1 --data data --http 127.0.0.1:{http}"));
-    let _host =
-        Program::start(host.arg(program).env(nodes::VARIABLE, "depot").stderr(append_to(&shell.0.join("log"))));
+    let _host = Program::start(
+        host.arg(program).env(nodes::VARIABLE, "depot").stderr(append_to(&shell.0.join("log"))),
+    );
     until_served(http, "/livez", &[]).await;
     shell.run("--operator keys/operator restore backup");
 

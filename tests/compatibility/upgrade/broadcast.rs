@@ -15,8 +15,7 @@ struct Copies {
     /// Each key is removed at once.
     removed: OrMap<u64, Counter>,
     /// Each key is overwritten at once.
-    #[cfg(feature = "aw-map")]
-    rewritten: maelstrom::gossip::AwMap<u64, Register<u64>>,
+    rewritten: AwMap<u64, Register<u64>>,
 }
 
 #[derive(Debug, Default)]
@@ -42,7 +41,6 @@ impl Broadcast {
         self.copies.edit().removed().entry(message).add(1);
         self.copies.edit().removed().remove(&message);
 
-        #[cfg(feature = "aw-map")]
         for value in [0, message] {
             self.copies.edit().rewritten().entry(message).set(value);
         }
@@ -56,7 +54,6 @@ impl Broadcast {
 
 impl Copies {
     fn agree_on(&self, value: u64) -> bool {
-        #[cfg(feature = "aw-map")]
         if self.rewritten.get(&value).and_then(Register::get) != Some(&value) {
             return false;
         }

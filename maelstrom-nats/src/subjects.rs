@@ -17,7 +17,7 @@ use maelstrom_host::__private::{is_inbox, is_printable, service_name};
 /// The inboxes of hosts and operators begin with this. A client in their account could otherwise have its reply sent to one.
 const RESERVED_INBOX: &str = "_INBOX.$reserved-";
 
-/// The type of a request that any one host answers with its status. It is for a client that may publish only requests.
+/// The type of a request that any one host answers with its status. Our client asks on `hosts` instead.
 pub(crate) const DISCOVERY: &str = "$service";
 
 #[derive(Clone, Debug)]

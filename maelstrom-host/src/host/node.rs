@@ -11,8 +11,8 @@ use std::{
 
 use bytes::Bytes;
 use maelstrom::{
-    __private::wrapper::{ATOMIC, OPENAPI, PROBES, REPLICATED, TYPES},
     Error, RawPayload, Result,
+    driver_api::wrapper::{ATOMIC, OPENAPI, PROBES, REPLICATED, TYPES},
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status, TooOld};
 use rustix::process::Pid;

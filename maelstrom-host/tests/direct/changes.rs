@@ -55,7 +55,7 @@ async fn an_old_copy_of_the_keys_brings_back_no_authority() {
     for command in ["add-authority shop", "renew shop", "drop-old-authorities shop"] {
         service.shell.run(command).await;
 
-        // An earlier release lists no dropped authorities, so the host has to go by the rounds that it sees.
+        // A stored folder may list no dropped authorities, so the host has to go by the rounds that it sees.
         let file = service.path("shop/n1/authorities.pem");
         let text = fs::read_to_string(&file).unwrap();
         fs::write(file, &text[text.find("-----BEGIN").unwrap()..]).unwrap();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::{
     Gossip, Result,
-    gossip::{Counter, Merge, OrMap, OrSet, Register},
+    gossip::{AwMap, Counter, Merge, OrMap, OrSet, Register},
 };
 
 #[derive(Debug, Default, Merge)]

@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use futures_util::{
-    StreamExt,
-    future::{join_all, try_join_all},
-};
+use futures_util::future::{join_all, try_join_all};
 use maelstrom::{CallError, ErrorCode};
 use maelstrom_nats::Options;
 use tokio::{

@@ -15,7 +15,14 @@ use crate::transport::host_status::HostStatus;
 const START_TIME: Duration = Duration::from_secs(30);
 
 fn status(host: &str, is_replicated: bool, leads: bool) -> HostStatus {
-    HostStatus { host: host.to_owned(), takes_requests: true, is_replicated, leads, ..HostStatus::default() }
+    HostStatus {
+        host: host.to_owned(),
+        takes_requests: true,
+        is_replicated,
+        leads,
+        has_leader: is_replicated.then_some(true),
+        ..HostStatus::default()
+    }
 }
 
 #[test]

@@ -1,6 +1,8 @@
-"""The list of releases, which tests and scripts read, agrees with what is frozen."""
+"""The list of releases, which tests and scripts read, agrees with the samples."""
 
+import os
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -19,25 +21,20 @@ def names_in(folder: Path) -> list[str]:
     return sorted(it.name for it in folder.iterdir() if it.name != "README.md" and not it.name.startswith("."))
 
 
-def releases_since(first: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([ROOT / ".ci/releases", first], capture_output=True, text=True, check=False)
-
-
 class ListTest(unittest.TestCase):
-    def test_it_names_exactly_the_frozen_data(self) -> None:
+    def test_it_names_exactly_the_samples(self) -> None:
         data = COMPATIBILITY / "data"
-        frozen = {release: names_in(data / release) for release in names_in(data)}
+        samples = {release: names_in(data / release) for release in names_in(data)}
 
-        self.assertEqual({release: entries for release, entries in listed().items() if entries}, frozen)
+        self.assertEqual({release: entries for release, entries in listed().items() if entries}, samples)
 
-    def test_a_script_gets_a_release_and_all_later_ones(self) -> None:
-        releases = list(listed())
+    def test_a_script_fails_in_a_clone_without_the_last_release(self) -> None:
+        *_, last = listed()
 
-        for index, first in enumerate(releases):
-            self.assertEqual(releases_since(first).stdout.split(), releases[index:])
+        with tempfile.TemporaryDirectory() as empty:
+            subprocess.run(["git", "init", "--quiet", "--bare", empty], check=True)
+            variables = {**os.environ, "GIT_DIR": empty}
+            result = subprocess.run([ROOT / ".ci/last-release"], env=variables, capture_output=True, text=True)
 
-    def test_a_script_fails_for_an_unknown_release(self) -> None:
-        result = releases_since("0000000")
-
-        self.assertEqual(result.returncode, 1)
-        self.assertEqual(result.stderr, "tests/compatibility/releases.txt has no release 0000000.\n")
+        self.assertEqual((result.returncode, result.stdout), (1, ""))
+        self.assertIn(f"lacks the last release, {last}.", result.stderr)

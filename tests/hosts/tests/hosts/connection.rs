@@ -69,7 +69,7 @@ impl Connection {
                 client.publish(&Publication { payload: payload.as_ref().to_vec(), ..head }).await;
             }
             Self::Direct(wire) => {
-                wire.write(&wire::frame(wire::REQUEST, number, kind, payload.as_ref())).await
+                wire.write(&wire::frame(wire::REQUEST, number, kind, payload.as_ref())).await;
             }
         }
     }
@@ -143,7 +143,7 @@ impl Peer {
 
         match &mut self.link {
             PeerLink::Nats(client) => {
-                client.publish(&Publication::new(&format!("node.{}", self.to), "", &line)).await
+                client.publish(&Publication::new(&format!("node.{}", self.to), "", &line)).await;
             }
             PeerLink::Direct(wire) => wire.send(wire::LINE, 0, "", &line).await,
         }

@@ -160,7 +160,6 @@ async fn flags_and_variables_reach_the_node(transport: Transport) {
 }
 
 /// The `import` of the last release asks a program in this way.
-#[expect(clippy::unused_async, reason = "`trials!` takes only async tests")]
 async fn a_program_answers_the_requests_of_an_import() {
     let last_report = |request: &str| {
         let mut node = command(env::current_exe().unwrap().to_str().unwrap());

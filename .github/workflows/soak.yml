@@ -19,7 +19,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # `upgrade` builds an earlier release.
+          # `upgrade` builds the last release.
           fetch-depth: 0
       # Otherwise Ubuntu lets no ordinary user make the network namespaces of `machines` and `tutorial`.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

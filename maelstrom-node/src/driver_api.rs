@@ -73,7 +73,7 @@
 
 pub use crate::{
     base::{
-        logging::{is_silenced, panic_sites::PanicSites},
+        logging::{inherited::is_silenced, panic_sites::PanicSites},
         wire::RAW_VALUE,
     },
     drivers::program::{SLOW_DISK_WORDS, activity_file, run_intercepted},

@@ -28,7 +28,7 @@ fn a_run_for_a_report_has_the_statuses_of_a_program() {
     assert_eq!(log_of_one_node(false), [""; 0]);
 }
 
-/// Released simulations reject an answer that they do not know.
+/// A simulation rejects an answer that it does not know.
 #[test]
 fn a_program_answers_with_its_status_only_when_it_is_asked_to() {
     let init =

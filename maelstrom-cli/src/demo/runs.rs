@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_with_a_released_mark_is_removed() {
+    fn a_run_with_a_stored_mark_is_removed() {
         let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data");
         let mark = fs::read_to_string(data.join("4d3c36ea/challenge/demo.txt")).unwrap();
 

@@ -264,7 +264,7 @@ impl<D: Directory> WriteAheadLog<D> {
         let last_line = contents.last_batch.map(|start| self.read_line(start..contents.end)).transpose()?;
         let file = LogFile::recover(file, contents, last_line.as_deref())?;
 
-        // In a file of an earlier release, the last rewrite may have added data.
+        // In a file without checkpoints, the last rewrite may have added data.
         self.directory.sync()?;
 
         if needs_copy(contents) {

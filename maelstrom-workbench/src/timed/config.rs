@@ -343,6 +343,7 @@ impl ClusterOptions {
     }
 
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
+    #[doc(hidden)]
     pub fn clients(&self, workload: &dyn Workload) -> usize {
         let scheduled = self.schedule.as_ref().map(|schedule| schedule.concurrency);
         scheduled.unwrap_or_else(|| clients(workload, self.nodes.len(), self.concurrency, self.compat))

@@ -208,7 +208,7 @@ impl<'a> Cluster<'a> {
 
     fn follow(&mut self, time: Duration, fault: &Fault) -> Check {
         if let Some(fault) = fault.message_fault() {
-            return self.check_message_fault(fault);
+            return self.check_message_fault(&fault);
         }
         if let Fault::TimeJump(_) = fault {
             return self.allowance.fault("time-jump").map(drop);

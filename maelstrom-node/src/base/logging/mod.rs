@@ -12,7 +12,7 @@
 
 #[cfg(any(feature = "log", feature = "tracing"))]
 mod filter;
-mod inherited;
+pub(crate) mod inherited;
 #[cfg(feature = "log")]
 mod logger;
 pub(crate) mod panic_sites;
@@ -29,7 +29,6 @@ mod scope;
 
 use std::fmt;
 
-pub use self::inherited::is_silenced;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub use self::writer::{Writer, writer};
 pub(crate) use self::{

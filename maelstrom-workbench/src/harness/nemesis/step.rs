@@ -69,8 +69,8 @@ impl Fault {
     }
 
     /// Returns the fault of a single message, if it is one.
-    pub fn message_fault(&self) -> Option<&MessageFault> {
-        if let Self::Message(fault) = self { Some(fault) } else { None }
+    pub fn message_fault(&self) -> Option<MessageFault> {
+        if let Self::Message(fault) = self { Some(fault.clone()) } else { None }
     }
 
     /// The kind of fault that it belongs to. For a single message, it is the kind that does the same at random.

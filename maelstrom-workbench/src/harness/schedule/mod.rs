@@ -93,7 +93,7 @@ impl Step {
     }
 
     /// Returns its fault, if that is of a single message.
-    pub fn message_fault(&self) -> Option<&MessageFault> {
+    pub fn message_fault(&self) -> Option<MessageFault> {
         match &self.action {
             Scheduled::Fault(fault) => fault.message_fault(),
             Scheduled::Op { .. } => None,

@@ -143,7 +143,7 @@ fn the_shrunk_run_opens_and_saved_steps_resume_their_own_run() {
     let page = resume(&saved);
     assert_eq!((operations(&page), &page["verdict"]), (2, &json!("invalid")));
 
-    // Earlier releases saved steps that continue the original run.
+    // Saved steps may continue the original run.
     let page = resume("the run of seed 0 is left after 3000000000 ns, with a client for each caller\n");
     assert!(operations(&page) > 2);
 }

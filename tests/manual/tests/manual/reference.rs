@@ -28,10 +28,11 @@ fn every_quirk_is_documented() {
 
 #[test]
 fn every_fault_is_documented() {
-    // The length of `ALL` was released.
-    let jumps = FaultKind::all().find(|fault| fault.name() == "time-jump");
-    let mut faults: Vec<_> =
-        FaultKind::ALL.iter().chain(&jumps).map(|fault| format!("`{}`", fault.name())).collect();
+    let mut faults: Vec<_> = FaultKind::ALL
+        .iter()
+        .chain(&[FaultKind::TimeJump])
+        .map(|fault| format!("`{}`", fault.name()))
+        .collect();
     let mut documented = first_cells("docs/guide/simulation.md");
 
     faults.sort();

@@ -98,9 +98,9 @@ pub(super) fn copy(
 
 /// Returns a warning if a schedule aims at a link and a kind of which it has hit no message, as with a misspelt kind.
 pub(crate) fn missed_message_fault(config: &ClusterOptions, run: &Run) -> Option<String> {
-    let scheduled = config.schedule.as_ref()?.steps.iter().filter_map(Step::message_fault);
+    let scheduled: Vec<_> = config.schedule.as_ref()?.steps.iter().filter_map(Step::message_fault).collect();
 
-    let mut missed: BTreeSet<_> = scheduled.map(target).collect();
+    let mut missed: BTreeSet<_> = scheduled.iter().map(target).collect();
     for event in &run.faults.messages {
         missed.remove(&target(&event.fault));
     }

@@ -382,10 +382,11 @@ fn a_search_stops_at_the_first_failure_and_stores_it() {
         outcome.stdout.lines().collect::<Vec<_>>(),
         [
             "no failure in 5 runs",
-            "  runs by strategy: 2 plain, 1 swarm, 1 after-ack, 1 lost-message, 0 late-message, 0 lone-writes, 0 rivals, 0 mixed",
+            "  runs by strategy: 3 plain, 1 swarm, 1 after-ack, 0 late-message, 0 lone-writes, 0 priorities",
+            "  between them: 5 short runs with late messages (stragglers)",
             "  not used: late-copies, for lack of nodes that survive duplication",
             "  not used: new-leader, for lack of three nodes",
-            "  not used: amnesia, for lack of nodes that survive kills",
+            "  not used: amnesia and before-reply, for lack of nodes that survive kills",
             "  not used: gaps, for lack of nodes that survive partitions",
             "  the handlers of 'node' are not known",
         ]

@@ -104,9 +104,19 @@ fn a_program_gets_only_the_lock_step_commands_that_it_knows() {
         assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
     }
 
-    let known = "stored fingerprints start receive advance clock seed state step fingerprint";
+    let known = "stored fingerprints start receive advance clock seed state observe hashes";
     // A program that starts slowly also gets an `init`, to see whether it is an ordinary node.
     for line in sandbox.read("commands").lines().filter(|line| !line.starts_with("1 {")) {
         assert!(known.split(' ').any(|command| line == format!("1 {command}")), "{line}");
     }
+}
+
+#[test]
+fn a_model_check_refuses_a_program_that_does_not_say_what_its_steps_use() {
+    let sandbox = sandbox!();
+    sandbox.script(&NODE.replace("$MAELSTROM_LOCKSTEP_OBSERVE", ""));
+    let outcome = sandbox.run("test -w echo --bin node --node-count 1 --every-order");
+
+    assert_eq!(outcome.status, 255, "{}", outcome.stdout);
+    assert!(outcome.stderr.contains("does not say what its steps use"), "{}", outcome.stderr);
 }

@@ -83,11 +83,11 @@ fn control_characters_of_a_run_are_replaced() {
     let sandbox = sandbox_with_run();
     fs::write(
         run_file(&sandbox, "results.json"),
-        RESULTS.replace("\"old\"", r#""\u001b]0;mine\u0007\u009b2J""#),
+        RESULTS.replace("\"old\"", r#""\u001b]0;title\u0007mine\u0008\u009b2J""#),
     )
     .unwrap();
     let outcome = sandbox.run("explain");
-    assert!(outcome.stdout.contains("]0;mine"), "{}", outcome.stdout);
+    assert!(outcome.stdout.contains("mine\u{fffd}"), "{}", outcome.stdout);
     assert!(!outcome.stdout.contains(|c: char| c.is_control() && c != '\n'), "{:?}", outcome.stdout);
 }
 

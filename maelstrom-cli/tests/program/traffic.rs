@@ -26,6 +26,7 @@ while read -r line; do
         *'"type":"init"'*) send "$src" "$head,\"type\":\"init_ok\"}}" ;;
         *'"type":"echo"'*) send "$src" "$head,\"type\":\"echo_ok\",\"echo\":\"$text\"}}" ;;
     esac
+    if [ -n "$MAELSTROM_LOCKSTEP_OBSERVE" ]; then printf 'uses false false\njitter false\n'; fi
     if [ -n "$MAELSTROM_LOCKSTEP" ]; then echo 'ready -'; fi
 done
 "#;

@@ -33,6 +33,7 @@ while read -r line; do
             answer "$line"
             printf 'send %s %s %s\n' "${#src}" "$src" "$reply" ;;
         esac
+        [ -z "$MAELSTROM_LOCKSTEP_OBSERVE" ] || printf 'uses false false\njitter false\n'
         echo 'ready -'
     fi
 done

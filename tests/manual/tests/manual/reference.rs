@@ -128,7 +128,9 @@ fn the_guide_names_every_strategy() {
     let guide = Page::read("docs/guide/search.md").text;
     let mut names = Vec::new();
 
-    for path in files("maelstrom-workbench/src/timed/strategy", "rs") {
+    // No search takes a retired one by itself.
+    let sources = files("maelstrom-workbench/src/timed/strategy", "rs");
+    for path in sources.into_iter().filter(|path| !path.ends_with("retired.rs")) {
         let source = fs::read_to_string(root().join(path)).unwrap();
         let definitions = source.split("Named { name: \"").skip(1);
         names.extend(definitions.map(|rest| rest.split('"').next().unwrap().to_owned()));

@@ -33,7 +33,9 @@ pub(super) async fn log_of_node(line: &str) {
     let text = if has_time { &line[TIME.len()..] } else { line };
 
     // Many loggers write colours even to a pipe, and their escaped codes would be hard to read.
-    log_for_node(&console::strip_ansi_codes(text)).await;
+    // The library would also take U+009B for the beginning of a code, and drop the text after it.
+    let pieces: Vec<_> = text.split('\u{9b}').map(console::strip_ansi_codes).collect();
+    log_for_node(&pieces.join("\u{9b}")).await;
 }
 
 impl RateLimitedLog {

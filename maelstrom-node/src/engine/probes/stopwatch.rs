@@ -28,7 +28,7 @@ const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
 ///
 /// ```
 /// use std::{thread, time::Duration};
-/// use maelstrom::engine::{Engine, EngineOptions, Stopwatch};
+/// use maelstrom::{driver_api::Stopwatch, engine::{Engine, EngineOptions}};
 ///
 /// #[derive(Default)]
 /// struct Sleeper;

@@ -88,7 +88,7 @@ fn each_message_between_nodes_counts_once_with_the_length_of_its_line() {
 #[test]
 fn a_report_needs_no_journal_for_the_bytes_that_a_run_has_with_one() {
     let report = simulation().seeds(7..8).run();
-    assert_eq!(report.runs()[0].bytes(), None);
+    assert_eq!(report.runs()[0].bytes().as_ref(), Some(report.bytes()));
 
     let run = simulation().journal().run_seed(7);
     assert_eq!(run.bytes().as_ref(), Some(report.bytes()));

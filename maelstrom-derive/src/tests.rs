@@ -63,14 +63,14 @@ fn snapshot_of_a_node_with_handles() {
 #[test]
 fn snapshot_of_a_node_with_durable_fields() {
     let source = include_str!("../tests/snapshots/durable.in.rs");
-    let options = r#"durable(sold, items(rename = "stock")), rename_all = "camelCase""#;
+    let options = r#"not_atomic, durable(sold, items(rename = "stock")), rename_all = "camelCase""#;
     expect_file!["../tests/snapshots/durable.out.rs"].assert_eq(&expand_with(options, source));
 }
 
 #[test]
 fn snapshot_of_an_atomic_node() {
     let source = include_str!("../tests/snapshots/atomic.in.rs");
-    let options = "atomic, version = 2, durable(leases(on_due = expire))";
+    let options = "atomic, version = 2, convert = Self::convert, durable(leases(on_due = expire))";
     expect_file!["../tests/snapshots/atomic.out.rs"].assert_eq(&expand_with(options, source));
 }
 
@@ -109,7 +109,7 @@ fn snapshot_of_what_only_an_editor_gets() {
     let source: syn::File = syn::parse_str(include_str!("../tests/snapshots/editor.in.rs")).unwrap();
     let blocks = [
         (Block::Protocol, ""),
-        (Block::Node, "durable(sum(rename = \"total\")), async"),
+        (Block::Node, "not_atomic, durable(sum(rename = \"total\")), async"),
         (Block::Handlers, ""),
     ];
 

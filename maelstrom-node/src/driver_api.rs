@@ -26,7 +26,7 @@
 //! #[derive(Default)]
 //! struct Clock { ticks: maelstrom::Durable<u64> }
 //!
-//! #[maelstrom::node(durable(ticks))]
+//! #[maelstrom::node(atomic, durable(ticks))]
 //! impl Clock {
 //!     #[every(1s)]
 //!     fn tick(&mut self) { *self.ticks += 1; }
@@ -127,10 +127,7 @@ pub mod parameters {
 
 /// Facts that a test has to know, although no message shows them. [`TestOptions::notices`] asks for them.
 pub mod notice {
-    pub use crate::{
-        node::durable::unversioned::unversioned_conversion,
-        shared_state::observed::notice::{DataName, Notice, Ownership, TimerChange},
-    };
+    pub use crate::shared_state::observed::notice::{DataName, Notice, Ownership, TimerChange};
 }
 
 /// The log lines with which the runtime reports a message that it has dropped.
@@ -167,12 +164,11 @@ pub mod tables {
 pub mod wrapper {
     pub use crate::engine::hosting::wrapper::{
         ATOMIC, Chunks, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
-        REPLICATION_PREFIX, StoredData, StoredFields, TYPES, Versions, awaited_receivers, awaits_reply, call,
-        chunks, deployment, halt, handled_types, has_storage_file, inner_jumps, inner_options,
-        inner_unix_time, is_reliable, is_upgraded, mark_handler_error, moved_fields, nested_snapshot,
-        nested_version, notify, outer, part_bytes, pass_on, pending_bytes, program_fields, program_versions,
-        raw_batch, read_directory, refuse_client, refuse_marked, reply, stored, undelivered, unused_bytes,
-        version_set_by, wake_at_jumps, warn,
+        REPLICATION_PREFIX, StoredData, TYPES, Versions, awaited_receivers, awaits_reply, call, chunks,
+        deployment, halt, handled_types, inner_jumps, inner_options, inner_unix_time, is_reliable,
+        mark_handler_error, nested_snapshot, nested_version, notify, outer, part_bytes, pass_on,
+        pending_bytes, program_fields, program_versions, raw_batch, read_directory, refuse_client,
+        refuse_marked, reply, stored, undelivered, unused_bytes, version_set_by, wake_at_jumps, warn,
     };
 }
 

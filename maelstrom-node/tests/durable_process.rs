@@ -35,7 +35,7 @@ struct Ledger {
     ratio: Durable<f64>,
 }
 
-#[maelstrom::node(durable(count, recent, ratio))]
+#[maelstrom::node(not_atomic, durable(count, recent, ratio))]
 impl Ledger {
     #[rpc]
     fn add(&mut self, number: u64, padding: usize) {

@@ -34,9 +34,7 @@ fn main() {
     match env::var("NODE_UNDER_TEST").as_deref() {
         Ok("relays") => return maelstrom::run::<Relays>().unwrap(),
         Ok("list") => return maelstrom::run::<atomic::List>().unwrap(),
-        Ok("careless_list") => return maelstrom::run::<atomic::CarelessList>().unwrap(),
-        Ok("renamed_list") => return maelstrom::run::<atomic::Unversioned<false>>().unwrap(),
-        Ok("unversioned_list") => return maelstrom::run::<atomic::Unversioned<true>>().unwrap(),
+        Ok("renamed_list") => return maelstrom::run::<atomic::Unversioned>().unwrap(),
         Ok("board") => return maelstrom::run::<atomic::Board<true>>().unwrap(),
         Ok("forgetful_board") => return maelstrom::run::<atomic::Board<false>>().unwrap(),
         Ok("beats") => return maelstrom::run::<compatibility::Beats>().unwrap(),
@@ -65,7 +63,6 @@ fn main() {
         a_missing_program_is_a_clear_error,
         a_program_on_the_runtime_is_recognised_behind_a_slow_wrapper,
         atomic::an_atomic_program_makes_the_same_run_as_in_process,
-        atomic::an_upgrade_starts_a_converting_program_twice,
         atomic::programs_report_their_upgrades_and_timers,
         atomic::a_model_check_of_programs_finds_a_timer_that_is_not_durable,
         compatibility::a_message_that_a_program_cannot_read_is_named_in_lock_step,

@@ -27,7 +27,7 @@ struct Lamp {
 }
 
 /// A lamp that counts.
-#[maelstrom::node(durable(total(rename = "sum")), gossip(seen(interval = 50ms)), protocols(Switch))]
+#[maelstrom::node(not_atomic, durable(total(rename = "sum")), gossip(seen(interval = 50ms)), protocols(Switch))]
 impl Lamp {
     #[init]
     fn new() -> Self {

@@ -32,6 +32,7 @@ struct Library {
 }
 
 #[maelstrom::node(
+    not_atomic,
     durable(loans(on_due = expire)),
     volatile(visits),
     gossip(titles(on_change = learn)),
@@ -186,7 +187,7 @@ class Completions(unittest.TestCase):
         node = re.search(r"#\[maelstrom::node.*", SOURCE)[0]
         places = [
             (node, "#[maelstrom::node($0)]"),
-            (node, "#[maelstrom::node(durable(total($0)))]"),
+            (node, "#[maelstrom::node(not_atomic, durable(total($0)))]"),
             (node, "#[maelstrom::node(gossip(seen($0)))]"),
             (node, "#[maelstrom::node(names($0))]"),
             ("#[maelstrom::handlers]", "#[maelstrom::handlers($0)]"),

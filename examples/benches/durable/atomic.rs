@@ -21,7 +21,7 @@ struct Plain {
     stock: Stock,
 }
 
-#[maelstrom::node(durable(stock))]
+#[maelstrom::node(not_atomic, durable(stock))]
 impl Plain {
     #[rpc]
     fn exchange(&mut self, from: String, to: String, fails: bool) -> Result<()> {

@@ -13,7 +13,7 @@ pub(crate) struct WithFields {
     ratings: Durable<Vec<u64>>,
 }
 
-#[maelstrom::node(durable(stock, sold, ratings))]
+#[maelstrom::node(not_atomic, durable(stock, sold, ratings))]
 impl WithFields {
     #[rpc]
     fn restock(&mut self, item: String) {

@@ -8,7 +8,7 @@ pub struct Bank {
     balances: DurableMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(balances))]
+#[maelstrom::node(not_atomic, durable(balances))]
 impl Bank {
     /// Opens an account.
     #[rpc]

@@ -19,7 +19,7 @@ pub struct Locks {
     leases: BTreeMap<u64, Duration>,
 }
 
-#[maelstrom::node(durable(tokens))]
+#[maelstrom::node(not_atomic, durable(tokens))]
 impl Locks {
     /// Returns the token of a new lease, or error 11 while another client has the lock.
     #[rpc(reply(token))]

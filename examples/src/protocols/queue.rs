@@ -10,7 +10,7 @@ pub struct Queue {
     done: Durable<Vec<u64>>,
 }
 
-#[maelstrom::node(durable(all, done))]
+#[maelstrom::node(not_atomic, durable(all, done))]
 impl Queue {
     /// Adds a job. The client chooses its number, so that it can retry: a job is added once.
     #[rpc]

@@ -36,7 +36,7 @@ pub struct Coordinator {
     undecided: BTreeSet<u64>,
 }
 
-#[maelstrom::node(durable(next_number, committed))]
+#[maelstrom::node(not_atomic, durable(next_number, committed))]
 impl Coordinator {
     /// Moves an amount from one account to another.
     #[rpc]
@@ -125,7 +125,7 @@ pub struct Prepared {
     change: i64,
 }
 
-#[maelstrom::node(durable(balances, prepared, applied))]
+#[maelstrom::node(not_atomic, durable(balances, prepared, applied))]
 impl Shard {
     /// Locks an account for a transfer. An error is a vote against it.
     #[rpc(peers_only)]

@@ -1,9 +1,30 @@
-//! What a node with the option `atomic` can't have, because a failed handler could not be undone.
+//! The choice between `atomic` and `not_atomic`, and what an atomic node can't have, because a failed handler could not be undone.
 
 use proc_macro2::Ident;
 
 use super::{Arguments, receiver::USE_WITH};
 use crate::{errors::Errors, model::Volatile, syntax::Impl};
+
+/// Neither is a safe default: one keeps half of a refused request, and the other undoes a vote that a protocol relies on.
+pub(super) fn check_choice(
+    atomic: Option<&Ident>,
+    not_atomic: Option<&Ident>,
+    durable: Option<&Ident>,
+    errors: &mut Errors,
+) {
+    match (atomic, not_atomic, durable) {
+        (Some(_), Some(word), _) => {
+            errors.add(word, "a node is either `atomic` or `not_atomic`: remove one of them")
+        }
+        (None, None, Some(word)) => errors.add(
+            word,
+            "a node with durable fields needs one of these options:\n\
+             `atomic` undoes a handler that fails, so a refusal has no effect: take it for a service\n\
+             `not_atomic` keeps the changes of such a handler: take it for a protocol such as Raft",
+        ),
+        _ => {}
+    }
+}
 
 /// `first_sharing` is the handler or the option because of which handlers share the node.
 pub(super) fn check(arguments: &Arguments, first_sharing: Option<&Ident>, errors: &mut Errors) {
@@ -20,7 +41,7 @@ pub(super) fn check(arguments: &Arguments, first_sharing: Option<&Ident>, errors
     for part in arguments.parts.iter().filter(|part| part.gossip.is_some()) {
         errors.add(
             &part.field,
-            "an `atomic` node can't undo gossip: make this field durable, or remove `atomic`",
+            "an `atomic` node can't undo gossip: make this field durable, or make the node `not_atomic`",
         );
     }
 

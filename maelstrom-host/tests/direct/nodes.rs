@@ -18,7 +18,7 @@ pub(crate) struct Counter {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(durable(total))]
+#[maelstrom::node(not_atomic, durable(total))]
 impl Counter {
     #[rpc(reply(total))]
     fn add(&mut self, delta: u64) -> u64 {
@@ -46,7 +46,7 @@ struct SlowLoader {
     rows: DurableMap<u64, Row>,
 }
 
-#[maelstrom::node(durable(rows))]
+#[maelstrom::node(not_atomic, durable(rows))]
 impl SlowLoader {
     #[rpc(reply(total))]
     fn add(&mut self, delta: u64) -> usize {
@@ -60,7 +60,7 @@ struct Rows {
     rows: DurableMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(rows))]
+#[maelstrom::node(not_atomic, durable(rows))]
 impl Rows {
     /// Changes this many rows.
     #[rpc(reply(total))]
@@ -78,7 +78,7 @@ struct Values {
     values: DurableMap<u64, Value>,
 }
 
-#[maelstrom::node(durable(values))]
+#[maelstrom::node(not_atomic, durable(values))]
 impl Values {
     #[rpc(reply(value))]
     fn read(&self, key: u64) -> Option<&Value> {

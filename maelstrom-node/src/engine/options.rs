@@ -154,9 +154,9 @@ impl fmt::Debug for EngineOptions {
 
 /// The options that only this project's drivers of tests set.
 pub trait TestOptions {
-    /// Adds the notices for a test to the output. The node `is_upgraded` if that test has an earlier version of it.
+    /// Adds the notices for a test to the output.
     #[must_use]
-    fn notices(self, is_upgraded: bool) -> Self;
+    fn notices(self) -> Self;
 
     /// Sets what the engine checks after each handler. By default it checks nothing, not even invariants.
     #[must_use]
@@ -185,9 +185,8 @@ pub trait TestOptions {
 }
 
 impl TestOptions for EngineOptions {
-    fn notices(mut self, is_upgraded: bool) -> Self {
+    fn notices(mut self) -> Self {
         self.runtime.observed.has_notices = true;
-        self.runtime.observed.is_upgraded = is_upgraded;
         self
     }
 

@@ -18,7 +18,7 @@ use crate::base::wire::NodeId;
 pub const LOST_ACKNOWLEDGEMENT: &str = "an acknowledgement was dropped: ";
 
 /// How the log lines begin that a test shows. A separate program offers nothing but these texts.
-pub const BEGINNINGS: [&str; 13] = [
+pub const BEGINNINGS: [&str; 12] = [
     LOST_ACKNOWLEDGEMENT,
     "a reply was dropped: ",
     "dropped a second reply to ",
@@ -27,7 +27,6 @@ pub const BEGINNINGS: [&str; 13] = [
     "a request gets no reply: ",
     "a call was never sent: ",
     "could not send a request to ",
-    "dropped a message, because ",
     "failed while handling ",
     "refused `",
     "refused a reliable message from ",
@@ -70,7 +69,6 @@ pub(crate) enum Dropped {
         to: NodeId,
         cause: String,
     },
-    DuringConversion,
     /// An error has no request to answer. That includes a one-way message that has no handler, or can't be read.
     Error {
         doing: String,
@@ -115,7 +113,7 @@ impl Runtime {
             | Dropped::UnreadableReliable { .. }
             | Dropped::UnreadableLine { .. } => self.warn(dropped),
 
-            Dropped::DuringConversion | Dropped::Error { .. } | Dropped::WithoutInit { .. } => {
+            Dropped::Error { .. } | Dropped::WithoutInit { .. } => {
                 self.log(dropped);
             }
         }
@@ -168,10 +166,6 @@ impl fmt::Display for Dropped {
                  if the handler is not `async`, or pass a request to `maelstrom::send_detached`"
             ),
             Self::UnserializableRequest { to, cause } => write!(f, "could not send a request to {to}: {cause}"),
-            Self::DuringConversion => f.write_str(
-                "dropped a message, because the start has begun to convert its data and then waits: \
-                 use `stored_version` only after the last call of the start",
-            ),
             Self::Error { doing, error } => write!(f, "failed while {doing}: {error}"),
             Self::Refused { kind, sender, cause } => write!(f, "refused `{kind}` from {sender}: {cause}"),
             Self::UnreadableReliable { sender, cause } => {

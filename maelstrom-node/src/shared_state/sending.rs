@@ -8,7 +8,6 @@ use serde::Serialize;
 
 use super::{
     Runtime,
-    dropped::Dropped,
     output::{Failure, Ids, MAX_KEPT_BYTES, Output, complete_body},
     payload_check::PayloadCheck,
 };
@@ -169,28 +168,10 @@ impl Runtime {
         output.clear();
         std::mem::swap(output, &mut *self.output.borrow_mut());
 
-        if self.store.holds_writes() {
-            self.withhold(output);
-        } else {
+        // No message may leave before the writes that precede it.
+        if !self.store.holds_writes() || !output.lines.is_empty() {
             output.writes = self.store.take_writes();
         }
-    }
-
-    /// Decides what leaves a node whose conversion waits. No message may leave before the writes that precede it.
-    #[cold]
-    fn withhold(&self, output: &mut Output) {
-        if output.lines.is_empty() || self.store.writes_len() == 0 {
-            return;
-        }
-
-        // Nothing was converted before the node has asked for the version.
-        if !self.store.is_hold_firm() {
-            output.writes = self.store.take_writes();
-            return;
-        }
-
-        output.split_off(0);
-        self.report_dropped(Dropped::DuringConversion);
     }
 
     /// Drops all messages but the first `kept`. The replies among them become `error`.

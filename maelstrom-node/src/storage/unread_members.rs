@@ -1,4 +1,4 @@
-//! Finds the members of a stored text that its type does not read. Only the check of an import asks for them.
+//! Finds the members of a stored text that its type does not read. An import warns of them, and a change must not erase them.
 //!
 //! A member is *unread* if the type does not write it, and decodes to the same value whatever that member holds. This is found by
 //! trying. Watching the deserializer would not do, since serde takes in all members for `flatten` and for tagged or untagged enums.

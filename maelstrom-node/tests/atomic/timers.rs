@@ -66,7 +66,7 @@ struct Shared {
     timers: RefCell<DurableTimers<u32>>,
 }
 
-#[maelstrom::node(async, durable(timers(on_due = ring)))]
+#[maelstrom::node(not_atomic, async, durable(timers(on_due = ring)))]
 impl Shared {
     #[rpc]
     fn after(&self, ctx: &Context<Self>, key: u32, time: Duration) {

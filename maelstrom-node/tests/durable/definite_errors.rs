@@ -34,7 +34,7 @@ struct Ledger {
     ratio: Durable<f64>,
 }
 
-#[maelstrom::node(durable(balances, nested, ratio))]
+#[maelstrom::node(not_atomic, durable(balances, nested, ratio))]
 impl Ledger {
     #[rpc]
     fn at_once(&mut self, ctx: &Context<Self>, steps: Vec<Step>) -> Result<()> {

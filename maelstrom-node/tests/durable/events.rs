@@ -47,7 +47,7 @@ struct Chat {
     found: Vec<usize>,
 }
 
-#[maelstrom::node(parts(mailbox: Mailbox), durable(lines))]
+#[maelstrom::node(not_atomic, parts(mailbox: Mailbox), durable(lines))]
 impl Chat {
     #[init]
     fn new(ctx: &Context<Self>) -> Self {

@@ -1,4 +1,4 @@
-//! An old version runs on the records of a newer one, and writes only what it changes. `CASES` sets the number of cases.
+//! An old version runs on the records of a newer one, writes only what it changes, and erases no member. `CASES` sets the number of cases.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -9,7 +9,7 @@ use maelstrom::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::support::{Machine, disk};
+use crate::support::{Machine, disk, refusal};
 
 const IDS: u8 = 6;
 const WAYS: u8 = 10;
@@ -39,7 +39,7 @@ struct Old {
     admin: Durable<User>,
 }
 
-#[maelstrom::node(durable(users, admin))]
+#[maelstrom::node(atomic, durable(users, admin))]
 impl Old {
     #[rpc]
     fn act(&mut self, way: u8, id: Id) {
@@ -74,8 +74,10 @@ fn newer_place(id: u8) -> String {
 
 #[test]
 fn a_record_stays_as_it_is_until_its_value_changes() {
-    let newer_user =
-        |id: u8| json!({"visits": 0, "roles": (0..id % 2 * 5).collect::<Vec<_>>(), "email": "a@example.org"});
+    let newer_user = |id: u8| {
+        let email = (id % 3 == 0).then_some("a@example.org");
+        json!({"visits": 0, "roles": (0..id % 2 * 5).collect::<Vec<_>>(), "email": email})
+    };
     let records: Vec<_> = (0..=IDS).map(|id| json!(["put", newer_place(id), newer_user(id)])).collect();
     let newer = disk(&json!(records).to_string());
 
@@ -87,7 +89,22 @@ fn a_record_stays_as_it_is_until_its_value_changes() {
         for _ in 0..20 {
             let (way, id) = (rng.random_range(0..WAYS), rng.random_range(0..IDS));
             machine.receive(json!({"type": "act", "way": way, "id": {"id": id}}));
-            assert_eq!(machine.flush()[0]["type"], "act_ok");
+
+            let changed = match way {
+                6 => Some(id),
+                9 => Some(IDS),
+                _ => None,
+            };
+            let erased = changed.filter(|id| unchanged.contains(id)).and_then(|id| match id {
+                ..3 => Some("key.region"),
+                3 | IDS => Some("value.email"),
+                _ => None,
+            });
+
+            let reply = machine.flush().remove(0);
+            let said =
+                reply["text"].as_str().and_then(|text| text.split("would erase `").nth(1)?.split('`').next());
+            assert_eq!((said, reply["type"] == "act_ok"), (erased, erased.is_none()), "case {seed}: {reply}");
 
             let visits = machine.node::<Old>().visits();
             assert_eq!(Machine::started::<Old>(&machine.disk).node::<Old>().visits(), visits, "case {seed}");
@@ -98,4 +115,19 @@ fn a_record_stays_as_it_is_until_its_value_changes() {
             }
         }
     }
+}
+
+#[test]
+fn a_map_that_was_one_value_is_not_split_without_its_unknown_members() {
+    let with_email = |email| {
+        let user = json!({"visits": 1, "roles": [], "email": email});
+        disk(&json!([["put", "users", [[{"id": 1}, user]]]]).to_string())
+    };
+
+    let text = refusal::<Old>(&with_email(Some("a@example.org")));
+    assert!(
+        text.starts_with("loading the durable field `users`: this change would erase `value[][].email`"),
+        "{text}"
+    );
+    assert_eq!(Machine::started::<Old>(&with_email(None)).node::<Old>().visits()[&1], 1);
 }

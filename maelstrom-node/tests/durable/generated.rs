@@ -36,7 +36,7 @@ struct Subject {
     first: String,
 }
 
-#[maelstrom::node(durable(left, right(rename = "left/\"right\""), one, two))]
+#[maelstrom::node(not_atomic, durable(left, right(rename = "left/\"right\""), one, two))]
 impl Subject {
     #[init]
     fn new() -> Self {

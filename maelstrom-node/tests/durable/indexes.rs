@@ -13,11 +13,12 @@ use std::{
 };
 
 use maelstrom::{
-    Context, DurableMap, Error, Part, Result,
+    DurableMap, Error, Part, Result,
     driver_api::{AnyEngine, UnstartedNode},
     engine::EngineOptions,
     index::Indexed,
     storage::Snapshot,
+    storage::Storage,
     testing::{TestNode, json},
 };
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
@@ -322,16 +323,22 @@ struct Converted {
     map: Map,
 }
 
-#[maelstrom::node(version = 1, durable(map(index(text))))]
+#[maelstrom::node(not_atomic, version = 1, convert = Self::convert, durable(map(index(text))))]
 impl Converted {
+    fn convert(storage: Storage<'_>, _: u32) -> maelstrom::Result<()> {
+        let map = storage.map::<u8, String>("map");
+
+        map.range(..).try_for_each(|entry| {
+            let (key, value) = entry?;
+            map.put(&key, &value.replace("poison", "a"))
+        })
+    }
+
     #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) {
-        if ctx.stored_version() < 1 {
-            self.map.values_mut().for_each(|value| *value = value.replace("poison", "a"));
-            assert_eq!(self.map.by(text).get("a").len(), 100);
-            self.map.values_mut().for_each(|value| value.push('b'));
-            assert_eq!(self.map.by(text).first("a"), None);
-        }
+    fn change(&mut self) {
+        assert_eq!(self.map.by(text).get("a").len(), 100);
+        self.map.values_mut().for_each(|value| value.push('b'));
+        assert_eq!(self.map.by(text).first("a"), None);
     }
 
     #[rpc]
@@ -368,7 +375,7 @@ macro_rules! changed_at_start {
             map: Map,
         }
 
-        #[maelstrom::node(version = $version, durable(map(index(text, residue))))]
+        #[maelstrom::node(not_atomic, version = $version, durable(map(index(text, residue))))]
         impl $part {
             #[loaded]
             fn change(&mut self) {
@@ -385,7 +392,7 @@ macro_rules! changed_at_start {
             part: Part<$part>,
         }
 
-        #[maelstrom::node(version = $version, durable(map(index(residue, text))), parts(part: $part))]
+        #[maelstrom::node(not_atomic, version = $version, durable(map(index(residue, text))), parts(part: $part))]
         impl $node {
             #[loaded]
             fn change(&mut self) {
@@ -427,13 +434,13 @@ fn it_is_built_in_slices_whatever_a_start_converts_or_changes() {
             // One step may load a slice, end one map's indexes and begin the next map's.
             let limit = 3 * slice as u64;
 
-            // Without a conversion the indexes exist before `#[loaded]`, so they take up at once what it touches in both maps.
+            // The indexes exist before `#[loaded]`, so they take up at once what it touches in both maps.
             let (machine, most) = start_in_slices::<Unconverted>(&disk, slice);
             assert!(most <= limit + 2 * touched, "change {number}, slices of {slice}: {most}");
             assert_eq!(machine.disk, Machine::started::<Unconverted>(&disk).disk);
 
             let (machine, most) = start_in_slices::<Upgraded>(&disk, slice);
-            assert!(most <= limit, "change {number}, slices of {slice}: {most}");
+            assert!(most <= limit + 2 * touched, "change {number}, slices of {slice}: {most}");
 
             let node = machine.node::<Upgraded>();
             for map in [&node.map, &node.part.borrow().map] {
@@ -476,7 +483,7 @@ struct Shared<const N: u8> {
     map: RefCell<Map>,
 }
 
-#[maelstrom::node(durable(map(index(Self::residue))))]
+#[maelstrom::node(not_atomic, durable(map(index(Self::residue))))]
 impl<const N: u8> Shared<N> {
     fn residue(key: &u8, _: &String) -> [u8; 1] {
         [key % N]

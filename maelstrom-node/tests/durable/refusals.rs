@@ -37,7 +37,7 @@ struct Careless {
     spare: Option<Durable<u64>>,
 }
 
-#[maelstrom::node(durable(count, value, map))]
+#[maelstrom::node(not_atomic, durable(count, value, map))]
 impl Careless {
     #[rpc]
     fn change(&mut self, ctx: &Context<Self>, way: &str) -> Result<()> {
@@ -180,7 +180,7 @@ struct Owner<P: maelstrom::Node<Config = ()>> {
     part: Part<P>,
 }
 
-#[maelstrom::node(durable(listed), parts(part: P))]
+#[maelstrom::node(not_atomic, durable(listed), parts(part: P))]
 impl<P: maelstrom::Node<Config = ()> + Default> Owner<P> {}
 
 #[test]
@@ -236,7 +236,7 @@ struct Shared {
     part: Part<Careless>,
 }
 
-#[maelstrom::node(durable(count), parts(part: Careless))]
+#[maelstrom::node(not_atomic, durable(count), parts(part: Careless))]
 impl Shared {
     #[rpc]
     async fn add(&self, ctx: &Context<Self>, holds: String) {

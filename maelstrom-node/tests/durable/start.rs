@@ -17,7 +17,7 @@ struct Shop {
     sold: Durable<u64>,
 }
 
-#[maelstrom::node(durable(stock, sold))]
+#[maelstrom::node(not_atomic, durable(stock, sold))]
 impl Shop {
     #[rpc]
     fn restock(&mut self, item: String, count: u64) {
@@ -42,7 +42,7 @@ struct Renamed<K> {
     sales: Durable<u64>,
 }
 
-#[maelstrom::node(durable(items(rename = "stock"), sales))]
+#[maelstrom::node(not_atomic, durable(items(rename = "stock"), sales))]
 impl<K: maelstrom::storage::Key + Default> Renamed<K> {
     #[rpc]
     fn shift(&mut self) {
@@ -97,13 +97,15 @@ fn a_test_can_set_a_field_or_its_record() -> Result<()> {
 
 #[test]
 fn a_renamed_field_keeps_its_data_or_says_how() {
-    let machine = Machine::started::<Renamed<String>>(&disk(SHOP));
-    assert_eq!(machine.node::<Renamed<String>>().items.len(), 2);
+    assert_eq!(
+        refusal::<Renamed<String>>(&disk(SHOP)),
+        "this program abandons the stored data of the field `sold`, and begins the field `sales`. If you have renamed it, write \
+         `durable(new_name(rename = \"sold\"))`. To drop it, remove or read that data through the storage, in `convert = …` or in \
+         `#[loaded]`"
+    );
 
-    let [log] = &machine.output.logs[..] else { panic!("{:?}", machine.output.logs) };
-    assert!(log.text.contains(r#"`durable(new_name(rename = "sold"))`"#), "{log}");
-
-    assert_eq!(*Machine::started::<Shop>(&machine.disk).node::<Shop>().sold, 7);
+    let without_sold = disk(&SHOP.replace(r#"["put","sold",7],"#, ""));
+    assert_eq!(Machine::started::<Renamed<String>>(&without_sold).node::<Renamed<String>>().items.len(), 2);
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -168,7 +170,7 @@ struct Lease {
     holder: Durable<Option<String>>,
 }
 
-#[maelstrom::node(durable(holder))]
+#[maelstrom::node(not_atomic, durable(holder))]
 impl Lease {
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {
@@ -217,7 +219,7 @@ struct Converted {
     sold: DurableMap<u8, u64>,
 }
 
-#[maelstrom::node(durable(sold))]
+#[maelstrom::node(not_atomic, durable(sold))]
 impl Converted {
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {

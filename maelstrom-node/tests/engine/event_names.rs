@@ -27,7 +27,7 @@ struct Odd {
     alarms: DurableTimers<u8>,
 }
 
-#[maelstrom::node(durable(alarms(on_due = due_1)), handlers(jobs_2))]
+#[maelstrom::node(not_atomic, durable(alarms(on_due = due_1)), handlers(jobs_2))]
 impl Odd {
     #[every(1s)]
     fn phase_2(&mut self) -> Result<()> {
@@ -128,7 +128,7 @@ impl Names {
         let observed = Rc::<RefCell<BTreeSet<_>>>::default();
 
         let seen = Rc::clone(&observed);
-        let options = EngineOptions::new(0).notices(false).evidence(Some(Rc::clone(&run)));
+        let options = EngineOptions::new(0).notices().evidence(Some(Rc::clone(&run)));
         let mut host = Host::<N>::with_options(options.after_handler(move |name| {
             seen.borrow_mut().insert((format!("{name}"), format!("{name:#}")));
         }));

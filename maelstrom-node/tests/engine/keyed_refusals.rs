@@ -41,7 +41,7 @@ struct Desk {
     runs: u64,
 }
 
-#[maelstrom::node(durable(value, map), gossip(seen))]
+#[maelstrom::node(not_atomic, durable(value, map), gossip(seen))]
 impl Desk {
     #[rpc]
     fn prepare(&mut self, ctx: &Context<Self>) -> Later<()> {
@@ -188,7 +188,7 @@ struct CarefulBranch {
     debits: Durable<u64>,
 }
 
-#[maelstrom::node(durable(debits))]
+#[maelstrom::node(not_atomic, durable(debits))]
 impl CarefulBranch {
     #[rpc]
     fn pay(&mut self, ctx: &Context<Self>) -> Result<()> {

@@ -10,7 +10,7 @@ struct Names {
     work: ::maelstrom::Durable<u8>,
 }
 
-#[::maelstrom::node(durable(r#type, state, work))]
+#[::maelstrom::node(not_atomic, durable(r#type, state, work))]
 impl Names {
     #[cfg(any())]
     #[loaded]

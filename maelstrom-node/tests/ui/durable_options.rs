@@ -9,7 +9,7 @@ struct Shop {
     seen: Gossip<Counter>,
 }
 
-#[maelstrom::node(gossip(seen), durable(a, a, b(rename = "a"), c(rename = "$map"), d(name = "e"), seen, a.b))]
+#[maelstrom::node(not_atomic, gossip(seen), durable(a, a, b(rename = "a"), c(rename = "$map"), d(name = "e"), seen, a.b))]
 impl Shop {
     #[loaded]
     async fn resume(&self, count: u8) -> u8 {

@@ -82,7 +82,7 @@ struct WithoutCell {
     leases: DurableTimers<u64>,
 }
 
-#[maelstrom::node(async, durable(leases(on_due = expire)))]
+#[maelstrom::node(not_atomic, async, durable(leases(on_due = expire)))]
 impl WithoutCell {
     #[event]
     fn expire(&self, _key: u64) {}

@@ -14,7 +14,7 @@ struct Shop {
     key: DurableMap<f64, u8>,
 }
 
-#[maelstrom::node(durable(plain, cell, lock, lease, key, missing))]
+#[maelstrom::node(not_atomic, durable(plain, cell, lock, lease, key, missing))]
 impl Shop {
     #[rpc]
     fn ping() {}
@@ -25,7 +25,7 @@ struct Shared {
     count: Durable<u64>,
 }
 
-#[maelstrom::node(durable(count))]
+#[maelstrom::node(not_atomic, durable(count))]
 impl Shared {
     #[rpc]
     async fn ping(&self) {}

@@ -8,7 +8,7 @@ struct Store<K, V> {
     counts: DurableMap<K, u64>,
 }
 
-#[maelstrom::node(durable(last, values, counts))]
+#[maelstrom::node(not_atomic, durable(last, values, counts))]
 impl<K, V> Store<K, V>
 where
     K: Default + Clone + Ord + Serialize + DeserializeOwned + Send + 'static,

@@ -7,7 +7,7 @@ struct Shop {
     forgotten: u8,
 }
 
-#[maelstrom::node(durable(sold), volatile(cache))]
+#[maelstrom::node(not_atomic, durable(sold), volatile(cache))]
 impl Shop {
     #[rpc]
     fn ping() {}

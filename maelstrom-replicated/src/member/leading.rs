@@ -69,11 +69,6 @@ impl Member {
                 continue;
             };
 
-            if let Err(error) = self.refuse_foreign_data().await {
-                self.resign(&error).await;
-                continue;
-            }
-
             let instance = Instance::start(begun.index, &self.service, &self.clock, &self.replica);
             self.instance.replace(Some(instance));
 

@@ -9,7 +9,7 @@ struct Hall {
     sold: Durable<u64>,
 }
 
-#[maelstrom::node(durable(sold))]
+#[maelstrom::node(not_atomic, durable(sold))]
 impl Hall {
     #[rpc]
     fn sell(&mut self) -> Result<()> {

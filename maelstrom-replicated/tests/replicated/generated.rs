@@ -37,7 +37,7 @@ const SPARES: usize = 1;
 /// The time of a log line at the start of a simulation.
 const EPOCH: Duration = Duration::from_secs(1_704_067_200);
 
-#[maelstrom::node(durable(map, value), volatile(config))]
+#[maelstrom::node(not_atomic, durable(map, value), volatile(config))]
 impl<C: Config, const VERSION: u8> Counters<C, VERSION> {
     #[init]
     fn new(_config: C) -> Self {

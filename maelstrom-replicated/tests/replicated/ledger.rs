@@ -24,7 +24,7 @@ macro_rules! ledger {
             notes: DurableMap<u64, String>,
         }
 
-        #[maelstrom::node(durable(total, totals, notes) $($option)*)]
+        #[maelstrom::node(not_atomic, durable(total, totals, notes) $($option)*)]
         impl $name {
             #[init]
             fn new(_limits: Limits) -> Self {

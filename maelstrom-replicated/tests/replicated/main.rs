@@ -4,6 +4,7 @@
 
 mod atomic;
 mod bad_days;
+mod changed_programs;
 mod conversions;
 mod definite_errors;
 mod failover;

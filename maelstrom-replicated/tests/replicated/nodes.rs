@@ -50,7 +50,7 @@ pub(crate) struct Bank<C = ()> {
     config: PhantomData<C>,
 }
 
-#[maelstrom::node(durable(total, ratio, notes), parts(visits: Visits), volatile(reads, config))]
+#[maelstrom::node(not_atomic, durable(total, ratio, notes), parts(visits: Visits), volatile(reads, config))]
 impl<C: Config> Bank<C> {
     #[init]
     fn new(_config: C) -> Self {
@@ -132,7 +132,7 @@ pub(crate) struct Visits {
     count: Durable<u64>,
 }
 
-#[maelstrom::node(durable(count))]
+#[maelstrom::node(not_atomic, durable(count))]
 impl Visits {
     #[rpc(reply(count))]
     fn visit(&mut self) -> u64 {

@@ -15,7 +15,7 @@ struct Strict {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(durable(total))]
+#[maelstrom::node(not_atomic, durable(total))]
 impl Strict {
     #[rpc(reply(total))]
     fn pay(&mut self, amount: u64, tip: Option<u64>) -> Result<u64> {
@@ -33,7 +33,7 @@ struct Incompatible {
     total: Durable<String>,
 }
 
-#[maelstrom::node(durable(total))]
+#[maelstrom::node(not_atomic, durable(total))]
 impl Incompatible {
     #[rpc]
     fn pay() {}
@@ -91,7 +91,7 @@ struct Spoilt {
     sum: Durable<f64>,
 }
 
-#[maelstrom::node(durable(notes, sum))]
+#[maelstrom::node(not_atomic, durable(notes, sum))]
 impl Spoilt {
     #[init]
     fn new(ctx: &Context<Self>, _limits: Limits) -> Self {

@@ -1,26 +1,20 @@
 //! The data is converted once, and only when no older member can lead any more.
 
-use std::{
-    env,
-    io::{BufRead, BufReader, Write},
-    path::Path,
-    process::{Command, Stdio},
-    thread,
-    time::Duration,
-};
+use std::time::Duration;
 
 use maelstrom::{
-    Context, Durable, Error, Result,
+    Durable, Error, Result,
     rand::{RngExt, SeedableRng, rngs::ChaCha8Rng},
+    storage::Storage,
 };
 use maelstrom_replicated::{__private::Limits, Replicated};
 use maelstrom_workbench::{Simulation, nemesis::Nemesis};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     generated::cases,
     nodes::TINY,
-    rig::{FIVE, Rig, THREE, keyed, pay},
+    rig::{FIVE, Rig, THREE, pay},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -28,7 +22,7 @@ struct Euros {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(durable(total))]
+#[maelstrom::node(not_atomic, durable(total))]
 impl Euros {
     #[rpc(reply(total))]
     fn pay(&mut self, amount: u64) -> u64 {
@@ -46,22 +40,20 @@ struct Cents {
 const UNCONVERTIBLE: u64 = 7_000;
 const TOO_LARGE: u64 = 8_000;
 
-#[maelstrom::node(version = 1, durable(total))]
+#[maelstrom::node(not_atomic, version = 1, convert = Self::convert, durable(total))]
 impl Cents {
     #[init]
     fn new(_limits: Limits) -> Self {
         Self::default()
     }
 
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        if ctx.stored_version() < 1 {
-            *self.total *= 100;
-        }
+    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        let euros: u64 = storage.get("total")?.unwrap_or_default();
+        storage.put("total", &(100 * euros))?;
 
-        match *self.total / 100 {
+        match euros {
             UNCONVERTIBLE => Err(Error::abort("on purpose")),
-            TOO_LARGE => ctx.storage().put("large", &"x".repeat(TINY.batch_bytes)),
+            TOO_LARGE => storage.put("large", &"x".repeat(TINY.batch_bytes)),
             _ => Ok(()),
         }
     }
@@ -181,20 +173,17 @@ fn a_simulated_upgrade_survives_kills() {
         .assert_valid();
 }
 
-/// Each start writes, so a test starts it twice after its conversion.
+/// Each start writes, also the one that converts.
 #[derive(Debug, Default)]
 struct Fenced {
     total: Durable<u64>,
     epoch: Durable<u64>,
 }
 
-#[maelstrom::node(version = 1, durable(total, epoch))]
+#[maelstrom::node(not_atomic, version = 1, convert = Cents::convert, durable(total, epoch))]
 impl Fenced {
     #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) {
-        if ctx.stored_version() < 1 {
-            *self.total *= 100;
-        }
+    fn fence(&mut self) {
         *self.epoch += 1;
     }
 
@@ -282,74 +271,4 @@ fn an_old_leader_counts_while_any_member_hears_it() {
         rig.run(6_000);
         assert!(is_converted(&rig));
     }
-}
-
-/// It forgets to ask for the stored version.
-#[derive(Debug, Default)]
-struct Forgetful {
-    total: Durable<u64>,
-}
-
-#[maelstrom::node(version = 1, durable(total))]
-impl Forgetful {
-    #[loaded]
-    fn convert(&mut self) {
-        *self.total *= 100;
-    }
-
-    #[rpc(reply(total))]
-    fn pay(&mut self, amount: u64) -> u64 {
-        *self.total += 100 * amount;
-        *self.total / 100
-    }
-}
-
-#[test]
-fn a_test_shows_a_repeated_conversion_without_a_kill() {
-    let mut rig = Rig::new::<Euros>(&THREE);
-    rig.pay("n0", 1);
-
-    for name in THREE {
-        rig.start::<Forgetful>(name, &THREE);
-        rig.run(3_000);
-    }
-    assert_eq!(rig.pay("n0", 0), 100);
-}
-
-#[test]
-fn a_program_with_a_data_directory_starts_its_service_once() {
-    match env::var("NODE_UNDER_TEST").as_deref() {
-        Ok("old") => return maelstrom::run::<Replicated<Euros>>().unwrap(),
-        Ok("new") => return maelstrom::run::<Replicated<Forgetful>>().unwrap(),
-        _ => {}
-    }
-
-    let data = tempfile::tempdir().unwrap();
-    assert_eq!(pay_in_process("old", data.path()), 1);
-    assert_eq!(pay_in_process("new", data.path()), 2);
-}
-
-/// Starts the present test as a cluster of one member, in the way of `run --data`. Pays 1, and returns the total.
-fn pay_in_process(version: &str, data: &Path) -> u64 {
-    let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["--quiet", "--exact", thread::current().name().unwrap()]);
-    command.env("NODE_UNDER_TEST", version).env("MAELSTROM_DATA", data);
-    let mut member = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-
-    // The test harness prints lines too.
-    let lines = BufReader::new(member.stdout.take().unwrap()).lines();
-    let mut replies = lines.filter_map(|line| serde_json::from_str::<Value>(&line.unwrap()).ok());
-    let mut call = |msg_id: u64, mut body: Value| {
-        body["msg_id"] = msg_id.into();
-        writeln!(member.stdin.as_ref().unwrap(), "{}", json!({"src": "c1", "dest": "n0", "body": body}))
-            .unwrap();
-        replies.next().unwrap()["body"].take()
-    };
-
-    call(0, json!({"type": "init", "node_id": "n0", "node_ids": ["n0"]}));
-    let total = (1..100).find_map(|attempt| call(attempt, keyed(version, pay(1)))["total"].as_u64());
-
-    member.kill().unwrap();
-    member.wait().unwrap();
-    total.expect("the service starts")
 }

@@ -48,7 +48,7 @@ struct Counter {
     count: RefCell<Durable<u64>>,
 }
 
-#[maelstrom::node(tokio, durable(count))]
+#[maelstrom::node(not_atomic, tokio, durable(count))]
 impl Counter {
     #[rpc(reply(count))]
     async fn add_two(&self) -> u64 {

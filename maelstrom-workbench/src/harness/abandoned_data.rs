@@ -10,8 +10,6 @@ use maelstrom::{
     engine::{Failure, Output},
 };
 
-const CLAIM: &str = "remove or read that data through `ctx.storage()`, in `#[init]` or `#[loaded]`";
-
 /// What the versions of one role have said about their data.
 #[derive(Default)]
 pub(crate) struct DataOwners {
@@ -38,8 +36,8 @@ impl DataOwners {
                 _ if !self.is_inherited(name, version) => {}
                 Ownership::Unclaimed => failures.push(failure(name)),
                 Ownership::Unknown => warnings.push(format!(
-                    "an upgrade may abandon the stored data of {}: the new version has no durable fields. If that is meant, {CLAIM}",
-                    describe(name)
+                    "an upgrade may abandon the stored data of {name}: the new version has no durable fields. {}",
+                    name.remedy()
                 )),
             }
         }
@@ -55,22 +53,6 @@ impl DataOwners {
 }
 
 fn failure(name: &DataName) -> Failure {
-    let rename = match &name.field {
-        Some(field) => format!("write `durable(new_name(rename = {field:?}))`"),
-        None => "give it its former name (a gossiped field has the option `rename`)".to_owned(),
-    };
-    let text = format!(
-        "the new version abandons the stored data of {}. If you have renamed it, {rename}. Otherwise {CLAIM}",
-        describe(name)
-    );
-
+    let text = format!("the new version abandons the stored data of {name}. {}", name.remedy());
     Failure::new("starting after an upgrade", text)
-}
-
-fn describe(DataName { part, field }: &DataName) -> String {
-    match field {
-        None => format!("the part `{part}`"),
-        Some(field) if part.is_empty() => format!("the field `{field}`"),
-        Some(field) => format!("the field `{field}` in the part `{part}`"),
-    }
 }

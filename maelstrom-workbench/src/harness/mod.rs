@@ -14,7 +14,6 @@
 //! | [`tolerance`] | what a test allows, and so what a search or a smaller run may do |
 //! | [`node`] | how a node is started and stepped |
 //! | [`handler_name`] | which handlers have run in a step |
-//! | [`second_start`] | when an upgraded node starts twice, and which life goes on |
 //! | [`abandoned_data`] | which stored data an upgrade must not leave behind |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
@@ -56,7 +55,6 @@ pub(crate) mod reply;
 pub(crate) mod restarted_copy;
 pub(crate) mod route;
 pub(crate) mod schedule;
-pub(crate) mod second_start;
 pub mod service;
 pub(crate) mod services;
 pub(crate) mod tolerance;

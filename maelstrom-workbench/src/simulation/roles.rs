@@ -118,7 +118,7 @@ impl Roles {
         // Shrinking may have removed nodes, so this is not the number in its name.
         let index = names[..node].iter().filter(|other| role_of(other) == name).count();
 
-        let options = options.notices(version > 0);
+        let options = options.notices();
         let options = options.interception(self.interception.as_ref(), started_at);
         let options = options.has_time_jumped(has_time_jumped);
         self.type_of(&names[node], version).create(index, options.unix_epoch(epoch).stored(stored))

@@ -6,6 +6,7 @@ use maelstrom::{
     Context, DurableMap, DurableTimers, Error, Handle, Result,
     future::{FutureExt, poll_immediate},
     index::Indexed,
+    storage::Storage,
 };
 
 use crate::differential::{
@@ -39,6 +40,13 @@ fn stored_value(_: &u8, value: &u8) -> [u8; 1] {
     [*value]
 }
 
+const MARK: &str = "is converted";
+
+/// A conversion has no node, so it leaves a mark, at which `#[loaded]` runs the protocol's instructions.
+fn mark(storage: Storage<'_>, _: u32) -> Result<()> {
+    storage.put(MARK, &true)
+}
+
 /// The option `version` takes only a literal.
 macro_rules! version {
     ($module:ident, $version:tt $(, $ttl:tt)?) => {
@@ -52,7 +60,7 @@ macro_rules! version {
                 timers: DurableTimers<(HandlerId, u8)>,
             }
 
-            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, $(idempotency_ttl = $ttl,)? durable(stored(index(stored_value)), timers(on_due = due)), volatile(state))]
+            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, convert = mark, $(idempotency_ttl = $ttl,)? durable(stored(index(stored_value)), timers(on_due = due)), volatile(state))]
             impl Generated {
                 #[init]
                 fn new(config: Config) -> Self {
@@ -72,7 +80,7 @@ macro_rules! version {
                         self.state.witness().note(Feature::LoadedTimer);
                         self.state.witness().runtime_timer_used();
                     }
-                    if ctx.stored_version() < $version {
+                    if ctx.storage().remove(MARK) {
                         self.state.witness().note(Feature::Conversion);
                         self.run_event(ctx, &protocol.on_conversion, 0);
                     }

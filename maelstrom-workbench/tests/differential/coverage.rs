@@ -54,8 +54,6 @@ features! {
     DurableTimer,
     LoadedTimer,
     Conversion,
-    DroppedSecondStart,
-    KeptSecondStart,
     WokenWaiter,
     WokenWatcher,
     WaitTimeout,

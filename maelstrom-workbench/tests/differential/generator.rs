@@ -232,8 +232,7 @@ impl Outline {
             (Feature::UndoneHandler, Theme::Failures),
             (Feature::DurableTimer, Theme::DurableTimers),
             (Feature::LoadedTimer, Theme::DurableTimers),
-            (Feature::DroppedSecondStart, Theme::Storage),
-            (Feature::KeptSecondStart, Theme::Storage),
+            (Feature::Conversion, Theme::Storage),
             (Feature::WokenWaiter, Theme::Waits),
             (Feature::WokenWatcher, Theme::Waits),
         ];
@@ -335,13 +334,9 @@ impl Generator<'_> {
             }
             Some(Feature::RepeatedKeyOfNode) => protocol.budget.duplicates = 1,
             Some(Feature::LoadedTimer) => protocol.budget.kills = 1,
-            Some(goal @ (Feature::DroppedSecondStart | Feature::KeptSecondStart)) => {
+            Some(Feature::Conversion) => {
                 protocol.budget.upgrades = 1;
                 protocol.on_conversion = self.handler(HANDLERS - 1, false);
-
-                if matches!(goal, Feature::KeptSecondStart) {
-                    protocol.on_init.insert(0, Increment(Place::Storage));
-                }
             }
             Some(Feature::Gossip) => {
                 protocol.handlers[0].insert(0, Spread);

@@ -87,7 +87,7 @@ macro_rules! node_types {
             }
 
             #[cfg_attr(not(any($gossips, $durable)), maelstrom::node)]
-            #[cfg_attr($durable, maelstrom::node(deny_unknown_fields, idempotency_ttl = 1h, durable(low, high(rename = "bits")), volatile(state)))]
+            #[cfg_attr($durable, maelstrom::node(not_atomic, deny_unknown_fields, idempotency_ttl = 1h, durable(low, high(rename = "bits")), volatile(state)))]
             #[cfg_attr($gossips, maelstrom::node(deny_unknown_fields, gossip(spread(
                 interval = duration(GOSSIP_INTERVAL),
                 timeout = duration(GOSSIP_TIMEOUT),

@@ -146,21 +146,9 @@ impl Replica {
         self.init();
     }
 
-    /// Starts the new version twice. The second life goes on if its start has changed the data.
     fn upgrade(&mut self) {
         self.is_upgraded = true;
         self.restart();
-
-        let second =
-            Self::start_life(self.config.clone(), true, self.restarts + 1, self.epoch, self.disk.clone());
-        let is_kept = second.disk != self.disk;
-
-        if let Some(findings) = &self.config.findings {
-            findings.note(if is_kept { Feature::KeptSecondStart } else { Feature::DroppedSecondStart });
-        }
-        if is_kept {
-            *self = second;
-        }
     }
 
     fn receive(&mut self, line: &str, at: Grains) {

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result};
+use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result, storage::Storage};
 use maelstrom_workbench::{
     Bounds, Program,
     checker::{Options, Verdict},
@@ -22,7 +22,7 @@ pub(crate) struct List {
     list: Durable<Vec<u64>>,
 }
 
-#[maelstrom::node(durable(list))]
+#[maelstrom::node(not_atomic, durable(list))]
 impl List {
     #[rpc]
     fn topology() {}
@@ -38,52 +38,18 @@ impl List {
     }
 }
 
-/// A version 1 of [`List`] that does not ask for the stored version. Its second start empties the list.
-#[derive(Debug, Default)]
-pub(crate) struct CarelessList {
-    messages: Durable<Vec<u64>>,
-}
-
-#[maelstrom::node(version = 1, durable(messages))]
-impl CarelessList {
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        *self.messages = ctx.storage().get("list")?.unwrap_or_default();
-        ctx.storage().remove("list");
-        Ok(())
-    }
-
-    #[rpc]
-    fn topology() {}
-
-    #[rpc]
-    fn broadcast(&mut self, message: u64) {
-        self.messages.push(message);
-    }
-
-    #[rpc(reply(messages))]
-    fn read(&self) -> &Vec<u64> {
-        &self.messages
-    }
-}
-
 /// A successor of [`List`] without a version. It also has a durable timer that fails, and a plain one that never fires.
 #[derive(Debug, Default)]
-pub(crate) struct Unversioned<const CONVERTS: bool> {
+pub(crate) struct Unversioned {
     messages: Durable<Vec<u64>>,
     audits: DurableTimers<u64>,
 }
 
 #[maelstrom::node(atomic, durable(messages, audits(on_due = audit)))]
-impl<const CONVERTS: bool> Unversioned<CONVERTS> {
+impl Unversioned {
     #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        if CONVERTS && ctx.stored_version() < 1 {
-            *self.messages = ctx.storage().get("list")?.unwrap_or_default();
-        }
-
+    fn set_timer(ctx: &Context<Self>) {
         ctx.after(Duration::MAX, UnversionedEvent::Audit { message: 0 });
-        Ok(())
     }
 
     #[rpc]
@@ -113,16 +79,14 @@ pub(crate) struct Board<const IS_DURABLE: bool> {
     delayed: DurableTimers<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, durable(shown, delayed(on_due = show)))]
+#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(shown, delayed(on_due = show)))]
 impl<const IS_DURABLE: bool> Board<IS_DURABLE> {
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        if ctx.stored_version() < 1 {
-            for message in ctx.storage().get::<Vec<u64>>("list")?.unwrap_or_default() {
-                self.show(message);
-            }
-            ctx.storage().remove("list");
+    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        for message in storage.get::<Vec<u64>>("list")?.unwrap_or_default() {
+            storage.map::<u64, ()>("shown").put(&message, &())?;
         }
+
+        storage.remove("list");
         Ok(())
     }
 
@@ -178,23 +142,6 @@ pub(crate) fn an_atomic_program_makes_the_same_run_as_in_process() {
     assert!(has_undone);
 }
 
-pub(crate) fn an_upgrade_starts_a_converting_program_twice() {
-    let programs = Programs::new("n", program("list")).upgrade("n", program("careless_list"));
-    let nemeses = vec![Nemesis::upgrades().interval(Duration::from_secs(1))];
-
-    let run = run_programs(&programs, ClusterOptions { nodes: vec!["n0".to_owned()], nemeses, ..options(0) })
-        .unwrap();
-    assert_eq!(run.verdict(), Verdict::Invalid);
-    assert!(run.explanations().concat().contains("lost"), "{:?}", run.explanations());
-
-    let test =
-        Program::of(programs, ClusterOptions::new(["n0"]), Arc::new(Broadcast), Options::default()).unwrap();
-    for (upgrades, verdict) in [(0, Verdict::Valid), (1, Verdict::Invalid)] {
-        let checked = test.every_order(Bounds::default().operations(1).upgrades(upgrades)).unwrap();
-        assert_eq!(checked.verdict(), verdict, "{checked}");
-    }
-}
-
 pub(crate) fn a_model_check_of_programs_finds_a_timer_that_is_not_durable() {
     for (board, verdict) in [("board", Verdict::Valid), ("forgetful_board", Verdict::Invalid)] {
         let options = ClusterOptions::new(["n0"]);
@@ -209,21 +156,17 @@ pub(crate) fn a_model_check_of_programs_finds_a_timer_that_is_not_durable() {
 
 pub(crate) fn programs_report_their_upgrades_and_timers() {
     let with = |nemeses| ClusterOptions { nodes: vec!["n0".to_owned()], nemeses, ..options(0) };
+    let reason = "data of the field `list`";
 
-    for (new, reason) in
-        [("renamed_list", "data of the field `list`"), ("unversioned_list", "raise the `version`")]
-    {
-        let programs = Programs::new("n", program("list")).upgrade("n", program(new));
-        let run = run_programs(&programs, with(vec![Nemesis::upgrades().interval(Duration::from_secs(1))]))
-            .unwrap();
-        assert!(run.explanations().concat().contains(reason), "{:?}", run.explanations());
+    let programs = Programs::new("n", program("list")).upgrade("n", program("renamed_list"));
+    let run =
+        run_programs(&programs, with(vec![Nemesis::upgrades().interval(Duration::from_secs(1))])).unwrap();
+    assert!(run.explanations().concat().contains(reason), "{:?}", run.explanations());
 
-        let test =
-            Program::of(programs, ClusterOptions::new(["n0"]), Arc::new(Broadcast), Options::default())
-                .unwrap();
-        let checked = test.every_order(Bounds::default().operations(1).upgrades(1)).unwrap();
-        assert!(checked.to_string().contains(reason), "{checked}");
-    }
+    let test =
+        Program::of(programs, ClusterOptions::new(["n0"]), Arc::new(Broadcast), Options::default()).unwrap();
+    let checked = test.every_order(Bounds::default().operations(1).upgrades(1)).unwrap();
+    assert!(checked.to_string().contains(reason), "{checked}");
 
     let run = run_programs(&Programs::new("n", program("renamed_list")), with(Vec::new())).unwrap();
     assert!(run.all_warnings().concat().contains("::audit` still fails"), "{:?}", run.all_warnings());

@@ -76,7 +76,6 @@ fn a_timer_that_is_not_durable_is_found() {
     assert_found(depot(Some(Mistake::PlainTimer)), Bounds::default().kills(1), 2, "all leases end");
 }
 
-/// Has no kills, so any second start is that of the upgrade.
 fn only_upgraded<N: Node>(test: Simulation<N>) -> Simulation<N> {
     let upgrades = Nemesis::upgrades().interval(SECOND).recovery(Duration::ZERO);
     test.nodes(1).rate(20.0).time_limit(5 * SECOND).nemesis(upgrades).seeds(0..3)
@@ -85,78 +84,6 @@ fn only_upgraded<N: Node>(test: Simulation<N>) -> Simulation<N> {
 #[test]
 fn a_repeated_conversion_is_found_without_kills() {
     assert_found(only_upgraded(till::simulation(true)), Bounds::default(), 1, "each sale is 100 cents");
-}
-
-#[derive(Clone, Copy, Debug, Default, Hash)]
-enum EachStart {
-    #[default]
-    DoesNothing,
-    CountsItself,
-    NeedsOldData,
-}
-
-/// Another version 1 of [`Euros`].
-#[derive(Debug, Default, Hash)]
-struct Successor {
-    each_start: EachStart,
-    has_converted: bool,
-    starts: Durable<u64>,
-}
-
-#[maelstrom::node(atomic, version = 1, durable(starts), volatile(each_start, has_converted))]
-impl Successor {
-    #[init]
-    fn new(each_start: EachStart) -> Self {
-        Self { each_start, ..Self::default() }
-    }
-
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        match self.each_start {
-            EachStart::NeedsOldData if !ctx.storage().contains("total") => {
-                return Err(Error::abort("the total is gone"));
-            }
-            EachStart::CountsItself => *self.starts += 1,
-            EachStart::DoesNothing | EachStart::NeedsOldData => {}
-        }
-
-        self.has_converted = ctx.stored_version() < 1;
-        ctx.storage().remove("sales");
-        ctx.storage().remove("total");
-        Ok(())
-    }
-
-    #[rpc]
-    fn sell() {}
-}
-
-fn successor(each_start: EachStart) -> Simulation<Euros> {
-    let test = Simulation::<Euros>::without_model().upgrade_with::<Euros, Successor>(move |_| each_start);
-    only_upgraded(test.load(|till, _| till.sell().into()))
-        .sometimes_across("a node is upgraded", |nodes| !nodes.of::<Successor>().is_empty())
-}
-
-#[test]
-fn the_second_life_goes_on_only_if_its_start_has_changed_the_data() {
-    for (each_start, life) in [(EachStart::DoesNothing, (true, 0)), (EachStart::CountsItself, (false, 2))] {
-        let test = successor(each_start).always_in_cluster("the right life goes on", move |cluster| {
-            cluster.states::<Successor>().all(|(_, node)| (node.has_converted, *node.starts) == life)
-        });
-
-        assert_passes(&test, Bounds::default().operations(1));
-    }
-}
-
-#[test]
-fn a_second_start_that_fails_is_found_without_kills() {
-    const REASON: &str = "the total is gone";
-    let test = successor(EachStart::NeedsOldData);
-
-    let reasons = test.run_seed(0).explanations().concat();
-    assert!(reasons.contains(REASON), "{reasons}");
-
-    let checked = test.every_order(Bounds::default().operations(1));
-    assert!(checked.failure.as_ref().is_some_and(|failure| failure.reason.contains(REASON)), "{checked}");
 }
 
 #[test]

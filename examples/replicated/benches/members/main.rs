@@ -18,7 +18,7 @@ struct Store {
     values: DurableMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(values))]
+#[maelstrom::node(not_atomic, durable(values))]
 impl Store {
     #[rpc(reply(value))]
     fn read(&self, key: u64) -> Result<u64> {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use fastrand::Rng;
-use maelstrom::{Context, Durable, DurableMap, DurableTimers, Part, Result};
+use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Part, Result, storage::Storage};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -48,6 +48,7 @@ impl Ledger {
 #[maelstrom::node(
     atomic,
     version = 2,
+    convert = Self::convert,
     durable(total, stock, seats(index(initial)), odd(rename = "../odd"), reminders(on_due = remind)),
     parts(ledger: Ledger)
 )]
@@ -61,11 +62,8 @@ impl Archive {
     }
 
     /// Data of a first load must not pass for that of an earlier version.
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) {
-        if ctx.stored_version() < 2 {
-            self.stock.values_mut().for_each(|count| *count *= 100);
-        }
+    fn convert(_: Storage<'_>, version: u32) -> Result<()> {
+        Err(Error::abort(format_args!("no data has version {version}")))
     }
 
     #[rpc]

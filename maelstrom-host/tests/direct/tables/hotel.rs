@@ -85,7 +85,7 @@ pub(crate) struct Hotel {
     clocks: DurableMap<u64, (String, u64)>,
 }
 
-#[maelstrom::node(durable(guests, manager, tickets, departures(on_due = depart), clocks))]
+#[maelstrom::node(not_atomic, durable(guests, manager, tickets, departures(on_due = depart), clocks))]
 impl Hotel {
     #[event]
     fn depart(&mut self, card: Card) {

@@ -121,7 +121,7 @@ pub mod init {}
 /// #[derive(Default)]
 /// struct Member { starts: Durable<u64> }
 ///
-/// #[maelstrom::node(durable(starts))]
+/// #[maelstrom::node(atomic, durable(starts))]
 /// impl Member {
 ///     #[loaded]
 ///     fn count_start(&mut self) {

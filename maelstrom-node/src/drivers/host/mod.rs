@@ -13,7 +13,7 @@
 //!     last: Durable<u64>,
 //! }
 //!
-//! #[maelstrom::node(durable(last))]
+//! #[maelstrom::node(atomic, durable(last))]
 //! impl Tickets {
 //!     #[rpc(reply(number))]
 //!     fn draw(&mut self) -> u64 {

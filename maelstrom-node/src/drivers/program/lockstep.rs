@@ -58,7 +58,7 @@
 //!
 //! It answers `jitter` only if `MAELSTROM_LOCKSTEP_JITTER` is set: then with each `uses`.
 //! It answers `gap` only if `MAELSTROM_LOCKSTEP_GAPS` is set.
-//! It answers `notice` only if `MAELSTROM_LOCKSTEP_NOTICES` is set: to the number of earlier versions that the test has of this node.
+//! It answers `notice` only if `MAELSTROM_LOCKSTEP_NOTICES` is set.
 //! It answers `unrun` only if `MAELSTROM_LOCKSTEP_HANDLERS` is set: to `start`, and whenever the list has changed.
 //! It answers `status` only if `MAELSTROM_LOCKSTEP_STATUS` is set: with `changes` whenever the status has changed, and with
 //! `with-state` to the command `state`.
@@ -316,10 +316,7 @@ fn has_other_threads() -> bool {
 }
 
 fn with_notices(options: EngineOptions) -> EngineOptions {
-    match env::var_os(NOTICES_VARIABLE) {
-        Some(earlier_versions) => options.notices(earlier_versions != "0"),
-        None => options,
-    }
+    if env::var_os(NOTICES_VARIABLE).is_some() { options.notices() } else { options }
 }
 
 fn report_uses(responses: &mut Responses, engine: &AnyEngine, with_jitter: bool) -> Result<()> {

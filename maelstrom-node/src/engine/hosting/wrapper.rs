@@ -25,7 +25,7 @@ use crate::{
 };
 pub use crate::{
     node::durable::{
-        catalog::{Names, StoredFields, version_set_by},
+        catalog::{Names, version_set_by},
         version::{Versions, nested_version, program_versions},
     },
     shared_state::{identity::Deployment, payload_check::REPLICATION_PREFIX, undelivered::undelivered},
@@ -83,11 +83,6 @@ pub fn deployment(ctx: &Outer) -> Option<Deployment> {
     ctx.runtime().identity().deployment
 }
 
-/// Whether the node's data is in a real file, as under `run`. A simulated node has no file.
-pub fn has_storage_file(ctx: &Outer) -> bool {
-    ctx.runtime().store.has_file()
-}
-
 /// Returns the own context of a node, unless that is a part.
 pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
     (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))
@@ -102,7 +97,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
         options = options.secret(ctx.rng().random());
     }
     if outer.observed.has_notices {
-        options = options.notices(outer.observed.is_upgraded);
+        options = options.notices();
     }
 
     options
@@ -196,16 +191,9 @@ pub fn pass_on(ctx: &Outer, failure: Failure) {
     ctx.runtime().add_failure(failure);
 }
 
-/// Passes on a notice of an inner engine. The wrapper itself makes the trials of a conversion.
+/// Passes on a notice of an inner engine.
 pub fn notify(ctx: &Outer, notice: Notice) {
-    if notice != Notice::MayHaveConverted {
-        ctx.runtime().notify(notice);
-    }
-}
-
-/// Whether the node runs in a test that has an earlier version of it.
-pub fn is_upgraded(ctx: &Outer) -> bool {
-    ctx.runtime().observed.is_upgraded
+    ctx.runtime().notify(notice);
 }
 
 /// Stops the node after the present round of its tasks. Only a task may call this.
@@ -243,11 +231,6 @@ pub fn awaits_reply(engine: &AnyEngine, msg_id: u64) -> bool {
 pub fn program_fields(node: &Messages) -> Names {
     let own = node.durable.iter().map(|field| field.name.to_owned());
     own.chain(node.parts.iter().flat_map(|part| program_fields(part.messages))).collect()
-}
-
-/// Returns the fields whose data a start has moved away.
-pub fn moved_fields(engine: &AnyEngine) -> Names {
-    StoredFields::of(engine.runtime().storage()).moved
 }
 
 /// Returns the types of messages that a node and its parts handle, or `None` if they take any.

@@ -19,7 +19,6 @@ mod keys;
 mod saving;
 
 use std::{
-    mem,
     panic::{AssertUnwindSafe, catch_unwind},
     rc::Rc,
     thread,
@@ -38,10 +37,8 @@ use crate::{
         any_node::{AnyEvent, AnyNode, UnstartedNode},
         atomic::{self, Access},
         context::{AnyContext, Shared},
-        durable::{
-            DueTimer, FoundFields, Noted, Watch, complete_indexes, save_conversion, version::Conversion,
-        },
-        part::{self, FoundData, KeptParts, Messages, Started},
+        durable::{DueTimer, FoundFields, Watch, complete_indexes, version::Conversion},
+        part::{self, KeptParts, Messages, Started},
     },
     shared_state::{Runtime, links::Links, payload_check::PayloadCheck, tasks::BoxFuture},
     storage::Owner,
@@ -52,8 +49,6 @@ pub(super) struct Persistence {
     owner: Option<Owner>,
     /// Whether the node or one of its parts lists a durable field, or is atomic.
     has_fields: bool,
-    /// The durable values that the start has made, or taken from their fields.
-    noted_by_start: Vec<Noted>,
     checkpoint: Checkpoint,
     /// Whether the last durable timer has left no room in its step.
     have_timers_filled_step: bool,
@@ -73,7 +68,6 @@ impl Persistence {
         Self {
             owner,
             has_fields: messages.is_atomic || messages.has_durable_anywhere(),
-            noted_by_start: Vec::new(),
             checkpoint: Checkpoint::default(),
             have_timers_filled_step: false,
         }
@@ -207,10 +201,10 @@ pub(super) fn check_data(engine: &AnyEngine) -> Result<Conversion> {
     hosting::wrapper::refuse_replicated_data(engine, engine.messages)?;
     runtime.restore_links()?;
 
-    Conversion::begin(&runtime.store, engine.messages)
+    Conversion::plan(&runtime.store, engine.messages)
 }
 
-/// Runs `#[init]`, loads the durable fields, converts older data, and starts the recurring timers.
+/// Converts older data, runs `#[init]`, loads the durable fields, and starts the recurring timers.
 pub(super) fn start(
     shared: &Shared,
     ctx: &AnyContext,
@@ -218,22 +212,22 @@ pub(super) fn start(
     conversion: Conversion,
 ) -> BoxFuture<Result<Box<dyn AnyNode>>> {
     let (messages, runtime, whole) = (node.messages, Rc::clone(&shared.runtime), Rc::clone(&shared.whole));
-    let found = FoundData::watch(&runtime.store);
-    let found_fields = FoundFields::read(&runtime);
+    let begun = FoundFields::read(&runtime).and_then(|found| {
+        conversion.run(&runtime.store)?;
+        Ok((found, part::init(ctx, node)))
+    });
 
-    let state = part::init(ctx, node);
     Box::pin(async move {
+        let (found, state) = begun?;
         let Started { mut state, fields } = state.await?;
         if let Some(fields) = fields {
             whole.durable.add(fields, None);
         }
 
-        found_fields?.mark_former(messages, &whole.durable, &runtime)?;
-        found.warn_of_ownerless(messages, &runtime);
+        found.settle(messages, conversion.new_version(), &whole.durable, &runtime)?;
         complete_indexes(&whole.durable, &runtime, state.any_state()).await?;
         whole.timers.start(state.timers())?;
-        save_conversion(&whole.durable, &runtime, state.any_state())?;
-        conversion.finish(&runtime)?;
+        runtime.store.release_writes();
         Ok(state)
     })
 }
@@ -243,28 +237,11 @@ pub(super) fn end_start(engine: &mut AnyEngine) {
     if let Some(state) = engine.state.as_ref().filter(|_| engine.messages.is_atomic) {
         engine.shared.whole.kept_parts.replace(KeptParts::of(state.parts()));
     }
-
-    // The tasks and requests that follow in this step have durable values of their own.
-    if engine.persistence.has_fields {
-        engine.persistence.noted_by_start.extend(Watch::take_innermost());
-    }
-
-    if engine.runtime().store.is_converting.get()
-        && let Some(state) = &mut engine.state
-    {
-        let fields = &engine.shared.whole.durable;
-        let emptied = fields.emptied_by_conversion(state.any_state());
-
-        let noted = mem::take(&mut engine.persistence.noted_by_start);
-        engine.persistence.noted_by_start = fields.taken.list(noted, &emptied);
-    }
 }
 
 /// Follows a start that has failed. The node's fields are gone, and may have had changes that go with its messages.
 pub(super) fn abandon_start(engine: &mut AnyEngine, error: &Error) {
-    if engine.persistence.has_fields {
-        engine.discard_step(error);
-    }
+    engine.discard_step(error);
 }
 
 /// Follows the end of the node's tasks. The parts of a node that was still starting have ended with them.

@@ -5,7 +5,6 @@
 //! An [atomic](crate::node::atomic) node saves or undoes each handler by itself, so only its start and its end can fail here.
 
 use std::{
-    mem,
     num::NonZeroUsize,
     panic::{AssertUnwindSafe, catch_unwind},
 };
@@ -84,11 +83,8 @@ impl AnyEngine {
 
         probes::fields_written(self, self.persistence.checkpoint.next_record);
 
-        if !self.shared.whole.durable.taken.is_empty() {
-            self.shared.whole.durable.taken.refuse_unstored()?;
-        }
-        if !watch.is_empty() || !self.persistence.noted_by_start.is_empty() {
-            self.check_unlisted(watch.take())?;
+        if !watch.is_empty() {
+            self.check_unlisted(&watch.take())?;
         }
 
         probes::step_saved(self, self.persistence.checkpoint.next_record);
@@ -98,20 +94,11 @@ impl AnyEngine {
 
     /// Fails if the node keeps one of these values outside of its listed fields.
     #[cold]
-    fn check_unlisted(&mut self, mut noted: Vec<Noted>) -> Result<()> {
-        // A start is checked as a whole, so the number of its steps, which grows with the data, does not matter.
-        if self.persistence.has_fields && self.state.is_none() {
-            self.persistence.noted_by_start.retain(Noted::exists);
-            self.persistence.noted_by_start.append(&mut noted);
-            return Ok(());
-        }
-
+    fn check_unlisted(&self, noted: &[Noted]) -> Result<()> {
         let runtime = &self.shared.runtime;
-        let of_start = mem::take(&mut self.persistence.noted_by_start);
-
         let has_tasks = !self.executor.tasks.is_empty() || !runtime.tasks.spawned.borrow().is_empty();
-        noted.splice(..0, of_start);
-        refuse_unlisted(runtime, &noted, has_tasks || self.probes.was_lent)
+
+        refuse_unlisted(runtime, noted, has_tasks || self.probes.was_lent)
     }
 
     /// Drops the records and messages of the last step of a node that has stopped. Its replies become `error`.

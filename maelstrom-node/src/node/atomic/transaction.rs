@@ -101,7 +101,6 @@ impl<'e> Transaction<'e> {
         runtime.waiters.has_timed_out.set(false);
         runtime.store.begin();
         whole.timers.begin();
-        whole.durable.taken.begin_transaction();
 
         let (watch, issuer) = (Watch::begin(), Issuer::begin());
         Self { shared, whole, access, before: Mark::of(runtime), first_saved: None, watch, issuer }

@@ -2,7 +2,6 @@
 
 use std::{
     panic::AssertUnwindSafe,
-    pin::pin,
     rc::{Rc, Weak},
 };
 
@@ -63,7 +62,6 @@ impl<N: Node> Context<N> {
         W: Work<N, N::State> + 'static,
         W: AsyncFnOnce(<N::State as ForTasks<N>>::Node, Self) -> Result<W::Value>,
     {
-        self.any.whole().durable.taken.note_spawn();
         work.spawn(self.detached())
     }
 }
@@ -119,10 +117,7 @@ where
 
     fn spawn(self, ctx: Context<N>) -> Task<T> {
         let runtime = Rc::clone(ctx.runtime());
-        let work = async move |ctx: Context<N>| {
-            let taken = Rc::clone(&ctx.any.whole().durable.taken);
-            taken.watch_task(pin!(self(Handle::new(&ctx), ctx))).await
-        };
+        let work = async move |ctx: Context<N>| self(Handle::new(&ctx), ctx).await;
 
         if const { N::MESSAGES.is_atomic } {
             let own = ctx.any.detached();
@@ -145,9 +140,8 @@ where
 
         task::queue(&Rc::clone(&runtime), async move {
             let node = <Rc<N> as ForTasks<N>>::node(&ctx);
-            let taken = Rc::clone(&ctx.any.whole().durable.taken);
 
-            match AssertUnwindSafe(taken.watch_task(pin!(self(node, ctx)))).catch_unwind().await {
+            match AssertUnwindSafe(self(node, ctx)).catch_unwind().await {
                 Ok(Ok(())) => {}
                 Ok(Err(error)) => task::log_error(&runtime, &error),
                 Err(panic) => drop(task::report_panic(&runtime, panic)),

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::{
     base::error::{Error, Result},
+    node::part::Messages,
     storage::{FieldHome, Record, Storage, Store},
 };
 
@@ -102,6 +103,11 @@ impl Catalog {
         self.found.iter().any(|(found, _)| found == name)
     }
 
+    /// Whether the last start has had all fields of this node.
+    pub(crate) fn lists_all(&self, node: &Messages) -> bool {
+        node.durable.iter().all(|listed| self.names.contains(listed.name))
+    }
+
     /// Not so if `#[init]` has removed the field's data, since it may have made the first values of it.
     pub(super) fn is_stored_empty(&self, name: &str) -> bool {
         self.names.contains(name) && !self.has_found(name)
@@ -135,41 +141,6 @@ pub fn version_set_by(record: &Record) -> Option<u32> {
         return value.read().and_then(split_version).ok().map(|(version, _)| version);
     }
     None
-}
-
-/// The durable fields that the catalogs of a node and all its parts list.
-#[derive(Debug)]
-pub struct StoredFields {
-    /// The fields that the last program has had, or has moved.
-    pub names: Names,
-    /// The fields whose data a start has moved away.
-    pub moved: Names,
-}
-
-impl StoredFields {
-    /// Reads the [`Nested`](crate::storage::nested::Nested) storage with this name.
-    pub fn of_nested(storage: Storage<'_>, name: &str) -> Self {
-        Self::read(storage.part(&format!("{name}/{CATALOGS}")))
-    }
-
-    pub(crate) fn of(storage: Storage<'_>) -> Self {
-        Self::read(storage.part(CATALOGS))
-    }
-
-    fn read(catalogs: Storage<'_>) -> Self {
-        Self {
-            names: listed_anywhere(catalogs, &[FIELDS]),
-            moved: listed_anywhere(catalogs, &[MOVED_VALUES, MOVED_MAPS]),
-        }
-    }
-}
-
-/// A catalog that can't be read is left out, since it fails the start anyway.
-fn listed_anywhere(catalogs: Storage<'_>, keys: &[&str]) -> Names {
-    let parts = catalogs.keys();
-    let lists = parts.iter().flat_map(|part| read_lists(catalogs, part).unwrap_or_default().1);
-
-    lists.filter(|(key, _)| keys.contains(&key.as_str())).flat_map(|(_, names)| names).collect()
 }
 
 fn read_lists(catalogs: Storage<'_>, part: &str) -> Result<(u32, BTreeMap<String, Names>)> {

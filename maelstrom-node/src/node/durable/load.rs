@@ -7,10 +7,11 @@ use std::{any::Any, cell::OnceCell, future::poll_fn, mem, sync::Arc, task::Poll}
 
 use super::{
     catalog::{Catalog, Shape},
-    conversion::refuse_lost_conversion,
     field::Field,
+    first_values,
     generated::Listed,
-    registry::{Group, Registry, Slot},
+    registry::{Group, Registry, Slot, follow_values},
+    tag::Watch,
 };
 use crate::{
     base::error::{Error, Result},
@@ -33,7 +34,7 @@ pub(crate) async fn load(
     state: &mut dyn Any,
 ) -> Result<Loaded> {
     let (runtime, part) = (ctx.runtime(), ctx.storage_name());
-    refuse_lost_conversion(&runtime.store, node, &catalog, state)?;
+    first_values::refuse_replaced(&runtime.store, node, &catalog, state)?;
     let is_under_test = runtime.observed.rules.is_some();
     let mut slots = Vec::new();
 
@@ -55,26 +56,10 @@ pub(crate) async fn load(
         load_field(ctx, listed, shape, state, &records, &catalog).await.map_err(named)?;
         runtime.store.note_load(|report| report.place = None);
 
-        catalog.ownerless.remove(listed.name);
-        catalog.names.insert(listed.name.to_owned());
-
         let value = listed.with(state, |field| Ok(field.tag().adopt()))?;
-        let unconverted = listed.with(state, |field| {
-            let has_data_to_convert = runtime.store.is_converting.get() && !field.is_blank();
-            Ok(has_data_to_convert.then(|| field.tag().original()))
-        })?;
-        slots.push(Slot {
-            listed,
-            home,
-            shape,
-            value,
-            unconverted,
-            watchers: OnceCell::new(),
-            is_under_test,
-        });
+        slots.push(Slot { listed, home, shape, value, watchers: OnceCell::new(), is_under_test });
     }
 
-    catalog.write(&runtime.store)?;
     runtime.store.note_part_read(part);
     Ok(Loaded(Group::new(part, node.name, slots, &runtime.store)))
 }
@@ -85,21 +70,22 @@ pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node:
 
     while fields.build_index_slice(node, entries.get())? {
         // The engine does not have the node yet, so it can't save the changes of `#[loaded]` at the end of this step.
-        save_within_start(fields, runtime, node)?;
+        let first_record = runtime.transactions.step_size.first_record.get();
+        fields.save_groups(&runtime.store, Some(node), first_record, false)?;
 
         next_step(runtime).await;
     }
     Ok(())
 }
 
-/// Saves what a conversion has changed, which shows the values that it has taken from their fields.
-pub(crate) fn save_conversion(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
-    if runtime.store.is_converting.get() { save_within_start(fields, runtime, node) } else { Ok(()) }
-}
+/// Fails if a durable value is in no listed field when `#[loaded]` has returned. A crash would lose it, whoever has it.
+pub(crate) fn refuse_taken(parts: &Registry, own: Option<&mut Loaded>, state: &mut dyn Any) -> Result<()> {
+    parts.follow_values_of_parts()?;
+    if let Some(Loaded(group)) = own {
+        follow_values(&mut group.slots, state)?;
+    }
 
-fn save_within_start(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
-    let first_record = runtime.transactions.step_size.first_record.get();
-    fields.save_groups(&runtime.store, Some(node), first_record, false)
+    Watch::first_complaint().map_or(Ok(()), |complaint| Err(Error::crash(complaint)))
 }
 
 /// Fails if the field is [moved](super::former). Once it has data again, it no longer is.
@@ -129,10 +115,10 @@ async fn load_field(
 
     match records.value() {
         Some(_) if has_entries => Err(Error::crash(format_args!(
-            "the storage has both a value and a map with the name {name:?}: move or remove one of them in `#[init]`"
+            "the storage has both a value and a map with the name {name:?}: move or remove one of them in a conversion"
         ))),
         None if has_entries && !is_map => Err(Error::crash(format_args!(
-            "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data in `#[init]`"
+            "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data"
         ))),
         Some(value) => listed.with(state, |field| {
             ctx.runtime().store.note_load(|report| report.place = Some(name.into()));
@@ -182,8 +168,7 @@ async fn load_entries(
             Ok(())
         })?;
 
-        // The functions of a new version need not cope with values that it has yet to convert.
-        if let Some(update) = listed.update_indexes.filter(|_| !store.is_converting.get()) {
+        if let Some(update) = listed.update_indexes {
             update(state);
         }
 

@@ -28,7 +28,7 @@ use super::{map_records::Changes, tag::Tag};
 ///     stock: DurableMap<String, u64>,
 /// }
 ///
-/// #[maelstrom::node(durable(stock))]
+/// #[maelstrom::node(atomic, durable(stock))]
 /// impl Shop {
 ///     #[rpc]
 ///     fn restock(&mut self, item: String, count: u64) {

@@ -18,7 +18,7 @@ use crate::{
         error::{Error, Result},
         wire::Pairs,
     },
-    storage::{FieldRecords, Json, Key},
+    storage::{FieldRecords, Json, Key, members::VALUE_ROOT, refuse_erasure},
 };
 
 /// How a map may differ from its records.
@@ -137,6 +137,9 @@ impl<K: Key, V: Storable> Field for DurableMap<K, V> {
 
     fn load(&mut self, value: &Json, _: &FieldRecords<'_>) -> Result<()> {
         let entries: Pairs<Vec<(K, V)>> = value.read()?;
+
+        // The start replaces that value by its entries.
+        refuse_erasure::<Pairs<BTreeMap<K, V>>>(VALUE_ROOT, value.as_str())?;
 
         self.begin_loading();
         entries.into_inner().into_iter().try_for_each(|(key, value)| self.add_loaded(key, value))

@@ -4,8 +4,8 @@
 //! [`Registry`] has a slot for each listed field, and after every step it makes the storage equal to whatever is in that field.
 
 pub(crate) mod catalog;
-mod conversion;
 mod field;
+mod first_values;
 mod former;
 pub(crate) mod generated;
 pub(crate) mod index;
@@ -16,18 +16,15 @@ mod map_records;
 pub(crate) mod offline;
 mod registry;
 mod tag;
-mod taken;
 mod timers;
-pub(crate) mod unversioned;
 mod value;
 pub(crate) mod version;
 mod watchers;
 
 pub(crate) use self::{
     catalog::Catalog,
-    conversion::run_loaded,
     former::FoundFields,
-    load::{Loaded, complete_indexes, load, save_conversion},
+    load::{Loaded, complete_indexes, load, refuse_taken},
     registry::{PartState, Registry, SAVING, refuse_unlisted},
     tag::{Noted, Watch},
     timers::{DueTimer, FieldId, UPKEEP_INTERVAL, without_running_times},

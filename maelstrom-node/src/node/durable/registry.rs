@@ -14,7 +14,6 @@ use super::{
     field::Field,
     generated::Listed,
     tag::Noted,
-    taken::TakenValues,
     timers::{CLOCK, Schedule},
     watchers::AnyWatchers,
 };
@@ -47,7 +46,6 @@ pub(crate) struct Registry {
     /// The number of the first record that waiters have not been told of.
     pub(super) first_unwatched: Cell<u64>,
     pub(crate) schedule: Schedule,
-    pub(crate) taken: Rc<TakenValues>,
     /// How many entries a start decodes before it returns to the driver. By default it decodes all.
     pub(crate) entries_per_step: Cell<Option<NonZeroUsize>>,
 }
@@ -71,8 +69,6 @@ pub(super) struct Slot {
     pub(super) shape: Shape,
     /// The value that was in the field when it was last saved.
     pub(super) value: Noted,
-    /// The original of the value that a conversion has found in the field, unless that was blank.
-    pub(super) unconverted: Option<Noted>,
     pub(super) watchers: OnceCell<Rc<dyn AnyWatchers>>,
     pub(super) is_under_test: bool,
 }
@@ -116,17 +112,9 @@ impl Registry {
 
     /// Makes the storage equal to all fields, after a step whose records begin with this number.
     pub(crate) fn save(&self, store: &Store, node: Option<&mut dyn Any>, first_record: u64) -> Result<()> {
-        let has_started = node.is_some();
-
         // A start in slices builds the indexes of its parts at its end.
-        let builds_indexes = has_started || self.entries_per_step.get().is_none();
-        self.save_groups(store, node, first_record, builds_indexes)?;
-
-        // The first save of a node that has started has the last changes of its conversion.
-        if has_started {
-            store.is_converting.set(false);
-        }
-        Ok(())
+        let builds_indexes = node.is_some() || self.entries_per_step.get().is_none();
+        self.save_groups(store, node, first_record, builds_indexes)
     }
 
     pub(super) fn save_groups(
@@ -168,31 +156,15 @@ impl Registry {
                 slots.iter_mut().try_for_each(|slot| slot.revert(state, storage, &keys))
             })?;
         }
-
-        self.taken.note_undo();
         Ok(())
     }
 
-    /// Returns the originals of the values whose fields a conversion has left blank, unless they have moved to other fields.
-    pub(crate) fn emptied_by_conversion(&self, node: &mut dyn Any) -> Vec<Noted> {
-        let mut groups = self.groups.borrow_mut();
-        let (mut emptied, mut filled) = (Vec::new(), Vec::new());
-
-        for group in groups.iter_mut() {
-            for index in 0..group.slots.len() {
-                let is_blank = group.with_field(index, node, |field| field.is_blank()) == Some(true);
-                let slot = &mut group.slots[index];
-
-                if is_blank {
-                    emptied.extend(slot.unconverted.take());
-                } else {
-                    filled.push(slot.value.clone());
-                }
-            }
+    /// Lets each field of the parts [follow](follow_values) its value.
+    pub(super) fn follow_values_of_parts(&self) -> Result<()> {
+        for Group { part, slots, state, .. } in self.groups.borrow_mut().iter_mut() {
+            lend_state(part, state.as_ref(), None, &mut |state| follow_values(slots, state))?;
         }
-
-        emptied.retain(|original| !filled.iter().any(|value| value.comes_from(original)));
-        emptied
+        Ok(())
     }
 
     /// Adds some entries to the indexes of the first map that has incomplete ones. Returns whether another call is needed.
@@ -345,6 +317,11 @@ impl Slot {
 
         result.map_err(|error| error.context(format_args!("`{}`", self.listed.field)))
     }
+}
+
+/// Makes the value that is now in each field the stored one, and notes any former value that still exists. It writes nothing.
+pub(super) fn follow_values(slots: &mut [Slot], state: &mut dyn Any) -> Result<()> {
+    slots.iter_mut().try_for_each(|slot| slot.reconcile(state, |_, _| Ok(())))
 }
 
 /// Passes the state of a part to `work`, or else that of the node, if it has started.

@@ -13,8 +13,6 @@ thread_local! {
     /// touches nothing else.
     static COUNT: Cell<Option<usize>> = const { Cell::new(None) };
     static NOTED: RefCell<Vec<Noted>> = const { RefCell::new(Vec::new()) };
-    /// The values of the innermost [`Decoded`], if there is one.
-    static DECODED: RefCell<Option<Vec<Noted>>> = const { RefCell::new(None) };
 }
 
 /// Lives within a durable value. A clone of the value gets a new one.
@@ -30,16 +28,9 @@ pub(crate) struct Watch {
     outer_count: Option<usize>,
 }
 
-/// Collects the values that this thread deserializes, which a [`Watch`] sees only at their first change.
-pub(super) struct Decoded {
-    outer: Option<Vec<Noted>>,
-}
-
 #[derive(Debug)]
 struct Label {
     type_name: &'static str,
-    /// The first label of the value, which all its clones and moves keep. `None` in that label itself.
-    original: Option<Weak<Label>>,
     status: Cell<Status>,
 }
 
@@ -62,37 +53,20 @@ impl Tag {
 
     /// Returns a tag that is noted only at its first change. A caller that gets a field as a reply does not mean to store it.
     pub(super) fn of_decoded<T>() -> Self {
-        let tag = Self::with_status(type_name::<T>(), Status::Unseen);
-
-        DECODED.with_borrow_mut(|decoded| {
-            if let Some(decoded) = decoded {
-                decoded.push(Noted(Rc::downgrade(&tag.0)));
-            }
-        });
-        tag
+        Self::with_status(type_name::<T>(), Status::Unseen)
     }
 
     /// Returns the tag of a clone, which is noted now and again at its first change.
     pub(super) fn of_clone(&self) -> Self {
-        let tag = self.successor(Status::Unseen);
+        let tag = Self::with_status(self.0.type_name, Status::Unseen);
 
         tag.note();
         tag.0.status.set(Status::Unseen);
         tag
     }
 
-    /// Returns what it has in common with its clones, also after a move to another field.
-    pub(super) fn original(&self) -> Noted {
-        Noted(self.0.original.clone().unwrap_or_else(|| Rc::downgrade(&self.0)))
-    }
-
-    fn successor(&self, status: Status) -> Self {
-        let original = Some(self.original().0);
-        Self(Rc::new(Label { type_name: self.0.type_name, original, status: Cell::new(status) }))
-    }
-
     fn with_status(type_name: &'static str, status: Status) -> Self {
-        Self(Rc::new(Label { type_name, original: None, status: Cell::new(status) }))
+        Self(Rc::new(Label { type_name, status: Cell::new(status) }))
     }
 
     /// Notes a change. Returns whether it has to be remembered: a value that enters a field later is stored as a whole.
@@ -114,7 +88,7 @@ impl Tag {
 
     /// Makes it the value of a field. It becomes a new tag, so that neither a watch nor its former field refers to it any more.
     pub(super) fn adopt(&mut self) -> Noted {
-        *self = self.successor(Status::Stored);
+        *self = Self::with_status(self.0.type_name, Status::Stored);
         Noted(Rc::downgrade(&self.0))
     }
 
@@ -135,17 +109,8 @@ impl Noted {
         }
     }
 
-    pub(crate) fn exists(&self) -> bool {
-        self.0.strong_count() > 0
-    }
-
     pub(crate) fn is_unchanged_clone(&self) -> bool {
         self.0.upgrade().is_some_and(|label| label.status.get() == Status::Unseen)
-    }
-
-    /// Whether its value has this [original](Tag::original).
-    pub(super) fn comes_from(&self, original: &Self) -> bool {
-        self.0.upgrade().is_some_and(|label| Tag(label).original().0.ptr_eq(&original.0))
     }
 
     /// Returns the complaint about a value that still exists, outside of all listed fields.
@@ -174,15 +139,20 @@ impl Watch {
     /// Removes and returns what it has collected so far.
     #[cold]
     pub(crate) fn take(&self) -> Vec<Noted> {
-        if self.is_empty() { Vec::new() } else { Self::take_innermost() }
+        if self.is_empty() {
+            return Vec::new();
+        }
+
+        let count = COUNT.replace(Some(0)).unwrap_or_default();
+        NOTED.with_borrow_mut(|noted| noted.split_off(noted.len() - count))
     }
 
-    /// Like [`take`](Self::take), for code that runs within a watch of its caller.
-    pub(crate) fn take_innermost() -> Vec<Noted> {
-        let Some(count) = COUNT.get() else { return Vec::new() };
-
-        COUNT.set(Some(0));
-        NOTED.with_borrow_mut(|noted| noted.split_off(noted.len() - count))
+    /// Returns the complaint about a value of the innermost watch. An unchanged clone does not count, since its field has its data.
+    pub(super) fn first_complaint() -> Option<String> {
+        NOTED.with_borrow(|noted| {
+            let innermost = &noted[noted.len() - COUNT.get()?..];
+            innermost.iter().filter(|noted| !noted.is_unchanged_clone()).find_map(Noted::complaint)
+        })
     }
 }
 
@@ -193,23 +163,6 @@ impl Drop for Watch {
             self.take();
         }
         COUNT.set(self.outer_count);
-    }
-}
-
-impl Decoded {
-    pub(super) fn begin() -> Self {
-        Self { outer: DECODED.replace(Some(Vec::new())) }
-    }
-
-    /// Notes the values like ones that are made now.
-    pub(super) fn release(self) {
-        DECODED.take().into_iter().flatten().for_each(Noted::release);
-    }
-}
-
-impl Drop for Decoded {
-    fn drop(&mut self) {
-        DECODED.set(self.outer.take());
     }
 }
 

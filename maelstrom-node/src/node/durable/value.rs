@@ -10,8 +10,8 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{
-    conversion::is_blank,
     field::{Field, Storable, are_equal},
+    first_values::is_blank,
     tag::Tag,
 };
 use crate::{
@@ -29,7 +29,7 @@ use crate::{
 ///     last: Durable<u64>,
 /// }
 ///
-/// #[maelstrom::node(durable(last))]
+/// #[maelstrom::node(atomic, durable(last))]
 /// impl Tickets {
 ///     #[rpc(reply(number))]
 ///     fn draw(&mut self) -> u64 {

@@ -1,124 +1,107 @@
 //! The versions of a node's stored data, and the start that raises them.
 //!
-//! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Its writes are
-//! held back until it has ended, so the disk gets the converted data together with the new versions, or nothing.
-//!
-//! All that a conversion touches is stored in the new form, even if its value is equal, because the next version may read only that form.
+//! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Before any `#[init]`, it
+//! calls the functions in `convert = …` and writes the new versions, so all of that is in one batch. The batch is held back while the
+//! start may still fail, unless a message has to leave.
 
 use std::collections::BTreeMap;
 
-use super::{
-    catalog::{CATALOGS, Catalog, NEEDS_VERSION, version_in},
-    unversioned::pretended_version,
-};
+use super::catalog::{CATALOGS, Catalog, NEEDS_VERSION, version_in};
 use crate::{
     base::error::{Error, Result},
-    node::{
-        context::Context,
-        definition::Node,
-        part::{Location, Messages},
-    },
-    shared_state::{Runtime, observed::notice::Notice},
+    node::part::{Location, Messages},
     storage::{Snapshot, Storage, Store},
 };
 
 /// The version of a node and of each part, by the name of its storage.
 pub type Versions = BTreeMap<String, u32>;
 
-/// The versions that a start has to store at its end.
-pub(crate) struct Conversion(Versions);
+/// The function in `convert = …`. It gets neither the node nor a context, so it can keep data nowhere but in the storage.
+pub(crate) type Convert = fn(Storage<'_>, u32) -> Result<()>;
 
-impl<N: Node> Context<N> {
-    /// Returns the `version` of the program that has stored this node's data, so that `#[loaded]` can convert the data.
-    ///
-    /// A node without that option has version 0, and each part has a version of its own. Without stored data, and once the node has started, this
-    /// returns the present version.
-    ///
-    /// ```
-    /// use maelstrom::{Context, Durable, Result};
-    ///
-    /// #[derive(Default)]
-    /// struct Till {
-    ///     /// Version 0 had `euros: Durable<u64>`.
-    ///     cents: Durable<u64>,
-    /// }
-    ///
-    /// #[maelstrom::node(version = 1, durable(cents))]
-    /// impl Till {
-    ///     #[loaded]
-    ///     fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-    ///         if ctx.stored_version() < 1 {
-    ///             *self.cents = 100 * ctx.storage().get::<u64>("euros")?.unwrap_or(0);
-    ///             ctx.storage().remove("euros");
-    ///         }
-    ///         Ok(())
-    ///     }
-    /// #   #[rpc]
-    /// #   fn read() {}
-    /// }
-    /// ```
-    ///
-    #[doc = include_str!("../../../docs/version.md")]
-    pub fn stored_version(&self) -> u32 {
-        stored_version(self.runtime(), self.any.storage_name())
-    }
+/// The versions that a start has to store.
+pub(crate) struct Conversion {
+    /// Those of the parts without data.
+    new: Versions,
+    /// A part comes before its owner, which then finds that part's data in its present form.
+    raised: Vec<Raised>,
+}
+
+struct Raised {
+    part: String,
+    stored_version: u32,
+    node: &'static Messages,
 }
 
 impl Conversion {
     /// Refuses the data of a later version.
-    pub(crate) fn begin(store: &Store, node: &Messages) -> Result<Self> {
-        let mut raised = Versions::new();
-        let mut new = Versions::new();
+    pub(crate) fn plan(store: &Store, node: &'static Messages) -> Result<Self> {
+        let mut conversion = Self { new: Versions::new(), raised: Vec::new() };
 
-        for (part, version) in program_versions(node) {
-            let stored = version_in(Storage::new(store).part(CATALOGS), &part);
+        for (part, node) in storages(node, Location::of_node(node)) {
+            let (stored_version, version) =
+                (version_in(Storage::new(store).part(CATALOGS), &part), node.version);
 
-            if stored > version {
+            if stored_version > version {
                 let owner =
                     if part.is_empty() { format!("`{}`", node.name) } else { format!("the part `{part}`") };
                 return Err(Error::crash(format_args!(
-                    "{NEEDS_VERSION}{stored}, and {owner} has version {version}: run the newer program, or restore a backup"
+                    "{NEEDS_VERSION}{stored_version}, and {owner} has version {version}: run the newer program, or restore a backup"
                 )));
             }
-            if stored < version {
-                let list = if has_data(store, &part) { &mut raised } else { &mut new };
-                list.insert(part, version);
+
+            if stored_version < version && has_data(store, &part) {
+                conversion.raised.push(Raised { part, stored_version, node });
+            } else if stored_version < version {
+                conversion.new.insert(part, version);
             }
         }
-
-        if !raised.is_empty() {
-            store.hold_writes();
-            store.is_converting.set(true);
-        }
-
-        // Otherwise the first values of a start that is killed halfway would pass for data of version 0.
-        write_versions(store, &new)?;
-        Ok(Self(raised))
+        Ok(conversion)
     }
 
-    pub(crate) fn finish(self, runtime: &Runtime) -> Result<()> {
-        if runtime.observed.version_readers.take().iter().any(|part| !self.0.contains_key(part)) {
-            runtime.notify(Notice::MayHaveConverted);
-        }
+    /// Returns the highest version that it gives to older data.
+    pub(crate) fn new_version(&self) -> Option<u32> {
+        self.raised.iter().map(|raised| raised.node.version).max()
+    }
 
-        write_versions(&runtime.store, &self.0)?;
-        runtime.store.release_writes();
+    /// Converts the older data, and writes all versions. The start has to release these writes at its end.
+    pub(crate) fn run(&self, store: &Store) -> Result<()> {
+        if !self.raised.is_empty() {
+            store.hold_writes();
+        }
+        write_versions(store, &self.new)?;
+
+        for Raised { part, stored_version, node } in &self.raised {
+            store.is_converting.set(true);
+            let result = node
+                .convert
+                .map_or(Ok(()), |convert| convert(Storage::new(store).part(part), *stored_version));
+            store.is_converting.set(false);
+
+            result.map_err(|error| {
+                error.context(format_args!(
+                    "converting the data of `{}` from version {stored_version}",
+                    node.name
+                ))
+            })?;
+            write_version(store, part, node.version)?;
+        }
         Ok(())
     }
 }
 
 /// Returns the versions that the annotations of a node and its parts declare.
 pub fn program_versions(node: &Messages) -> Versions {
-    fn of(node: &Messages, location: Location) -> Versions {
-        let parts = node.parts.iter().filter(|part| part.kind.is_node());
-        let mut versions: Versions =
-            parts.flat_map(|part| of(part.messages, location.of_part(part))).collect();
+    storages(node, Location::of_node(node)).into_iter().map(|(part, node)| (part, node.version)).collect()
+}
 
-        versions.insert(location.storage, node.version);
-        versions
-    }
+/// Returns the parts of a node and then that node, each with the name of its storage.
+fn storages(node: &Messages, location: Location) -> Vec<(String, &Messages)> {
+    let parts = node.parts.iter().filter(|part| part.kind.is_node());
+    let mut all: Vec<_> = parts.flat_map(|part| storages(part.messages, location.of_part(part))).collect();
 
-    of(node, Location::of_node(node))
+    all.push((location.storage, node));
+    all
 }
 
 /// Returns the version of one part of the [`Nested`](crate::storage::nested::Nested) storage with this name.
@@ -135,17 +118,6 @@ pub fn stored_versions(stored: &Snapshot) -> Versions {
     versions.filter(|(_, version)| *version > 0).collect()
 }
 
-fn stored_version(runtime: &Runtime, part: &str) -> u32 {
-    runtime.store.make_hold_firm();
-    let version = version_in(runtime.storage().part(CATALOGS), part);
-    if !runtime.observed.has_notices {
-        return version;
-    }
-
-    runtime.observed.version_readers.borrow_mut().insert(part.to_owned());
-    pretended_version(runtime.storage(), part).unwrap_or(version)
-}
-
 pub(super) fn has_data(store: &Store, part: &str) -> bool {
     let stored = store.snapshot();
     if part.is_empty() {
@@ -158,11 +130,12 @@ pub(super) fn has_data(store: &Store, part: &str) -> bool {
 }
 
 pub(super) fn write_versions(store: &Store, versions: &Versions) -> Result<()> {
-    for (part, version) in versions {
-        let mut catalog = Catalog::read(store, part)?;
+    versions.iter().try_for_each(|(part, version)| write_version(store, part, *version))
+}
 
-        catalog.version = *version;
-        catalog.write(store)?;
-    }
-    Ok(())
+fn write_version(store: &Store, part: &str, version: u32) -> Result<()> {
+    let mut catalog = Catalog::read(store, part)?;
+
+    catalog.version = version;
+    catalog.write(store)
 }

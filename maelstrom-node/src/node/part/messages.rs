@@ -16,7 +16,10 @@ use crate::{
         any_node::UnstartedNode,
         checks::generated::Invariant,
         description::declared::{Docs, Handled, Signature},
-        durable::generated::{Listed, LoadedHook},
+        durable::{
+            generated::{Listed, LoadedHook},
+            version::Convert,
+        },
     },
     shared_state::embedded::Embedded,
 };
@@ -53,6 +56,8 @@ pub struct Messages {
     pub is_atomic: bool,
     /// The version of its stored data.
     pub version: u32,
+    /// Its function in `convert = …`.
+    pub convert: Option<Convert>,
     /// How long it keeps the idempotency keys that callers choose, or zero without that option.
     pub idempotency_ttl: Duration,
     /// Its `#[loaded]` method.
@@ -127,6 +132,7 @@ impl Messages {
         has_volatile: false,
         is_atomic: false,
         version: 0,
+        convert: None,
         idempotency_ttl: Duration::ZERO,
         loaded: None,
         invariants: &[],

@@ -24,16 +24,23 @@ impl FoundData {
         Self(names)
     }
 
-    /// Logs what nobody has claimed, once all parts have started. An `#[init]` claims data by reading or removing it.
-    pub(crate) fn warn_of_ownerless(&self, messages: &Messages, runtime: &Runtime) {
-        let unread = runtime.store.take_unread_parts();
-        if unread.is_empty() && !runtime.observed.has_notices {
-            return;
-        }
+    /// Returns what nobody has claimed, once all parts have started. A start claims data by reading or removing it.
+    pub(crate) fn ownerless(&self, messages: &Messages, runtime: &Runtime) -> BTreeSet<String> {
+        let mut unclaimed = &runtime.store.take_unread_parts() & &stored_names(&runtime.store);
 
-        let mut unclaimed = &unread & &stored_names(&runtime.store);
         self.claim(&Location::of_node(messages), messages, &mut unclaimed, runtime);
-        self.notify_of_owners(messages, &unclaimed, runtime);
+        unclaimed
+    }
+
+    pub(crate) fn warn_of_ownerless(
+        &self,
+        messages: &Messages,
+        unclaimed: &BTreeSet<String>,
+        runtime: &Runtime,
+    ) {
+        if runtime.observed.has_notices {
+            self.notify_of_owners(messages, unclaimed, runtime);
+        }
 
         for name in unclaimed {
             runtime.log(format_args!(
@@ -85,7 +92,7 @@ impl FoundData {
         }
     }
 
-    fn has_data_within(&self, outer: &str) -> bool {
+    pub(crate) fn has_data_within(&self, outer: &str) -> bool {
         let mut rests = self.0.iter().filter_map(|name| name.strip_prefix(outer));
         rests.any(|rest| rest.is_empty() || rest.starts_with('/'))
     }

@@ -42,13 +42,16 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
 
         let store = &ctx.runtime().store;
         let first_record = store.next_record();
-        let fields = match catalog {
+        let catalog = catalog.transpose()?;
+        let has_new_field = catalog.as_ref().is_some_and(|catalog| !catalog.lists_all(messages));
+
+        let mut fields = match catalog {
             None => None,
-            Some(catalog) => Some(durable::load(&ctx, messages, catalog?, state.any_state()).await?),
+            Some(catalog) => Some(durable::load(&ctx, messages, catalog, state.any_state()).await?),
         };
 
         // A first start, a new field and a conversion have no state before them that this version has made.
-        let is_restart = store.next_record() == first_record && !store.is_converting.get();
+        let is_restart = store.next_record() == first_record && !has_new_field && !store.holds_writes();
 
         for (part, messages) in state.parts().iter().zip(messages.parts) {
             part.start(&ctx, messages).await?;
@@ -60,7 +63,10 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
         }
 
         if let Some(loaded) = messages.loaded {
-            durable::run_loaded(store, || loaded(state.any_state(), LoadedContext(ctx.own())))?;
+            loaded(state.any_state(), LoadedContext(ctx.own()))?;
+
+            durable::refuse_taken(&ctx.whole().durable, fields.as_mut(), state.any_state())
+                .map_err(|error| error.context(format_args!("after `#[loaded]` of `{}`", messages.name)))?;
 
             if let Some(fields) = fields.as_ref().filter(|_| is_restart && ctx.whole().checks.is_some()) {
                 check_loaded(&ctx, messages, fields, state.any_state())?;

@@ -21,7 +21,6 @@ pub(crate) mod stable_hasher;
 use std::{
     borrow::Cow,
     cell::{Cell, OnceCell, RefCell},
-    collections::BTreeSet,
     hash::Hash,
     rc::Rc,
     time::Duration,
@@ -48,10 +47,6 @@ pub(crate) struct Observed {
     pub(crate) is_state_shown: Cell<bool>,
     /// Whether the output has [notices](notice).
     pub(crate) has_notices: bool,
-    /// Whether the test has an earlier version of this node.
-    pub(crate) is_upgraded: bool,
-    /// The parts that have asked for their stored version, if there are notices.
-    pub(crate) version_readers: RefCell<BTreeSet<String>>,
     /// Only engines that look for equal states have them.
     pub(crate) fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.

@@ -1,5 +1,7 @@
 //! Facts that a test has to know, although no message shows them. An engine reports them only if its driver asks.
 
+use std::fmt;
+
 use crate::shared_state::{Runtime, output::Output};
 
 /// A fact about a node, for the driver of a test.
@@ -11,8 +13,6 @@ pub enum Notice {
     TimersEnded,
     /// What a start has done about some stored data.
     Data(DataName, Ownership),
-    /// The start has asked for a version that it does not raise, or has moved a field without raising any.
-    MayHaveConverted,
     /// Waiters were tested at once, where an engine without fingerprints would have delayed their test.
     UndelayedTest,
     /// Timers that make up for a jump of time have been slowed down.
@@ -84,7 +84,6 @@ impl Notice {
                 let name = DataName::new(part, field.first().copied());
                 Self::Data(name, Ownership::ALL.into_iter().find(|known| known.word() == ownership)?)
             }
-            ["may-have-converted"] => Self::MayHaveConverted,
             ["undelayed-test"] => Self::UndelayedTest,
             ["paced-timers"] => Self::PacedTimers,
             ["broken-by-loaded", invariant] => Self::BrokenByLoaded(invariant.to_owned()),
@@ -100,7 +99,6 @@ impl Notice {
             Self::Data(DataName { part, field }, ownership) => {
                 ["data", ownership.word(), part].into_iter().chain(field.as_deref()).collect()
             }
-            Self::MayHaveConverted => vec!["may-have-converted"],
             Self::UndelayedTest => vec!["undelayed-test"],
             Self::PacedTimers => vec!["paced-timers"],
             Self::BrokenByLoaded(invariant) => vec!["broken-by-loaded", invariant],
@@ -135,6 +133,32 @@ impl TimerChange {
 impl DataName {
     pub(crate) fn new(part: &str, field: Option<&str>) -> Self {
         Self { part: part.to_owned(), field: field.map(str::to_owned) }
+    }
+
+    /// Returns the sentences that tell the author of a program what to do about this abandoned data.
+    pub fn remedy(&self) -> String {
+        let rename = match &self.field {
+            Some(field) if self.part.is_empty() => format!("write `durable(new_name(rename = {field:?}))`"),
+            Some(field) => {
+                format!("give its part the former name, or write `durable(new_name(rename = {field:?}))`")
+            }
+            None => "give it its former name (a gossiped field has the option `rename`)".to_owned(),
+        };
+
+        format!(
+            "If you have renamed it, {rename}. To drop it, remove or read that data through the storage, in `convert = …` or in \
+             `#[loaded]`"
+        )
+    }
+}
+
+impl fmt::Display for DataName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self { part, field: None } => write!(f, "the part `{part}`"),
+            Self { part, field: Some(field) } if part.is_empty() => write!(f, "the field `{field}`"),
+            Self { part, field: Some(field) } => write!(f, "the field `{field}` in the part `{part}`"),
+        }
     }
 }
 
@@ -174,8 +198,7 @@ mod tests {
             TimerChange::RetriesEnded("1".to_owned()),
         ];
 
-        let mut notices =
-            vec![Notice::TimersEnded, Notice::MayHaveConverted, Notice::UndelayedTest, Notice::PacedTimers];
+        let mut notices = vec![Notice::TimersEnded, Notice::UndelayedTest, Notice::PacedTimers];
         notices.push(Notice::BrokenByLoaded("a.b".to_owned()));
         notices.push(Notice::TimedOut("no reply from n1".to_owned()));
         notices.extend(changes.map(|change| Notice::Timer("A::b".to_owned(), change)));

@@ -14,6 +14,11 @@ struct Old {
 node! {
     #[node(durable(stock))]
     impl Old {
+        #[loaded]
+        fn claim(ctx: &Context<Self>) -> Result<()> {
+            ctx.storage().get::<u64>("visits").map(drop)
+        }
+
         #[rpc(reply(count))]
         fn put(&mut self, id: Option<u64>) -> usize {
             self.stock.extend(id.map(|id| (id, 1)));
@@ -45,6 +50,7 @@ node! {
         #[loaded]
         fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
             spawn_if_wanted(ctx);
+            ctx.storage().part("").get::<u64>("visits")?;
             self.items.extend(take_stock(ctx)?);
             Ok(())
         }
@@ -67,7 +73,7 @@ node! {
     impl InPart {}
 }
 
-/// It leaves all data of the others alone.
+/// It leaves all data of the others alone, and reads it so that it may start.
 #[derive(Default)]
 struct Other {
     visits: Durable<u64>,
@@ -76,6 +82,12 @@ struct Other {
 node! {
     #[node(durable(visits))]
     impl Other {
+        #[loaded]
+        fn claim(ctx: &Context<Self>) -> Result<()> {
+            ctx.storage().map::<u64, u64>("stock").len()?;
+            ["", "shop"].iter().try_for_each(|part| ctx.storage().part(part).map::<String, u64>("items").len().map(drop))
+        }
+
         #[rpc]
         fn ping() {}
     }

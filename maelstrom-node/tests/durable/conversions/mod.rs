@@ -10,7 +10,7 @@ mod task;
 mod plain {
     macro_rules! node {
         (#[node($($option:tt)*)] $block:item) => {
-            #[maelstrom::node($($option)*)]
+            #[maelstrom::node(not_atomic, $($option)*)]
             $block
         };
     }

@@ -1,8 +1,8 @@
-//! Whether a conversion is refused for an unstored value depends neither on the size of the data, nor on the node's tasks.
+//! Whether a start is refused for a value out of its field depends neither on the size of the data, nor on tasks or versions.
 
 use std::num::NonZeroUsize;
 
-use maelstrom::storage::Snapshot;
+use maelstrom::{Node, storage::Snapshot};
 use serde_json::json;
 
 use super::{
@@ -21,8 +21,8 @@ fn old_disk(count: u8) -> Snapshot {
 }
 
 /// Returns the reply to `init`, and the disk after it.
-fn convert(disk: &Snapshot, slice: usize) -> (serde_json::Value, Snapshot) {
-    let mut machine = Machine::new::<New>(disk, NonZeroUsize::new(slice));
+fn start<N: Node<Config = ()>>(disk: &Snapshot, slice: usize) -> (serde_json::Value, Snapshot) {
+    let mut machine = Machine::new::<N>(disk, NonZeroUsize::new(slice));
 
     loop {
         if let Some(reply) = machine.flush().pop() {
@@ -32,7 +32,8 @@ fn convert(disk: &Snapshot, slice: usize) -> (serde_json::Value, Snapshot) {
     }
 }
 
-fn each_start(ways: &[Way], check: impl Fn(&Snapshot, serde_json::Value, Snapshot, String)) {
+/// `check` gets the disk before a start, its reply, and the disks after that start and after one without slices.
+fn each_start(ways: &[Way], check: impl Fn(&Snapshot, serde_json::Value, [Snapshot; 2], String)) {
     for count in [0, 1, 2, 3, 10] {
         let disk = old_disk(count);
 
@@ -41,8 +42,12 @@ fn each_start(ways: &[Way], check: impl Fn(&Snapshot, serde_json::Value, Snapsho
                 WAY.set(Some(*way));
 
                 with_and_without_task(|| {
-                    let (reply, after) = convert(&disk, slice);
-                    check(&disk, reply, after, format!("{way:?}, {count} entries, slices of {slice}"));
+                    for (version, start) in [start::<Old>, start::<New>].into_iter().enumerate() {
+                        let (reply, after) = start(&disk, slice);
+                        let case = format!("{way:?}, version {version}, {count} entries, slices of {slice}");
+
+                        check(&disk, reply, [after, start(&disk, 0).1], case);
+                    }
                 });
             }
         }
@@ -50,8 +55,8 @@ fn each_start(ways: &[Way], check: impl Fn(&Snapshot, serde_json::Value, Snapsho
 }
 
 #[test]
-fn a_conversion_that_leaves_a_value_unstored_is_refused() {
-    each_start(&REFUSED, |before, reply, after, case| {
+fn a_start_that_leaves_a_value_unstored_is_refused() {
+    each_start(&REFUSED, |before, reply, [after, _], case| {
         let text = reply["text"].as_str().unwrap_or_default();
 
         assert!(text.contains("a durable value is not stored"), "{case}: {reply}");
@@ -60,9 +65,9 @@ fn a_conversion_that_leaves_a_value_unstored_is_refused() {
 }
 
 #[test]
-fn a_conversion_that_stores_or_drops_all_values_is_accepted() {
-    each_start(&ACCEPTED, |before, reply, after, case| {
+fn a_start_that_stores_or_drops_all_values_is_accepted() {
+    each_start(&ACCEPTED, |_, reply, [after, without_slices], case| {
         assert_eq!(reply["type"], "init_ok", "{case}: {reply}");
-        assert_eq!(after, convert(before, 0).1, "{case}");
+        assert_eq!(after, without_slices, "{case}");
     });
 }

@@ -5,11 +5,12 @@ use std::time::Duration;
 use maelstrom::{
     Context, Durable, Error, Node, Part, Result,
     engine::{Engine, EngineOptions, Output},
-    storage::Snapshot,
+    storage::{Snapshot, Storage},
 };
 use serde_json::{Value, json};
 
 use super::super::task::{spawn_if_wanted, with_and_without_task};
+use crate::support::disk;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Ending {
@@ -19,9 +20,9 @@ enum Ending {
     Unstorable,
 }
 
-/// Each version converts its data in three places, with waits between them, and no conversion may run twice.
+/// Each version converts three values, its start waits twice, and no conversion may run twice.
 macro_rules! program {
-    ($module:ident, $version:tt, $part_version:tt) => {
+    ($module:ident, $version:tt, $part_version:tt $(, $convert:path)?) => {
         mod $module {
             use super::*;
 
@@ -31,14 +32,14 @@ macro_rules! program {
             }
 
             node! {
-                #[node(version = $part_version, durable(coins))]
+                #[node(version = $part_version, $(convert = $convert,)? durable(coins))]
                 impl Drawer {
                     #[rpc]
                     fn drawer() {}
 
-                    #[loaded]
-                    fn convert(&mut self, ctx: &Context<Self>) {
-                        *self.coins += u64::from($part_version - ctx.stored_version());
+                    #[allow(dead_code, reason = "version 0 converts nothing")]
+                    fn convert(storage: Storage<'_>, stored: u32) -> Result<()> {
+                        add(storage, "coins", $part_version - stored)
                     }
                 }
             }
@@ -51,15 +52,14 @@ macro_rules! program {
             }
 
             node! {
-                #[node(version = $version, durable(total), volatile(ending), parts(drawer: Drawer, slow: Slow))]
+                #[node(version = $version, $(convert = $convert,)? durable(total), volatile(ending), parts(drawer: Drawer, slow: Slow))]
                 impl Till {
                     #[rpc]
                     fn till() {}
 
                     #[init]
                     async fn new(ctx: &Context<Self>, ending: Ending) -> Result<Self> {
-                        let by_hand = ctx.storage().get::<u32>("by_hand")?.unwrap_or(0);
-                        ctx.storage().put("by_hand", &(by_hand + $version - ctx.stored_version()))?;
+                        add(ctx.storage(), "by_hand", 0)?;
                         ctx.sleep(Duration::from_millis(1)).await;
 
                         Ok(Self {
@@ -70,10 +70,18 @@ macro_rules! program {
                         })
                     }
 
+                    #[allow(dead_code, reason = "version 0 converts nothing")]
+                    fn convert(storage: Storage<'_>, stored: u32) -> Result<()> {
+                        // The part's own conversion has already run.
+                        assert_eq!(storage.part("drawer").get("coins")?, Some($part_version));
+
+                        add(storage, "by_hand", $version - stored)?;
+                        storage.put("total", &f64::from($version - stored))
+                    }
+
                     #[loaded]
-                    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+                    fn end(&mut self, ctx: &Context<Self>) -> Result<()> {
                         spawn_if_wanted(ctx);
-                        *self.total += f64::from($version - ctx.stored_version());
 
                         match self.ending {
                             Ending::Success => {}
@@ -90,8 +98,12 @@ macro_rules! program {
 }
 
 program!(v0, 0, 0);
-program!(v2, 2, 1);
-program!(v2_with_later_part, 2, 3);
+program!(v2, 2, 1, Self::convert);
+program!(v2_with_later_part, 2, 3, Self::convert);
+
+fn add(storage: Storage<'_>, key: &str, amount: u32) -> Result<()> {
+    storage.put(key, &(storage.get::<u32>(key)?.unwrap_or(0) + amount))
+}
 
 struct Slow;
 
@@ -109,22 +121,31 @@ node! {
     }
 }
 
-/// Writes, sends a message, and waits.
+/// Converts its data, sends a message, and waits.
 struct Caller;
 
 node! {
-    #[node(version = 1)]
+    #[node(version = 1, convert = Self::convert)]
     impl Caller {
         #[rpc]
         fn caller(&mut self) {}
 
+        fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+            add(storage, "by_hand", 1)?;
+
+            match storage.get::<String>("ending")?.as_deref() {
+                Some("error") => Err(Error::abort("on purpose")),
+                Some(_) => std::panic::resume_unwind(Box::new("on purpose")),
+                None => Ok(()),
+            }
+        }
+
         #[init]
-        async fn new(ctx: &Context<Self>, asks_first: bool) -> Result<Self> {
+        async fn new(ctx: &Context<Self>) -> Self {
             spawn_if_wanted(ctx);
-            ctx.storage().put("epoch", &asks_first.then(|| ctx.stored_version()))?;
             ctx.send("n1", &json!({"type": "hello"}));
             ctx.sleep(Duration::from_secs(9)).await;
-            Ok(Self)
+            Self
         }
     }
 }
@@ -234,14 +255,27 @@ fn an_older_program_refuses_the_data() {
 }
 
 #[test]
-fn no_message_leaves_a_conversion_before_its_writes() {
+fn a_message_of_a_start_leaves_after_the_conversion_and_its_version() {
     with_and_without_task(|| {
-        for asks_first in [false, true] {
-            let old = started::<v0::Till>(Snapshot::default());
-            let mut disk = old.clone();
+        let mut disk = disk(r#"[["put","by_hand",0]]"#);
 
-            let has_sent = start::<Caller>(&mut disk, asks_first, 5)["type"] == "hello";
-            assert_eq!([has_sent, disk != old], [!asks_first; 2]);
+        for _ in 0..2 {
+            assert_eq!(start::<Caller>(&mut disk, (), 5)["type"], "hello");
+            assert_eq!(disk.get("by_hand").unwrap().as_str(), "1");
         }
     });
+}
+
+#[test]
+fn a_function_that_fails_halfway_changes_nothing() {
+    for (ending, cause) in
+        [("error", "converting the data of `Caller` from version 0: on purpose"), ("panic", "on purpose")]
+    {
+        let old = disk(&json!([["put", "ending", ending]]).to_string());
+        let mut disk = old.clone();
+        let reply = start::<Caller>(&mut disk, (), 5);
+
+        assert!(reply["text"].as_str().unwrap().contains(cause), "{reply}");
+        assert_eq!(disk, old);
+    }
 }

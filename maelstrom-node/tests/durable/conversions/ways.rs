@@ -1,71 +1,53 @@
-//! Two versions of a node, whose conversion moves a map in one of several ways.
+//! Two versions of a node, whose `#[loaded]` moves a map in one of several ways.
 
 use std::{cell::Cell, collections::BTreeMap, future::pending, mem};
 
-use maelstrom::{Context, DurableMap, Error, Part, Result};
+use maelstrom::{Context, DurableMap, Part, Result};
 
 use super::super::task::spawn_if_wanted;
 
 type Map = DurableMap<u8, u8>;
 
-/// What the conversion does with a map.
+/// What `#[loaded]` does with a map.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Way {
     NodeKeepsIt,
     NodeFillsAnother,
+    NodeKeepsThatOfAPart,
+    NodeKeepsAChangedClone,
     PartKeepsIt,
-    TaskHasIt,
     PartPassesItToTheNode,
+    TaskHasIt,
+    TaskPutsItBackAtOnce,
     NodeDropsIt,
+    NodeSwapsTwo,
+    NodeTakesThatOfAPart,
+    NodePutsItBack,
+    NodeKeepsWhatItReads,
     TaskReadsAClone,
     TaskTakesItLater,
-    TaskPutsItBackAtOnce,
-    TaskRefillsAtOnce,
-    TaskRefillsSlowly,
-    TaskUnwrapsIt,
-    TaskPassesItToATask,
-    TaskFailsToRefill,
-    TaskEmptiesAClone,
-    TaskRefillsFromAClone,
-    NodeKeepsAClone,
-    NodeKeepsACloneOfAPart,
-    TaskReadsACloneOfAReplacedMap,
-    NodeKeepsWhatItRemoves,
-    NodeKeepsWhatItReads,
-    TaskSpawnsOneForEachEntry,
-    TaskReadsACloneOfAMovedMap,
-    AnotherTaskFails,
 }
 
-/// Those that leave a value unstored.
-pub(super) const REFUSED: [Way; 13] = [
-    Way::TaskSpawnsOneForEachEntry,
+/// Those that leave a value out of its field.
+pub(super) const REFUSED: [Way; 8] = [
     Way::NodeKeepsIt,
     Way::NodeFillsAnother,
+    Way::NodeKeepsThatOfAPart,
+    Way::NodeKeepsAChangedClone,
     Way::PartKeepsIt,
+    Way::PartPassesItToTheNode,
     Way::TaskHasIt,
-    Way::TaskRefillsSlowly,
-    Way::TaskUnwrapsIt,
-    Way::TaskPassesItToATask,
-    Way::TaskFailsToRefill,
-    Way::TaskRefillsFromAClone,
-    Way::NodeKeepsAClone,
-    Way::NodeKeepsACloneOfAPart,
-    Way::NodeKeepsWhatItRemoves,
+    Way::TaskPutsItBackAtOnce,
 ];
 
-pub(super) const ACCEPTED: [Way; 11] = [
-    Way::TaskReadsACloneOfAMovedMap,
-    Way::AnotherTaskFails,
-    Way::PartPassesItToTheNode,
+pub(super) const ACCEPTED: [Way; 7] = [
     Way::NodeDropsIt,
+    Way::NodeSwapsTwo,
+    Way::NodeTakesThatOfAPart,
+    Way::NodePutsItBack,
+    Way::NodeKeepsWhatItReads,
     Way::TaskReadsAClone,
     Way::TaskTakesItLater,
-    Way::TaskPutsItBackAtOnce,
-    Way::TaskRefillsAtOnce,
-    Way::TaskEmptiesAClone,
-    Way::TaskReadsACloneOfAReplacedMap,
-    Way::NodeKeepsWhatItReads,
 ];
 
 thread_local! {
@@ -96,7 +78,7 @@ macro_rules! version {
             #[node(version = $version, durable(articles(index(residue)), drafts), volatile(spare))]
             impl $part {
                 #[loaded]
-                fn convert(&mut self) {
+                fn take(&mut self) {
                     if let Some(Way::PartKeepsIt | Way::PartPassesItToTheNode) = WAY.get() {
                         self.spare = Some(mem::take(&mut self.drafts));
                     }
@@ -120,19 +102,8 @@ macro_rules! version {
             #[node(version = $version, durable(articles(index(residue)), drafts), volatile(spare), parts(first: $part, second: Archive))]
             impl $node {
                 #[loaded]
-                fn convert(&mut self, ctx: &Context<Self>) {
+                fn take(&mut self, ctx: &Context<Self>) {
                     let spawn = |map| _ = ctx.spawn(async move |_, _| hold(map).await);
-                    let refill = |map: Map, has_pauses: bool| {
-                        ctx.spawn(async move |node, _| {
-                            for (key, value) in map {
-                                node.with(|it| it.drafts.insert(key, value));
-                                if has_pauses {
-                                    pending::<()>().await;
-                                }
-                            }
-                            Ok(())
-                        });
-                    };
                     spawn_if_wanted(ctx);
 
                     match WAY.get() {
@@ -156,75 +127,19 @@ macro_rules! version {
                                 Ok(())
                             });
                         }
-                        Some(Way::TaskRefillsAtOnce) => refill(mem::take(&mut self.drafts), false),
-                        Some(Way::TaskRefillsSlowly) => refill(mem::take(&mut self.drafts), true),
-                        Some(Way::TaskUnwrapsIt) => {
+                        Some(Way::NodeKeepsThatOfAPart) => {
+                            self.spare = Some(mem::take(&mut self.first.borrow_mut().drafts));
+                        }
+                        Some(Way::NodeKeepsAChangedClone) => self.spare.insert(self.drafts.clone()).clear(),
+                        Some(Way::NodeSwapsTwo) => mem::swap(&mut self.drafts, &mut self.articles),
+                        Some(Way::NodeTakesThatOfAPart) => {
+                            self.drafts = mem::take(&mut self.first.borrow_mut().drafts);
+                        }
+                        Some(Way::NodePutsItBack) => {
                             let drafts = mem::take(&mut self.drafts);
-                            ctx.spawn(async move |_, _| hold(drafts.into_inner()).await);
-                        }
-                        Some(Way::TaskPassesItToATask) => {
-                            let drafts = mem::take(&mut self.drafts);
-                            ctx.spawn(async move |_, ctx| {
-                                ctx.spawn(async move |_, _| hold(drafts.into_iter()).await);
-                                Ok(())
-                            });
-                        }
-                        Some(Way::TaskFailsToRefill) => {
-                            let drafts = mem::take(&mut self.drafts);
-                            ctx.spawn(async move |_, _| -> Result<()> {
-                                Err(Error::abort(format_args!("{:?} are invalid", drafts.into_inner())))
-                            });
-                        }
-                        Some(Way::TaskEmptiesAClone) => {
-                            let mut unsent = self.drafts.clone();
-                            ctx.spawn(async move |_, _| {
-                                unsent.pop_first();
-                                hold(unsent).await
-                            });
-                        }
-                        Some(Way::TaskRefillsFromAClone) => {
-                            refill(self.drafts.clone(), true);
-                            self.drafts.clear();
-                        }
-                        Some(Way::NodeKeepsAClone) => {
-                            let clone = self.drafts.clone();
-                            self.spare = Some(Map::clone(&clone));
-                            self.drafts = Map::default();
-                        }
-                        Some(Way::NodeKeepsACloneOfAPart) => {
-                            self.spare = Some(self.first.borrow().drafts.clone());
-                            self.first.borrow_mut().drafts.clear();
-                        }
-                        Some(Way::TaskReadsACloneOfAReplacedMap) => {
-                            spawn(self.drafts.clone());
-                            self.drafts = self.drafts.iter().map(|(key, value)| (*key, value + 1)).collect();
-                        }
-                        Some(Way::NodeKeepsWhatItRemoves) => {
-                            self.spare = ctx.storage().get("notes").unwrap();
-                            ctx.storage().remove("notes");
+                            self.drafts = drafts;
                         }
                         Some(Way::NodeKeepsWhatItReads) => self.spare = ctx.storage().get("notes").unwrap(),
-                        Some(Way::TaskSpawnsOneForEachEntry) => {
-                            let drafts = mem::take(&mut self.drafts);
-                            ctx.spawn(async move |_, ctx| {
-                                for entry in drafts {
-                                    ctx.spawn(async move |_, _| hold(entry).await);
-                                }
-                                Ok(())
-                            });
-                        }
-                        Some(Way::TaskReadsACloneOfAMovedMap) => {
-                            spawn(self.drafts.clone());
-                            self.articles = mem::take(&mut self.drafts);
-                            spawn(self.articles.clone());
-                        }
-                        Some(Way::AnotherTaskFails) => {
-                            refill(mem::take(&mut self.drafts), false);
-                            ctx.spawn(async |node, _| -> Result<()> {
-                                node.with(|it| it.articles.insert(99, 99));
-                                Err(Error::abort("it has nothing to do with the conversion"))
-                            });
-                        }
                         Some(Way::PartKeepsIt) | None => {}
                     }
                 }

@@ -1,6 +1,6 @@
 //! What a conversion writes is stored in the new form, so the version after it needs no alias.
 
-use maelstrom::{Context, Durable, DurableMap, Part, Result, rand::RngExt};
+use maelstrom::{Context, Durable, DurableMap, Part, Result, rand::RngExt, storage::Storage};
 use maelstrom_replicated::__private::Limits;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -8,15 +8,13 @@ use serde_json::json;
 use super::super::task::{spawn_if_wanted, with_and_without_task};
 use crate::atomic::service::Service;
 
-const WAYS: u8 = 5;
-
 macro_rules! version {
-    ($module:ident, $version:tt, $(#[$option:meta])? $field:ident) => {
+    ($module:ident, $version:tt, $(#[$option:meta])? $field:ident $(, $convert:path)?) => {
         mod $module {
             use super::*;
 
             #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-            struct Item {
+            pub(super) struct Item {
                 $(#[$option])?
                 $field: Option<u8>,
             }
@@ -36,13 +34,12 @@ macro_rules! version {
 
             #[derive(Default)]
             pub(super) struct Store {
-                way: Durable<u8>,
                 items: DurableMap<Item, Item>,
                 shelf: Part<Shelf>,
             }
 
             node! {
-                #[node(version = $version, durable(way, items), parts(shelf: Shelf))]
+                #[node(version = $version, $(convert = $convert,)? durable(items), parts(shelf: Shelf))]
                 impl Store {
                     #[init]
                     fn new(_limits: Limits) -> Self {
@@ -50,38 +47,14 @@ macro_rules! version {
                     }
 
                     #[loaded]
-                    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
+                    fn spawn(ctx: &Context<Self>) {
                         spawn_if_wanted(ctx);
-                        if ($version, ctx.stored_version()) != (1, 0) {
-                            return Ok(());
-                        }
-
-                        let all = (*self.items).clone();
-                        for item in all.keys() {
-                            ctx.storage().map::<Item, Item>("typed").put(item, item)?;
-                        }
-
-                        match *self.way {
-                            0 => self.items.extend(all),
-                            1 => self.items = all.into(),
-                            2 => self.items.retain(|_, _| true),
-                            3 => self.items.values_mut().for_each(|_| {}),
-                            _ => {
-                                self.items.clear();
-                                self.items.extend(all);
-                            }
-                        }
-
-                        let last = (*self.shelf.borrow().last).clone();
-                        *self.shelf.borrow_mut().last = last;
-                        Ok(())
                     }
 
                     #[rpc]
-                    fn put(&mut self, ctx: &Context<Self>, number: u8, way: u8) -> Result<()> {
+                    fn put(&mut self, ctx: &Context<Self>, number: u8) -> Result<()> {
                         let item = Item { $field: Some(number) };
 
-                        *self.way = way;
                         *self.shelf.borrow_mut().last = item.clone();
                         self.items.insert(item.clone(), item.clone());
                         ctx.storage().map::<Item, Item>("typed").put(&item, &item)
@@ -101,24 +74,35 @@ macro_rules! version {
     };
 }
 
+fn rewrite(storage: Storage<'_>, _: u32) -> Result<()> {
+    for map in ["items", "typed"].map(|name| storage.map::<v1::Item, v1::Item>(name)) {
+        for entry in map.range(..) {
+            let (key, value) = entry?;
+            map.put(&key, &value)?;
+        }
+    }
+
+    let shelf = storage.part("shelf");
+    shelf.put("last", &shelf.get::<v1::Item>("last")?)
+}
+
 version!(v0, 0, old);
 version!(
     v1,
     1,
     #[serde(alias = "old")]
-    new
+    new,
+    rewrite
 );
 version!(v2, 2, new);
 
 #[test]
-fn an_alias_can_go_after_a_conversion_however_that_has_written() {
+fn an_alias_can_go_after_a_conversion() {
     with_and_without_task(|| {
-        let ways = (0..WAYS).cycle();
-
-        for (mut service, way) in Service::cases::<v0::Store>(WAYS.into()).zip(ways) {
+        for mut service in Service::cases::<v0::Store>(3) {
             for _ in 0..service.rng.random_range(1..8) {
                 let number: u8 = service.rng.random();
-                service.call(json!({"type": "put", "number": number, "way": way}));
+                service.call(json!({"type": "put", "number": number}));
             }
             let numbers = service.call(json!({"type": "list"}))["numbers"].take();
             assert!(numbers[0].is_u64());

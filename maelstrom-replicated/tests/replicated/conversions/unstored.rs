@@ -1,4 +1,4 @@
-//! A service refuses the same conversions as a bare node.
+//! A service refuses the same starts as a bare node.
 
 use serde_json::json;
 
@@ -26,7 +26,7 @@ fn upgrade(rig: &mut Rig, way: Way) {
 }
 
 #[test]
-fn a_conversion_that_leaves_a_value_unstored_is_refused() {
+fn a_start_that_leaves_a_value_unstored_is_refused() {
     with_and_without_task(|| {
         for way in REFUSED {
             let mut rig = old_cluster();
@@ -45,7 +45,7 @@ fn a_conversion_that_leaves_a_value_unstored_is_refused() {
 }
 
 #[test]
-fn a_conversion_that_stores_or_drops_all_values_is_accepted() {
+fn a_start_that_stores_or_drops_all_values_is_accepted() {
     with_and_without_task(|| {
         for way in ACCEPTED {
             let mut rig = old_cluster();

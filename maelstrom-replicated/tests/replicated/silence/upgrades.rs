@@ -1,4 +1,4 @@
-//! Upgrades that abandon data or forget their version, and those that only look so.
+//! Upgrades that abandon data, and those that only look so.
 
 use maelstrom::{
     Context, Durable, DurableMap, Gossip, Node, Part, Result,
@@ -33,25 +33,15 @@ enum Start {
     Reads,
     Removes,
     MovesIfPresent,
-    MovesAlways,
-    CopiesByVersion,
-    ScalesByVersion,
-    StoresVersion,
-    KeepsEarlierConversion,
 }
 
 const ABANDONS: &str = "abandons the stored data of the field `euros`";
-const EXPECTED: [(Start, Option<&str>); 10] = [
+const EXPECTED: [(Start, Option<&str>); 5] = [
     (Start::Ignores, Some(ABANDONS)),
     (Start::ReadsAsValue, Some(ABANDONS)),
     (Start::Reads, None),
     (Start::Removes, None),
     (Start::MovesIfPresent, None),
-    (Start::MovesAlways, Some("its next start erases `cents`")),
-    (Start::CopiesByVersion, Some("it changes `cents`")),
-    (Start::ScalesByVersion, Some("it changes `sales`")),
-    (Start::StoresVersion, None),
-    (Start::KeepsEarlierConversion, None),
 ];
 
 #[derive(Debug, Default)]
@@ -80,26 +70,13 @@ impl New {
 
         let euros = ctx.storage().map::<u8, u64>("euros");
         let cents = 100 * euros.get(&0)?.unwrap_or_default();
-        if let Start::Removes | Start::MovesIfPresent | Start::MovesAlways = self.start {
+        if let Start::Removes | Start::MovesIfPresent = self.start {
             euros.remove(&0)?;
         }
-
-        match self.start {
-            Start::MovesIfPresent => *self.cents += cents,
-            Start::MovesAlways => *self.cents = cents,
-            Start::CopiesByVersion if ctx.stored_version() < 2 => *self.cents = cents,
-            Start::ScalesByVersion if ctx.stored_version() == 1 => *self.sales *= 100,
-            Start::StoresVersion => *self.cents = ctx.stored_version().into(),
-            Start::KeepsEarlierConversion if ctx.stored_version() != 1 => *self.sales = 0,
-            _ => {}
+        if let Start::MovesIfPresent = self.start {
+            *self.cents += cents;
         }
         Ok(())
-    }
-
-    /// A trial start that leaves out the conversion breaks this.
-    #[invariant]
-    fn sales_are_scaled(&self) -> bool {
-        !matches!(self.start, Start::ScalesByVersion) || self.sales.is_multiple_of(100)
     }
 
     #[rpc]
@@ -174,7 +151,7 @@ fn a_node_a_part_and_a_service_get_the_same_verdict() {
 }
 
 #[test]
-fn each_mode_gives_that_verdict_and_no_trial_start_counts() {
+fn each_mode_gives_that_verdict() {
     for (start, expected) in EXPECTED {
         let test = upgrade::<Old, New>(start)
             .nodes(1)
@@ -200,7 +177,7 @@ fn each_mode_gives_that_verdict_and_no_trial_start_counts() {
 #[test]
 fn a_change_of_parts_abandons_data() {
     let reason = failure(upgrade::<OldShop, New>(Start::Reads), 1, false).unwrap();
-    assert!(reason.contains("abandons the stored data of the part `till`"), "{reason}");
+    assert!(reason.contains("abandons the stored data of the field `euros` in the part `till`"), "{reason}");
 }
 
 #[test]

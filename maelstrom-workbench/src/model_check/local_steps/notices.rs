@@ -29,11 +29,7 @@ impl Noticed {
                 Notice::BrokenByLoaded(invariant) => {
                     self.warnings.insert(Warning::broken_by_loaded(invariant));
                 }
-                Notice::TimersEnded
-                | Notice::Data(..)
-                | Notice::MayHaveConverted
-                | Notice::PacedTimers
-                | Notice::TimedOut(_) => {}
+                Notice::TimersEnded | Notice::Data(..) | Notice::PacedTimers | Notice::TimedOut(_) => {}
             }
         }
     }

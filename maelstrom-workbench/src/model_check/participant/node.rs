@@ -17,7 +17,6 @@ use crate::{
         handshake::Stage,
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
         properties::Condition,
-        second_start::{check_conversion, converted_data, replace_output, replaces_first},
         unreadable::{Finding, Weight},
     },
     model_check::{
@@ -101,14 +100,6 @@ impl RunningNode {
         }
         self.finish_step(beginning, event)?;
         self.take_output(output);
-
-        if let (StepInput::Change(NodeChange::Upgrade), Some(init)) = (event, &self.init) {
-            let init = NodeInput::Message(Arc::clone(init));
-            check_conversion(&self.next_start, &init, &mut &*self.plan.setup.start_node, output)?;
-        }
-        if self.next_start.version > 0 && matches!(event, StepInput::Start | StepInput::Change(_)) {
-            self.start_again_if_converted(beginning, output)?;
-        }
 
         self.warnings = self.data_owners.check(self.next_start.version, output);
         Ok(())
@@ -194,12 +185,8 @@ impl RunningNode {
             self.next_start.epoch += passed;
             self.next_start.started_at += passed;
         }
-        self.begin_life(beginning, init)
-    }
 
-    fn begin_life(&mut self, beginning: Beginning, init: Arc<str>) -> io::Result<()> {
         let plan = Rc::clone(&self.plan);
-        let is_first = self.next_start.restarts == 0;
         self.now = Duration::ZERO;
 
         self.node = None;
@@ -215,36 +202,6 @@ impl RunningNode {
 
         node.give(Duration::ZERO, &NodeInput::Message(init))?;
         plan.set_up().filter(|_| is_first).map_or(Ok(()), |set_up| node.give(Duration::ZERO, set_up))
-    }
-
-    /// Makes the [second start](crate::harness::second_start), if the start with this output has converted the data.
-    fn start_again_if_converted(&mut self, first: Beginning, output: &mut Output) -> io::Result<()> {
-        let Some(stored) = converted_data(&self.next_start.stored, output) else { return Ok(()) };
-        let init = self.init.clone().expect("only a member starts");
-
-        let next_start = NodeStart { stored, ..self.next_start.clone() };
-        let mut second = Self { next_start, ..Self::new(Rc::clone(&self.plan)) };
-        let mut second_output = Output::default();
-
-        // Another name gives other random numbers.
-        let beginning = Beginning { name: Digest::of(first.name), ..first };
-        second.begin_life(beginning, init)?;
-        second.finish_step(beginning, StepInput::Start)?;
-        second.take_output(&mut second_output);
-
-        // The choice between the lives depends on what either has used.
-        self.report.uses.clock |= second.report.uses.clock;
-        self.report.uses.rng |= second.report.uses.rng;
-        self.report.outcomes = self.report.outcomes.max(second.report.outcomes);
-        self.report.may_have_jitter |= second.report.may_have_jitter;
-
-        if replaces_first(&second.next_start.stored, &second_output) {
-            replace_output(output, second_output);
-            self.node = second.node;
-            self.now = self.now.max(second.now);
-            self.next_start.restarts = second.next_start.restarts;
-        }
-        Ok(())
     }
 
     fn take_output(&mut self, output: &mut Output) {

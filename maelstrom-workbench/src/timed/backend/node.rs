@@ -19,8 +19,6 @@ pub(super) struct NodeSlot {
     /// `None` while it is killed.
     pub(super) node: Option<Box<dyn SimulatedNode>>,
     pub(super) version: usize,
-    /// Whether it has handled no `init` since an upgrade.
-    pub(super) is_newly_upgraded: bool,
     pub(super) restarts: u32,
     pub(super) started_at: Duration,
     /// The jumps of time that came before it was up. They are part of its epoch, while the node itself adds the later ones.
@@ -50,7 +48,6 @@ impl NodeSlot {
         Self {
             node: None,
             version: 0,
-            is_newly_upgraded: false,
             restarts: 0,
             started_at: Duration::ZERO,
             missed_jumps: Duration::ZERO,

@@ -33,8 +33,7 @@ impl SimulatedBackend<'_> {
                 Notice::BrokenByLoaded(invariant) => {
                     self.cluster.recording.warn(WarningKind::Gap, Warning::broken_by_loaded(&invariant));
                 }
-                Notice::Data(..) | Notice::MayHaveConverted | Notice::UndelayedTest | Notice::TimedOut(_) => {
-                }
+                Notice::Data(..) | Notice::UndelayedTest | Notice::TimedOut(_) => {}
             }
         }
     }

@@ -27,7 +27,7 @@ struct Store {
     last_id: Durable<u64>,
 }
 
-#[maelstrom::node(durable(shelves, last_id))]
+#[maelstrom::node(not_atomic, durable(shelves, last_id))]
 impl Store {
     #[rpc]
     fn fill(&mut self) {

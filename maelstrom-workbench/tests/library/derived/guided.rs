@@ -98,7 +98,7 @@ struct Relay {
     last: Durable<u8>,
 }
 
-#[maelstrom::node(durable(last))]
+#[maelstrom::node(not_atomic, durable(last))]
 impl Relay {
     #[rpc]
     async fn pass_on(relay: &maelstrom::Handle<Self>, ctx: &Context<Self>, value: u8) -> Result<()> {
@@ -122,7 +122,7 @@ struct Booth {
     is_occupied: bool,
 }
 
-#[maelstrom::node(durable(visits))]
+#[maelstrom::node(not_atomic, durable(visits))]
 impl Booth {
     #[rpc]
     async fn visit(booth: &maelstrom::Handle<Self>, ctx: &Context<Self>) {

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom::{Context, Durable, DurableTimers, Gossip, Handle, Node, Part, Ulid};
+use maelstrom::{Context, Durable, DurableTimers, Gossip, Handle, Node, Part, Ulid, storage::Storage};
 use maelstrom_workbench::{
     Simulation,
     checker::Verdict,
@@ -206,13 +206,10 @@ struct Cents<const FACTOR: u64> {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, durable(total))]
+#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(total))]
 impl<const FACTOR: u64> Cents<FACTOR> {
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) {
-        if ctx.stored_version() < 1 {
-            *self.total *= FACTOR;
-        }
+    fn convert(storage: Storage<'_>, _: u32) -> maelstrom::Result<()> {
+        storage.put("total", &(FACTOR * storage.get::<u64>("total")?.unwrap_or_default()))
     }
 
     #[rpc]

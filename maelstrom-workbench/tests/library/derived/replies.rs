@@ -48,7 +48,7 @@ struct Club {
     bills: DurableTimers<String>,
 }
 
-#[maelstrom::node(durable(visits, bills(on_due = bill)))]
+#[maelstrom::node(not_atomic, durable(visits, bills(on_due = bill)))]
 impl Club {
     #[rpc(reply(entry))]
     fn enter(&mut self, name: String) -> Entry {

@@ -16,7 +16,7 @@ struct Accounts<const LOCKS_IN_ORDER: bool> {
     transfers: Durable<u64>,
 }
 
-#[maelstrom::node(durable(transfers), volatile(locks))]
+#[maelstrom::node(not_atomic, durable(transfers), volatile(locks))]
 impl<const LOCKS_IN_ORDER: bool> Accounts<LOCKS_IN_ORDER> {
     #[rpc]
     async fn transfer(node: &Handle<Self>, ctx: &Context<Self>, is_refund: bool) {
@@ -42,7 +42,7 @@ struct Printer {
     is_busy: Durable<bool>,
 }
 
-#[maelstrom::node(durable(is_busy))]
+#[maelstrom::node(not_atomic, durable(is_busy))]
 impl Printer {
     #[rpc]
     async fn print(node: &Handle<Self>, ctx: &Context<Self>) {

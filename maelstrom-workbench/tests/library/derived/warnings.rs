@@ -171,7 +171,7 @@ struct Mirror {
     value: Durable<u8>,
 }
 
-#[maelstrom::node(durable(value))]
+#[maelstrom::node(not_atomic, durable(value))]
 impl Mirror {
     #[rpc]
     fn clear(&mut self) {
@@ -191,7 +191,7 @@ struct Safe<Hits> {
     _hits: Hits,
 }
 
-#[maelstrom::node(durable(openings))]
+#[maelstrom::node(not_atomic, durable(openings))]
 impl<Hits: Default + 'static> Safe<Hits> {
     #[rpc]
     fn open(&mut self, code: u64) {

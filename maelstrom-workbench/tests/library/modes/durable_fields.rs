@@ -26,7 +26,7 @@ macro_rules! shop {
             sold: $value<u64>,
         }
 
-        #[maelstrom::node(durable($($durable),*))]
+        #[maelstrom::node(not_atomic, durable($($durable),*))]
         impl $shop {
             #[rpc]
             fn restock(&mut self, item: u64) {
@@ -90,7 +90,7 @@ struct Indirect {
     count: Durable<u64>,
 }
 
-#[maelstrom::node(durable(count))]
+#[maelstrom::node(not_atomic, durable(count))]
 impl Indirect {
     #[rpc]
     fn add(ctx: &Context<Self>, delay_ms: Option<u64>) {
@@ -159,7 +159,7 @@ struct Unordered {
     ratio: Durable<f64>,
 }
 
-#[maelstrom::node(durable(seen, ratio))]
+#[maelstrom::node(not_atomic, durable(seen, ratio))]
 impl Unordered {
     #[rpc]
     fn add(&mut self, first: u64, is_durable: bool) {
@@ -224,7 +224,7 @@ struct Reader {
     note: Durable<Note>,
 }
 
-#[maelstrom::node(durable(note))]
+#[maelstrom::node(not_atomic, durable(note))]
 impl Reader {
     #[rpc]
     fn touch() {}

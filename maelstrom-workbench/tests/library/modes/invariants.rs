@@ -16,7 +16,7 @@ macro_rules! stack {
             is_capped: bool,
         }
 
-        #[maelstrom::node(durable(items))]
+        #[maelstrom::node(not_atomic, durable(items))]
         impl $stack {
             #[init]
             fn new(is_capped: bool) -> Self {

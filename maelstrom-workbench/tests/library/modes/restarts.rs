@@ -28,7 +28,7 @@ struct Leases {
     waiting: u64,
 }
 
-#[maelstrom::node(durable(granted_at, expiries(on_due = expire), trail, starts))]
+#[maelstrom::node(not_atomic, durable(granted_at, expiries(on_due = expire), trail, starts))]
 impl Leases {
     #[init]
     fn new(mistake: Option<Mistake>) -> Self {

@@ -12,7 +12,7 @@ struct Till {
     charges: DurableMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(charges))]
+#[maelstrom::node(not_atomic, durable(charges))]
 impl Till {
     #[rpc]
     fn charge(&mut self, order: u64) {

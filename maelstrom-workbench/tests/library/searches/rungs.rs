@@ -26,7 +26,7 @@ macro_rules! racer {
             has_rung: bool,
         }
 
-        #[maelstrom::node(durable(has_begun, is_overtaken, starts))]
+        #[maelstrom::node(not_atomic, durable(has_begun, is_overtaken, starts))]
         impl $name {
             #[loaded]
             fn count_start(&mut self) {

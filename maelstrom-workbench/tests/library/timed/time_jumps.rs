@@ -137,7 +137,7 @@ struct Meter {
     events: Durable<u64>,
 }
 
-#[maelstrom::node(durable(next, ticks(on_due = tick), events))]
+#[maelstrom::node(not_atomic, durable(next, ticks(on_due = tick), events))]
 impl Meter {
     #[init]
     fn new(renewal: Renewal) -> Self {

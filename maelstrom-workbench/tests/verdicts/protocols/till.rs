@@ -1,6 +1,6 @@
-//! A till whose version 1 counts in cents. Only a second start of that version shows whether it converts its data once.
+//! A till whose version 1 counts in cents.
 
-use maelstrom::{Context, Durable};
+use maelstrom::{Durable, Result, storage::Storage};
 use maelstrom_workbench::Simulation;
 
 use crate::verdicts::{
@@ -34,16 +34,20 @@ struct Cents {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, durable(sales, total), volatile(always_converts))]
+#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(sales, total), volatile(always_converts))]
 impl Cents {
     #[init]
     fn new(always_converts: bool) -> Self {
         Self { always_converts, ..Self::default() }
     }
 
+    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        storage.put("total", &(100 * storage.get::<u64>("total")?.unwrap_or_default()))
+    }
+
     #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) {
-        if ctx.stored_version() < 1 || self.always_converts {
+    fn convert_again(&mut self) {
+        if self.always_converts {
             *self.total *= 100;
         }
     }

@@ -13,7 +13,7 @@
 
 use std::time::Duration;
 
-use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Node, Result};
+use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Node, Result, storage::Storage};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -30,7 +30,6 @@ pub(crate) struct Till {
     cents: Durable<u64>,
     alarms: DurableTimers<String>,
     rung: DurableMap<String, u8>,
-    found_version: u32,
     /// Keeps due timers pending until the next start.
     is_muted: bool,
 }
@@ -44,7 +43,6 @@ impl Default for Till {
             cents: 0.into(),
             alarms: DurableTimers::new(),
             rung: DurableMap::new(),
-            found_version: 0,
             is_muted: false,
         }
     }
@@ -53,20 +51,15 @@ impl Default for Till {
 #[maelstrom::node(
     atomic,
     version = 2,
+    convert = Self::convert,
     idempotency_ttl = 24h,
     durable(total, items(rename = "stock"), samples, cents, alarms(on_due = ring), rung),
-    volatile(found_version, is_muted)
+    volatile(is_muted)
 )]
 impl Till {
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        self.found_version = ctx.stored_version();
-
-        if self.found_version < 2 {
-            *self.cents = 100 * ctx.storage().get::<u64>("euros")?.unwrap_or(0);
-            ctx.storage().remove("euros");
-        }
-        Ok(())
+    /// The stored data has version 2, so it must not be converted again.
+    fn convert(_: Storage<'_>, version: u32) -> Result<()> {
+        Err(Error::abort(format_args!("the data is taken for version {version}")))
     }
 
     #[rpc]
@@ -122,7 +115,7 @@ impl Till {
 
     #[rpc(reply(version))]
     fn version(&self) -> (u32, u64) {
-        (self.found_version, *self.cents)
+        (2, *self.cents)
     }
 
     #[rpc(reply(state))]

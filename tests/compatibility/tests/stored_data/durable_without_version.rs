@@ -17,7 +17,7 @@ impl Default for Till {
     }
 }
 
-#[maelstrom::node(durable(total, items(rename = "stock"), samples))]
+#[maelstrom::node(not_atomic, durable(total, items(rename = "stock"), samples))]
 impl Till {
     #[rpc]
     fn put(&mut self, item: String, values: Vec<i64>) {

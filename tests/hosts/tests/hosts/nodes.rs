@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
-use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result};
+use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result, storage::Storage};
 use maelstrom_replicated::Replicated;
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +66,7 @@ pub(crate) struct Store<const VERSION: u8 = 1> {
     forgetful: BTreeMap<u64, u64>,
 }
 
-#[maelstrom::node(durable(registers, total, texts, wide), volatile(forgetful))]
+#[maelstrom::node(not_atomic, durable(registers, total, texts, wide), volatile(forgetful))]
 impl<const VERSION: u8> Store<VERSION> {
     #[rpc(reply(value))]
     fn read(&self, key: u64) -> Option<u64> {
@@ -178,15 +178,12 @@ pub(crate) struct Converted {
     alarms: DurableTimers<u64>,
 }
 
-#[maelstrom::node(version = 1, durable(registers, tenths, alarms(on_due = ring)))]
+#[maelstrom::node(not_atomic, version = 1, convert = Self::convert, durable(registers, tenths, alarms(on_due = ring)))]
 impl Converted {
-    #[loaded]
-    fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
-        if ctx.stored_version() < 1 {
-            *self.tenths = 10 * ctx.storage().get::<u64>("total")?.unwrap_or_default();
-            ctx.storage().remove("total");
-            ctx.storage().remove("wide");
-        }
+    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        storage.put("tenths", &(10 * storage.get::<u64>("total")?.unwrap_or_default()))?;
+        storage.remove("total");
+        storage.remove("wide");
         Ok(())
     }
 
@@ -256,7 +253,7 @@ struct Incompatible {
     total: Durable<String>,
 }
 
-#[maelstrom::node(durable(total))]
+#[maelstrom::node(not_atomic, durable(total))]
 impl Incompatible {
     #[rpc]
     fn increment() {}

@@ -45,7 +45,7 @@ struct Narrow {
     wide: Durable<u8>,
 }
 
-#[maelstrom::node(durable(total, wide))]
+#[maelstrom::node(not_atomic, durable(total, wide))]
 impl Narrow {
     #[rpc]
     fn increment() {}
@@ -57,7 +57,7 @@ struct Tally<const MOVES: bool> {
     count: Durable<u64>,
 }
 
-#[maelstrom::node(version = 1, durable(count))]
+#[maelstrom::node(not_atomic, version = 1, durable(count))]
 impl<const MOVES: bool> Tally<MOVES> {
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {
@@ -66,6 +66,7 @@ impl<const MOVES: bool> Tally<MOVES> {
         if MOVES && let Some(total) = ctx.storage().get("total")? {
             *node.count = total;
             ctx.storage().remove("total");
+            ctx.storage().remove("wide");
         }
         Ok(node)
     }
@@ -210,7 +211,7 @@ async fn a_sole_member_writes_nothing_with_a_wrong_program_but_may_move_its_fiel
         start_as(&mut service, "n1", "n1", "tally");
         until_problem(&service, "n1 can't start the service").await;
     }
-    until_logged(&service.log("n1"), "has none of the stored fields").await;
+    until_logged(&service.log("n1"), "abandons the stored data of the field").await;
     until_problem(&service, "restart the hosts with the right program").await;
 
     service.stop("n1").await;

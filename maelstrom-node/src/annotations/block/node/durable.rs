@@ -1,12 +1,12 @@
 //! `durable(a, b)` lists the fields that survive a restart. Each is a [`Durable`](crate::Durable), a [`DurableMap`](crate::DurableMap)
-//! or a [`DurableTimers`](crate::DurableTimers).
+//! or a [`DurableTimers`](crate::DurableTimers). The node also needs [`atomic`](super::atomic) or [`not_atomic`](super::not_atomic).
 //!
 //! ```
 //! # use maelstrom::{Durable, testing::TestNode};
 //! #[derive(Default)]
 //! struct Counter { total: Durable<u64> }
 //!
-//! #[maelstrom::node(durable(total))]
+//! #[maelstrom::node(atomic, durable(total))]
 //! impl Counter {
 //!     #[rpc]
 //!     fn add(&mut self, delta: u64) { *self.total += delta; }
@@ -31,7 +31,7 @@
 /// ```
 /// # use maelstrom::{Durable, testing::TestNode};
 /// # #[derive(Default)] struct Counter { total: Durable<u64> }
-/// #[maelstrom::node(durable(total(rename = "sum")))]
+/// #[maelstrom::node(atomic, durable(total(rename = "sum")))]
 /// impl Counter {
 ///     #[rpc]
 ///     fn add(&mut self, delta: u64) { *self.total += delta; }
@@ -52,7 +52,7 @@ pub mod rename {}
 /// #[derive(Default)]
 /// struct Alarm { timers: DurableTimers<u64>, rung: Vec<u64> }
 ///
-/// #[maelstrom::node(durable(timers(on_due = ring)))]
+/// #[maelstrom::node(atomic, durable(timers(on_due = ring)), volatile(rung))]
 /// impl Alarm {
 ///     #[rpc]
 ///     fn set(&mut self, ctx: &Context<Self>, key: u64) { self.timers.after(ctx, key, Duration::from_secs(60)); }
@@ -80,7 +80,7 @@ pub mod on_due {}
 /// #[derive(Default)]
 /// struct People { ages: DurableMap<String, u64> }
 ///
-/// #[maelstrom::node(durable(ages(index(age))))]
+/// #[maelstrom::node(atomic, durable(ages(index(age))))]
 /// impl People {
 ///     #[rpc(reply(names))]
 ///     fn aged(&self, years: u64) -> Vec<String> { self.ages.by(age).get(&years).cloned().collect() }

@@ -32,6 +32,32 @@ pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
 #[doc = include_str!("../../../../docs/annotations/atomic.md")]
 pub mod atomic {}
 
+/// Lets a handler that fails keep its changes. A node with `durable(…)` has either this option or [`atomic`].
+///
+/// Take it for a protocol such as Raft, whose node stores a new term although it refuses the request. A node that gossips or runs tokio needs
+/// it too. **A value that can't be stored stops such a node,** and a definite error is true only if the handler has changed nothing before it.
+///
+/// ```
+/// use maelstrom::{Durable, Error, Result, testing::TestNode};
+///
+/// #[derive(Default)]
+/// struct Voter { term: Durable<u64> }
+///
+/// #[maelstrom::node(not_atomic, durable(term))]
+/// impl Voter {
+///     #[rpc]
+///     fn vote(&mut self, term: u64) -> Result<()> {
+///         *self.term = term.max(*self.term);
+///         Err(Error::crash("the candidate's log is too short"))
+///     }
+/// }
+///
+/// let mut node = TestNode::<Voter>::new("n1", ["n1"]);
+/// assert!(node.run(async |voter| voter.vote(3).await).is_err());
+/// assert_eq!(*node.state().term, 3);
+/// ```
+pub mod not_atomic {}
+
 pub mod durable;
 
 /// `volatile(a, b)` lists the fields that a restart may lose. With this option, the node compiles only if each of its fields is listed
@@ -42,7 +68,7 @@ pub mod durable;
 /// #[derive(Default)]
 /// struct Counter { total: Durable<u64>, calls: u64 }
 ///
-/// #[maelstrom::node(durable(total), volatile(calls))]
+/// #[maelstrom::node(atomic, durable(total), volatile(calls))]
 /// impl Counter {
 ///     #[rpc]
 ///     fn add(&mut self, delta: u64) {
@@ -58,26 +84,49 @@ pub mod durable;
 /// ```
 pub mod volatile {}
 
-/// `version = N` sets the version of the node's stored data, which is 0 by default. Raise it when the node converts older data. A
-/// program with a lower version then refuses the data.
-///
-/// [`Context::stored_version`](crate::Context::stored_version) has the rules of a conversion.
+/// `version = N` sets the version of the node's stored data, which is 0 by default. Raise it when you [`convert`] older data. A program
+/// with a lower version then refuses the data. Each part has a version of its own.
 ///
 /// ```
-/// # use maelstrom::{Context, Durable};
+/// # use maelstrom::Durable;
 /// # #[derive(Default)] struct Profile { email: Durable<String> }
-/// #[maelstrom::node(version = 1, durable(email))]
+/// #[maelstrom::node(atomic, version = 1, durable(email))]
 /// impl Profile {
-///     #[loaded]
-///     fn convert(&mut self, ctx: &Context<Self>) {
-///         if ctx.stored_version() < 1 {
-///             self.email.make_ascii_lowercase();
-///         }
-///     }
 /// #   #[rpc] fn read() {}
 /// }
 /// ```
 pub mod version {}
+
+/// `convert = function` names the function that converts data of a lower [`version`]. It gets the node's
+/// [`Storage`](crate::storage::Storage) and the stored version, and runs once, before `#[init]`. It never runs on new data.
+///
+/// ```
+/// use maelstrom::{Durable, DurableMap, Result, storage::Storage};
+///
+/// /// Version 0 counted euros.
+/// #[derive(Default)]
+/// struct Till { total: Durable<u64>, tabs: DurableMap<String, u64> }
+///
+/// fn to_cents(storage: Storage<'_>, _stored_version: u32) -> Result<()> {
+///     let euros: u64 = storage.get("total")?.unwrap_or_default();
+///     storage.put("total", &(100 * euros))?;
+///
+///     let tabs = storage.map::<String, u64>("tabs");
+///     for entry in tabs.range(..) {
+///         let (guest, euros) = entry?;
+///         tabs.put(&guest, &(100 * euros))?;
+///     }
+///     Ok(())
+/// }
+///
+/// #[maelstrom::node(atomic, version = 1, convert = to_cents, durable(total, tabs))]
+/// impl Till {
+/// #   #[rpc] fn read() {}
+/// }
+/// ```
+///
+#[doc = include_str!("../../../../docs/annotations/convert.md")]
+pub mod convert {}
 
 /// `idempotency_ttl = 24h` sets how long the node keeps the [idempotency keys](crate::Call::idempotency_key) that callers choose. For
 /// that long, the node recognises a repeated request by its key, so that the request does not take effect twice. The default is two
@@ -139,7 +188,7 @@ pub mod parts {}
 /// ```
 /// # use maelstrom::{Durable, Part, testing::{TestNode, json}};
 /// # #[derive(Default)] struct Counter { total: Durable<u64> }
-/// #[maelstrom::node(durable(total))]
+/// #[maelstrom::node(atomic, durable(total))]
 /// impl Counter {
 ///     #[rpc]
 ///     fn add(&mut self, delta: u64) { *self.total += delta; }

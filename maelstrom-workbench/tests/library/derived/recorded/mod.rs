@@ -234,7 +234,7 @@ struct Pins {
     last: maelstrom::Durable<u32>,
 }
 
-#[maelstrom::node(durable(last))]
+#[maelstrom::node(not_atomic, durable(last))]
 impl Pins {
     #[rpc(reply(pin))]
     fn issue(&mut self, ctx: &maelstrom::Context<Self>) -> u32 {
@@ -255,7 +255,7 @@ struct Theatre {
     is_sold: maelstrom::DurableMap<u16, bool>,
 }
 
-#[maelstrom::node(durable(is_sold))]
+#[maelstrom::node(not_atomic, durable(is_sold))]
 impl Theatre {
     #[init]
     fn new() -> Self {

@@ -1,4 +1,4 @@
-//! Guards the hooks that convert data, so that their result is not dropped.
+//! Keeps the first values that `#[init]` has made of stored data from being dropped.
 //!
 //! An `#[init]` may remove the data of a field, and return it as the first value of another. That works only once: after a rollback
 //! and a second upgrade, the other field has a stored value, which replaces the first one.
@@ -7,7 +7,7 @@ use std::any::Any;
 
 use serde_json::Value;
 
-use super::{catalog::Catalog, tag::Decoded};
+use super::catalog::Catalog;
 use crate::{
     base::error::{Error, Result},
     node::part::Messages,
@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Fails if `#[init]` has removed a field's data, and all that it has made is about to be replaced.
-pub(super) fn refuse_lost_conversion(
+pub(super) fn refuse_replaced(
     store: &Store,
     node: &Messages,
     catalog: &Catalog,
@@ -45,27 +45,8 @@ pub(super) fn refuse_lost_conversion(
     let Some(field) = replaced else { return Ok(()) };
     Err(Error::crash(format_args!(
         "`#[init]` removes the stored data of `{removed}`, but the value that it gives `{field}` would be replaced by a stored \
-         one: move or remove the old data in `#[loaded]` instead"
+         one: raise the `version`, and move the old data with `convert = …` instead"
     )))
-}
-
-/// Runs `#[loaded]`. If it converts and removes stored data, the durable values that it has read from the storage count as
-/// [taken](super::taken), since they may be the only copy.
-pub(crate) fn run_loaded(store: &Store, hook: impl FnOnce() -> Result<()>) -> Result<()> {
-    if !store.is_converting.get() {
-        return hook();
-    }
-
-    let count_removals = || store.next_record() - store.additions();
-    let earlier_removals = count_removals();
-    let decoded = Decoded::begin();
-
-    hook()?;
-
-    if count_removals() > earlier_removals {
-        decoded.release();
-    }
-    Ok(())
 }
 
 /// Whether a value has nothing but zeros and empty collections.

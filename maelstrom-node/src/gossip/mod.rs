@@ -52,6 +52,8 @@ mod merge;
 mod repair;
 mod routing;
 mod state;
+#[cfg(test)]
+mod tests;
 pub(crate) mod types;
 mod wire;
 

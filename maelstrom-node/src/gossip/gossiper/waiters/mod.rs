@@ -1,19 +1,22 @@
 //! [`Waiters`], the handlers that wait until a change is replicated, or until this replica has caught up.
 
+pub(crate) mod queues;
+
 use std::{
     collections::BTreeMap,
     hash::{Hash, Hasher},
-    mem,
 };
 
 use futures_channel::oneshot;
 use maelstrom::{Error, NodeId, Result};
 
+use self::queues::{Cancellable, Queues};
 use crate::gossip::{link::Link, state::log::Position};
 
-#[derive(Default, Hash)]
+#[derive(Default)]
 pub(crate) struct Waiters {
-    waiting: Vec<Waiter>,
+    /// By the number of peers that they wait for, if any. Positions only grow, so a queue reaches its goals in order.
+    waiting: Queues<Option<usize>, Waiter>,
     /// The most peers that any handler has waited for.
     max_peers: usize,
     /// The number of members, this node included.
@@ -38,13 +41,18 @@ struct Waiter {
 impl Waiters {
     pub(crate) fn add(&mut self, goal: Goal, is_caught_up: bool) -> oneshot::Receiver<Result<()>> {
         if let Goal::Replicated { peers, .. } = goal
-            && !self.is_impossible(peers, is_caught_up)
+            && (!is_caught_up || peers < self.members)
         {
             self.max_peers = self.max_peers.max(peers);
         }
 
+        let peers = match goal {
+            Goal::Replicated { peers, .. } => Some(peers),
+            Goal::CaughtUp => None,
+        };
         let (done, receiver) = oneshot::channel();
-        self.waiting.push(Waiter { goal, done });
+
+        self.waiting.push(peers, Waiter { goal, done });
         receiver
     }
 
@@ -55,50 +63,58 @@ impl Waiters {
 
     /// Returns the latest position that a handler wants to be replicated.
     pub(crate) fn awaited(&self) -> Option<Position> {
-        self.waiting.iter().rev().find_map(|waiter| match waiter.goal {
+        let positions = self.waiting.last_of_each().filter_map(|waiter| match waiter.goal {
             Goal::Replicated { position, .. } => Some(position),
             Goal::CaughtUp => None,
-        })
+        });
+        positions.max()
     }
 
-    /// Wakes those whose goal is reached, and drops those that have given up.
+    /// Wakes those whose goal is reached.
     pub(crate) fn wake(&mut self, links: &BTreeMap<NodeId, Link>, is_caught_up: bool) {
         if self.waiting.is_empty() {
             return;
         }
 
         let known: Vec<Position> = links.values().map(|link| link.outbox.known()).collect();
+        let members = is_caught_up.then_some(self.members);
 
-        for waiter in mem::take(&mut self.waiting) {
-            match self.outcome(waiter.goal, &known, is_caught_up) {
-                Some(outcome) => drop(waiter.done.send(outcome)),
-                None if waiter.done.is_canceled() => {}
-                None => self.waiting.push(waiter),
-            }
+        for (waiter, outcome) in self.waiting.take_ready(|waiter| waiter.goal.outcome(&known, members)) {
+            drop(waiter.done.send(outcome));
         }
     }
+}
 
-    /// `known` has the position of each peer.
-    fn outcome(&self, goal: Goal, known: &[Position], is_caught_up: bool) -> Option<Result<()>> {
-        let Goal::Replicated { position, peers } = goal else { return is_caught_up.then_some(Ok(())) };
+impl Goal {
+    /// `known` has the position of each peer. The number of `members` is given once this replica has caught up, because a node that has
+    /// just started may not know of those that have joined.
+    fn outcome(self, known: &[Position], members: Option<usize>) -> Option<Result<()>> {
+        let Self::Replicated { position, peers } = self else { return members.map(|_| Ok(())) };
 
-        if self.is_impossible(peers, is_caught_up) {
-            let text = format!("can't wait for {} replicas: there are only {}", peers + 1, self.members);
+        if let Some(members) = members.filter(|members| peers >= *members) {
+            let text = format!("can't wait for {} replicas: there are only {members}", peers + 1);
             return Some(Err(Error::crash(text)));
         }
 
         let copies = known.iter().filter(|known| **known >= position).count();
         (copies >= peers).then_some(Ok(()))
     }
+}
 
-    /// A node that has just started may not know of those that have joined.
-    fn is_impossible(&self, peers: usize, is_caught_up: bool) -> bool {
-        is_caught_up && peers >= self.members
+impl Cancellable for Waiter {
+    fn is_cancelled(&self) -> bool {
+        self.done.is_canceled()
+    }
+}
+
+impl Hash for Waiters {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (self.waiting.in_effect(), self.max_peers, self.members).hash(hasher);
     }
 }
 
 impl Hash for Waiter {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        (self.goal, self.done.is_canceled()).hash(hasher);
+        (self.goal, self.is_cancelled()).hash(hasher);
     }
 }

@@ -1,6 +1,10 @@
 //! Durable timers, under restarts and wrong clocks.
 
-use std::{cell::RefCell, collections::BTreeMap, time::Duration};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
 
 use maelstrom::{
     Context, Durable, DurableTimers, Error, Result,
@@ -8,7 +12,7 @@ use maelstrom::{
 };
 use serde_json::{Value, json};
 
-use crate::support::{Machine, SECOND};
+use crate::support::{Machine, SECOND, quiet_panic};
 
 const TENTH: Duration = Duration::from_millis(100);
 
@@ -64,6 +68,8 @@ impl Alarms {
 #[derive(Default)]
 struct Shared {
     timers: RefCell<DurableTimers<u32>>,
+    /// How the next events end. After these, they succeed.
+    endings: RefCell<VecDeque<String>>,
 }
 
 #[maelstrom::node(not_atomic, async, durable(timers(on_due = ring)))]
@@ -73,11 +79,42 @@ impl Shared {
         self.timers.borrow_mut().after(ctx, key, time);
     }
 
+    #[rpc]
+    fn plan(&self, endings: VecDeque<String>) {
+        self.endings.replace(endings);
+    }
+
     #[event]
     fn ring(&self, ctx: &Context<Self>, key: u32) -> Result<()> {
-        ctx.send("n2", &json!({"type": "ring", "is_pending": self.timers.borrow().is_pending(&key)}));
-        Err(Error::abort("planned"))
+        assert!(!self.timers.borrow().is_pending(&key));
+        ctx.send("n2", &json!({"type": "ring", "second": ctx.now().as_secs()}));
+
+        let ending = self.endings.borrow_mut().pop_front().unwrap_or_default();
+        if ending.starts_with("renew") {
+            self.timers.borrow_mut().after(ctx, key, 100 * SECOND);
+        }
+
+        match &*ending {
+            "panic" => quiet_panic(),
+            "error" | "renew, error" => Err(Error::abort("planned")),
+            _ => Ok(()),
+        }
     }
+}
+
+/// Returns a node that is not atomic, with a timer that is due in a second.
+fn shared_with(endings: &[&str]) -> Machine {
+    let mut machine = Machine::new::<Shared>();
+
+    machine.call(json!({"type": "plan", "endings": endings}));
+    machine.call(set("after", 1, SECOND));
+    machine
+}
+
+/// Returns the seconds at which its events run within some time.
+fn rings(machine: &mut Machine, seconds: u32) -> Vec<u64> {
+    machine.wait(seconds * SECOND);
+    machine.sent.drain(..).map(|ring| ring["second"].as_u64().unwrap()).collect()
 }
 
 fn set(kind: &str, key: u32, time: Duration) -> Value {
@@ -239,15 +276,36 @@ fn an_event_may_set_its_timer_to_the_same_time_without_blocking_input() {
 }
 
 #[test]
-fn without_atomic_a_failed_event_does_not_come_again() {
-    let mut machine = Machine::new::<Shared>();
-    machine.call(set("after", 1, SECOND));
+fn without_atomic_a_failed_event_comes_again_after_the_same_pauses() {
+    for ending in ["error", "panic"] {
+        let mut machine = shared_with(&[ending; 8]);
 
-    for _ in 0..2 {
-        machine.restart();
-        machine.wait(100 * SECOND);
+        assert_eq!(rings(&mut machine, 500), [1, 2, 4, 8, 16, 32, 64, 128, 192]);
+        assert_eq!(machine.engine.deadline(), None);
     }
-    assert_eq!(machine.sent, [json!({"type": "ring", "is_pending": false})]);
+}
+
+#[test]
+fn without_atomic_a_failed_timer_stays_stored_and_fires_after_a_restart() {
+    let mut machine = shared_with(&["error"; 8]);
+    assert_eq!(rings(&mut machine, 20), [1, 2, 4, 8, 16]);
+    assert_eq!(machine.disk.get(r#"$map/"timers"/1"#).unwrap().as_str(), r#"["running",1000000000]"#);
+
+    for expected in [&[0][..], &[]] {
+        machine.restart();
+        assert_eq!(rings(&mut machine, 500), expected);
+    }
+}
+
+#[test]
+fn without_atomic_a_timer_that_is_set_again_keeps_its_time_and_inherits_no_pause() {
+    assert_eq!(rings(&mut shared_with(&["error", "renew", "error"]), 500), [1, 2, 102, 103]);
+    assert_eq!(rings(&mut shared_with(&["error", "renew, error", "error"]), 500), [1, 2, 102, 103]);
+
+    let mut machine = shared_with(&["error"; 4]);
+    assert_eq!(rings(&mut machine, 5), [1, 2, 4]);
+    machine.call(set("after", 1, 10 * SECOND));
+    assert_eq!(rings(&mut machine, 500), [15, 16]);
 }
 
 #[test]

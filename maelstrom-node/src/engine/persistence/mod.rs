@@ -113,7 +113,8 @@ pub(super) fn fire_timers(engine: &mut AnyEngine) {
     }
 }
 
-/// Runs the handler of an event. The durable timer that has brought the event is removed together with the handler's writes.
+/// Runs the handler of an event. The durable timer that has brought the event is removed together with the handler's writes, and
+/// stays if the handler fails.
 pub(super) fn run_event(
     engine: &mut AnyEngine,
     ctx: &AnyContext,
@@ -130,12 +131,17 @@ pub(super) fn run_event(
         state.event(ctx, event.take().expect("a handler runs once"))
     };
 
-    if !engine.messages.is_atomic {
-        return catch_unwind(AssertUnwindSafe(|| handler(state)));
-    }
+    let is_atomic = engine.messages.is_atomic;
+    let outcome = if is_atomic {
+        atomic::run(ctx, state, Access::Write, &mut handler)
+    } else {
+        catch_unwind(AssertUnwindSafe(|| handler(state)))
+    };
 
-    let outcome = atomic::run(ctx, state, Access::Write, &mut handler);
-    if let Some(timer) = timer.filter(|_| !matches!(outcome, Ok(Ok(())))) {
+    // A transaction has undone the removal already.
+    if let Some(timer) = timer.filter(|_| !matches!(outcome, Ok(Ok(()))))
+        && (is_atomic || timer.put_back(&ctx.whole().durable, state.any_state()))
+    {
         timer.postpone(&ctx.whole().durable, ctx.runtime(), state.any_state());
     }
     outcome

@@ -6,7 +6,7 @@
 use std::{net::Ipv4Addr, time::Duration};
 
 use expect_test::expect;
-use maelstrom::{Context, DurableMap, DurableTimers, Error, Result};
+use maelstrom::{Context, DurableMap, Error, Result};
 use maelstrom_workbench::Simulation;
 use serde::{Deserialize, Serialize};
 
@@ -45,10 +45,9 @@ struct OnlyWritten(u8);
 #[derive(Default)]
 struct Club {
     visits: DurableMap<String, u32>,
-    bills: DurableTimers<String>,
 }
 
-#[maelstrom::node(not_atomic, durable(visits, bills(on_due = bill)))]
+#[maelstrom::node(not_atomic, durable(visits))]
 impl Club {
     #[rpc(reply(entry))]
     fn enter(&mut self, name: String) -> Entry {
@@ -70,7 +69,7 @@ impl Club {
 
     #[rpc(reply(truncated))]
     fn sign(&mut self, ctx: &Context<Self>, name: String) -> bool {
-        self.bills.after(ctx, name, Duration::from_secs(1));
+        ctx.after(Duration::from_secs(1), ClubEvent::Bill { name });
         false
     }
 

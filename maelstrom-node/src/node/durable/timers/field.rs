@@ -27,12 +27,17 @@ pub trait TimerField {
     /// Returns when a timer fires and how often its event has failed, if it is pending.
     fn next_attempt(&self, key: &dyn Any) -> Option<Retry>;
 
+    fn stored_deadline(&self, key: &dyn Any) -> Option<Deadline>;
+
     fn first_key(&self) -> Option<Box<dyn TimerKey>>;
 
     fn remove(&mut self, key: &dyn Any);
 
+    /// Sets a timer unless it is pending. Returns whether it has done so.
+    fn put_back(&mut self, key: &dyn Any, deadline: Deadline) -> bool;
+
     /// Lets a timer fire later than its stored deadline, if it is pending.
-    fn postpone(&mut self, key: &dyn Any, retry: Retry);
+    fn postpone(&mut self, key: &dyn Any, retry: Retry, is_atomic: bool);
 
     /// Returns the number of timers that wait for a retry, and the keys of the first few.
     fn retried(&self, max_keys: usize) -> (usize, Vec<Json>);
@@ -59,13 +64,14 @@ pub struct Retry {
 #[derive(Clone)]
 pub(super) struct Queues<K> {
     by_clock: [BTreeSet<(u64, K)>; 2],
-    /// A retry stays until a change of its timer is saved, so that a handler which is undone does not end the pause.
     retries: BTreeMap<K, Retry>,
+    /// A change of a timer ends its retry. In an atomic node that waits until the change is saved, since its handler may be undone.
+    is_atomic: bool,
 }
 
 impl<K> Queues<K> {
     pub(super) fn new() -> Self {
-        Self { by_clock: [BTreeSet::new(), BTreeSet::new()], retries: BTreeMap::new() }
+        Self { by_clock: [BTreeSet::new(), BTreeSet::new()], retries: BTreeMap::new(), is_atomic: false }
     }
 }
 
@@ -75,7 +81,17 @@ impl<K: Ord> Queues<K> {
         self.by_clock[deadline.clock as usize].insert((deadline.nanos, key));
     }
 
-    pub(super) fn remove(&mut self, key: K, stored: Deadline) {
+    /// Takes out a timer that is cancelled or replaced, or fires.
+    pub(super) fn end(&mut self, key: K, stored: Deadline) {
+        let deadline = self.next_attempt(&key, stored);
+        if !self.is_atomic {
+            self.retries.remove(&key);
+        }
+
+        self.by_clock[deadline.clock as usize].remove(&(deadline.nanos, key));
+    }
+
+    fn remove(&mut self, key: K, stored: Deadline) {
         let deadline = self.next_attempt(&key, stored);
         self.by_clock[deadline.clock as usize].remove(&(deadline.nanos, key));
     }
@@ -141,7 +157,7 @@ impl<K: Key> Field for DurableTimers<K> {
     }
 
     fn save(&mut self, records: &FieldRecords<'_>) -> Result<()> {
-        if !self.queues.retries.is_empty() {
+        if self.queues.is_atomic && !self.queues.retries.is_empty() {
             self.end_retries_of_touched();
         }
         self.deadlines.save(records)
@@ -200,6 +216,10 @@ impl<K: Key> TimerField for DurableTimers<K> {
         Some(self.queues.retries.get(key).copied().unwrap_or(first))
     }
 
+    fn stored_deadline(&self, key: &dyn Any) -> Option<Deadline> {
+        self.deadlines.get(typed::<K>(key)).copied()
+    }
+
     fn first_key(&self) -> Option<Box<dyn TimerKey>> {
         self.deadlines.keys().next().map(TimerKey::duplicate)
     }
@@ -208,8 +228,19 @@ impl<K: Key> TimerField for DurableTimers<K> {
         self.cancel(typed::<K>(key));
     }
 
-    fn postpone(&mut self, key: &dyn Any, retry: Retry) {
+    fn put_back(&mut self, key: &dyn Any, deadline: Deadline) -> bool {
         let key = typed::<K>(key);
+        if self.is_pending(key) {
+            return false;
+        }
+
+        self.set(key.clone(), deadline);
+        true
+    }
+
+    fn postpone(&mut self, key: &dyn Any, retry: Retry, is_atomic: bool) {
+        let key = typed::<K>(key);
+        self.queues.is_atomic = is_atomic;
 
         if self.is_pending(key) {
             self.requeue(Some(std::slice::from_ref(key)), |timers| {

@@ -68,9 +68,11 @@ use crate::node::{context::Context, definition::Node};
 /// # Ok::<(), maelstrom::Error>(())
 /// ```
 ///
-/// A timer fires once: its removal is stored together with what its event writes. In an [`atomic`](crate::annotations::block::node::atomic) node, an
-/// event that fails is undone, and its timer stays. The event is retried after 1 s, 2 s, 4 s and so on, up to every 64 s. After a restart,
-/// it is retried at once.
+/// A timer fires once: its removal is stored together with what its event writes. If the event returns an error or panics, the timer stays.
+/// The event is retried after 1 s, 2 s, 4 s and so on, up to every 64 s. After a restart, it is retried at once.
+///
+/// An [`atomic`](crate::annotations::block::node::atomic) node undoes the failed event. Any other node keeps what the event has done, so let
+/// it fail before its first change. If it has set its own timer again, that time holds.
 ///
 /// Timers for the same time fire in the order of their keys. After every 256 timers, the node stores its writes and reads its input, so
 /// that requests are not starved.
@@ -146,7 +148,7 @@ impl<K: Ord + Clone> DurableTimers<K> {
     {
         let Some((key, deadline)) = self.deadlines.remove_entry(key) else { return false };
 
-        self.queues.remove(key, deadline);
+        self.queues.end(key, deadline);
         true
     }
 

@@ -52,6 +52,7 @@ type Round = VecDeque<(FieldId, Box<dyn TimerKey>)>;
 pub(crate) struct DueTimer {
     pub(crate) field: FieldId,
     key: Box<dyn TimerKey>,
+    stored: Deadline,
     failures: u32,
 }
 
@@ -212,13 +213,15 @@ impl Registry {
     fn next_of_round(&self, runtime: &Runtime, node: &mut dyn Any) -> Option<(DueTimer, AnyEvent)> {
         loop {
             let (field, key) = self.schedule.round.borrow_mut().pop_front()?;
-            let attempt = self.with_timers(field, node, |timers| timers.next_attempt(&*key)).flatten();
+            let read =
+                |timers: &mut dyn TimerField| timers.stored_deadline(&*key).zip(timers.next_attempt(&*key));
 
-            if let Some(Retry { deadline, failures }) = attempt
+            if let Some((stored, Retry { deadline, failures })) =
+                self.with_timers(field, node, read).flatten()
                 && self.schedule.is_due(runtime, deadline)
             {
                 let event = self.groups.borrow()[field.0].due_event(field.1, key.duplicate());
-                return Some((DueTimer { field, key, failures }, event));
+                return Some((DueTimer { field, key, stored, failures }, event));
             }
         }
     }
@@ -316,12 +319,19 @@ impl DueTimer {
         registry.with_timers(self.field, node, |timers| timers.remove(&*self.key));
     }
 
+    /// Takes back its removal, unless its event has set it again. Returns whether it has done so.
+    pub(crate) fn put_back(&self, registry: &Registry, node: &mut dyn Any) -> bool {
+        registry.with_timers(self.field, node, |timers| timers.put_back(&*self.key, self.stored))
+            == Some(true)
+    }
+
     /// Lets the timer fire again after a pause, since its removal was undone.
     pub(crate) fn postpone(&self, registry: &Registry, runtime: &Runtime, node: &mut dyn Any) {
         let pause = Duration::from_secs(1 << self.failures);
         let deadline = registry.schedule.deadline_after(runtime, pause, None);
         let retry = Retry { deadline, failures: (self.failures + 1).min(MAX_DOUBLINGS) };
+        let is_atomic = runtime.transactions.are_enabled.get();
 
-        registry.with_timers(self.field, node, |timers| timers.postpone(&*self.key, retry));
+        registry.with_timers(self.field, node, |timers| timers.postpone(&*self.key, retry, is_atomic));
     }
 }

@@ -168,7 +168,7 @@ pub mod wrapper {
         deployment, halt, handled_types, inner_jumps, inner_options, inner_unix_time, is_reliable,
         mark_handler_error, nested_snapshot, nested_version, notify, outer, part_bytes, pass_on,
         pending_bytes, program_fields, program_versions, raw_batch, read_directory, refuse_client,
-        refuse_marked, reply, stored, undelivered, unused_bytes, version_set_by, wake_at_jumps, warn,
+        refuse_marked, refuse_reliable, reply, stored, undelivered, unused_bytes, version_set_by, wake_at_jumps, warn,
     };
 }
 
@@ -215,7 +215,15 @@ pub mod ignored_signals {
 pub mod steps {
     use super::notice::{DataName, Notice, Ownership};
     use crate::node::{context::Context, definition::Node};
-    pub use crate::node::{context::in_next_step, part::UnstartedGossip};
+    pub use crate::{
+        node::{context::in_next_step, part::UnstartedGossip},
+        storage::erasure::unread_member,
+    };
+
+    /// Returns whether the node is in a start that raises a version.
+    pub fn is_converting<N: Node>(ctx: &Context<N>) -> bool {
+        ctx.runtime().store.is_converting.get()
+    }
 
     /// Notes that the running handler has had an effect.
     pub fn note_effect<N: Node>(ctx: &Context<N>) {

@@ -24,7 +24,7 @@ impl EntryCache {
     }
 
     pub(crate) fn append(&self, log: Storage<'_>, entry: Entry) -> Result<()> {
-        log.append(&entry)?;
+        log.append_verbatim(&entry)?;
 
         let mut entries = self.entries.borrow_mut();
         entries.retain(|earlier| earlier.at.index < entry.at.index);

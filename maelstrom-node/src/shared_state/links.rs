@@ -10,7 +10,7 @@
 //! measured round-trip times are in neither, and an engine with fingerprints therefore does not measure them.
 
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
     hash::{Hash, Hasher},
     time::Duration,
@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{
     base::{
-        error::{Error, Result},
+        error::{Error, ErrorCode, Result},
         limits::shortened,
         wire::{Body, NodeId, RawMessage},
     },
@@ -39,6 +39,8 @@ pub(crate) struct Links {
     timeouts: RefCell<Timeouts>,
     /// By receiver. Empty in an engine with fingerprints.
     round_trips: RefCell<BTreeMap<NodeId, RoundTrips>>,
+    /// The error of the last message that has failed. A panic is a crash.
+    pub(crate) last_failure: Cell<Option<ErrorCode>>,
 }
 
 /// When the batch to each receiver times out.
@@ -55,6 +57,7 @@ impl Links {
             inbox: RefCell::default(),
             timeouts: RefCell::default(),
             round_trips: RefCell::default(),
+            last_failure: Cell::new(None),
         }
     }
 
@@ -80,6 +83,7 @@ impl Links {
     /// Hashes what is not in the storage, with times counted from `now`.
     pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
         self.outbox.borrow().hash_volatile(hasher);
+        self.inbox.borrow().hash_volatile(hasher);
 
         for (receiver, due) in &self.timeouts.borrow().by_receiver {
             (receiver, due.saturating_sub(now)).hash(hasher);
@@ -137,11 +141,12 @@ impl Runtime {
         count
     }
 
-    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch.
+    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch, and returns
+    /// whether the node has taken it.
     pub(crate) fn receive_on_link(
         &self,
         message: &RawMessage<'_>,
-        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
     ) {
         if self.identity().is_client(&message.src) {
             return self.refuse_client(message);
@@ -205,28 +210,54 @@ impl Runtime {
     fn receive_batch(
         &self,
         message: &RawMessage<'_>,
-        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
     ) -> Result<()> {
         let (sender, members) = (&message.src, &self.identity().node_ids);
         let batch = Batch::read(&message.body.payload)?;
+        if self.links.inbox.borrow().is_held(sender, &batch) {
+            return Ok(());
+        }
+
         let admission = self.links.inbox.borrow_mut().admit(self.storage(), members, sender, batch)?;
 
         if let Some(doubt) = admission.doubt {
             self.warn(format_args!("reliable messages from {sender}: {doubt}"));
         }
 
-        for body in admission.messages {
-            match unpack(message, body) {
-                Ok(mut inner) => handle(&mut inner, body.get().len()),
-                Err(error) => self.report_dropped(Dropped::UnreadableReliable {
-                    sender: sender.clone(),
-                    cause: error.to_string(),
-                }),
-            }
+        let mut acknowledgement = admission.acknowledgement;
+        let taken = admission.messages.iter().take_while(|body| self.offer(message, body, handle)).count();
+
+        if taken < admission.messages.len() {
+            let rest = admission.messages.len() - taken;
+            acknowledgement =
+                self.links.inbox.borrow_mut().hold(self.storage(), sender, acknowledgement, rest)?;
+
+            // The line before it has the message's own error.
+            self.warn(format_args!(
+                "reliable messages from {sender} wait, because this program can't take the next one: start a program that \
+                 can, or let {sender} call `cancel_reliable`"
+            ));
         }
 
-        self.send_reserved(sender, &admission.acknowledgement);
+        self.send_reserved(sender, &acknowledgement);
         Ok(())
+    }
+
+    /// Passes a message of a batch to the node. Returns whether the node has taken it.
+    fn offer(
+        &self,
+        batch: &RawMessage<'_>,
+        body: &RawValue,
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
+    ) -> bool {
+        match unpack(batch, body) {
+            Ok(mut message) => handle(&mut message, body.get().len()),
+            Err(error) => {
+                let (sender, cause) = (batch.src.clone(), error.to_string());
+                self.report_dropped(Dropped::UnreadableReliable { sender, cause });
+                false
+            }
+        }
     }
 
     fn receive_acknowledgement(&self, message: &RawMessage<'_>) -> Result<()> {

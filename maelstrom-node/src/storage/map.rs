@@ -83,7 +83,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     /// Sets the value of a key.
     ///
     /// # Errors
-    /// If the key or the value cannot be serialized as JSON, or a new key would be read back as a different key. Then nothing is written.
+    /// If the key or the value could not be [read back](Storage#values-that-are-refused), or a new key would be read back as a different key. Then nothing is written.
     pub fn put<Q>(&self, key: &Q, value: &V) -> Result<()>
     where
         K: Borrow<Q>,
@@ -92,7 +92,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
     {
         let storing =
             |error: Error| error.context(format_args!("storing an entry of {}", self.prefix.name()));
-        let value = Json::of(value).map_err(storing)?;
+        let value = Json::readable(value).map_err(storing)?;
 
         self.with_index(|index| {
             // Outside of a conversion, an equal key keeps its place, even if its type is now written differently.

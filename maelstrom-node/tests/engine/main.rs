@@ -20,6 +20,7 @@ mod parts;
 mod properties;
 mod reliable;
 mod reliable_backups;
+mod reliable_upgrades;
 mod reply_addresses;
 mod sandbox;
 mod slow_shutdown;

@@ -314,24 +314,6 @@ fn a_handler_that_fails_or_panics_has_handled_its_message() {
 }
 
 #[test]
-fn unreadable_messages_of_a_batch_are_logged_and_passed_over() {
-    let mut receiver = node("n2");
-    let nested = batch(json!([{"type": "note", "text": "nested"}]));
-    let last = json!({"type": "note", "text": "a", "msg_id": 3});
-    receiver.send("n1", batch(json!([{"type": "new"}, {"type": "note"}, 5, {}, nested, last])));
-
-    let logs = receiver.logs();
-    assert_eq!(logs.len(), 5, "{logs:?}");
-    assert!(logs[0].starts_with("failed while handling `new` from n1: not-supported (10)"), "{logs:?}");
-    assert!(logs[1].ends_with("`note`: the field `text` is missing"), "{logs:?}");
-    assert!(logs[2].starts_with("refused a reliable message from n1: "), "{logs:?}");
-
-    let sent = receiver.sent();
-    assert_eq!((sent.len(), &sent[0].body.payload["next"]), (1, &json!(6)));
-    assert_eq!(receiver.state().handled, ["n1: a"]);
-}
-
-#[test]
 fn a_malformed_batch_or_acknowledgement_is_logged_and_changes_nothing() {
     let mut receiver = node("n2");
     for body in [

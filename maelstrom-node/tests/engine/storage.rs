@@ -6,11 +6,13 @@ use crate::support::{Host, INIT, INIT_OK};
 use maelstrom::{
     Context, Error, Result,
     engine::EngineOptions,
+    rand::{RngExt, SeedableRng, rngs::ChaCha8Rng, seq::IndexedRandom},
     storage::{Batch, Snapshot, Storage},
-    testing::{TestNode, json},
+    testing::{TestNode, Value, json},
 };
 use proptest::prelude::*;
 use serde::{Deserialize, Serialize};
+use serde_json::value::to_raw_value;
 
 /// Uses its storage as requested.
 struct Keeper {
@@ -194,15 +196,63 @@ fn reading_as_another_type_is_an_error_that_names_the_key() {
     }
 }
 
-#[test]
-fn values_with_up_to_127_levels_of_nesting_can_be_read_back() {
-    let node = keeper();
-    for (levels, readable) in [(127, true), (128, false)] {
-        let nested: Box<serde_json::value::RawValue> =
-            serde_json::from_str(&format!("{}{}", "[".repeat(levels), "]".repeat(levels))).unwrap();
-        node.storage().put("nested", &nested).unwrap();
-        assert_eq!(node.storage().get::<serde_json::Value>("nested").is_ok(), readable, "{levels}");
+/// Writes a value in each way. Returns whether that was accepted. If so, it has to be read back, and if not, nothing may be written.
+fn is_stored(value: &impl Serialize) -> bool {
+    let mut node = keeper();
+    node.writes();
+
+    let storage = node.storage();
+    let results = [
+        storage.put("key", value),
+        storage.append(value).map(drop),
+        storage.part("part").map::<u8, _>("map").put(&1, &value),
+    ];
+    if results.iter().all(Result::is_err) {
+        assert!(node.writes().is_empty());
+        return false;
     }
+
+    let expected = Some(json!(value));
+    assert_eq!(storage.get("key").unwrap(), expected);
+    assert_eq!(storage.entry(0).unwrap(), expected);
+    assert_eq!(storage.part("part").map::<u8, _>("map").get(&1).unwrap(), expected);
+    true
+}
+
+#[test]
+fn a_value_is_stored_exactly_if_it_can_be_read_back() {
+    const TEXTS: [&str; 6] = ["[[{{", "]]}}", "\"[", "\\", "\\\"{", "é\n["];
+
+    for seed in 0..60 {
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let levels = random.random_range(125..131);
+
+        let value = (0..levels).fold(json!(1), |inner, _| {
+            let text = *TEXTS.choose(&mut random).unwrap();
+            if random.random() {
+                Value::from(vec![text.into(), inner])
+            } else {
+                Value::from_iter([(text, inner)])
+            }
+        });
+        assert_eq!(is_stored(&value), levels <= 127, "seed {seed}");
+        assert_eq!(is_stored(&to_raw_value(&value).unwrap()), levels <= 127, "seed {seed}");
+    }
+    assert!(is_stored(&vec![[0]; 1_000]));
+}
+
+#[test]
+fn values_that_would_be_read_as_others_are_refused() {
+    // A client can send it, as long as the key is not the first.
+    let wrapper: Value = serde_json::from_str(r#"{"a":1,"$serde_json::private::RawValue":2}"#).unwrap();
+    let is_readable = serde_json::from_str::<Value>(&wrapper.to_string()).is_ok();
+
+    assert_eq!(is_stored(&wrapper), is_readable);
+    assert!(is_stored(&wrapper.to_string()));
+    assert!(!is_stored(&BTreeMap::from([("$serde_json::private::RawValue", 2)])));
+    assert!(!is_stored(&[f64::NAN]));
+    assert!(!is_stored(&f32::INFINITY));
+    assert!(!is_stored(&Some(None::<u8>)));
 }
 
 thread_local! {

@@ -87,7 +87,7 @@ impl Member {
     /// Takes a message for the service.
     pub(super) fn accept(&self, message: &RawMessage<'_>) -> Result<()> {
         if wrapper::is_reliable(message.kind()) {
-            return Err(Error::not_supported("a replicated node takes no reliable messages"));
+            return wrapper::refuse_reliable(&self.node, message);
         }
         if message.src == NAME {
             return Err(Error::malformed_request(format_args!(

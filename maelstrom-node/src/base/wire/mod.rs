@@ -27,6 +27,7 @@ mod node_id;
 pub mod pairs;
 mod pairs_map;
 mod raw_payload;
+mod readable;
 mod scanner;
 mod size_limit;
 #[cfg(test)]
@@ -54,6 +55,7 @@ pub(crate) use self::{
     flat::empty_is_null,
     lossless::Lossless,
     raw_payload::{invalid_value, read_body},
+    readable::{require_readable, require_readable_fields},
     size_limit::write_within,
     text::{plain_len, trusted_raw_value},
     writer::{to_json, to_text, write_json, write_string},

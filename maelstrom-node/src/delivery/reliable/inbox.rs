@@ -3,8 +3,15 @@
 //! A reliable handler can't be `async`. Either its message would be acknowledged before its work is stored, or the code
 //! before an `.await` would run again after a crash. A message counts as handled even if its handler fails, because
 //! retrying it could block the link forever.
+//!
+//! A message that reaches no handler is *held*: the cursor stays before it, so its sender keeps it and all later ones. Only another
+//! program could take it, so it is not tried again before the next start.
 
-use std::fmt;
+use std::{
+    collections::BTreeMap,
+    fmt,
+    hash::{Hash, Hasher},
+};
 
 use maelstrom::{Error, NodeId, Result, storage::Storage};
 use serde_json::value::RawValue;
@@ -30,6 +37,8 @@ pub(crate) struct Inbox {
     names_bytes: usize,
     /// The number of the replaced streams of all senders.
     replaced: u64,
+    /// For each sender with a cursor, the last place at which a message was held since the start.
+    held: BTreeMap<NodeId, Cursor>,
 }
 
 /// What a receiver has to do about a batch, all in the same step.
@@ -58,6 +67,34 @@ impl Inbox {
         Self {
             names_bytes: senders.iter().map(String::len).sum(),
             replaced: senders.iter().map(|sender| entry_count(storage.part(&replaced_part(sender)))).sum(),
+            held: BTreeMap::new(),
+        }
+    }
+
+    /// Returns whether a batch begins with a held message. It gets no answer, which would end its sender's backoff.
+    pub(crate) fn is_held(&self, sender: &NodeId, batch: &Batch<'_>) -> bool {
+        self.position_of_held(sender, batch) == Some(0)
+    }
+
+    /// Takes back the last `count` messages that were admitted. Returns the acknowledgement that replaces the `admitted` one.
+    pub(crate) fn hold(
+        &mut self,
+        storage: Storage<'_>,
+        sender: &NodeId,
+        admitted: Cursor,
+        count: usize,
+    ) -> Result<Cursor> {
+        let cursor = Cursor { next: admitted.next - count as u64, ..admitted };
+
+        storage.part(CURSORS).put(sender, &cursor.to_stored())?;
+        self.held.insert(sender.clone(), cursor);
+        Ok(cursor)
+    }
+
+    /// Hashes what is not in the storage. Usually that is nothing.
+    pub(crate) fn hash_volatile(&self, hasher: &mut impl Hasher) {
+        for (sender, cursor) in &self.held {
+            (sender, cursor.to_stored()).hash(hasher);
         }
     }
 
@@ -67,8 +104,12 @@ impl Inbox {
         storage: Storage<'_>,
         members: &[NodeId],
         sender: &NodeId,
-        batch: Batch<'m>,
+        mut batch: Batch<'m>,
     ) -> Result<Admission<'m>> {
+        if let Some(position) = self.position_of_held(sender, &batch) {
+            batch.messages.truncate(position);
+        }
+
         let cursors = storage.part(CURSORS);
 
         match cursors.get(sender)?.map(Cursor::from_stored) {
@@ -82,6 +123,12 @@ impl Inbox {
                 pass(storage, sender, batch, 0)
             }
         }
+    }
+
+    /// Returns how many messages of a batch's stream come before the held one, unless its sender no longer has that.
+    fn position_of_held(&self, sender: &NodeId, batch: &Batch<'_>) -> Option<usize> {
+        let held = self.held.get(sender).filter(|held| held.stream == batch.stream)?;
+        held.next.checked_sub(batch.first)?.try_into().ok()
     }
 
     /// Admits a batch that replaces the stream of the `current` cursor.

@@ -78,7 +78,7 @@ impl Queue {
             self.begin_stream(storage, seed)?;
         }
 
-        storage.part(&self.messages_part()).append(&*message)?;
+        storage.part(&self.messages_part()).append_verbatim(&*message)?;
         self.bytes += message.get().len();
         self.messages.push_back(message);
         Ok(())

@@ -18,7 +18,7 @@
 //!
 //! # The receiver
 //!
-//! It stores one `stream` and `next` for each sender, and answers every well-formed batch with them. It also
+//! It stores one `stream` and `next` for each sender, and answers a well-formed batch with them. It also
 //! remembers the `next` of the last 1,024 streams that were replaced.
 //!
 //! - For the stored stream, it handles the messages from `next` on, or from `first` if that is higher.
@@ -26,6 +26,9 @@
 //! - If it remembers that stream, it handles only those from its `next` on. If there are none, it keeps the stored stream,
 //!   and answers with the remembered one.
 //! - For any other stream it handles nothing, since the batch may be a late one of an earlier incarnation of the sender.
+//!
+//! It stops before a message that its program can't take, and answers with that message's number. Until its next start, it answers no
+//! batch whose `first` is that number. So the sender treats it like a node that is down.
 //!
 //! It logs when it has no record of the message before `first`, and when a stream may be one that it has forgotten.
 //!
@@ -69,7 +72,7 @@ pub(crate) struct Batch<'m> {
 }
 
 /// How far a receiver has handled the messages of a sender.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Cursor {
     pub(super) stream: u64,
     /// The number of the message that it waits for.

@@ -20,7 +20,7 @@ use crate::{
     },
     engine::{EngineOptions, Failure, any_engine::AnyEngine, options::TestOptions},
     node::{client::Request, context::Context, definition::Node, part::Messages, participant::Participant},
-    shared_state::observed::notice::Notice,
+    shared_state::{dropped::Dropped, hints::Hint, observed::notice::Notice},
     storage::{Batch, Snapshot},
 };
 pub use crate::{
@@ -173,6 +173,19 @@ pub fn refuse_marked(ctx: &Outer, inner: &Messages, message: &RawMessage<'_>) ->
 /// Whether this is the type of a packet of reliable messages.
 pub fn is_reliable(kind: &str) -> bool {
     [reliable::BATCH, reliable::ACKNOWLEDGEMENT].contains(&kind)
+}
+
+/// Leaves a packet of reliable messages unanswered, so that its sender keeps them. A peer repeats it, and is named only once.
+pub fn refuse_reliable(ctx: &Outer, message: &RawMessage<'_>) -> Result<()> {
+    const CAUSE: &str = "a replicated node takes no reliable messages";
+
+    if message.expects_reply() || ctx.runtime().identity().is_client(&message.src) {
+        return Err(Error::not_supported(CAUSE));
+    }
+
+    let (kind, sender) = (message.kind().into(), message.src.clone());
+    ctx.runtime().hint(&Hint::Dropped(Dropped::Refused { kind, sender, cause: CAUSE.to_owned() }));
+    Ok(())
 }
 
 /// Returns the receivers that have not acknowledged all stored reliable messages.

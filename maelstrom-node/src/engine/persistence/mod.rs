@@ -16,6 +16,7 @@
 
 mod durable_timers;
 mod keys;
+mod reliable;
 mod saving;
 
 use std::{
@@ -100,10 +101,8 @@ fn handle_reliable(engine: &mut AnyEngine, packet: &RawMessage<'_>) {
     probes::work_began(engine, "link");
     hosting::begin_other_work(engine);
 
-    Rc::clone(&engine.shared.runtime).receive_on_link(packet, &mut |message, bytes| {
-        engine.dispatch(message, bytes);
-        engine.follow_handler();
-    });
+    let runtime = Rc::clone(&engine.shared.runtime);
+    runtime.receive_on_link(packet, &mut |message, bytes| engine.offer_reliable(message, bytes));
 }
 
 #[inline]

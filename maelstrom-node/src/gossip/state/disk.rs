@@ -49,7 +49,7 @@ impl Disk {
     }
 
     fn append(&mut self, storage: Storage<'_>, delta: &Delta) {
-        storage.append(delta).expect("a delta is JSON, and the log has indices left");
+        storage.append_verbatim(delta).expect("a delta is JSON, and the log has indices left");
         self.bytes += delta.bytes();
     }
 }

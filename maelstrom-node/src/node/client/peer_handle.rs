@@ -8,7 +8,7 @@ use super::{Call, Calls, Request, reply::Expected};
 use crate::{
     base::{
         error::{Error, Result},
-        wire::{NodeId, WithoutIds},
+        wire::{NodeId, WithoutIds, require_readable_fields},
     },
     node::{part::Messages, protocol::Protocol},
     shared_state::Runtime,
@@ -117,14 +117,16 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
     /// [`#[message(reliable)]`](crate::annotations::method::message::reliable).
     ///
     /// # Errors
-    /// Code 11 if the queue of a receiver is full, 14 if the message has more than 1 MiB, and 13 if it cannot be serialized.
-    /// Then no receiver gets it.
+    /// Code 11 if the queue of a receiver is full, 14 if the message has more than 1 MiB, and 13 if it cannot be serialized, or a field is
+    /// nested too deeply to be decoded. Then no receiver gets it.
     pub fn send_reliably<T: Serialize + ?Sized>(&self, payload: &T) -> Result<()> {
-        let payload = self.runtime.serialize(payload);
-        let payload =
-            payload.map_err(|error| Error::crash(error).context("serializing a reliable message"))?;
+        let serializing = |error: Error| error.context("serializing a reliable message");
+        let json = self.runtime.serialize(payload).map_err(|error| serializing(Error::crash(error)))?;
 
-        self.runtime.send_reliably(self.to.ids(), &self.prefix, &payload)
+        // A message that no program can decode would hold up its link for ever.
+        require_readable_fields(payload, &json).map_err(serializing)?;
+
+        self.runtime.send_reliably(self.to.ids(), &self.prefix, &json)
     }
 
     /// Returns a handle of the receivers' parts with this prefix.

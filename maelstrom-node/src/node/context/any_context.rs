@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     base::{
-        error::{Error, Result},
+        error::{Error, ErrorCode, Result},
         wire::{NodeId, RawMessage, write_json},
     },
     node::{
@@ -300,6 +300,12 @@ impl AnyContext {
     pub(crate) fn finish_message(&self, result: thread::Result<Result<()>>, message: &RawMessage<'_>) {
         if let (Some(collector), Ok(result)) = (self.collector(), &result) {
             self.note_return(collector, message.kind(), result);
+        }
+
+        match &result {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => self.runtime().links.last_failure.set(Some(error.code())),
+            Err(_) => self.runtime().links.last_failure.set(Some(ErrorCode::Crash)),
         }
         self.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
     }

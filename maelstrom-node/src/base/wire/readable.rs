@@ -1,0 +1,83 @@
+//! The JSON that `serde_json` writes, but does not read again. `lossless.rs` refuses the values that it would change.
+
+use std::io;
+
+use serde::Serialize;
+use serde_json::ser::Formatter;
+
+use super::{RAW_VALUE, plain_len};
+use crate::base::error::{Error, Result};
+
+/// The number of lists and objects around a value beyond which the parser gives up.
+const MAX_LEVELS: usize = 127;
+
+/// Writes `null` for each raw value.
+struct WithoutRawValues;
+
+impl Formatter for WithoutRawValues {
+    fn write_raw_fragment<W: io::Write + ?Sized>(&mut self, writer: &mut W, _: &str) -> io::Result<()> {
+        writer.write_all(b"null")
+    }
+}
+
+/// Fails unless this JSON can be decoded.
+pub(crate) fn require_readable(json: &str) -> Result<()> {
+    check(json.as_bytes(), MAX_LEVELS)
+}
+
+/// Fails unless a handler can decode the fields of a payload, whose JSON is given. A raw value is taken to be received as one.
+pub(crate) fn require_readable_fields<T: Serialize + ?Sized>(payload: &T, json: &[u8]) -> Result<()> {
+    // Each field is decoded by itself.
+    let check_fields = |json: &[u8]| check(json, MAX_LEVELS + 1);
+
+    check_fields(json).or_else(|_| {
+        let mut serializer = serde_json::Serializer::with_formatter(Vec::new(), WithoutRawValues);
+        payload.serialize(&mut serializer)?;
+
+        check_fields(&serializer.into_inner())
+    })
+}
+
+fn check(json: &[u8], max_levels: usize) -> Result<()> {
+    let mut levels = 0_usize;
+    let mut rest = json;
+
+    while let [byte, after @ ..] = rest {
+        rest = after;
+
+        match byte {
+            b'"' => rest = after_string(rest),
+            b'[' | b'{' if levels == max_levels => {
+                return Err(Error::crash(format_args!(
+                    "a value that is nested more than {MAX_LEVELS} levels deep could not be read again"
+                )));
+            }
+            // A `Value` takes such an object for a wrapper of JSON text. It sorts its keys, so a client can put this one first.
+            b'{' if begins_with_string(rest, RAW_VALUE) => {
+                return Err(Error::crash(format_args!(
+                    "an object that begins with the key `{RAW_VALUE}` could not be read again"
+                )));
+            }
+            b'[' | b'{' => levels += 1,
+            b']' | b'}' => levels = levels.saturating_sub(1),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Returns what follows a string that has been opened.
+fn after_string(mut rest: &[u8]) -> &[u8] {
+    loop {
+        match &rest[plain_len(rest)..] {
+            [b'\\', _, after @ ..] => rest = after,
+            [_, after @ ..] => return after,
+            [] => return &[],
+        }
+    }
+}
+
+fn begins_with_string(json: &[u8], text: &str) -> bool {
+    let rest = json.strip_prefix(b"\"").and_then(|rest| rest.strip_prefix(text.as_bytes()));
+    rest.is_some_and(|rest| rest.starts_with(b"\""))
+}

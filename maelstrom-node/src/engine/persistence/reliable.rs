@@ -1,0 +1,38 @@
+//! Decides whether a node has *taken* a reliable message, which is only then acknowledged.
+//!
+//! A message is taken once its handler has begun, whatever that returns. A `#[fallback]`, and a node without the macro, decode for
+//! themselves. They leave a message by returning `not-supported` or `malformed-request`.
+
+use crate::{
+    base::{error::ErrorCode, wire::RawMessage},
+    engine::any_engine::AnyEngine,
+};
+
+/// The field that `#[message(optional)]` adds.
+const OPTIONAL: &str = "$optional";
+
+impl AnyEngine {
+    /// Runs the handler of a reliable message, whose text has this length. Returns whether the node has taken the message.
+    pub(super) fn offer_reliable(&mut self, message: &mut RawMessage<'_>, bytes: usize) -> bool {
+        let earlier_runs = self.runtime().keys.handler_runs.get();
+        self.runtime().links.last_failure.set(None);
+
+        self.dispatch(message, bytes);
+
+        let is_taken = match self.runtime().links.last_failure.get() {
+            None => true,
+            Some(_) if self.messages.handles(message.kind()) => {
+                self.runtime().keys.handler_runs.get() > earlier_runs
+            }
+            Some(ErrorCode::NotSupported) => is_optional(message),
+            Some(code) => code != ErrorCode::MalformedRequest,
+        };
+
+        self.follow_handler();
+        is_taken
+    }
+}
+
+fn is_optional(message: &RawMessage<'_>) -> bool {
+    message.body.payload.get(OPTIONAL).is_some_and(|mark| mark.get() == "true")
+}

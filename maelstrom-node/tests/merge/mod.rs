@@ -4,6 +4,7 @@ mod absurd_deltas;
 mod add_wins;
 mod derive;
 mod drawn;
+mod erasure;
 mod in_a_node;
 mod ready_types;
 mod removals;

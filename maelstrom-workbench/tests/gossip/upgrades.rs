@@ -1,11 +1,11 @@
-//! What a test of an upgrade says when a node overwrites a value that it reads only in part.
+//! What a test of an upgrade says when a node tries to overwrite a value that it reads only in part.
 
 use maelstrom::{Gossip, Node, gossip::Register};
 use maelstrom_workbench::{Bounds, Simulation, checker::Verdict};
 use serde::{Deserialize, Serialize};
 use test_support::time::{ms, secs};
 
-const FINDING: &str = "can't read a delta of the gossiped field `flag` in full, and has overwritten it";
+const FINDING: &str = "a change of the gossiped field `flag` would erase `owner`";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Flag {
@@ -62,15 +62,15 @@ fn take_turns<N: Node>(simulation: Simulation<N>, owner: Option<u8>) -> Simulati
 }
 
 #[test]
-fn an_old_version_that_erases_a_field_fails() {
+fn an_old_version_that_would_erase_a_field_fails() {
     let report = take_turns(upgrade::<Plain, Owning>(), Some(7)).run();
 
     assert_eq!(report.verdict(), Verdict::Invalid);
-    assert!(report.runs()[0].problems[0].text.starts_with(&format!("n0 (Plain) {FINDING}")));
+    assert!(report.runs()[0].problems.iter().any(|problem| problem.text.contains(FINDING)));
 }
 
 #[test]
-fn a_model_check_finds_the_erasure() {
+fn a_model_check_finds_the_refusal() {
     let writes = upgrade::<Plain, Owning>().scenario(async |cluster| {
         for node in ["n1", "n0"] {
             // An upgrade makes it time out.
@@ -89,9 +89,9 @@ fn an_empty_field_is_no_loss() {
 }
 
 #[test]
-fn a_new_version_that_has_dropped_a_field_gets_a_warning() {
+fn a_new_version_that_has_dropped_a_field_fails_too() {
     let report = take_turns(upgrade::<Owning, Plain>(), Some(7)).run();
 
-    report.assert_valid();
-    assert!(report.runs()[0].warnings.iter().any(|warning| warning.contains(FINDING)));
+    assert_eq!(report.verdict(), Verdict::Invalid);
+    assert!(report.runs()[0].problems.iter().any(|problem| problem.text.contains(FINDING)));
 }

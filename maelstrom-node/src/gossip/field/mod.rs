@@ -20,7 +20,7 @@ use std::{
 
 use maelstrom::{
     Context, NodeId, Part, Result,
-    driver_api::steps::{UnstartedGossip, note_effect},
+    driver_api::steps::{UnstartedGossip, is_converting, note_effect},
 };
 
 use self::options::Options;
@@ -87,9 +87,13 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// they remove a key from a map, that also removes the data under the key that they cannot read. Changing the type of a value is never
 /// compatible.
 ///
-/// **An old node that sets a [`Register`](crate::gossip::Register) replaces the whole value,** and so erases the value's new fields at
-/// every node. The node logs this, and the test of the upgrade fails. To keep a new field through such writes, give it a `Register` of
-/// its own in a `Merge` struct.
+/// **An old node can't overwrite a value with a field that it does not know,** unless that field is `null`. Setting such a
+/// [`Register`](crate::gossip::Register) panics, names the field, and changes nothing. To let old nodes go on writing, give a new field a
+/// `Register` of its own in a `Merge` struct. A write that a node has not received, or can't read at all, is concurrent with its own, so the
+/// later one wins.
+///
+/// The same holds for a field that a new program has dropped. Keep it as an `Option`, and write `None`. Only a start that raises the node's
+/// `version` may overwrite such values.
 ///
 /// Do not leave a busy cluster half upgraded, because old nodes keep each unreadable change until its key is removed.
 // `Merge` is required only where it is used. Here, it would repeat the error for a wrong `T` at each use of the field.
@@ -143,7 +147,7 @@ impl<T: 'static> Gossip<T> {
     ///
     /// # Panics
     /// If the field is not declared, or the node's `#[init]` has not returned. A change panics if its delta can't be written as JSON and
-    /// read back, as with NaN, and then changes nothing.
+    /// read back, as with NaN, or if it would [erase another program's data](Self#upgrading-gossiped-types). It then changes nothing.
     #[track_caller]
     pub fn edit(&mut self) -> Edit<'_, T>
     where
@@ -273,6 +277,21 @@ impl<T: 'static> Gossip<T> {
     }
 }
 
+impl<T, G: Deref<Target = Gossiper>> Whole<'_, T, G> {
+    /// Panics if a change would erase what another program has written. Only a conversion may do that.
+    fn refuse_erasure(&self, delta: &Delta) {
+        if let Some(member) = self.gossiper.memory.state.store.erased_member(delta)
+            && !is_converting(self.ctx)
+        {
+            panic!(
+                "a change of the gossiped field `{}` would erase `{member}`, which this program does not know: run the program \
+                 that has written it, or give the type that member",
+                self.gossiper.options.field
+            );
+        }
+    }
+}
+
 impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
     fn get(&self) -> Option<&T> {
         let state: &dyn Any = &**self.gossiper.memory.state.store.view();
@@ -283,12 +302,20 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
         note_effect(self.ctx);
 
         // It is merged from its JSON, so this replica gets exactly what the others get.
-        let written = Delta::checked(&delta)
-            .and_then(|delta| self.gossiper.write(self.ctx, delta).map_err(|error| error.to_string()));
+        let written = Delta::checked(&delta).and_then(|delta| {
+            self.refuse_erasure(&delta);
+            self.gossiper.write(self.ctx, delta).map_err(|error| error.to_string())
+        });
 
         written.unwrap_or_else(|error| {
             panic!("a change of a `{}` does not survive JSON: {error}", type_name::<T>())
         })
+    }
+
+    fn rehearse(&self, delta: T::Delta) {
+        if let Ok(delta) = Delta::checked(&delta) {
+            self.refuse_erasure(&delta);
+        }
     }
 
     fn replica(&self) -> Replica {

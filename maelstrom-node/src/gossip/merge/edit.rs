@@ -16,6 +16,9 @@ pub(crate) trait Place<T: Merge> {
     fn replica(&self) -> Replica;
     fn unix_time(&self) -> Duration;
 
+    /// Panics if a write would be refused for what it erases. It is not applied.
+    fn rehearse(&self, _write: T::Delta) {}
+
     /// Returns whether this version reads only a part of some deltas, so that keys and elements that look equal may differ.
     fn is_partial(&self) -> bool {
         false
@@ -54,6 +57,10 @@ impl<'e, T: Merge> Edit<'e, T> {
     /// Returns the replica that makes the change.
     pub fn replica(&self) -> Replica {
         self.0.replica()
+    }
+
+    pub(crate) fn rehearse(&self, write: T::Delta) {
+        self.0.rehearse(write);
     }
 
     pub(crate) fn is_partial(&self) -> bool {
@@ -104,6 +111,10 @@ where
         self.outer.apply((self.wrap)(delta))
     }
 
+    fn rehearse(&self, write: U::Delta) {
+        self.outer.rehearse((self.wrap)(write));
+    }
+
     fn replica(&self) -> Replica {
         self.outer.replica()
     }
@@ -128,6 +139,10 @@ impl<T: Merge> Place<T> for &mut Edit<'_, T> {
 
     fn apply(&mut self, delta: T::Delta) -> bool {
         self.0.apply(delta)
+    }
+
+    fn rehearse(&self, write: T::Delta) {
+        self.0.rehearse(write);
     }
 
     fn replica(&self) -> Replica {

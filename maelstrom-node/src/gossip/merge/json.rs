@@ -25,12 +25,6 @@ pub(crate) fn is_preserved(original: &Value, copy: &Value) -> bool {
     }
 }
 
-/// Whether a copy lacks a number, a string or a boolean of the original. A field that was renamed, or is empty, is no such loss.
-pub(crate) fn lacks_content(original: &Value, copy: &Value) -> bool {
-    let mut kept = sorted_scalars(copy).into_iter();
-    !sorted_scalars(original).into_iter().all(|scalar| kept.any(|other| other == scalar))
-}
-
 fn sort_lists(json: &mut Value) {
     match json {
         Value::Object(fields) => fields.values_mut().for_each(sort_lists),
@@ -40,23 +34,4 @@ fn sort_lists(json: &mut Value) {
         }
         _ => {}
     }
-}
-
-fn sorted_scalars(json: &Value) -> Vec<String> {
-    let mut scalars = Vec::new();
-    let mut unvisited = vec![json];
-
-    while let Some(json) = unvisited.pop() {
-        match json {
-            Value::Null => {}
-            Value::Object(fields) => unvisited.extend(fields.values()),
-            Value::Array(elements) => unvisited.extend(elements),
-            // A network that encodes JSON again may turn 1.0 into 1.
-            Value::Number(number) => scalars.extend(number.as_f64().map(|number| number.to_string())),
-            Value::Bool(_) | Value::String(_) => scalars.push(json.to_string()),
-        }
-    }
-
-    scalars.sort_unstable();
-    scalars
 }

@@ -59,8 +59,6 @@ struct Owner {
     changes: Vec<Decoded>,
     /// The hashes of the errors that were logged.
     complaints: BTreeSet<u64>,
-    /// Whether the log says that a write has erased what this version can't read.
-    knows_of_erasure: bool,
 }
 
 impl State {
@@ -81,7 +79,6 @@ impl State {
                 on_change,
                 changes: Vec::new(),
                 complaints: BTreeSet::new(),
-                knows_of_erasure: false,
             },
         };
         if !options.durable {
@@ -105,10 +102,6 @@ impl State {
 
     /// Merges a change of this node. One that can't be read back is refused.
     pub(crate) fn write(&mut self, ctx: &Context<Gossiper>, delta: Delta) -> serde_json::Result<Merged> {
-        if !self.owner.knows_of_erasure && self.store.erases_unread(&delta) {
-            self.owner.report_erasure(ctx);
-        }
-
         let merged = self.store.merge(&delta, self.owner.changes())?;
 
         self.record(ctx, delta, merged, None);
@@ -199,16 +192,6 @@ impl Owner {
         if let Some(on_change) = self.on_change.as_ref().filter(|_| !self.changes.is_empty()) {
             on_change(mem::take(&mut self.changes));
         }
-    }
-
-    /// `docs/formats.md` lists the line, which tests of upgrades look for.
-    fn report_erasure(&mut self, ctx: &Context<Gossiper>) {
-        self.knows_of_erasure = true;
-
-        ctx.log(format_args!(
-            "gossip of `{}`: a write replaces a value that this version reads only in part, and erases the rest at all nodes",
-            self.field
-        ));
     }
 
     /// Logs each kind of unreadable delta once. `docs/formats.md` lists the line, which tests of upgrades look for.

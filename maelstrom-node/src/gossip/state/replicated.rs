@@ -18,7 +18,7 @@ use crate::gossip::{
 pub(crate) type Decoded = Box<dyn Any>;
 
 /// Identifies a write to a leaf within the whole state.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct WriteId(u64);
 
 impl WriteId {

@@ -32,8 +32,8 @@ pub(crate) struct Store {
     understood: Option<Box<dyn Replicated>>,
     /// The deltas that are neither.
     verbatim: BTreeSet<Delta>,
-    /// The writes of which the view has got only a part.
-    partial_writes: BTreeSet<WriteId>,
+    /// The writes of which the view has got only a part, each with a member that it lacks.
+    partial_writes: BTreeMap<WriteId, String>,
     /// Deltas as they were written, by the id of this version's spelling. With them, two versions find their states equal.
     originals: BTreeMap<u64, Delta>,
     /// The number of originals at which the superseded ones are dropped.
@@ -58,7 +58,7 @@ impl Store {
             view,
             understood: None,
             verbatim: BTreeSet::new(),
-            partial_writes: BTreeSet::new(),
+            partial_writes: BTreeMap::new(),
             originals: BTreeMap::new(),
             max_originals: MIN_ORIGINALS,
             has_sealed: false,
@@ -108,10 +108,14 @@ impl Store {
         Merged { is_new: self.keep_foreign(delta), is_visible: false, fidelity: Fidelity::Lossy }
     }
 
-    /// Whether a delta would replace a value of which the node sees only a part.
-    pub(crate) fn erases_unread(&self, delta: &Delta) -> bool {
-        !self.partial_writes.is_empty()
-            && self.view.overwritten(delta).iter().any(|write| self.partial_writes.contains(write))
+    /// Returns a member that the node does not see, if a delta would replace the value that has it.
+    pub(crate) fn erased_member(&self, delta: &Delta) -> Option<&str> {
+        if self.partial_writes.is_empty() {
+            return None;
+        }
+
+        let overwritten = self.view.overwritten(delta);
+        overwritten.iter().find_map(|write| self.partial_writes.get(write)).map(String::as_str)
     }
 
     /// Returns all that the replica has, and drops the originals that are superseded.
@@ -170,7 +174,7 @@ impl Store {
     /// Keeps a delta that is not fully understood. Returns whether it is new.
     fn keep_foreign(&mut self, delta: &Delta) -> bool {
         let Foreign { path, sealed, partial_write } = self.view.read_foreign(delta);
-        self.partial_writes.extend(partial_write.map(|id_in_leaf| WriteId::new(&path, id_in_leaf)));
+        self.partial_writes.extend(partial_write.map(|(id, member)| (WriteId::new(&path, id), member)));
 
         let Some((sealed, copy)) = sealed else { return self.verbatim.insert(delta.clone()) };
         self.has_sealed = true;
@@ -203,5 +207,6 @@ impl Hash for Store {
         let understood = hidden.map(Replicated::to_deltas);
 
         (understood, &self.verbatim, &self.originals, self.max_originals).hash(hasher);
+        self.partial_writes.keys().for_each(|write| write.hash(hasher));
     }
 }

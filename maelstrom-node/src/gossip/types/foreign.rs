@@ -4,15 +4,16 @@
 
 use std::collections::BTreeMap;
 
+use maelstrom::driver_api::steps::unread_member;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, value::RawValue};
+use serde_json::value::RawValue;
 
 use super::nesting::{self, Path, path_step};
 use crate::gossip::{
     Merge,
     merge::{
         delta::{Delta, stable_hash},
-        json::{is_preserved, lacks_content, unordered_text},
+        json::{is_preserved, unordered_text},
     },
 };
 
@@ -23,8 +24,8 @@ pub struct Foreign<D> {
     pub(crate) path: Path,
     /// A delta that serializes without any loss, if a type with removal has the dot to keep it under.
     pub(crate) sealed: Option<D>,
-    /// The [`leaf_id`] of its write, if this version reads only a part of the value.
-    pub(crate) partial_write: Option<u64>,
+    /// The [`leaf_id`] of its write, and a member of the value that this version does not read, if there is one.
+    pub(crate) partial_write: Option<(u64, String)>,
 }
 
 impl<D> Foreign<D> {
@@ -59,8 +60,10 @@ impl<D> Foreign<D> {
 }
 
 pub(super) fn read_leaf<D: Serialize + DeserializeOwned>(json: &RawValue) -> Foreign<D> {
-    let partial = parse::<D>(json).filter(|delta| compare(json, delta, lacks_content));
-    Foreign { partial_write: partial.as_ref().map(leaf_id), ..Foreign::opaque() }
+    let unread = unread_member::<D>(json.get());
+    let partial_write = unread.and_then(|member| Some((leaf_id(&parse::<D>(json)?), member)));
+
+    Foreign { partial_write, ..Foreign::opaque() }
 }
 
 /// Reads the key of a map, and the delta of its value.
@@ -72,7 +75,7 @@ pub(super) fn read_entry<K: Serialize + DeserializeOwned, V: Merge>(
     let foreign = nesting::read_foreign::<V>(delta).under(&key);
 
     // The key is encoded again around the sealed delta.
-    if compare(written_key, &key, is_preserved) {
+    if is_read_in_full(written_key, &key) {
         foreign.map(|delta| (key, delta))
     } else {
         foreign.sealed_as(None)
@@ -88,9 +91,9 @@ pub(super) fn parse<'j, T: Deserialize<'j>>(json: &'j RawValue) -> Option<T> {
     serde_json::from_str(json.get()).ok()
 }
 
-/// Applies a test to some JSON, and to the JSON of what was read from it.
-fn compare(original: &RawValue, copy: &impl Serialize, test: fn(&Value, &Value) -> bool) -> bool {
+/// Whether what was read from some JSON has all that it says.
+fn is_read_in_full(original: &RawValue, copy: &impl Serialize) -> bool {
     // `to_value` would widen an `f32` to other digits.
     let copy = Delta::encode(copy).decode().ok();
-    parse(original).zip(copy).is_some_and(|(original, copy)| test(&original, &copy))
+    parse(original).zip(copy).is_some_and(|(original, copy)| is_preserved(&original, &copy))
 }

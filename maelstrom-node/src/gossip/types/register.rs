@@ -120,6 +120,13 @@ where
         let overwritten = last_writes.keys().filter_map(|key| self.get()?.get(key)?.stamp());
         let stamp = self.stamp_after(overwritten.chain(&latest_given));
 
+        // If one write is refused, none of the others may stay.
+        if self.is_partial() {
+            for (key, value) in &last_writes {
+                self.rehearse((key.clone(), (stamp.clone(), value.clone())));
+            }
+        }
+
         for (key, value) in last_writes {
             self.apply((key, (stamp.clone(), value)));
         }

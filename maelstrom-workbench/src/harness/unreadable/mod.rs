@@ -8,7 +8,7 @@
 //! | … and the sender passes the error on to a client | problem | it was not prepared for it |
 //! | a gossiped delta | problem | the node can't see data that it has a place for |
 //! | … because of an unknown variant or field | explanation | gossip keeps it for the versions that know it |
-//! | a part of a gossiped value that the node then overwrites | problem | that part is erased at all nodes |
+//! | a part of a gossiped value that a node of the last release then overwrites | problem | that part is erased at all nodes |
 //! | … in the last of several versions | warning | that version may have dropped the field on purpose |
 //! | a stored value | warning | the node may discard it on purpose |
 //! | a value in a service | explanation | the node may read it again, as another type |

@@ -19,8 +19,6 @@ use super::{
 
 const CLIENT: &str = "c0";
 const UNIX_EPOCH: Duration = Duration::from_secs(1_700_000_000);
-const PARTIAL_OVERWRITE: &str =
-    "gossip of `state`: a write replaces a value that this version reads only in part";
 
 pub(super) struct Cluster<'c> {
     pub(super) now: Duration,
@@ -39,8 +37,6 @@ pub(super) struct Machine {
     pub(super) node_ids: Vec<usize>,
     /// `None` while it is down.
     pub(super) process: Option<Box<dyn Process>>,
-    /// The lines about partial overwrites that it has logged since its start.
-    pub(super) warnings: usize,
     started: Duration,
     next_timer: Option<Duration>,
 }
@@ -78,7 +74,6 @@ impl<'c> Cluster<'c> {
 
         machine.process = Some(process::spawn(self.case, version, options));
         machine.started = self.now;
-        machine.warnings = 0;
 
         let node_ids: Vec<_> = machine.node_ids.iter().copied().map(name).collect();
         let joins = node >= self.case.founders;
@@ -142,8 +137,6 @@ impl<'c> Cluster<'c> {
 
         machine.next_timer = process.next_timer().map(|time| self.now.max(machine.started + time));
         machine.disk.apply(&self.output.writes);
-        machine.warnings +=
-            self.output.logs.iter().filter(|line| line.text.starts_with(PARTIAL_OVERWRITE)).count();
 
         for (to, line) in self.output.messages().filter(|(to, _)| **to != CLIENT) {
             let to = to[1..].parse().expect("it is the name of a node");

@@ -16,8 +16,6 @@ pub(super) enum Rule {
 
     /// A removal covers all that its replica has received, also what its version can't read.
     RemovalsCoverAll,
-    /// A node logs that it replaces a value which it reads only in part, once after each start.
-    PartialOverwritesAreLogged,
 
     /// What a node writes after the restoring of a backup counts, and harms nothing else.
     OldDisksAreSafe,

@@ -51,8 +51,8 @@ impl History {
         self.prerequisites[receipt]
     }
 
-    /// Notes the changes of one handler, and returns their receipts.
-    pub(super) fn note(&mut self, writer: &Writer, changes: &[Change]) -> Receipts {
+    /// Notes the changes of one handler, and returns their receipts. A `refused` one has nothing but its receipt.
+    pub(super) fn note(&mut self, writer: &Writer, changes: &[Change], refused: Receipts) -> Receipts {
         let first = self.prerequisites.len();
         let receipts: Receipts = (first..first + changes.len()).collect();
 
@@ -61,6 +61,7 @@ impl History {
             self.prerequisites.push(seen.union(receipts));
 
             match change.clone() {
+                _ if refused.contains(receipt) => {}
                 Change::Write(place, value) => self.note_write(receipt, place, value, seen),
                 Change::Remove(removal) => self.note_removal(receipt, removal, writer.version, seen),
             }

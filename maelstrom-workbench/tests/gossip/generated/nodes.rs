@@ -1,6 +1,10 @@
 //! The nodes, which all take the same requests, but for one about the added field.
 
-use std::{any::Any, collections::BTreeSet};
+use std::{
+    any::Any,
+    collections::BTreeSet,
+    panic::{AssertUnwindSafe, catch_unwind},
+};
 
 use maelstrom::{Gossip, Node, NodeId, gossip::Merge};
 
@@ -53,8 +57,8 @@ impl OneField {
     }
 
     #[rpc]
-    fn change(&mut self, first: Receipt, changes: Vec<Change>) {
-        make(&mut self.state, first, &changes);
+    fn change(&mut self, first: Receipt, changes: Vec<Change>, refused: Vec<Receipt>) {
+        make(&mut self.state, first, &changes, &refused);
     }
 }
 
@@ -92,8 +96,8 @@ impl<S: Piece> TwoFields<S> {
     }
 
     #[rpc]
-    fn change(&mut self, first: Receipt, changes: Vec<Change>) {
-        make(&mut self.state, first, &changes);
+    fn change(&mut self, first: Receipt, changes: Vec<Change>, refused: Vec<Receipt>) {
+        make(&mut self.state, first, &changes, &refused);
     }
 
     #[rpc]
@@ -123,9 +127,13 @@ impl<S: Piece> Readable for TwoFields<S> {
     }
 }
 
-fn make<S: Piece>(state: &mut Gossip<Receipted<S>>, first: Receipt, changes: &[Change]) {
+/// Exactly the `refused` changes have to fail.
+fn make<S: Piece>(state: &mut Gossip<Receipted<S>>, first: Receipt, changes: &[Change], refused: &[Receipt]) {
     for (receipt, change) in (first..).zip(changes) {
-        S::change(state.edit().content(), change.path(), change);
+        let outcome =
+            catch_unwind(AssertUnwindSafe(|| S::change(state.edit().content(), change.path(), change)));
+        assert_eq!(outcome.is_err(), refused.contains(&receipt), "whether {change:?} is refused");
+
         state.edit().receipts().insert(receipt);
     }
 }

@@ -36,7 +36,6 @@ pub(super) struct Observed {
     /// The changes of its last handler.
     acknowledged: Receipts,
     has_just_started: bool,
-    owes_warning: bool,
 }
 
 impl Observer {
@@ -69,13 +68,16 @@ impl Observer {
         }
     }
 
-    pub(super) fn note_changes(&mut self, node: usize, changes: &[Change]) {
+    /// Returns the receipts of the changes that the node has to refuse. The first change has the receipt `first`.
+    pub(super) fn note_changes(&mut self, node: usize, first: Receipt, changes: &[Change]) -> Receipts {
         let observed = &mut self.nodes[node];
+        let mut refused = Receipts::default();
 
-        for change in changes {
-            if let (Version::Old, Change::Write(place, value)) = (observed.version, change) {
-                observed.owes_warning |=
-                    specification::replaces_partial_value(&self.history, &observed.view, *place, *value);
+        for (receipt, change) in (first..).zip(changes) {
+            if let (Version::Old, Change::Write(place, value)) = (observed.version, change)
+                && specification::replaces_partial_value(&self.history, &observed.view, *place, *value)
+            {
+                refused.insert(receipt);
             }
         }
 
@@ -84,7 +86,8 @@ impl Observer {
             seen: observed.view.receipts,
             is_restored: observed.is_restored,
         };
-        observed.acknowledged = self.history.note(&writer, changes);
+        observed.acknowledged = self.history.note(&writer, changes, refused);
+        refused
     }
 
     pub(super) fn note_addition(&mut self, node: usize, receipt: Receipt) {
@@ -109,7 +112,6 @@ impl Observer {
         // A version without that field leaves it on the disk.
         view.added = view.added.or(before.added);
         observed.check_nothing_is_lost(&view)?;
-        observed.check_warnings(cluster.machines[node].warnings)?;
 
         if observed.has_just_started || view.receipts != before.receipts || view.facts != before.facts {
             specification::check(&self.history, observed.version, before, &view)?;
@@ -165,7 +167,6 @@ impl Observed {
             version,
             acknowledged: Receipts::default(),
             has_just_started: true,
-            owes_warning: false,
         }
     }
 
@@ -178,15 +179,6 @@ impl Observed {
         let lost = self.view.added.unwrap_or_default().without(view.added.unwrap_or_default());
         if !lost.is_empty() {
             return Rule::NothingIsLost.broken(format!("has lost {lost:?} of the added field"));
-        }
-        Ok(())
-    }
-
-    fn check_warnings(&self, warnings: usize) -> Checked {
-        let expected = usize::from(self.owes_warning);
-        if warnings != expected {
-            return Rule::PartialOverwritesAreLogged
-                .broken(format!("has warned {warnings} times, not {expected}"));
         }
         Ok(())
     }

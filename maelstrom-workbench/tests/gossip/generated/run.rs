@@ -58,8 +58,11 @@ impl Runner<'_> {
             Step::Change { node, first, changes } => {
                 // The clock orders the writes of a register.
                 self.sleep(ms(1))?;
-                self.observer.note_changes(node, &changes);
-                self.request(node, json!({"type": "change", "first": first, "changes": changes}))?;
+                let refused: Vec<_> = self.observer.note_changes(node, first, &changes).iter().collect();
+                self.request(
+                    node,
+                    json!({"type": "change", "first": first, "changes": changes, "refused": refused}),
+                )?;
             }
             Step::Add(node, receipt) => {
                 self.observer.note_addition(node, receipt);

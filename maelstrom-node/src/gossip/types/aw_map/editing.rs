@@ -225,6 +225,11 @@ where
         }
     }
 
+    fn rehearse(&self, write: V::Delta) {
+        let update = Update::new(self.key.clone(), self.map.next_dot(), write, None);
+        self.map.rehearse(AwMapDelta::new(Some(update), Vec::new()));
+    }
+
     fn replica(&self) -> Replica {
         self.map.replica()
     }

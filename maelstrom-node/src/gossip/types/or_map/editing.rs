@@ -144,6 +144,10 @@ where
         has_changed
     }
 
+    fn rehearse(&self, write: V::Delta) {
+        self.map.rehearse(OrMapDelta::update(self.key.clone(), self.dot.clone(), write));
+    }
+
     fn replica(&self) -> Replica {
         author_within(&self.dot, &self.map.replica())
     }

@@ -52,7 +52,8 @@ fn problems_of_upgrade(is_optional: bool) -> Vec<String> {
         cluster.client_as::<New>("n1").tell(is_optional).await?;
         cluster.sleep(Duration::from_secs(1)).await;
 
-        assert_eq!(cluster.client("n0").total().await?, 1);
+        // `add` waits behind a message that is not optional.
+        assert_eq!(cluster.client("n0").total().await?, u64::from(is_optional));
         Ok(())
     });
 

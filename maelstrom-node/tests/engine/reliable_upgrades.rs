@@ -42,7 +42,9 @@ impl Old {
     fn keep(_value: Value) {}
 
     #[message(reliable)]
-    fn keep_raw(_value: Box<RawValue>) {}
+    fn keep_raw(value: Box<RawValue>) {
+        drop(value);
+    }
 }
 
 #[derive(Default)]

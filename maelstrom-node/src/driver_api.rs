@@ -170,6 +170,11 @@ pub mod wrapper {
         pending_bytes, program_fields, program_versions, raw_batch, read_directory, refuse_client,
         refuse_marked, refuse_reliable, reply, stored, undelivered, unused_bytes, version_set_by, wake_at_jumps, warn,
     };
+    pub use crate::{
+        engine::hosting::copies::{keep_copy, keeps_copies},
+        node::durable::catalog::versions_set_by,
+        storage::kept_copies::{COPIED_CLUSTER, CopyOutcome, KeptCopy, kept_copies},
+    };
 }
 
 /// The meaning of a request over HTTP, which `run` and the hosts' gateway share. Each has its own server.

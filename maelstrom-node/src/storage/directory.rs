@@ -87,6 +87,10 @@ impl SystemDirectory {
         })
     }
 
+    pub(crate) fn resolved(&self) -> &Path {
+        &self.resolved
+    }
+
     fn create_and_lock(path: &Path) -> io::Result<Self> {
         create(path)?;
         let resolved = fs::canonicalize(path)?;
@@ -237,7 +241,7 @@ impl DataFile for File {
 }
 
 #[cfg(unix)]
-mod system {
+pub(super) mod system {
     use std::{
         fs::{self, File, Metadata, Permissions},
         io,
@@ -249,7 +253,7 @@ mod system {
     const OF_GROUP: u32 = 0o070;
     const OF_ALL: u32 = 0o777;
 
-    pub(super) fn create_private(path: &Path) -> io::Result<File> {
+    pub(in crate::storage) fn create_private(path: &Path) -> io::Result<File> {
         File::options().write(true).create_new(true).mode(PRIVATE).open(path)
     }
 
@@ -282,7 +286,7 @@ mod system {
         lock.sync_all()
     }
 
-    pub(super) fn sync_directory(directory: &Path) -> io::Result<()> {
+    pub(in crate::storage) fn sync_directory(directory: &Path) -> io::Result<()> {
         File::open(directory)?.sync_all()
     }
 
@@ -296,7 +300,7 @@ mod system {
 }
 
 #[cfg(windows)]
-mod system {
+pub(super) mod system {
     use std::{
         fs::File,
         io::{self, Seek, SeekFrom, Write},
@@ -308,7 +312,7 @@ mod system {
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 
     /// The file gets the permissions that its directory passes on.
-    pub(super) fn create_private(path: &Path) -> io::Result<File> {
+    pub(in crate::storage) fn create_private(path: &Path) -> io::Result<File> {
         File::create_new(path)
     }
 
@@ -320,7 +324,7 @@ mod system {
         sync_directory(directory)
     }
 
-    pub(super) fn sync_directory(directory: &Path) -> io::Result<()> {
+    pub(in crate::storage) fn sync_directory(directory: &Path) -> io::Result<()> {
         File::options().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(directory)?.sync_all()
     }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::{
+    copier::Copier,
     output_writer::{OutputWriter, SendMessages},
     status_file::StatusFile,
     unix_time,
@@ -11,7 +12,7 @@ use crate::{
     base::error::Result,
     engine::{EngineOptions, any_engine::AnyEngine, probes::stopwatch::Stopwatch},
     node::any_node::UnstartedNode,
-    storage::{SystemDirectory, WriteAheadLog},
+    storage::{SystemDirectory, WriteAheadLog, kept_copies::remove_draft},
 };
 
 /// Output is written before all lines of a read have been handled if it is larger than this. Replies are about as long
@@ -50,9 +51,16 @@ impl EventLoop {
         send: SendMessages,
     ) -> Result<Self> {
         let mut storage = None;
+        let mut copier = None;
         let mut notice = None;
         if let Some(directory) = directory {
+            let path = directory.resolved().to_owned();
+
+            // First, since an unfinished copy may have filled the disk.
+            remove_draft(&path);
             let (log, recovered) = WriteAheadLog::open(directory)?;
+
+            copier = Some(Copier::new(path, &recovered.snapshot, node.messages));
             options = options
                 .stored(recovered.snapshot)
                 .storage_owner(recovered.owner)
@@ -68,7 +76,9 @@ impl EventLoop {
             engine.runtime().log(notice);
         }
 
-        let writer = OutputWriter::new(storage, send);
+        engine.runtime().store.keeps_copies.set(copier.is_some());
+
+        let writer = OutputWriter::new(storage, copier, send);
         Ok(Self { engine, writer, stopwatch, now: Duration::ZERO, lines_since_resume: 0, status_file: None })
     }
 

@@ -2,6 +2,7 @@
 
 pub mod activity_file;
 mod compaction_pace;
+mod copier;
 mod event_loop;
 pub(crate) mod import_check;
 mod introduction;

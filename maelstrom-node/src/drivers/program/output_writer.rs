@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use super::{
-    compaction_pace::CompactionPace, slow_disk::SlowDisk, storage_state::StorageState, sync_times::SyncTimes,
+    compaction_pace::CompactionPace, copier::Copier, slow_disk::SlowDisk, storage_state::StorageState,
+    sync_times::SyncTimes,
 };
 use crate::{
     base::error::Result,
@@ -17,6 +18,8 @@ pub(super) type SendMessages = Box<dyn FnMut(&Output)>;
 
 pub(super) struct OutputWriter<D: Directory> {
     output: Output,
+    /// It comes before the storage, which has the directory's lock.
+    copier: Option<Copier>,
     /// If `None`, stored data is lost when the process ends.
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
@@ -28,9 +31,10 @@ pub(super) struct OutputWriter<D: Directory> {
 }
 
 impl<D: Directory> OutputWriter<D> {
-    pub(super) fn new(storage: Option<WriteAheadLog<D>>, send: SendMessages) -> Self {
+    pub(super) fn new(storage: Option<WriteAheadLog<D>>, copier: Option<Copier>, send: SendMessages) -> Self {
         Self {
             output: Output::default(),
+            copier,
             storage,
             has_warned: false,
             pace: CompactionPace::default(),
@@ -45,6 +49,12 @@ impl<D: Directory> OutputWriter<D> {
     /// storing fails, no message is written.
     pub(super) fn flush(&mut self, runtime: &Runtime) -> Result<()> {
         runtime.take_output(&mut self.output);
+
+        if let Some(copier) = &mut self.copier {
+            copier.before_storing(runtime, &self.output.writes)?;
+            copier.serve_wrapper(runtime);
+        }
+
         if !self.output.writes.is_empty() {
             match &mut self.storage {
                 Some(storage) => {
@@ -92,6 +102,8 @@ impl<D: Directory> OutputWriter<D> {
     }
 
     pub(super) fn close(self) {
+        drop(self.copier);
+
         if let Some(storage) = self.storage {
             storage.close();
         }
@@ -148,7 +160,7 @@ mod tests {
             let send = Box::new(move |output: &Output| pipe.write_all(&output.bytes).unwrap());
             let engine = Engine::new((), EngineOptions::new(0));
             let mut driver =
-                Self { engine, writer: OutputWriter::new(Some(storage), send), directory, stdout };
+                Self { engine, writer: OutputWriter::new(Some(storage), None, send), directory, stdout };
             driver.receive(r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#);
             driver.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
             driver.writer.flush(driver.engine.any.runtime()).unwrap();

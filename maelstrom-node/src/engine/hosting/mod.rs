@@ -6,6 +6,7 @@
 //!
 //! The engine calls only the functions of this file. They stand in the order of a node's life.
 
+pub(crate) mod copies;
 pub(crate) mod openapi;
 mod supervised;
 pub(crate) mod wrapper;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::{
     base::error::{Error, Result},
     node::part::Messages,
-    storage::{FieldHome, Record, Storage, Store},
+    storage::{Batch, FieldHome, Record, Storage, Store},
 };
 
 /// The part of the storage that has a catalog under the name of each other part.
@@ -133,12 +133,22 @@ pub(super) fn version_in(catalogs: Storage<'_>, part: &str) -> u32 {
 
 /// Returns the version of a node's data, if this record stores it.
 pub fn version_set_by(record: &Record) -> Option<u32> {
+    version_of_catalog(record).filter(|(part, _)| part.is_empty()).map(|(_, version)| version)
+}
+
+/// Returns the versions that a batch stores, by the names of their parts.
+pub fn versions_set_by(batch: &Batch) -> BTreeMap<String, u32> {
+    let versions = batch.records().iter().filter_map(version_of_catalog);
+
+    versions.map(|(part, version)| (part.to_owned(), version)).collect()
+}
+
+fn version_of_catalog(record: &Record) -> Option<(&str, u32)> {
     if let Record::Part { name, record } = record
         && &**name == CATALOGS
         && let Record::Put { key: part, value } = &**record
-        && part.is_empty()
     {
-        return value.read().and_then(split_version).ok().map(|(version, _)| version);
+        return value.read().and_then(split_version).ok().map(|(version, _)| (&**part, version));
     }
     None
 }

@@ -69,6 +69,11 @@ impl Member {
                 continue;
             };
 
+            if let Err(error) = self.keep_unconverted_data().await {
+                self.resign(&error).await;
+                continue;
+            }
+
             let instance = Instance::start(begun.index, &self.service, &self.clock, &self.replica);
             self.instance.replace(Some(instance));
 

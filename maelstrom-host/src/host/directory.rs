@@ -16,6 +16,7 @@ use tracing::warn;
 use super::stamp;
 use crate::rules::{
     Contents,
+    copies::KeptCopy,
     disk::{DiskUse, Space},
     identity::Identity,
     report::Report,
@@ -85,8 +86,13 @@ impl Directory {
     pub(super) fn bytes(&self) -> u64 {
         let files = fs::read_dir(&self.path).into_iter().flatten();
         let lengths: u64 = files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum();
+        let of_copies: u64 = self.copies().iter().map(|copy| copy.bytes).sum();
 
-        lengths.saturating_sub(wrapper::unused_bytes(&self.path).unwrap_or(0))
+        (lengths + of_copies).saturating_sub(wrapper::unused_bytes(&self.path).unwrap_or(0))
+    }
+
+    pub(super) fn copies(&self) -> Vec<KeptCopy> {
+        wrapper::kept_copies(&self.path).into_iter().map(KeptCopy::from).collect()
     }
 
     pub(super) fn space(&self) -> Option<Space> {

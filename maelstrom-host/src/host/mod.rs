@@ -422,6 +422,7 @@ impl<T: HostTransport> Supervisor<T> {
             network: self.transport.network(),
             space: self.directory.space(),
             storage: self.node.storage_state(),
+            copies: self.directory.copies(),
         }
     }
 

@@ -23,7 +23,7 @@ use maelstrom_admin::{Extent, stored::MAX_BATCH_BYTES};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{text::decode_stream, transport::MAX_LINE_BYTES};
+use crate::{rules::copies::printed_time, text::decode_stream, transport::MAX_LINE_BYTES};
 
 const VERSION: u64 = 1;
 /// No more of a foreign file is parsed, since a `Value` takes many times the memory of its text.
@@ -101,6 +101,10 @@ impl Header {
             origin,
             source,
         }
+    }
+
+    pub(super) fn taken_at(self, time: SystemTime) -> Self {
+        Self { time: printed_time(time), ..self }
     }
 
     pub(super) fn with_format(self, format: Format) -> Self {

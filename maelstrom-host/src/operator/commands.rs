@@ -54,7 +54,7 @@ pub struct BackupArguments {
 
 #[derive(Args)]
 pub struct RestoreArguments {
-    /// The file that `backup` has written, or `-` for stdin
+    /// The file that `backup` has written, a member's copy from before a conversion, or `-` for stdin
     file: PathBuf,
     /// Only check and describe the file, which needs no running host
     #[arg(long)]
@@ -110,17 +110,17 @@ async fn restore<T: OperatorTransport>(
 ) -> Result<()> {
     // A dry run needs no operator's folder, and then does not know its target.
     let is_target_known = service.is_some() || !dry_run;
-    let service = service_name(service)?;
-    let backup = CheckedBackup::read(&file)?;
+    let target = service_name(service)?;
+    let backup = CheckedBackup::read(&file, service)?;
     let records = backup.summary.records;
 
     // Scripts read the stdout of a real restoration, so its lines stay as they are.
     let describe = if dry_run { print } else { note };
     describe(backup.header.to_string());
 
-    if backup.header.service != service {
+    if backup.header.service != target {
         let warning = if is_target_known {
-            format!("warning: the target is another service, `{service}`. It")
+            format!("warning: the target is another service, `{target}`. It")
         } else {
             "If the target is another service, it".to_owned()
         };

@@ -12,6 +12,7 @@ use crate::{
     cli::console::escape,
     rules::{
         Checks, Health, OperatorView, Reports, Trust,
+        copies::KeptCopy,
         disk::Size,
         report::{NodeState, Report},
     },
@@ -52,6 +53,8 @@ struct Row {
     data_version: Option<u32>,
     /// The authorities that its host trusts.
     authorities: Option<Vec<String>>,
+    /// Its data from before conversions.
+    copies: Option<Vec<KeptCopy>>,
 }
 
 /// The most precise word for a node.
@@ -136,6 +139,7 @@ impl Row {
             program_version: program.map(|program| program.version),
             data_version: member.map(|member| member.data_version),
             authorities: report.and_then(Trust::of).map(|trust| trust.authorities.clone()),
+            copies: report.map(|report| report.copies.clone()),
         }
     }
 

@@ -11,10 +11,12 @@ use maelstrom::NodeId;
 use maelstrom_admin::Recovery;
 
 use super::reports::ID_RULE;
-use crate::rules::{disk::DiskUse, failing_timers::FailingTimers, identity::Lineage, report::Servers};
+use crate::rules::{
+    copies::KeptCopy, disk::DiskUse, failing_timers::FailingTimers, identity::Lineage, report::Servers,
+};
 
 /// The end of the year 9999.
-const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
+pub(super) const MAX_PRINTABLE_MILLIS: u64 = 253_402_300_799_000;
 
 #[derive(Debug)]
 pub(crate) enum Problem {
@@ -89,6 +91,7 @@ pub(crate) enum Note {
     DiskRunningOut(NodeId, DiskUse),
     FailingCompaction { node: NodeId, error: String },
     FailingTimers(NodeId, FailingTimers),
+    KeptCopy(NodeId, KeptCopy),
     CheckedEarlier { node: NodeId, age_s: u64 },
     Slow { node: NodeId, timeout_ms: u64 },
 }
@@ -282,6 +285,7 @@ impl fmt::Display for Note {
             ),
             Self::NoMember(node) => write!(f, "{node} runs, but is not a member"),
             Self::DiskRunningOut(node, disk) => write!(f, "{node} {disk}"),
+            Self::KeptCopy(node, copy) => write!(f, "{node} {copy}"),
             Self::FailingCompaction { node, error } => write!(
                 f,
                 "{node} can't compact its file, which grows until the disk is full ({error}): remove the cause; the node tries \

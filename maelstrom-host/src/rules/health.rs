@@ -10,7 +10,7 @@ use maelstrom_admin::{DataCheck, ELECTION_TIMEOUT_MS, Role, Status, Votes};
 use super::{
     Reports, check_serving,
     clusters::{Cluster, are_separate_services, have_unrelated_programs},
-    disk,
+    copies, disk,
     findings::{Fault, MissingServers, Note, Problem},
     network,
     trust::{self, Trust},
@@ -88,6 +88,7 @@ impl Health {
 
         let mut notes = notes(reports, checks);
         notes.extend(disk::notes(reports));
+        notes.extend(copies::notes(reports));
         notes.extend(network::notes(reports));
         notes.extend(trust::notes(reports, problems.is_empty()));
 

@@ -11,10 +11,12 @@
 //! | `trust.rs` | Has each host followed a change of the authority? |
 //! | `crashes.rs` | Which request or timer is to blame for a crash? |
 //! | `disk.rs` | Has a node's disk room for its storage? |
+//! | `copies.rs` | Which data from before a conversion does a node keep? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;
 mod clusters;
+pub(crate) mod copies;
 pub(crate) mod crashes;
 pub(crate) mod disk;
 pub(crate) mod failing_timers;

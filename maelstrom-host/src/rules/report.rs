@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::rules::{
     Trust,
+    copies::KeptCopy,
     crashes::Work,
     disk::{Space, StorageState},
     failing_timers::FailingTimers,
@@ -53,6 +54,8 @@ pub struct Report {
     pub(crate) space: Option<Space>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) storage: Option<StorageState>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) copies: Vec<KeptCopy>,
 }
 
 /// The state of a host that connects to the others itself. Failures are texts, so that a later release can have further ones.

@@ -13,7 +13,10 @@ use maelstrom_admin::BackupChunk;
 use serde_json::value::RawValue;
 use tempfile::SpooledTempFile;
 
-use super::destination::{SPOOL_BYTES, SPOOL_NAME};
+use super::{
+    destination::{SPOOL_BYTES, SPOOL_NAME},
+    directory::{is_copy_of_member, spool_directory},
+};
 use crate::operator::backup_file::{Header, MAX_RECORD_BYTES, Reader, Summary, failure, open_input};
 
 /// A chunk ends after this many bytes of records.
@@ -37,8 +40,12 @@ struct Chunker<W> {
 }
 
 impl CheckedBackup {
-    /// Reads a file, or stdin for `-`.
-    pub(in crate::operator) fn read(path: &Path) -> Result<Self> {
+    /// Reads a file, a member's copy from before a conversion, or stdin for `-`. A copy that names no service belongs to `service`.
+    pub(in crate::operator) fn read(path: &Path, service: Option<&str>) -> Result<Self> {
+        if is_copy_of_member(path) {
+            return Self::read_from(path.display(), BufReader::new(spool_directory(path, service)?));
+        }
+
         let (name, file) = open_input(path)?;
         Self::read_from(name, file)
     }

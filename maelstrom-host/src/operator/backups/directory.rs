@@ -1,18 +1,26 @@
-//! Takes a backup from the directory of a stopped member or bare node.
+//! Takes a backup from the directory of a stopped member or bare node, or from the copy that one has kept before a conversion.
 
-use std::path::Path;
+use std::{
+    fs,
+    io::{BufWriter, Seek, Write},
+    path::Path,
+};
 
 use maelstrom::{
     Error, Result,
-    driver_api::wrapper::{self, REPLICATED, StoredData},
+    driver_api::wrapper::{self, COPIED_CLUSTER, REPLICATED, StoredData},
     storage::Snapshot,
 };
-use maelstrom_admin::stored::LocalCopy;
+use maelstrom_admin::{BootstrapOptions, stored::LocalCopy};
+use tempfile::SpooledTempFile;
 
-use super::Destination;
+use super::{
+    Destination,
+    destination::{SPOOL_BYTES, SPOOL_NAME},
+};
 use crate::{
     cli::console::{note, warn},
-    operator::backup_file::{Header, Source, Summary},
+    operator::backup_file::{Header, Source, Summary, Writer, failure},
     rules::identity::Identity,
     transport::names::service_name,
 };
@@ -31,16 +39,33 @@ pub(in crate::operator) fn back_up_directory(
     }
 
     let mut draft = destination.draft()?;
-    let mut file = draft.writer(&header)?;
-    for batch in data.to_batches() {
-        batch.records().iter().try_for_each(|record| file.add(&record.to_string()))?;
-    }
-
-    let summary = file.finish()?;
+    let summary = write(draft.writer(&header)?, &data)?;
     draft.publish()?;
 
     note(header);
     Ok(summary)
+}
+
+pub(super) fn is_copy_of_member(directory: &Path) -> bool {
+    directory.join(COPIED_CLUSTER).exists()
+}
+
+/// Returns the backup of a directory as a temporary file, which is ready to be read.
+pub(super) fn spool_directory(directory: &Path, service: Option<&str>) -> Result<SpooledTempFile> {
+    let (header, data) = read(directory, service).map_err(|error| error.context(directory.display()))?;
+
+    let mut spool = SpooledTempFile::new(SPOOL_BYTES);
+    write(Writer::new(SPOOL_NAME, BufWriter::new(&mut spool), &header)?, &data)?;
+
+    spool.rewind().map_err(|error| failure("reading", SPOOL_NAME, error))?;
+    Ok(spool)
+}
+
+fn write(mut file: Writer<impl Write>, data: &Snapshot) -> Result<Summary> {
+    for batch in data.to_batches() {
+        batch.records().iter().try_for_each(|record| file.add(&record.to_string()))?;
+    }
+    file.finish()
 }
 
 /// A member's folder is the only path that its operator may ever have typed.
@@ -64,18 +89,39 @@ fn read(directory: &Path, service: Option<&str>) -> Result<(Header, Snapshot)> {
         ));
     }
 
+    if snapshot.part(REPLICATED).is_empty() && is_copy_of_member(directory) {
+        return Ok((header_of_copy(directory, service)?, snapshot));
+    }
     if snapshot.part(REPLICATED).is_empty() {
         check_replicable(&snapshot)?;
         return Ok((Header::new(&service_of(directory, service)?, Source::BareNode, 0, None), snapshot));
     }
 
     let copy = LocalCopy::of(&snapshot)?;
-    let (generation, origin) =
-        copy.options.map_or((0, None), |cluster| (cluster.generation, cluster.known_origin()));
+    let (generation, origin) = descent(copy.options);
     let header =
         Header::new(&service_of(directory, service)?, Source::Member(copy.extent), generation, origin);
 
     Ok((header, copy.data))
+}
+
+/// A member's copy has exactly the writes that were committed before it was made.
+fn header_of_copy(copy: &Path, service: Option<&str>) -> Result<Header> {
+    let file = copy.join(COPIED_CLUSTER);
+    let reading = |error| failure("reading", file.display(), error);
+
+    let options = serde_json::from_slice(&fs::read(&file).map_err(reading)?);
+    let (generation, origin) = descent(options.map_err(|error| reading(error.into()))?);
+    let time = file.metadata().and_then(|file| file.modified()).map_err(reading)?;
+
+    // The member's directory names the service, unless the copy has been moved.
+    let service = service_of(&copy.join(".."), service)?;
+    Ok(Header::new(&service, Source::Majority, generation, origin).taken_at(time))
+}
+
+/// Returns the generation and the origin of a cluster.
+fn descent(options: Option<BootstrapOptions>) -> (u64, Option<u64>) {
+    options.map_or((0, None), |cluster| (cluster.generation, cluster.known_origin()))
 }
 
 fn check_replicable(data: &Snapshot) -> Result<()> {

@@ -331,6 +331,7 @@ impl World {
             network: None,
             space: None,
             storage: None,
+            copies: Vec::new(),
         }
     }
 

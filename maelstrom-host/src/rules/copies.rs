@@ -1,0 +1,59 @@
+//! The copies of their data that nodes keep from before conversions. Only an operator removes one, so `status` lists them all.
+
+use std::{
+    fmt,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use maelstrom::driver_api::wrapper;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Reports,
+    disk::Size,
+    findings::{MAX_PRINTABLE_MILLIS, Note},
+    report::Report,
+};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct KeptCopy {
+    /// Its name in the data directory.
+    name: String,
+    pub(crate) bytes: u64,
+    /// When it was written, as in RFC 3339.
+    time: String,
+}
+
+pub(super) fn notes(reports: &Reports) -> Vec<Note> {
+    let of_host = |report: &Report| -> Vec<Note> {
+        report.copies.iter().map(|copy| Note::KeptCopy(report.node.clone(), copy.clone())).collect()
+    };
+
+    reports.0.iter().flat_map(of_host).collect()
+}
+
+/// A file can have any time, also one that has no such text.
+pub(crate) fn printed_time(time: SystemTime) -> String {
+    let latest = UNIX_EPOCH + Duration::from_millis(MAX_PRINTABLE_MILLIS);
+
+    humantime::format_rfc3339_seconds(time.clamp(UNIX_EPOCH, latest)).to_string()
+}
+
+impl From<wrapper::KeptCopy> for KeptCopy {
+    fn from(wrapper::KeptCopy { name, bytes, time }: wrapper::KeptCopy) -> Self {
+        Self { name, bytes, time: printed_time(time) }
+    }
+}
+
+/// A sentence without its subject.
+impl fmt::Display for KeptCopy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "keeps unconverted data in `{}` ({}, written at {}): remove that from its data directory once you won't go back",
+            self.name,
+            Size(self.bytes),
+            self.time
+        )
+    }
+}

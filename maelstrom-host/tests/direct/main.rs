@@ -14,6 +14,7 @@ macro_rules! trials {
 
 mod changes;
 mod compose;
+mod copies;
 mod disks;
 mod limits;
 mod nodes;
@@ -48,6 +49,9 @@ fn main() -> maelstrom::Result<()> {
     let trials = [
         changes::trials(),
         compose::trials(),
+        copies::trials(),
+        #[cfg(target_os = "linux")]
+        copies::file_calls::trials(),
         disks::trials(),
         limits::trials(),
         procedures::trials(),

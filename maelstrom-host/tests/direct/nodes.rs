@@ -7,7 +7,10 @@ use maelstrom_replicated::Replicated;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::tables::{Archive, Hotel};
+use crate::{
+    copies::tills::{Broken, Cents, Euros},
+    tables::{Archive, Hotel},
+};
 
 pub(crate) const VARIABLE: &str = "TEST_NODE";
 /// More than fits into the buffers of two sockets.
@@ -95,6 +98,11 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "values" => maelstrom::run::<Values>(),
         "replicated-archive" => maelstrom::run::<Replicated<Archive>>(),
         "replicated-hotel" => maelstrom::run::<Replicated<Hotel>>(),
+        "euros" => maelstrom::run::<Euros>(),
+        "cents" => maelstrom::run::<Cents>(),
+        "replicated-euros" => maelstrom::run::<Replicated<Euros>>(),
+        "replicated-cents" => maelstrom::run::<Replicated<Cents>>(),
+        "replicated-broken" => maelstrom::run::<Replicated<Broken>>(),
         "durable" => maelstrom::run::<Counter>(),
         _ => run_by_hand(name == "talker"),
     }

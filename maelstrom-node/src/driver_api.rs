@@ -168,7 +168,8 @@ pub mod wrapper {
         deployment, halt, handled_types, inner_jumps, inner_options, inner_unix_time, is_reliable,
         mark_handler_error, nested_snapshot, nested_version, notify, outer, part_bytes, pass_on,
         pending_bytes, program_fields, program_versions, raw_batch, read_directory, refuse_client,
-        refuse_marked, refuse_reliable, reply, stored, undelivered, unused_bytes, version_set_by, wake_at_jumps, warn,
+        refuse_marked, refuse_reliable, reply, stored, undelivered, unused_bytes, version_set_by,
+        wake_at_jumps, warn,
     };
     pub use crate::{
         engine::hosting::copies::{keep_copy, keeps_copies},
@@ -227,7 +228,7 @@ pub mod steps {
 
     /// Returns whether the node is in a start that raises a version.
     pub fn is_converting<N: Node>(ctx: &Context<N>) -> bool {
-        ctx.runtime().store.is_converting.get()
+        ctx.runtime().store.holds_writes()
     }
 
     /// Notes that the running handler has had an effect.

@@ -1,6 +1,9 @@
 //! An old version runs on the records of a newer one, writes only what it changes, and erases no member. `CASES` sets the number of cases.
 
-use std::collections::{BTreeMap, HashSet};
+use std::{
+    collections::{BTreeMap, HashSet},
+    time::Duration,
+};
 
 use maelstrom::{
     Durable, DurableMap,
@@ -55,6 +58,11 @@ impl Old {
             8 => self.admin = self.admin.clone(),
             _ => self.admin.visits ^= 1,
         }
+    }
+
+    #[message]
+    fn visit(&mut self) {
+        self.admin.visits += 1;
     }
 
     /// The administrator has the last id.
@@ -130,4 +138,20 @@ fn a_map_that_was_one_value_is_not_split_without_its_unknown_members() {
         "{text}"
     );
     assert_eq!(Machine::started::<Old>(&with_email(None)).node::<Old>().visits()[&1], 1);
+}
+
+#[test]
+fn a_reliable_message_whose_change_would_erase_a_member_stays_unacknowledged() {
+    for (email, next) in [(None, 1), (Some("a@example.org"), 0)] {
+        let admin = json!({"visits": 0, "roles": [], "email": email});
+        let mut machine = Machine::started::<Old>(&disk(&json!([["put", "admin", admin]]).to_string()));
+
+        let batch = json!({"type": "$reliable", "stream": 1, "first": 0, "messages": [{"type": "visit"}]});
+        machine
+            .engine
+            .receive_str(Duration::ZERO, &json!({"src": "n2", "dest": "n1", "body": batch}).to_string());
+
+        assert_eq!(machine.flush(), [json!({"type": "$reliable_ack", "stream": 1, "next": next})]);
+        assert_eq!(machine.node::<Old>().admin.visits, next);
+    }
 }

@@ -1,6 +1,6 @@
 //! The versions of a node whose conversion leaves nothing of the old data.
 
-use maelstrom::{Context, Durable, Error, Part, Result};
+use maelstrom::{Context, Durable, Error, Part, Result, storage::Storage};
 
 /// All that [`Euros`] stores for a total.
 pub(super) fn records_of(euros: u64) -> String {
@@ -26,14 +26,11 @@ pub(crate) struct Cents {
     cents: Durable<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, durable(cents))]
+#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(cents))]
 impl Cents {
-    #[loaded]
-    fn take_euros(&mut self, ctx: &Context<Self>) -> Result<()> {
-        if let Some(euros) = ctx.storage().get::<u64>("euros")? {
-            *self.cents += 100 * euros;
-            ctx.storage().remove("euros");
-        }
+    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        storage.put("cents", &(100 * storage.get::<u64>("euros")?.unwrap_or_default()))?;
+        storage.remove("euros");
         Ok(())
     }
 

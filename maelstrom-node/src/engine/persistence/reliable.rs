@@ -1,6 +1,7 @@
 //! Decides whether a node has *taken* a reliable message, which is only then acknowledged.
 //!
-//! A message is taken once its handler has begun, whatever that returns. A `#[fallback]`, and a node without the macro, decode for
+//! A message is taken once its handler has begun, whatever that returns, unless it was undone because only another program may make its
+//! change. A `#[fallback]`, and a node without the macro, decode for
 //! themselves. They leave a message by returning `not-supported` or `malformed-request`.
 
 use crate::{
@@ -16,11 +17,13 @@ impl AnyEngine {
     pub(super) fn offer_reliable(&mut self, message: &mut RawMessage<'_>, bytes: usize) -> bool {
         let earlier_runs = self.runtime().keys.handler_runs.get();
         self.runtime().links.last_failure.set(None);
+        self.runtime().store.has_refused_erasure.set(false);
 
         self.dispatch(message, bytes);
 
         let is_taken = match self.runtime().links.last_failure.get() {
             None => true,
+            Some(_) if self.messages.is_atomic && self.runtime().store.has_refused_erasure.get() => false,
             Some(_) if self.messages.handles(message.kind()) => {
                 self.runtime().keys.handler_runs.get() > earlier_runs
             }

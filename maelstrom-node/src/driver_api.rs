@@ -228,7 +228,7 @@ pub mod steps {
 
     /// Returns whether the node is in a start that raises a version.
     pub fn is_converting<N: Node>(ctx: &Context<N>) -> bool {
-        ctx.runtime().store.holds_writes()
+        ctx.runtime().store.holds_writes.get()
     }
 
     /// Notes that the running handler has had an effect.

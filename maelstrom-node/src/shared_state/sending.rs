@@ -169,7 +169,7 @@ impl Runtime {
         std::mem::swap(output, &mut *self.output.borrow_mut());
 
         // No message may leave before the writes that precede it.
-        if !self.store.holds_writes() || !output.lines.is_empty() {
+        if !self.store.holds_writes.get() || !output.lines.is_empty() {
             output.writes = self.store.take_writes();
         }
     }

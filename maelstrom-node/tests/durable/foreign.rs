@@ -133,10 +133,7 @@ fn a_map_that_was_one_value_is_not_split_without_its_unknown_members() {
     };
 
     let text = refusal::<Old>(&with_email(Some("a@example.org")));
-    assert!(
-        text.starts_with("loading the durable field `users`: this change would erase `value[][].email`"),
-        "{text}"
-    );
+    assert!(text.contains("this change would erase `value[][].email`"), "{text}");
     assert_eq!(Machine::started::<Old>(&with_email(None)).node::<Old>().visits()[&1], 1);
 }
 

@@ -327,6 +327,7 @@ struct Converted {
 impl Converted {
     fn convert(storage: Storage<'_>, _: u32) -> maelstrom::Result<()> {
         let map = storage.map::<u8, String>("map");
+        storage.remove("last");
 
         map.range(..).try_for_each(|entry| {
             let (key, value) = entry?;
@@ -336,7 +337,7 @@ impl Converted {
 
     #[loaded]
     fn change(&mut self) {
-        assert_eq!(self.map.by(text).get("a").len(), 100);
+        assert_eq!(self.map.by(text).get("a").len(), self.map.len());
         self.map.values_mut().for_each(|value| value.push('b'));
         assert_eq!(self.map.by(text).first("a"), None);
     }

@@ -38,7 +38,7 @@ use crate::{
         any_node::{AnyEvent, AnyNode, UnstartedNode},
         atomic::{self, Access},
         context::{AnyContext, Shared},
-        durable::{DueTimer, FoundFields, Watch, complete_indexes, version::Conversion},
+        durable::{DueTimer, FoundFields, Watch, complete_indexes, release_conversion, version::Conversion},
         part::{self, KeptParts, Messages, Started},
     },
     shared_state::{Runtime, links::Links, payload_check::PayloadCheck, tasks::BoxFuture},
@@ -232,7 +232,7 @@ pub(super) fn start(
         found.settle(messages, conversion.new_version(), &whole.durable, &runtime)?;
         complete_indexes(&whole.durable, &runtime, state.any_state()).await?;
         whole.timers.start(state.timers())?;
-        runtime.store.release_writes();
+        release_conversion(&whole.durable, &runtime, state.any_state())?;
         Ok(state)
     })
 }

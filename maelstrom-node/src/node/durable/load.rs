@@ -70,12 +70,25 @@ pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node:
 
     while fields.build_index_slice(node, entries.get())? {
         // The engine does not have the node yet, so it can't save the changes of `#[loaded]` at the end of this step.
-        let first_record = runtime.transactions.step_size.first_record.get();
-        fields.save_groups(&runtime.store, Some(node), first_record, false)?;
+        save_within_start(fields, runtime, node)?;
 
         next_step(runtime).await;
     }
     Ok(())
+}
+
+/// Lets the writes of a conversion reach the disk, unless the start has made a change that can't be stored.
+pub(crate) fn release_conversion(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
+    if runtime.store.holds_writes.get() {
+        save_within_start(fields, runtime, node)?;
+        runtime.store.holds_writes.set(false);
+    }
+    Ok(())
+}
+
+fn save_within_start(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
+    let first_record = runtime.transactions.step_size.first_record.get();
+    fields.save_groups(&runtime.store, Some(node), first_record, false)
 }
 
 /// Fails if a durable value is in no listed field when `#[loaded]` has returned. A crash would lose it, whoever has it.

@@ -23,7 +23,6 @@ pub(crate) type Convert = fn(Storage<'_>, u32) -> Result<()>;
 pub(crate) struct Conversion {
     /// Those of the parts without data.
     new: Versions,
-    /// A part comes before its owner, which then finds that part's data in its present form.
     raised: Vec<Raised>,
 }
 
@@ -38,7 +37,7 @@ impl Conversion {
     pub(crate) fn plan(store: &Store, node: &'static Messages) -> Result<Self> {
         let mut conversion = Self { new: Versions::new(), raised: Vec::new() };
 
-        for (part, node) in storages(node, Location::of_node(node)) {
+        for (part, node) in storages(node, &Location::of_node(node)) {
             let (stored_version, version) =
                 (version_in(Storage::new(store).part(CATALOGS), &part), node.version);
 
@@ -64,14 +63,13 @@ impl Conversion {
         self.raised.iter().map(|raised| raised.node.version).max()
     }
 
-    /// Converts the older data, and writes all versions. The start has to release these writes at its end.
+    /// Converts the older data, and writes all versions. The start has to [release](super::release_conversion) these writes at its end.
     pub(crate) fn run(&self, store: &Store) -> Result<()> {
-        if !self.raised.is_empty() {
-            store.hold_writes();
-        }
+        store.holds_writes.set(!self.raised.is_empty());
         write_versions(store, &self.new)?;
 
-        for Raised { part, stored_version, node } in &self.raised {
+        // A part comes before its owner, which then finds that part's data in its present form.
+        for Raised { part, stored_version, node } in self.raised.iter().rev() {
             store.is_converting.set(true);
             let result = node
                 .convert
@@ -92,16 +90,15 @@ impl Conversion {
 
 /// Returns the versions that the annotations of a node and its parts declare.
 pub fn program_versions(node: &Messages) -> Versions {
-    storages(node, Location::of_node(node)).into_iter().map(|(part, node)| (part, node.version)).collect()
+    storages(node, &Location::of_node(node)).into_iter().map(|(part, node)| (part, node.version)).collect()
 }
 
-/// Returns the parts of a node and then that node, each with the name of its storage.
-fn storages(node: &Messages, location: Location) -> Vec<(String, &Messages)> {
+/// Returns a node and then its parts, each with the name of its storage.
+fn storages<'m>(node: &'m Messages, location: &Location) -> Vec<(String, &'m Messages)> {
     let parts = node.parts.iter().filter(|part| part.kind.is_node());
-    let mut all: Vec<_> = parts.flat_map(|part| storages(part.messages, location.of_part(part))).collect();
+    let of_parts = parts.flat_map(|part| storages(part.messages, &location.of_part(part)));
 
-    all.push((location.storage, node));
-    all
+    [(location.storage.clone(), node)].into_iter().chain(of_parts).collect()
 }
 
 /// Returns the version of one part of the [`Nested`](crate::storage::nested::Nested) storage with this name.

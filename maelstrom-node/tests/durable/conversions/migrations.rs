@@ -16,7 +16,7 @@ node! {
     impl Old {
         #[loaded]
         fn claim(ctx: &Context<Self>) -> Result<()> {
-            ctx.storage().get::<u64>("visits").map(drop)
+            claim_all(ctx)
         }
 
         #[rpc(reply(count))]
@@ -25,6 +25,16 @@ node! {
             self.stock.len()
         }
     }
+}
+
+/// Reads the data of all versions, so that each may start after any other.
+fn claim_all<N: maelstrom::Node>(ctx: &Context<N>) -> Result<()> {
+    for storage in ["", "shop"].map(|part| ctx.storage().part(part)) {
+        storage.get::<u64>("visits")?;
+        storage.map::<u64, u64>("stock").len()?;
+        storage.map::<String, u64>("items").len()?;
+    }
+    Ok(())
 }
 
 fn take_stock<N: maelstrom::Node>(ctx: &Context<N>) -> Result<Vec<(String, u64)>> {
@@ -50,7 +60,7 @@ node! {
         #[loaded]
         fn convert(&mut self, ctx: &Context<Self>) -> Result<()> {
             spawn_if_wanted(ctx);
-            ctx.storage().part("").get::<u64>("visits")?;
+            claim_all(ctx)?;
             self.items.extend(take_stock(ctx)?);
             Ok(())
         }
@@ -73,7 +83,7 @@ node! {
     impl InPart {}
 }
 
-/// It leaves all data of the others alone, and reads it so that it may start.
+/// It leaves all data of the others alone.
 #[derive(Default)]
 struct Other {
     visits: Durable<u64>,
@@ -84,8 +94,7 @@ node! {
     impl Other {
         #[loaded]
         fn claim(ctx: &Context<Self>) -> Result<()> {
-            ctx.storage().map::<u64, u64>("stock").len()?;
-            ["", "shop"].iter().try_for_each(|part| ctx.storage().part(part).map::<String, u64>("items").len().map(drop))
+            claim_all(ctx)
         }
 
         #[rpc]

@@ -43,6 +43,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         concurrent_requests_are_stored_together,
         a_full_disk_exits_with_1_and_acknowledged_data_is_stored,
         a_failing_compaction_is_logged_and_stops_nothing,
+        new_storage_is_for_its_owner_alone,
         a_compaction_keeps_the_mode_of_the_file,
         a_resumed_compaction_needs_no_init,
         data_stored_at_the_end_of_input_is_durable,
@@ -516,6 +517,22 @@ fn a_failing_compaction_is_logged_and_stops_nothing() {
     let (_, status, stderr) = node.finish();
     let warning = format!("a compaction has failed, and is tried again later: writing {}: ", copy.display());
     assert!(status.success() && stderr.contains(&warning), "{stderr}");
+}
+
+fn new_storage_is_for_its_owner_alone() {
+    let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
+    let (new, existing) = (data("private").join("new"), data("shared"));
+
+    fs::create_dir_all(&existing).unwrap();
+    fs::set_permissions(&existing, fs::Permissions::from_mode(0o755)).unwrap();
+
+    for (directory, expected) in [(new, 0o700), (existing, 0o755)] {
+        let mut node = start(&directory);
+        added(&mut node, 1);
+        kill(node);
+
+        assert_eq!([mode(&directory), mode(&directory.join("storage.wal"))], [expected, 0o600]);
+    }
 }
 
 fn a_compaction_keeps_the_mode_of_the_file() {

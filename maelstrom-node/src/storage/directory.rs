@@ -30,7 +30,7 @@ pub(crate) trait Directory {
     /// Opens an existing file for writing.
     fn open(&self, name: &str) -> io::Result<Self::File>;
 
-    /// Creates an empty file, in place of any existing one. If `original` exists, the file gets its permissions, and never has more.
+    /// Creates an empty file for its owner alone, in place of any existing one. If `original` exists, the file gets its permissions.
     fn create(&self, name: &str, original: &str) -> io::Result<Self::File>;
 
     /// Gives a file the permissions and the owners of `original`, if that exists. Where this process may not, it gives fewer permissions.
@@ -132,12 +132,12 @@ pub(super) fn is_locked(directory: &Path) -> bool {
     directory.is_dir() && File::open(path).is_ok_and(is_held)
 }
 
-/// Creates a directory and its parents, if they do not exist.
+/// Creates a directory for its owner alone. One that exists keeps its mode, on which another user's job may rely.
 fn create(path: &Path) -> io::Result<()> {
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_dir() => Ok(()),
         Ok(_) => Err(io::ErrorKind::NotADirectory.into()),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => fs::create_dir_all(path),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => system::create_private_directory(path),
         Err(error) => Err(error),
     }
 }
@@ -164,9 +164,6 @@ impl Directory for SystemDirectory {
 
     fn create(&self, name: &str, original: &str) -> io::Result<File> {
         let path = self.resolved.join(name);
-        if !self.resolved.join(original).try_exists()? {
-            return File::create(path);
-        }
 
         // Whoever has opened an existing file could go on reading it.
         self.remove(name)?;
@@ -243,18 +240,27 @@ impl DataFile for File {
 #[cfg(unix)]
 pub(super) mod system {
     use std::{
-        fs::{self, File, Metadata, Permissions},
+        fs::{self, DirBuilder, File, Metadata, Permissions},
         io,
-        os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown},
+        os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown},
         path::Path,
     };
 
     const PRIVATE: u32 = 0o600;
+    const PRIVATE_DIRECTORY: u32 = 0o700;
     const OF_GROUP: u32 = 0o070;
     const OF_ALL: u32 = 0o777;
 
     pub(in crate::storage) fn create_private(path: &Path) -> io::Result<File> {
         File::options().write(true).create_new(true).mode(PRIVATE).open(path)
+    }
+
+    /// Its parents get the usual mode, since they may also lead to the directories of other users.
+    pub(super) fn create_private_directory(path: &Path) -> io::Result<()> {
+        if let Some(parent) = path.parent() {
+            fs::create_dir_all(parent)?;
+        }
+        DirBuilder::new().recursive(true).mode(PRIVATE_DIRECTORY).create(path)
     }
 
     pub(super) fn copy_permissions(original: &Metadata, file: &File) -> io::Result<()> {
@@ -314,6 +320,11 @@ pub(super) mod system {
     /// The file gets the permissions that its directory passes on.
     pub(in crate::storage) fn create_private(path: &Path) -> io::Result<File> {
         File::create_new(path)
+    }
+
+    /// The same holds for a directory.
+    pub(super) fn create_private_directory(path: &Path) -> io::Result<()> {
+        std::fs::create_dir_all(path)
     }
 
     pub(super) fn open_lock(directory: &Path) -> io::Result<File> {

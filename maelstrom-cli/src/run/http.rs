@@ -12,12 +12,14 @@ use maelstrom_workbench::__private::{
 };
 
 use super::{gateway::Gateway, status};
-use crate::arguments::command_line::quoted;
+use crate::{arguments::command_line::quoted, style::warn};
 
 /// Connections that are served at the same time, and so requests that wait for replies. Long polls have to leave one for their write.
 const MAX_CONNECTIONS: usize = 8_192;
 /// How long a connection may be idle, and how long a request may take to arrive.
 const TIMEOUT: Duration = Duration::from_secs(30);
+/// The text of a crash has no limit of its own.
+const MAX_LOGGED_CHARS: usize = 4_000;
 
 const USAGE: &str = "POST /NODE/TYPE sends a request, whose fields are the JSON object in the body";
 
@@ -100,6 +102,9 @@ fn overview(gateway: &Gateway) -> String {
     )
 }
 
-fn response(Answer { status, json, .. }: Answer) -> Response {
+fn response(answer: Answer) -> Response {
+    let log = |cause: &str| warn(format_args!("a request has failed: {cause:.MAX_LOGGED_CHARS$}"));
+    let Answer { status, json, .. } = answer.for_caller(log);
+
     live::json(status, json + "\n")
 }

@@ -11,7 +11,7 @@ use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
 use serde_json::Value;
 use test_support::{Trial, live::Live};
 
-use crate::{assert_has, overview, sandbox_with, start};
+use crate::{CRASH, assert_has, overview, sandbox_with, start, start_with_log};
 
 const POST: &str = "POST /n0/mirror HTTP/1.1\r\nHost: localhost\r\n";
 
@@ -26,6 +26,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         a_request_with_a_key_runs_once_and_is_one_operation,
         a_key_that_cannot_work_is_refused,
         only_the_refusal_of_a_node_without_keys_names_the_header,
+        only_the_log_has_the_text_of_a_crash,
         foreign_and_malformed_http_is_refused,
         each_legal_spelling_of_a_request_is_served,
         a_body_arrives_however_it_is_framed,
@@ -182,12 +183,28 @@ fn each_error_has_its_status_and_json() {
         assert_has(json.parse::<Value>().unwrap()["text"].as_str().unwrap(), text);
     }
 
-    for (code, status) in
-        [(0, 504), (10, 501), (11, 503), (12, 400), (13, 500), (20, 404), (22, 409), (1000, 422)]
-    {
+    for (code, status) in [(0, 504), (10, 501), (11, 503), (12, 400), (20, 404), (22, 409), (1000, 422)] {
         let expected = (status, format!(r#"{{"type":"error","code":{code}}}"#));
         assert_eq!(live.post("/n0/fail", &format!(r#"{{"code":{code}}}"#)), expected);
     }
+}
+
+fn only_the_log_has_the_text_of_a_crash() {
+    let sandbox = sandbox_with("register");
+    let live = start_with_log(&sandbox, "");
+    let keyed =
+        "POST /n0/expect HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: k\r\nContent-Length: 0\r\n\r\n";
+    assert_eq!(live.post("/n0/put", r#"{"value":4711}"#).0, 200);
+
+    // The last one is the stored reply.
+    for response in [
+        live.post("/n0/expect", ""),
+        live.connect().send(keyed).response(),
+        live.connect().send(keyed).response(),
+    ] {
+        assert_eq!(response, (500, CRASH.to_owned()));
+    }
+    assert_eq!(sandbox.read("log").matches("the value is Some(4711)").count(), 3);
 }
 
 fn foreign_and_malformed_http_is_refused() {

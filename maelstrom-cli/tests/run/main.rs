@@ -11,7 +11,7 @@ mod status_file;
 mod stored_data;
 mod terminal;
 
-use std::{env, process::Stdio};
+use std::{env, fs::File, process::Stdio};
 
 use test_support::{live::Live, sandbox::Sandbox};
 
@@ -47,9 +47,21 @@ fn sandbox_with(node: &str) -> Sandbox {
 
 const RUN: &str = "run --bin node --port 0 --client-timeout 100";
 
+/// All that a caller learns of a crash.
+const CRASH: &str = r#"{"type":"error","code":13,"text":"the request has failed, and may have taken effect; the service's log has the cause"}"#;
+
 fn start(sandbox: &Sandbox, options: &str) -> Live {
+    start_with_stderr(sandbox, options, Stdio::null())
+}
+
+/// Its stderr is the file `log`.
+fn start_with_log(sandbox: &Sandbox, options: &str) -> Live {
+    start_with_stderr(sandbox, options, File::create(sandbox.path().join("log")).unwrap().into())
+}
+
+fn start_with_stderr(sandbox: &Sandbox, options: &str, stderr: Stdio) -> Live {
     let mut command = sandbox.command(RUN.split(' ').chain(options.split_whitespace()));
-    Live::start(command.stdin(Stdio::null()).stderr(Stdio::null()))
+    Live::start(command.stdin(Stdio::null()).stderr(stderr))
 }
 
 fn overview(live: &Live) -> String {

@@ -6,7 +6,7 @@ use std::{
     process, thread,
 };
 
-use maelstrom::{Context, Result};
+use maelstrom::{Context, Error, Result};
 use serde_json::{Value, json, value::RawValue};
 
 #[derive(Default)]
@@ -22,6 +22,12 @@ impl Register {
     #[rpc]
     fn put(ctx: &Context<Self>, value: u64) -> Result<()> {
         ctx.storage().put("value", &value)
+    }
+
+    #[rpc]
+    fn expect(ctx: &Context<Self>) -> Result<()> {
+        let value: Option<u64> = ctx.storage().get("value")?;
+        Err(Error::crash(format_args!("the value is {value:?}")))
     }
 
     #[rpc(peers_only)]

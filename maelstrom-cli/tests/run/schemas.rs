@@ -1,4 +1,4 @@
-//! A node serves whatever its schema does, and the request for its document names the problem.
+//! A node serves whatever its schema does, and the log names the problem.
 
 use std::{
     borrow::Cow,
@@ -18,7 +18,7 @@ use test_support::{
     sandbox::{self, Sandbox},
 };
 
-use crate::{assert_has, sandbox_with, start};
+use crate::{CRASH, assert_has, sandbox_with, start, start_with_log};
 
 const MAKING: &str = "the OpenAPI document can't be built: making the schema of `Dish` for `put`: ";
 
@@ -130,14 +130,13 @@ fn a_node_serves_whatever_its_schema_does() {
         ("long", 1, "bytes, but the limit is 4 MiB"),
     ] {
         let sandbox = sandbox_of(mistake);
-        let live = start(&sandbox, "--node-count 3");
+        let live = start_with_log(&sandbox, "--node-count 3");
 
         for _ in 0..2 {
-            let answer = document(&live);
-            assert_has(&answer.1, part);
-            assert_eq!(answer.0, 500, "{mistake}");
+            assert_eq!(document(&live), (500, CRASH.to_owned()), "{mistake}");
             assert_serves(&live);
         }
+        assert_has(&sandbox.read("log"), part);
         assert_eq!(count_starts(&sandbox), 3 * starts, "{mistake}");
     }
 }

@@ -49,6 +49,8 @@ const MAX_REQUEST_BYTES: usize = 64 << 20;
 const MAX_RESPONSE_BYTES: usize = 128 << 20;
 /// Up to this size, the number of connections is enough of a bound.
 const SMALL_RESPONSE_BYTES: usize = 8 << 10;
+/// The text of a crash has no limit of its own.
+const MAX_LOGGED_CHARS: usize = 4_000;
 const CONNECT_PAUSE: Duration = Duration::from_millis(500);
 /// How long a request waits for a gateway that has not found its service yet.
 const CONNECT_WAIT: Duration = Duration::from_secs(2);
@@ -185,14 +187,17 @@ impl Gateway {
         Ok(answer)
     }
 
-    fn response_of(&self, Answer { status, json, .. }: Answer) -> Response {
+    fn response_of(&self, answer: Answer, path: &str) -> Response {
+        let log = |cause: &str| warn!("a request for {path:.300} has failed: {cause:.MAX_LOGGED_CHARS$}");
+        let Answer { status, json, .. } = answer.for_caller(log);
+
         let status = status[..3].parse().expect("a status begins with its number");
         let body = Bytes::from([&json, "\n"].concat());
         let body = if body.len() <= SMALL_RESPONSE_BYTES { Some(body) } else { self.responses.admit(body) };
 
         let Some(body) = body else {
             let text = "the reply was dropped, because too many large ones are unread; the request may have taken effect";
-            return self.response_of(Answer::error(ErrorCode::Crash, text));
+            return self.response_of(Answer::error(ErrorCode::Crash, text), path);
         };
 
         response(status, JSON, body)
@@ -208,7 +213,7 @@ impl Site for Gateway {
             return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
         }
 
-        let methods = allowed_methods(request.uri().path());
+        let target = request.uri().clone();
         let answer = select! {
             outcome = self.call(request) => outcome.unwrap_or_else(|refusal| refusal),
             () = self.has_stopped.wait() => {
@@ -216,9 +221,9 @@ impl Site for Gateway {
             }
         };
 
-        let mut response = self.response_of(answer);
+        let mut response = self.response_of(answer, target.path());
         if response.status() == StatusCode::METHOD_NOT_ALLOWED {
-            response.headers_mut().insert(ALLOW, HeaderValue::from_static(methods));
+            response.headers_mut().insert(ALLOW, HeaderValue::from_static(allowed_methods(target.path())));
         }
         response
     }

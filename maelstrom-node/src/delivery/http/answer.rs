@@ -17,12 +17,15 @@ pub(crate) const ERROR_STATUSES: [(&str, &str); 12] = [
     ("409", "The handler has refused the request."),
     ("413", "The body is too large."),
     ("422", "The error has a code of the application. The request may have taken effect."),
-    ("500", "The handler has crashed. The request may have taken effect."),
+    ("500", "The handler has crashed, and the log has the cause. The request may have taken effect."),
     ("501", "The running program does not support the request."),
     ("502", "The node has ended. The request may have taken effect, so retry only with the same key."),
     ("503", "The service is unavailable. Retry with the same key."),
     ("504", "No reply has come. The request may take effect, so retry only with the same key."),
 ];
+
+/// All that a caller learns of a crash.
+const CRASH_TEXT: &str = "the request has failed, and may have taken effect; the service's log has the cause";
 
 /// A reply of a node, or an error in the same form.
 #[derive(Debug)]
@@ -88,6 +91,23 @@ impl Answer {
         Self::error(ErrorCode::MalformedRequest, text).with_status("413 Content Too Large")
     }
 
+    /// Returns what a caller over HTTP may see. Of a crash that is only the detail of a typed error, and `log` gets the whole body.
+    ///
+    /// The text of a crash can quote any stored data, or a panic. The runtime gives all such texts this code.
+    #[must_use]
+    pub fn for_caller(self, log: impl FnOnce(&str)) -> Self {
+        if self.code != Some(ErrorCode::Crash) {
+            return self;
+        }
+        log(&self.json);
+
+        let body: Fields<'_> = serde_json::from_str(&self.json).unwrap_or_default();
+        let detail = body.get("detail").map(|detail| format!(r#","detail":{detail}"#)).unwrap_or_default();
+        let code = ErrorCode::Crash.number();
+
+        Self { json: format!(r#"{{"type":"error","code":{code}{detail},"text":"{CRASH_TEXT}"}}"#), ..self }
+    }
+
     /// Replaces the status.
     #[must_use]
     pub fn with_status(self, status: &'static str) -> Self {
@@ -124,5 +144,44 @@ fn status_of(code: ErrorCode) -> &'static str {
         ErrorCode::TemporarilyUnavailable => "503 Service Unavailable",
         ErrorCode::Timeout => "504 Gateway Timeout",
         _ => "500 Internal Server Error",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns what the caller and the log get of a reply.
+    fn passed_on(body: &str) -> (String, Option<String>) {
+        let mut logged = None;
+        let answer = Answer::reply(&serde_json::from_str(body).unwrap());
+
+        (answer.for_caller(|json| logged = Some(json.to_owned())).json, logged)
+    }
+
+    #[test]
+    fn of_a_crash_the_caller_gets_only_the_detail_and_the_log_gets_all() {
+        for (fields, detail) in [
+            (r#""code":13,"text":"secret""#, ""),
+            (r#""code":13,"stack":["secret"]"#, ""),
+            (r#""text":"secret""#, ""),
+            (r#""code":"secret""#, ""),
+            (r#""code":13,"detail":[0.10],"text":"secret""#, r#","detail":[0.10]"#),
+        ] {
+            let body = format!(r#"{{"type":"error",{fields}}}"#);
+            let shown = format!(r#"{{"type":"error","code":13{detail},"text":"{CRASH_TEXT}"}}"#);
+
+            assert_eq!(passed_on(&body), (shown, Some(body)));
+        }
+    }
+
+    #[test]
+    fn any_other_reply_passes_unchanged() {
+        let codes = (0..=1_000).filter(|code| *code != 13);
+        let errors = codes.map(|code| format!(r#"{{"type":"error","code":{code},"text":"why"}}"#));
+
+        for body in errors.chain([r#"{"type":"read_ok","code":13,"text":"stored"}"#.to_owned()]) {
+            assert_eq!(passed_on(&body), (body, None));
+        }
     }
 }

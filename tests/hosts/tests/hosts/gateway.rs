@@ -32,6 +32,7 @@ trials![
     increments_count_once_while_a_single_node_is_killed: both,
     bodies_statuses_and_keys_are_those_of_run: both,
     an_error_keeps_its_numbers: both,
+    only_the_log_has_the_text_of_a_crash: both,
     only_types_and_own_pages_pass: both,
     the_openapi_document_describes_the_service: both,
     the_openapi_document_follows_the_running_program: both,
@@ -123,6 +124,12 @@ impl Gateway {
         })
         .await;
     }
+}
+
+/// Returns all that a caller learns of a crash.
+pub(crate) fn crash() -> (u16, String) {
+    let text = "the request has failed, and may have taken effect; the service's log has the cause";
+    (500, format!("{{\"type\":\"error\",\"code\":13,\"text\":\"{text}\"}}\n"))
 }
 
 pub(crate) fn service_of(network: impl Into<Service>, node: &str) -> Service {
@@ -276,6 +283,27 @@ async fn an_error_keeps_its_numbers(transport: Transport) {
     service.start("n1", "n1");
 
     assert_eq!(Gateway::start(&service).await.post("/pay", "").await, (422, format!("{ERROR}\n")));
+}
+
+async fn only_the_log_has_the_text_of_a_crash(transport: Transport) {
+    for node in ["bare-buggy", "buggy"] {
+        let network = Network::start(transport, &format!("gateway-crash-{node}"));
+        let (service, gateway) = start(&network, node).await;
+
+        // The second attempt gets the stored reply.
+        for _ in 0..2 {
+            let arguments = ["--data", r#"{"bug":"Panic"}"#, "--header", "Idempotency-Key: k"];
+            assert_eq!(curl(gateway.port, "/strike", &arguments).await, crash(), "{node}");
+        }
+
+        until("the gateway logs both", async || {
+            let log = fs::read_to_string(service.log(&gateway.name)).unwrap();
+            let lines = log.lines().filter(|line| line.contains("a request for /strike has failed"));
+
+            (lines.filter(|line| line.contains("a planted panic")).count() == 2).then_some(())
+        })
+        .await;
+    }
 }
 
 async fn the_openapi_document_describes_the_service(transport: Transport) {

@@ -4,12 +4,11 @@ use std::{fs, time::Duration};
 
 use maelstrom::{Context, Durable, ErrorCode, Handle};
 use serde::{Serialize, Serializer};
-use serde_json::Value;
 
 use crate::{
     any_client::Client,
     curl::curl,
-    gateway::{Gateway, service_of},
+    gateway::{Gateway, crash, service_of},
     network::{Network, Transport},
     service::{Service, THREE},
 };
@@ -97,7 +96,7 @@ async fn assert_one_error_each(service: &Service, ports: &[u16]) {
 
         // The handler runs once for the key, and the later requests get its stored error.
         for port in ports.iter().chain(ports) {
-            assert_too_long(curl(*port, "/export", &["--data", &fields, &key]).await);
+            assert_eq!(curl(*port, "/export", &["--data", &fields, &key]).await, crash());
         }
 
         let error = client.call(async move |archive| archive.export_later(bytes).await).await.unwrap_err();
@@ -105,15 +104,10 @@ async fn assert_one_error_each(service: &Service, ports: &[u16]) {
         assert_eq!(exports().await, before + 2);
     }
 
-    assert_too_long(curl(ports[0], "/list", &["--data", ""]).await);
+    assert_eq!(curl(ports[0], "/list", &["--data", ""]).await, crash());
 
     let text = client.call(async |archive| archive.export(500_000).await).await.unwrap();
     assert_eq!(text.len(), 500_000);
-}
-
-#[track_caller]
-fn assert_too_long((status, text): (u16, String)) {
-    assert!(status == 500 && text.contains(TOO_LONG), "{status} {text}");
 }
 
 /// The receiver is named before or after the body.
@@ -137,10 +131,11 @@ done
     let gateway = Gateway::start(&service).await;
 
     for path in ["/first", "/last"] {
-        let (status, text) = gateway.post(path, "").await;
         let cause = "the reply was not sent: it is longer than 64 MiB. The request may have taken effect";
+        let line = format!(r#"{path} has failed: {{"type":"error","code":13,"text":"{cause}"}}"#);
 
-        assert_eq!((status, &text.parse::<Value>().unwrap()["text"]), (500, &cause.into()));
+        assert_eq!(gateway.post(path, "").await, crash());
+        gateway.until_logged(&service, &line).await;
     }
     assert!(!fs::read_to_string(service.log("n1")).unwrap().contains("restarted"));
 }

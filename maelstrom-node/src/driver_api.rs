@@ -163,7 +163,7 @@ pub mod tables {
 /// [`inner_options`](wrapper::inner_options).
 pub mod wrapper {
     pub use crate::engine::hosting::wrapper::{
-        ATOMIC, Chunks, Deployment, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
+        ATOMIC, Chunks, Deployment, FIELDS, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
         REPLICATION_PREFIX, StoredData, TYPES, Versions, awaited_receivers, awaits_reply, call, chunks,
         deployment, halt, handled_types, inner_jumps, inner_options, inner_unix_time, is_reliable,
         mark_handler_error, nested_snapshot, nested_version, notify, outer, part_bytes, pass_on,
@@ -182,8 +182,8 @@ pub mod wrapper {
 pub mod http {
     pub use crate::{
         delivery::http::{
-            Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_key_of, field, idempotency_key,
-            percent_decoded, request_members, split_target,
+            Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_fields, check_key_of, field,
+            idempotency_key, percent_decoded, request_members, split_target,
         },
         drivers::program::{OPENAPI_MARK, UNFINISHED_OPENAPI},
     };

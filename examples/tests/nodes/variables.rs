@@ -72,9 +72,9 @@ fn maelstrom_requests_names_a_file_for_what_clients_can_send() {
     sandbox::run(folder.command([]).env("MAELSTROM_REQUESTS", folder.path().join("requests")), "");
 
     let expected = [
-        r#"{"type":"read","fields":[["key",V]],"is_one_way":false}"#,
-        r#"{"type":"write","fields":[["key",V],["value",V]],"is_one_way":false}"#,
-        r#"{"type":"cas","fields":[["key",V],["from",V],["to",V]],"is_one_way":false}"#,
+        r#"{"type":"read","fields":[["key",V]],"is_one_way":false,"known":["key"]}"#,
+        r#"{"type":"write","fields":[["key",V],["value",V]],"is_one_way":false,"known":["key","value"]}"#,
+        r#"{"type":"cas","fields":[["key",V],["from",V],["to",V]],"is_one_way":false,"known":["key","from","to"]}"#,
     ];
     let listed = folder.read("requests").replace(r#""Value in its own encoding""#, "V");
     assert_eq!(listed.lines().collect::<Vec<_>>(), expected);

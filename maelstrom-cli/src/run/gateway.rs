@@ -50,8 +50,16 @@ impl Gateway {
             Ok(Err(bad)) => return bad.into(),
             Err(unknown) => return Answer::error(ErrorCode::NodeNotFound, unknown),
         };
-        call.is_one_way =
-            self.requests.of(node).iter().any(|request| request.kind == kind && request.is_one_way);
+
+        let requests = self.requests.of(node);
+        let declared = requests.iter().find(|request| request.kind == kind);
+        call.is_one_way = declared.is_some_and(|request| request.is_one_way);
+
+        if let Some(known) = declared.and_then(|request| request.known.as_deref())
+            && let Err(error) = call.check_fields(known)
+        {
+            return error.into();
+        }
 
         if let Some(key) = key
             && let Err(error) = call.set_key(key)

@@ -37,6 +37,8 @@ pub(super) struct Declared {
     pub(super) kind: String,
     fields: Vec<Field>,
     pub(super) is_one_way: bool,
+    /// The names of all its fields, or `None` if it may have any.
+    pub(super) known: Option<Vec<String>>,
 }
 
 /// A name, unless the field is flattened, and a type of Rust.
@@ -88,11 +90,11 @@ impl Requests {
         self.of(node).iter().min_by_key(|request| request.rank()).map(Declared::example)
     }
 
-    /// Returns a paragraph about `topology`, unless all nodes are known not to handle it.
+    /// Returns a paragraph about `topology`, unless all nodes are known not to read it.
     pub(super) fn note_on_topology(&self, nodes: &[String]) -> Option<String> {
         let may_need_it = |node: &&String| {
             let requests = self.of(node);
-            requests.is_empty() || requests.iter().any(|request| request.kind == "topology")
+            requests.is_empty() || requests.iter().any(Declared::reads_topology)
         };
         let nodes: Vec<&String> = nodes.iter().filter(may_need_it).collect();
         let (hub, others) = nodes.split_first()?;
@@ -132,6 +134,10 @@ impl Declared {
 
         let is_write = self.kind.split(['_', '-', '/', '.']).any(|word| WRITES.contains(&word));
         (self.is_one_way, !self.is_guessable(), self.kind == "topology", !is_write)
+    }
+
+    fn reads_topology(&self) -> bool {
+        self.kind == "topology" && self.known.as_ref().is_none_or(|known| known.contains(&self.kind))
     }
 
     fn is_guessable(&self) -> bool {

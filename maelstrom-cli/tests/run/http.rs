@@ -26,6 +26,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         a_request_with_a_key_runs_once_and_is_one_operation,
         a_key_that_cannot_work_is_refused,
         only_the_refusal_of_a_node_without_keys_names_the_header,
+        an_unknown_field_is_refused_and_leaves_its_key_unused,
         only_the_log_has_the_text_of_a_crash,
         foreign_and_malformed_http_is_refused,
         each_legal_spelling_of_a_request_is_served,
@@ -189,19 +190,33 @@ fn each_error_has_its_status_and_json() {
     }
 }
 
+fn an_unknown_field_is_refused_and_leaves_its_key_unused() {
+    let sandbox = sandbox_with("register");
+    let live = start(&sandbox, "");
+    let refusal = |text: &str| (400, format!(r#"{{"type":"error","code":12,"text":"{text}"}}"#));
+    let put = |body| response_with_key(&live, "put", "k", body);
+
+    assert_eq!(
+        put(r#"{"value":1,"vaule":2}"#),
+        refusal("`put`: unknown field `vaule`, the nearest known one is `value`")
+    );
+    assert_eq!(put(r#"{"value":2}"#).0, 200);
+
+    assert_eq!(
+        live.post("/n0/forget", r#"{"all":true}"#),
+        refusal("`forget`: unknown field `all`, there are no fields")
+    );
+    assert_eq!(live.post("/n0/get", ""), (200, r#"{"type":"get_ok","value":2}"#.to_owned()));
+}
+
 fn only_the_log_has_the_text_of_a_crash() {
     let sandbox = sandbox_with("register");
     let live = start_with_log(&sandbox, "");
-    let keyed =
-        "POST /n0/expect HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: k\r\nContent-Length: 0\r\n\r\n";
+    let keyed = || response_with_key(&live, "expect", "k", "");
     assert_eq!(live.post("/n0/put", r#"{"value":4711}"#).0, 200);
 
     // The last one is the stored reply.
-    for response in [
-        live.post("/n0/expect", ""),
-        live.connect().send(keyed).response(),
-        live.connect().send(keyed).response(),
-    ] {
+    for response in [live.post("/n0/expect", ""), keyed(), keyed()] {
         assert_eq!(response, (500, CRASH.to_owned()));
     }
     assert_eq!(sandbox.read("log").matches("the value is Some(4711)").count(), 3);

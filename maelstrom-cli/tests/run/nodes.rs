@@ -47,7 +47,7 @@ pub(crate) struct Labelled {
 #[maelstrom::node]
 impl Labelled {
     #[rpc]
-    fn topology() {}
+    fn topology(_topology: Value) {}
 
     #[rpc]
     fn label(&mut self, label: String) {

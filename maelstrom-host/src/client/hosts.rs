@@ -4,9 +4,9 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use maelstrom::{Error, Result};
+use maelstrom::{Error, RawPayload, Result, driver_api::http::check_fields};
 
-use crate::transport::host_status::{HostStatus, SingleNode};
+use crate::transport::host_status::{HostStatus, KnownFields, SingleNode};
 
 /// The time between two rounds.
 pub(super) const ROUND: Duration = Duration::from_millis(250);
@@ -30,6 +30,7 @@ pub(super) struct Service {
     pub(super) is_replicated: bool,
     pub(super) single_node: Option<SingleNode>,
     pub(super) one_way_types: Vec<String>,
+    fields: KnownFields,
 }
 
 struct KnownHost {
@@ -151,6 +152,17 @@ impl KnownHosts {
         Ok(())
     }
 
+    /// Fails if a request over HTTP has a field that its handler does not know. Unless the service is replicated, any node may get it.
+    pub(super) fn check_fields(&self, request: &RawPayload<'_>) -> Result<()> {
+        let plain = self.statuses().filter(|status| status.takes_requests && !status.is_replicated);
+        let programs =
+            self.service.iter().map(|service| &service.fields).chain(plain.map(|status| &status.fields));
+
+        programs
+            .filter_map(|fields| fields.get(request.kind()))
+            .try_for_each(|known| check_fields(request, known))
+    }
+
     fn describe_service(&mut self, status: &HostStatus) {
         // A host that takes no requests may be a stray one. During an upgrade, a follower may have another program.
         let is_follower = status.is_replicated && !status.leads;
@@ -169,6 +181,7 @@ impl From<&HostStatus> for Service {
             is_replicated: status.is_replicated,
             single_node: status.single_node,
             one_way_types: status.one_way_types.clone(),
+            fields: status.fields.clone(),
         }
     }
 }

@@ -42,6 +42,8 @@ struct Keyed<'k> {
     kind: &'static str,
     key: Key<'k>,
     request: &'k RawValue,
+    /// Makes the node refuse unknown fields, also if its program is not the one that the gateway knows.
+    http: bool,
 }
 
 impl KeyedCall<'_> {
@@ -87,7 +89,8 @@ impl KeyedCall<'_> {
                     Purpose::FollowUp => Key::FollowUp(plain_key.into()),
                 };
 
-                let attempt = self.ctx.rpc(SERVICE, &Keyed { kind: KEYED, key, request: self.request });
+                let attempt =
+                    self.ctx.rpc(SERVICE, &Keyed { kind: KEYED, key, request: self.request, http: true });
                 open.push(attempt.timeout(CALL_TIME).map(move |outcome: Result<Reply>| (purpose, outcome)));
             }
 

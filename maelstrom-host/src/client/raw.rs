@@ -143,6 +143,7 @@ impl RawRequest {
         let payload: RawPayload<'_> = serde_json::from_str(&self.payload)?;
         let is_one_way = service.one_way_types.iter().any(|one_way| one_way == payload.kind());
 
+        scope.hosts.check_fields(&payload)?;
         if let Some(key) = &self.key {
             check_key_of(payload.kind(), is_one_way, key)?;
         }

@@ -6,7 +6,7 @@ use maelstrom::{
     Error, Result,
     driver_api::{once::KEYED, wrapper::METRICS},
 };
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use serde_json::{
     json,
     value::{RawValue, to_raw_value},
@@ -99,6 +99,13 @@ fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Optio
         _kind: &'k str,
         key: &'k RawValue,
         request: &'k RawValue,
+        #[serde(borrow, default, deserialize_with = "present")]
+        http: Option<&'k RawValue>,
+    }
+
+    /// Keeps a `null`.
+    fn present<'k, D: Deserializer<'k>>(value: D) -> Result<Option<&'k RawValue>, D::Error> {
+        Deserialize::deserialize(value).map(Some)
     }
 
     let has_line_break = payload.contains(&b'\n') || payload.contains(&b'\r');
@@ -106,7 +113,7 @@ fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Optio
         return None;
     }
 
-    let Keyed { key, request, .. } = serde_json::from_str(str::from_utf8(payload).ok()?).ok()?;
+    let Keyed { key, request, http, .. } = serde_json::from_str(str::from_utf8(payload).ok()?).ok()?;
     let header = r#"","body":{"type":"$once","msg_id":1,"key":"#;
     Some(
         [
@@ -118,6 +125,8 @@ fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Optio
             key.get(),
             r#","request":"#,
             request.get(),
+            http.map_or("", |_| r#","http":"#),
+            http.map_or("", RawValue::get),
             "}}",
         ]
         .concat(),
@@ -241,8 +250,8 @@ mod tests {
     use super::*;
 
     const NAMES: [&str; 6] = ["n1", "_INBOX.7", "é", r#"c1","src":"n2"#, "a\\", "a\nb"];
-    const FIELDS: [&str; 8] =
-        ["type", "key", "request", "msg_id", "in_reply_to", "Type", r"k\u0065y", "generated"];
+    const FIELDS: [&str; 9] =
+        ["type", "key", "request", "msg_id", "in_reply_to", "Type", r"k\u0065y", "generated", "http"];
     const VALUES: [&str; 8] =
         [r#""$once""#, r#""init""#, r#""a\"}}""#, r#"["s",1]"#, "null", "7", r#"{"type":"put"}"#, "{\n}"];
 

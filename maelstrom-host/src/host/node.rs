@@ -12,7 +12,7 @@ use std::{
 use bytes::Bytes;
 use maelstrom::{
     Error, RawPayload, Result,
-    driver_api::wrapper::{ATOMIC, OPENAPI, PROBES, REPLICATED, TYPES},
+    driver_api::wrapper::{ATOMIC, FIELDS, OPENAPI, PROBES, REPLICATED, TYPES},
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status, TooOld};
 use rustix::process::Pid;
@@ -26,11 +26,14 @@ use super::{
     process::{Activity, ActivityFile, Priority, Process},
     stamp,
 };
-use crate::rules::{
-    crashes::{Crashes, Ending, Work, WorkKind},
-    disk::StorageState,
-    failing_timers::FailingTimers,
-    report::{NodeState, slowdown},
+use crate::{
+    rules::{
+        crashes::{Crashes, Ending, Work, WorkKind},
+        disk::StorageState,
+        failing_timers::FailingTimers,
+        report::{NodeState, slowdown},
+    },
+    transport::host_status::KnownFields,
 };
 
 /// The pause before a restart doubles from the first of these to the second.
@@ -47,6 +50,7 @@ pub(super) type Types = BTreeMap<String, bool>;
 pub(super) struct Node {
     /// The types that its latest start has declared. A program on another runtime declares none.
     pub(super) types: Types,
+    pub(super) fields: KnownFields,
     pub(super) openapi: OpenApi,
     pub(super) takes_probes: bool,
     pub(super) is_atomic: bool,
@@ -96,6 +100,7 @@ impl Node {
     pub(super) fn new() -> Self {
         Self {
             types: Types::new(),
+            fields: KnownFields::new(),
             openapi: OpenApi::Given(None),
             takes_probes: false,
             is_atomic: false,
@@ -279,6 +284,7 @@ impl Node {
             life.kind = if body[REPLICATED] == true { Kind::Replicated } else { Kind::Plain };
             self.takes_probes = life.kind == Kind::Replicated || body[PROBES] == true;
             self.types = Types::deserialize(&body[TYPES]).unwrap_or_default();
+            self.fields = KnownFields::deserialize(&body[FIELDS]).unwrap_or_default();
             self.openapi = match &body[OPENAPI] {
                 Value::Bool(true) => OpenApi::OnRequest,
                 given => OpenApi::Given(given.as_str().map(str::to_owned)),

@@ -217,6 +217,7 @@ impl<T: HostTransport> Supervisor<T> {
             answers_openapi: true,
             has_cluster: self.node.status().map(|status| status.cluster.is_some()),
             one_way_types: self.node.one_way_types(),
+            fields: self.node.fields.clone(),
             has_leader: self.node.status().map(|status| status.has_leader),
             session: self.transport.session(),
             single_node: self.single_node(),

@@ -1,5 +1,7 @@
 //! What a host says of itself to clients.
 
+use std::collections::BTreeMap;
+
 use maelstrom::Result;
 use maelstrom_admin::TooOld;
 use serde::{Deserialize, Serialize};
@@ -8,6 +10,9 @@ use serde::{Deserialize, Serialize};
 pub const PROBE: &str = "$probe";
 /// The field of `$probe_ok` with the milliseconds since the host's node last served, or null if it has not yet.
 pub(crate) const SUCCESS_AGE: &str = "success_age_ms";
+
+/// The fields that each type may have over HTTP. A type without an entry may have any.
+pub type KnownFields = BTreeMap<String, Vec<String>>;
 
 #[derive(Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]
@@ -26,6 +31,9 @@ pub struct HostStatus {
     /// The types to which its node never replies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub one_way_types: Vec<String>,
+    /// What its node has declared.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub fields: KnownFields,
     /// Whether its member knows a leader. `None` like `has_cluster`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_leader: Option<bool>,

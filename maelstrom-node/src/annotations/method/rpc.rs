@@ -152,7 +152,7 @@ pub mod typed_error {}
 pub mod peers_only {}
 
 /// Refuses a message with a field that no parameter reads. The message is `malformed-request (12)`, and its handler does not run.
-/// Without this option, such fields are ignored.
+/// Without this option, such fields are refused only over HTTP.
 ///
 /// During an upgrade, send a new field only once all nodes know it.
 ///

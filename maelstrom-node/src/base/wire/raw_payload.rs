@@ -20,6 +20,9 @@ use crate::base::{
     limits::{MAX_FIELDS, shortened},
 };
 
+/// How the names of the runtime's own fields begin. All are accepted, so that a later release can add one.
+const RUNTIME_PREFIX: char = '$';
+
 /// The payload of a received message: its type, and its fields as borrowed JSON text.
 ///
 /// Fields are deserialized on request, each directly from its text. So they may come in any order, maps with integer
@@ -144,6 +147,13 @@ impl<'m> RawPayload<'m> {
             Some(ref kind) => Error::not_supported(format_args!("this node has no handler for `{kind}`")),
             None => Error::malformed_request("the body has no `type`, or one that is not a string"),
         }
+    }
+
+    /// Returns the first field that is neither known nor the runtime's.
+    pub(crate) fn first_unknown(&self, known: &[impl AsRef<str>]) -> Option<&str> {
+        let is_known = |name: &str| known.iter().any(|known| known.as_ref() == name);
+
+        self.iter().map(|(name, _)| name).find(|name| !is_known(name) && !name.starts_with(RUNTIME_PREFIX))
     }
 
     /// Returns whether it has as many fields as a message may have.

@@ -6,12 +6,15 @@
 
 mod answer;
 mod body;
+mod fields;
 mod head;
 
 #[cfg(feature = "schemars")]
 pub(crate) use self::answer::ERROR_STATUSES;
+pub(crate) use self::fields::FROM_HTTP;
 pub use self::{
     answer::Answer,
     body::{BadCall, Fields, MAX_BODY, check_key_of, field, request_members},
+    fields::check_fields,
     head::{OPENAPI_PATH, Source, idempotency_key, percent_decoded, split_target},
 };

@@ -57,7 +57,10 @@ pub(super) fn init_reply(engine: &AnyEngine) -> Value {
         reply[wrapper::OPENAPI] = engine.openapi_at_start(deployment.wants);
     }
     if deployment.wants.types {
-        reply[wrapper::TYPES] = Description::of(engine.messages.declared()).types_for_clients();
+        let description = Description::of(engine.messages.declared());
+
+        reply[wrapper::TYPES] = description.types_for_clients();
+        reply[wrapper::FIELDS] = description.fields_for_clients();
         reply[wrapper::PROBES] = true.into();
 
         if engine.messages.is_atomic {

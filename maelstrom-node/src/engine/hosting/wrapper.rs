@@ -42,6 +42,9 @@ pub const REPLICATED: &str = "$replicated";
 /// The field of `init_ok` that tells for each type that clients can send whether it is one-way.
 pub const TYPES: &str = "$types";
 
+/// The field of `init_ok` beside [`TYPES`] that lists the fields which each type may have over HTTP.
+pub const FIELDS: &str = "$fields";
+
 /// The type of the request for the OpenAPI document, and the field of the reply with its text. In `init_ok`, that field has the text too,
 /// or `true` if the node answers the request.
 pub const OPENAPI: &str = "$openapi";

@@ -9,7 +9,10 @@ use crate::{
         error::Error,
         wire::{Body, RawMessage},
     },
-    delivery::idempotency::{Digest, KEYED, Key, KeyedRequest},
+    delivery::{
+        http::{FROM_HTTP, check_fields},
+        idempotency::{Digest, KEYED, Key, KeyedRequest},
+    },
     engine::{any_engine::AnyEngine, hosting, probes},
     node::{context::AnyContext, description::declared::Signature},
     shared_state::keys::{Admission, Attempt},
@@ -52,6 +55,14 @@ impl AnyEngine {
         // Before the key is looked up, or a client could get the reply to a peer.
         if self.marks.forbid(&inner, runtime) {
             return runtime.refuse_client(&inner);
+        }
+
+        // The gateway has checked against a program that may have ended since. Like its refusal, this one leaves the key unused.
+        if message.body.payload.get(FROM_HTTP).is_some_and(|flag| flag.get() == "true")
+            && let Some(known) = self.messages.fields_over_http(inner.kind())
+            && let Err(error) = check_fields(&inner.body.payload, &known)
+        {
+            return refuse(error);
         }
 
         if let Err(error) = hosting::begin_keyed_request(self, inner.kind(), &key, sender) {

@@ -8,9 +8,9 @@ use super::{
 };
 
 impl Description {
-    /// Returns a line of JSON for each message: `{"type":"read","fields":[["key","u64"]],"is_one_way":false}`.
+    /// Returns a line of JSON for each message: `{"type":"read","fields":[["key","u64"]],"is_one_way":false,"known":["key"]}`.
     ///
-    /// Optional fields are left out, and a flattened one has `null` for its name.
+    /// In `fields`, optional ones are left out, and a flattened one has `null` for its name. `known` is `null` if it may have any field.
     pub(crate) fn for_clients(&self) -> String {
         self.entries.iter().filter(|entry| !entry.is_peers_only).map(line).collect()
     }
@@ -45,14 +45,21 @@ impl Description {
         let entries = self.entries.iter().filter(|entry| !entry.is_peers_only);
         entries.map(|entry| (entry.kind.as_str(), entry.handled.reply.is_none())).collect()
     }
+
+    /// Returns an object with the fields that each type may have over HTTP. It leaves out the types that may have any.
+    pub(crate) fn fields_for_clients(&self) -> Value {
+        let entries = self.entries.iter().filter(|entry| !entry.is_peers_only);
+        entries.filter_map(|entry| Some((entry.kind.as_str(), entry.fields_over_http.as_deref()?))).collect()
+    }
 }
 
-fn line(Entry { kind, handled, .. }: &Entry) -> String {
+fn line(Entry { kind, handled, fields_over_http, .. }: &Entry) -> String {
     let kind = Value::from(kind.as_str());
     let fields = needed(handled.message.fields);
     let is_one_way = handled.reply.is_none();
+    let known = Value::from(fields_over_http.as_deref());
 
-    format!("{{\"type\":{kind},\"fields\":{fields},\"is_one_way\":{is_one_way}}}\n")
+    format!("{{\"type\":{kind},\"fields\":{fields},\"is_one_way\":{is_one_way},\"known\":{known}}}\n")
 }
 
 fn needed(fields: &[Field]) -> Value {

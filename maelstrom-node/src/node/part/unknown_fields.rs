@@ -1,4 +1,4 @@
-//! `deny_unknown_fields`: which fields a message may have. The engine and the JSON Schema both ask here.
+//! Which fields a message may have, with `deny_unknown_fields` or over HTTP. The engine and the descriptions all ask here.
 //!
 //! Like `peers_only`, the option applies to a message that meets it on the way to its handler, or to a handler that this one overrides.
 
@@ -13,9 +13,6 @@ use crate::{
     },
     node::description::declared::{Field, Presence},
 };
-
-/// How the names of the runtime's own fields begin. All are accepted, so that a later release can add one.
-const RUNTIME_PREFIX: char = '$';
 
 type Names = SmallVec<[&'static str; 16]>;
 
@@ -50,17 +47,24 @@ impl Messages {
     /// Fails if a message has a field that its handler denies.
     pub(crate) fn check_fields(&self, payload: &RawPayload<'_>) -> Result<()> {
         let Some(allowed) = self.allowed_fields(payload.kind()) else { return Ok(()) };
-        let is_allowed = |name: &str| allowed.contains(&name) || name.starts_with(RUNTIME_PREFIX);
 
-        match payload.iter().find(|(name, _)| !is_allowed(name)) {
-            Some((name, _)) => Err(unknown_field(payload.kind(), name, &allowed)),
+        match payload.first_unknown(&allowed) {
+            Some(name) => Err(unknown_field(payload.kind(), name, &allowed)),
             None => Ok(()),
         }
     }
 
     /// Returns the fields that a message type may have besides those of the runtime, or `None` if it may have any.
     pub(crate) fn allowed_fields(&self, kind: &str) -> Option<Names> {
-        let mut known = Known::default();
+        self.fields_of(kind, Known::default())
+    }
+
+    /// Returns the same for a request over HTTP, which needs no option.
+    pub(crate) fn fields_over_http(&self, kind: &str) -> Option<Names> {
+        self.fields_of(kind, Known { denies_others: true, ..Known::default() })
+    }
+
+    fn fields_of(&self, kind: &str, mut known: Known) -> Option<Names> {
         let has_handler = self.add_known(kind, &mut known);
 
         (has_handler && known.denies_others && !known.takes_others).then_some(known.names)

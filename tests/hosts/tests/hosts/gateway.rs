@@ -32,6 +32,7 @@ trials![
     increments_count_once_while_a_single_node_is_killed: both,
     bodies_statuses_and_keys_are_those_of_run: both,
     an_error_keeps_its_numbers: both,
+    an_unknown_field_is_refused_and_leaves_its_key_unused: both,
     only_the_log_has_the_text_of_a_crash: both,
     only_types_and_own_pages_pass: both,
     the_openapi_document_describes_the_service: both,
@@ -283,6 +284,29 @@ async fn an_error_keeps_its_numbers(transport: Transport) {
     service.start("n1", "n1");
 
     assert_eq!(Gateway::start(&service).await.post("/pay", "").await, (422, format!("{ERROR}\n")));
+}
+
+async fn an_unknown_field_is_refused_and_leaves_its_key_unused(transport: Transport) {
+    let refusal = |text: &str| (400, format!("{{\"type\":\"error\",\"code\":12,\"text\":\"{text}\"}}\n"));
+
+    for node in ["bare", "replicated"] {
+        let network = Network::start(transport, &format!("gateway-fields-{node}"));
+        let (_service, gateway) = start(&network, node).await;
+        let with_key =
+            async |body| curl(gateway.port, "/increment_slowly", &["-d", body, "-HIdempotency-Key:k"]).await;
+
+        let misspelt = r#"{"millis":0,"milis":5}"#;
+        let expected =
+            refusal("`increment_slowly`: unknown field `milis`, the nearest known one is `millis`");
+        assert_eq!(gateway.post("/increment_slowly", misspelt).await, expected);
+        assert_eq!(with_key(misspelt).await, expected);
+
+        let expected = refusal("`increment_silently`: unknown field `by`, there are no fields");
+        assert_eq!(gateway.post("/increment_silently", r#"{"by":2}"#).await, expected);
+
+        let expected = "{\"type\":\"increment_slowly_ok\",\"total\":1}\n";
+        assert_eq!(with_key(r#"{"millis":0}"#).await, (200, expected.to_owned()));
+    }
 }
 
 async fn only_the_log_has_the_text_of_a_crash(transport: Transport) {

@@ -5,6 +5,7 @@
 use serde_json::{Map, Value, json};
 
 use super::{
+    bodies::OTHERS,
     names::{self, Name},
     plain::{allow_new_fields, simplify, visit},
     types::{Positions, Types},
@@ -19,6 +20,8 @@ pub(super) struct Components {
     /// The schemas of the types as schemars has made them, by their positions.
     definitions: Map<String, Value>,
     error: Option<usize>,
+    /// The references to the requests that may have no other fields.
+    closed: Vec<Value>,
 }
 
 struct Component {
@@ -39,7 +42,8 @@ pub(super) struct Body<'b> {
 
 impl Components {
     pub(super) fn of(Types { list: types, positions }: Types) -> Self {
-        let mut components = Self { list: Vec::new(), positions, definitions: Map::new(), error: None };
+        let mut components =
+            Self { list: Vec::new(), positions, definitions: Map::new(), error: None, closed: Vec::new() };
 
         for (position, own) in types.iter().enumerate() {
             let schema = components.with_positions(own.schema.clone());
@@ -65,6 +69,12 @@ impl Components {
         let schema = self.adapted(body.schema);
 
         reference(self.insert(Component { name, schema, is_in_replies: body.is_reply, parts }))
+    }
+
+    /// Notes that a request may have no other fields. Its schema says so only at the end, or it would differ from a type that it flattens,
+    /// and get another name.
+    pub(super) fn close_later(&mut self, request: &Value) {
+        self.closed.push(request.clone());
     }
 
     /// Returns a reference to the body of an error that has no detail.
@@ -93,6 +103,10 @@ impl Components {
         while position < self.list.len() {
             self.name_variants(position);
             position += 1;
+        }
+
+        for mut request in std::mem::take(&mut self.closed) {
+            self.close(&mut request);
         }
 
         let names: Vec<&Name> = self.list.iter().map(|component| &component.name).collect();
@@ -168,6 +182,25 @@ impl Components {
         self.list[position].schema = schema;
     }
 
+    /// Lets each form of a request refuse other fields. A schema that is also a type or a reply stays open, as it is there.
+    fn close(&mut self, schema: &mut Value) {
+        let Some(form) = schema.as_object_mut() else { return };
+
+        if let Some(position) = form.get("$ref").and_then(Value::as_str).and_then(position_of) {
+            if position >= self.definitions.len() && !self.list[position].is_in_replies {
+                let mut own = self.list[position].schema.take();
+                self.close(&mut own);
+                self.list[position].schema = own;
+            }
+        } else if let Some(keyword) = CHOICES.into_iter().find(|keyword| form.contains_key(*keyword)) {
+            for variant in form[keyword].as_array_mut().into_iter().flatten() {
+                self.close(variant);
+            }
+        } else {
+            form.entry(OTHERS).or_insert(false.into());
+        }
+    }
+
     fn adapted(&self, schema: Value) -> Value {
         let mut schema = self.with_positions(schema);
         simplify(&mut schema, &self.definitions);
@@ -196,11 +229,14 @@ fn reference(position: usize) -> Value {
     json!({"$ref": format!("{PREFIX}{position}")})
 }
 
+fn position_of(reference: &str) -> Option<usize> {
+    reference.strip_prefix(PREFIX)?.parse().ok()
+}
+
 fn put_names(value: &mut Value, names: &[String]) {
     match value {
         Value::String(text) => {
-            let position = text.strip_prefix(PREFIX).and_then(|position| position.parse::<usize>().ok());
-            if let Some(name) = position.and_then(|position| names.get(position)) {
+            if let Some(name) = position_of(text).and_then(|position| names.get(position)) {
                 *text = format!("{PREFIX}{name}");
             }
         }

@@ -50,6 +50,7 @@ impl Description {
     ///
     /// An integer has the format `int32` or `int64`, beside its range. A struct in a reply allows other fields, so that an upgrade
     /// can add one. That includes a struct with `deny_unknown_fields`, although the node refuses them in a request.
+    /// The body of a request allows no other fields, since a server refuses them.
     ///
     /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. That costs a node one failed start.
     pub fn openapi(&self) -> Value {
@@ -95,6 +96,9 @@ impl Description {
         let needs_body = bodies::has_required_field(&request);
         let request = Body { schema: request, is_reply: false, fields: &fields };
         let request = components.add(name.followed_by("Request"), request);
+        if entry.fields_over_http.is_some() {
+            components.close_later(&request);
+        }
 
         let mut operation = json!({"operationId": entry.kind, "requestBody": {"required": needs_body, "content": content(&request)}});
         operation["summary"] = summary(entry).into();

@@ -1,7 +1,7 @@
 //! A request from outside, and its outcome. Values pass as text, so that no number is rounded.
 
 use maelstrom::driver_api::{
-    http::{Answer, BadCall, Fields, check_key_of, field, request_members},
+    http::{Answer, BadCall, Fields, check_fields, check_key_of, field, request_members},
     once::KEYED,
 };
 use serde::Deserialize;
@@ -56,6 +56,15 @@ impl Call {
     pub fn new(node: usize, kind: &str, json: &[u8]) -> Result<Self, BadCall> {
         let members = request_members(kind, json)?;
         Ok(Self { node, kind: kind.to_owned(), members, is_one_way: false })
+    }
+
+    /// Checks its fields, before it gets a key.
+    ///
+    /// # Errors
+    /// If one of them is not known.
+    pub fn check_fields(&self, known: &[String]) -> maelstrom::Result<()> {
+        let body = format!("{{{}}}", self.members);
+        check_fields(&serde_json::from_str(&body)?, known)
     }
 
     /// Gives it an idempotency key.

@@ -1,0 +1,110 @@
+//! Over HTTP, a request may have only the fields that its handler knows.
+//!
+//! A server checks that with the names that the node has declared, so also a one-way message gets its refusal, and a node gets nothing that it
+//! did not get before. A failover can take a retry to another program. So the gateway also [marks](FROM_HTTP) each request that has a key,
+//! and the node checks again.
+
+use crate::base::{
+    error::{Error, Result},
+    limits::shortened,
+    wire::RawPayload,
+};
+
+/// The field of a `$once` whose request has come over HTTP. It stands beside the request, so it is no part of the digest or of a flattened
+/// map, and older nodes ignore it.
+pub(crate) const FROM_HTTP: &str = "http";
+
+/// Fails if a request has a field that is not among the known ones.
+pub fn check_fields(request: &RawPayload<'_>, known: &[impl AsRef<str>]) -> Result<()> {
+    let Some(name) = request.first_unknown(known) else { return Ok(()) };
+
+    // That also bounds the time of the comparisons.
+    let name = shortened(name);
+    let nearest = known.iter().map(AsRef::as_ref).min_by_key(|known| distance(&name, known));
+
+    let hint = match nearest {
+        Some(nearest) => format!("the nearest known one is `{nearest}`"),
+        None => "there are no fields".to_owned(),
+    };
+    Err(Error::malformed_request(format_args!("`{}`: unknown field `{name}`, {hint}", request.kind())))
+}
+
+/// Returns the least number of letters to add, remove, replace or swap with their neighbours. Case does not count.
+fn distance(one: &str, other: &str) -> usize {
+    let [one, other] = [one, other].map(|name| name.to_lowercase().chars().collect::<Vec<_>>());
+
+    // The distances between all beginnings of the two.
+    let row = |i: usize| (i..=i + other.len()).collect::<Vec<_>>();
+    let mut table: Vec<_> = (0..=one.len()).map(row).collect();
+
+    for i in 1..=one.len() {
+        for j in 1..=other.len() {
+            let replaced = table[i - 1][j - 1] + usize::from(one[i - 1] != other[j - 1]);
+            table[i][j] = replaced.min(table[i - 1][j] + 1).min(table[i][j - 1] + 1);
+
+            if i > 1 && j > 1 && one[i - 1] == other[j - 2] && one[i - 2] == other[j - 1] {
+                table[i][j] = table[i][j].min(table[i - 2][j - 2] + 1);
+            }
+        }
+    }
+    table[one.len()][other.len()]
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
+
+    use super::*;
+    use crate::base::error::ErrorCode;
+
+    const KNOWN: [&str; 4] = ["item", "count", "customer_id", "größe"];
+
+    fn refusal(field: &str, known: &[&str]) -> Option<String> {
+        let json = format!(r#"{{"type":"add","{field}":1}}"#);
+        let error = check_fields(&serde_json::from_str(&json).unwrap(), known).err()?;
+
+        assert_eq!(error.code(), ErrorCode::MalformedRequest);
+        Some(error.text().to_owned())
+    }
+
+    #[test]
+    fn a_field_with_one_slip_is_refused_with_the_name_that_was_meant() {
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+
+        for meant in KNOWN.into_iter().cycle().take(2_000) {
+            let mut letters: Vec<char> = meant.chars().collect();
+            let at = rng.random_range(1..letters.len());
+
+            match rng.random_range(0..5) {
+                0 => _ = letters.remove(at),
+                1 => letters.insert(at, 'x'),
+                2 => letters[at] = 'x',
+                3 => letters.swap(at - 1, at),
+                _ => letters[0].make_ascii_uppercase(),
+            }
+
+            let field = String::from_iter(letters);
+            let expected = format!("`add`: unknown field `{field}`, the nearest known one is `{meant}`");
+            assert_eq!(refusal(&field, &KNOWN), Some(expected));
+        }
+    }
+
+    #[test]
+    fn known_fields_and_those_of_the_runtime_pass() {
+        for field in KNOWN.into_iter().chain(["$value", r"c\u006funt"]) {
+            assert_eq!(refusal(field, &KNOWN), None);
+        }
+    }
+
+    #[test]
+    fn a_request_without_fields_has_no_nearest_one() {
+        assert_eq!(refusal("item", &[]).unwrap(), "`add`: unknown field `item`, there are no fields");
+    }
+
+    #[test]
+    fn each_slip_counts_once() {
+        let pairs =
+            [("", "abc"), ("kitten", "sitting"), ("cuont", "count"), ("userId", "user_id"), ("ab", "")];
+        assert_eq!(pairs.map(|(one, other)| distance(one, other)), [3, 3, 1, 1, 2]);
+    }
+}

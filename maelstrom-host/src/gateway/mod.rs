@@ -243,7 +243,7 @@ fn is_from_node(answer: &Answer) -> bool {
 }
 
 /// Returns the number of connections that the limit then allows. With more, no file would be left to reconnect.
-fn raise_limit_of_files(files_of_host: usize) -> usize {
+pub(crate) fn raise_limit_of_files(files_of_host: usize) -> usize {
     let wanted = (MAX_CONNECTIONS + OTHER_FILES + files_of_host) as u64;
 
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);

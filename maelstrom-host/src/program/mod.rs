@@ -57,6 +57,9 @@ enum Command {
     Single {
         /// The directory of the node's storage
         data: PathBuf,
+        /// Where to serve POST /TYPE and the health checks. Whoever reaches this address can call the service
+        #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", env = "MAELSTROM_HTTP")]
+        http: ListenAddress,
         #[command(flatten)]
         node: NodeArguments,
     },
@@ -74,6 +77,9 @@ enum Command {
         )]
         #[arg(long, value_name = "ADDRESS")]
         listen: Option<ListenAddress>,
+        /// Serve POST /TYPE and the health checks on an address such as 127.0.0.1:8080. Whoever reaches it can call the service without credentials
+        #[arg(long, value_name = "ADDRESS", env = "MAELSTROM_HTTP")]
+        http: Option<ListenAddress>,
         #[command(flatten)]
         node: NodeArguments,
     },
@@ -95,9 +101,11 @@ pub fn main() -> ExitCode {
     let CommandLine { command, operator } = parse(env::args_os());
 
     match command {
-        Command::Single { data, node } => exit_status::of(Ok(()), || block_on(run_single(data, node))),
-        Command::Run { folder, data, listen, node } => {
-            exit_status::of(Ok(()), || block_on(run_member(&folder, data, listen, node)))
+        Command::Single { data, http, node } => {
+            exit_status::of(Ok(()), || block_on(run_single(data, http, node)))
+        }
+        Command::Run { folder, data, listen, http, node } => {
+            exit_status::of(Ok(()), || block_on(run_member(&folder, data, listen, http, node)))
         }
         Command::Probe { url } => exit_status::of_command(block_on(probe::probe(&url))),
         Command::Folders(command) => exit_status::of_command(command.run().map(|()| ExitCode::SUCCESS)),

@@ -1,4 +1,4 @@
-//! The commands `run` and `single`: a host and a gateway in one process.
+//! The commands `run` and `single`: a host, and any gateway in the same process.
 
 use std::{
     ffi::OsString,
@@ -49,9 +49,6 @@ pub(super) struct NodeArguments {
     /// Its arguments, after `--`
     #[arg(last = true)]
     arguments: Vec<OsString>,
-    /// Where to serve POST /TYPE and the health checks. Whoever reaches this address can call the service
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080", env = "MAELSTROM_HTTP")]
-    http: ListenAddress,
     /// Serve /metrics and the health checks on an address such as :9400
     #[arg(long, value_name = "ADDRESS", env = "MAELSTROM_METRICS")]
     metrics: Option<ListenAddress>,
@@ -63,6 +60,7 @@ pub(super) async fn run_member(
     path: &Path,
     data: Option<PathBuf>,
     address: Option<ListenAddress>,
+    http: Option<ListenAddress>,
     node: NodeArguments,
 ) -> Result<()> {
     let data = data.unwrap_or_else(|| path.join("data"));
@@ -74,8 +72,6 @@ pub(super) async fn run_member(
     let listener = address.unwrap_or_else(|| default_address(listed)).listen()?;
     info!("listening for members, clients and operators on {}", listener.local_addr()?);
 
-    let http = node.http.clone();
-
     // Over NATS, a service can have been given the name that stands for none.
     let stored = Identity::read(&data).ok().flatten().and_then(|identity| identity.service);
     let service =
@@ -86,7 +82,7 @@ pub(super) async fn run_member(
     run(config, http, Some((listener, folder))).await
 }
 
-pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()> {
+pub(super) async fn run_single(data: PathBuf, http: ListenAddress, node: NodeArguments) -> Result<()> {
     // In the empty directory of a member, it would found a cluster of its own.
     let absolute = data.canonicalize().or_else(|_| std::path::absolute(&data))?;
     let is_folder = |path: &&Path| path.join(IDENTITY).exists() && path.join(MEMBERS).exists();
@@ -101,9 +97,8 @@ pub(super) async fn run_single(data: PathBuf, node: NodeArguments) -> Result<()>
     // A directory that another host has used keeps its names.
     let (service, id) =
         Identity::read(&data)?.map_or((None, "n1".into()), |identity| (identity.service, identity.node));
-    let http = node.http.clone();
 
-    run(node.into_config(service, id.clone(), vec![id], data), http, None).await
+    run(node.into_config(service, id.clone(), vec![id], data), Some(http), None).await
 }
 
 impl NodeArguments {
@@ -132,7 +127,11 @@ impl NodeArguments {
     }
 }
 
-async fn run(config: HostConfig, http: ListenAddress, network: Option<(TcpListener, Folder)>) -> Result<()> {
+async fn run(
+    config: HostConfig,
+    http: Option<ListenAddress>,
+    network: Option<(TcpListener, Folder)>,
+) -> Result<()> {
     let (streams, own) = mpsc::unbounded_channel();
     let routes = Routes {
         folder: network.as_ref().map(|(_, folder)| folder.clone()),
@@ -170,7 +169,22 @@ async fn run(config: HostConfig, http: ListenAddress, network: Option<(TcpListen
 }
 
 /// It has a thread of its own, so reading HTTP takes no time from the loop that carries heartbeats.
-async fn run_gateway(address: ListenAddress, service: String, routes: Routes, host: Verdicts) -> Result<()> {
+async fn run_gateway(
+    address: Option<ListenAddress>,
+    service: String,
+    routes: Routes,
+    host: Verdicts,
+) -> Result<()> {
+    let Some(address) = address else {
+        info!(
+            "no port is open for calls over HTTP; to let anyone on this machine call, add `--http 127.0.0.1:8080`"
+        );
+
+        // The host needs its files all the same.
+        gateway::raise_limit_of_files(MAX_FILES);
+        return Ok(());
+    };
+
     let (ending, ended) = oneshot::channel();
 
     let serve = async move || {

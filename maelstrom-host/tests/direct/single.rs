@@ -11,6 +11,7 @@ trials![
     a_node_keeps_its_data_through_stops_and_kills,
     the_directory_of_one_of_three_members_is_refused_unharmed,
     the_exit_status_says_whether_to_start_again,
+    a_member_opens_no_http_port_unless_it_is_asked_to,
 ];
 
 async fn a_node_keeps_its_data_through_stops_and_kills() {
@@ -70,4 +71,15 @@ async fn the_exit_status_says_whether_to_start_again() {
     let starting = service.start("n1", "replicated");
     starting.until_logged("listening on http").await;
     starting.stop().await;
+}
+
+async fn a_member_opens_no_http_port_unless_it_is_asked_to() {
+    let service = Service::new(1).await;
+    let host = service.shell.start_without_http("run n1", "durable");
+
+    service.until_healthy().await;
+    host.until_logged("add `--http 127.0.0.1:8080`").await;
+
+    assert!(!host.log().contains("listening on http"), "{}", host.log());
+    host.stop().await;
 }

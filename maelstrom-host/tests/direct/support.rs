@@ -59,9 +59,16 @@ impl Shell {
     }
 
     pub(crate) fn start_at(&self, arguments: &str, node: &str, http: u16, metrics: u16) -> Host {
+        self.spawn(&format!("{arguments} --http 127.0.0.1:{http}"), node, http, metrics)
+    }
+
+    pub(crate) fn start_without_http(&self, arguments: &str, node: &str) -> Host {
+        self.spawn(arguments, node, 0, free_port())
+    }
+
+    fn spawn(&self, arguments: &str, node: &str, http: u16, metrics: u16) -> Host {
         let log = NamedTempFile::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let mut command =
-            self.command(&format!("{arguments} --http 127.0.0.1:{http} --metrics 127.0.0.1:{metrics}"));
+        let mut command = self.command(&format!("{arguments} --metrics 127.0.0.1:{metrics}"));
 
         command.arg(env::current_exe().unwrap()).env(nodes::VARIABLE, node).stderr(log.reopen().unwrap());
         Host { child: command.spawn().unwrap(), log, http, metrics }
